@@ -51,6 +51,10 @@ interface ProgramTraits<Config> {
   readonly mayBreak?: true;
   /** Set if its check relies on our timeout, and has failed when it runs into that. */
   readonly lateFails?: true;
+  /** Set if its driver calls it broken by itself, after it has been silent for so many ms. */
+  readonly findsHangMs?: number;
+  /** Set if its probe only asks a manager whether it runs, which a program that hangs does. */
+  readonly asksManager?: true;
   /** Set if other resources can run inside of it. */
   readonly encloses?: true;
   /** The ports at which clients of a share are held back during a start or stop. */
@@ -187,8 +191,8 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
       return ports.length === 0 ? [usual] : ports;
     },
   },
-  'container.lxc': {guardReach: 'always', encloses: true},
-  'container.image': {guardReach: 'always', provides: () => null},
+  'container.lxc': {asksManager: true, guardReach: 'always', encloses: true},
+  'container.image': {asksManager: true, guardReach: 'always', provides: () => null},
   'app.simple': {
     guardReach: 'always',
     tracked: 'start',
@@ -215,12 +219,13 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     isToldName: true,
     mayBreak: true,
   },
-  'app.systemd': {guardReach: 'measured', mayBreak: true},
-  'app.rc': {guardReach: 'cgroup', tracked: 'start', mayHide: true},
+  'app.systemd': {asksManager: true, guardReach: 'measured', mayBreak: true},
+  'app.rc': {asksManager: true, guardReach: 'cgroup', tracked: 'start', mayHide: true},
   'app.postgresql': {
     guardReach: 'cgroup',
     tracked: 'start',
     mayBreak: true,
+    findsHangMs: 20_000,
     endsWithDaemon: true,
     keepsCopy: ({part}) => part === 'primary',
     staysOnSite: ({staysOnSite}) => staysOnSite === true,

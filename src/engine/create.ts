@@ -326,6 +326,7 @@ const nothingSeen = {
   probing: false,
   looksAgain: false,
   looksAnew: false,
+  wantsAll: false,
   nextProbeMs: null,
   faults: [],
   activePeer: null,
@@ -336,6 +337,7 @@ const nothingAdrift = {
   severedMs: null,
   byHand: false,
   dual: false,
+  dirty: false,
 } as const;
 
 export function addService(
@@ -387,6 +389,7 @@ export function addService(
     reach: createReach(),
     failback: createFailback(facts.failback),
     tracking: createTracking(),
+    checks: new Map(),
     restarts: new Map(),
     fallback: null,
     told: new Announcement(),
@@ -394,7 +397,6 @@ export function addService(
     freezeAfterStart: null,
     isOf03: facts.of03 === true,
     takenOverAtMs: null,
-    dirty: false,
     persisted: '',
     said: null,
     dueMs: engine.nowMs,

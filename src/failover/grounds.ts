@@ -30,6 +30,8 @@ export interface Grounds {
   readonly patient?: boolean;
   /** For a probe: true if `record` names no copy. */
   readonly alone?: boolean;
+  /** For a probe: true if its programs are to get the processor before other work. */
+  readonly urgent?: boolean;
   /** For a start, and a probe of the writer: the record by which it may confirm writes. */
   readonly record?: CopyRecord;
   /**
@@ -63,6 +65,7 @@ export function groundsOf(grounds: Grounds): Grounds {
     ...(left.length === 0 ? {} : {left}),
     ...(forced === true ? {forced} : {}),
     ...(grounds.patient === true ? {patient: true} : {}),
+    ...(grounds.urgent === true ? {urgent: true} : {}),
     ...(behind === true ? {behind} : {}),
     ...(alone === true ? {alone} : {}),
     ...(record === undefined ? {} : {record}),

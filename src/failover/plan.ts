@@ -7,7 +7,7 @@
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import {assert} from '../base/common/assert.ts';
 import {formatDuration} from '../base/common/duration.ts';
-import {actionMsMax} from '../base/common/ending.ts';
+import {actionMsMax, hungStopMs, leftoverGraceMs} from '../base/common/ending.ts';
 import {familyOf} from '../base/common/families.ts';
 import {resourceId, type ResourceId} from '../base/common/ids.ts';
 import {plural} from '../base/common/plural.ts';
@@ -18,6 +18,7 @@ import {selectResources} from './selection.ts';
 import {stagesOf} from './stages.ts';
 import type {ActionPlan, PlanStep} from './types.ts';
 import {startRank, traitsOf} from '../drivers/traits.ts';
+import {policyOf} from '../config/service/repair-policy.ts';
 import {isRetired} from '../config/service/as-started.ts';
 
 /** Maximum number of steps. A service with more resources must be split into several ones. */
@@ -52,6 +53,10 @@ export interface PlanIntent extends Grounds {
   readonly force?: boolean;
   /** True if this node has started or adopted the service, and has not stopped it since. */
   readonly ranHere?: boolean;
+  /** The resources that have failed by not answering. */
+  readonly hung?: readonly ResourceId[];
+  /** For a restart: the resources that are stopped before it (`followersOf`). */
+  readonly followers?: readonly ResourceId[];
   /** A number that makes the id of this action unique. */
   readonly count: number;
 }
@@ -81,6 +86,10 @@ export function buildPlan(service: ServiceConfig, intent: PlanIntent): Result<Ac
   const within = intent.within ?? false;
   const isPart = intent.kind === 'start' && !within;
   const others = isPart ? ordered.filter((one) => !chosen.value.includes(one)).map(step) : [];
+  const followers = chosen.value.filter(({rid}) => intent.followers?.includes(rid)).toReversed();
+  const stopsFirst = followers.map((one) =>
+    stepOf(one, {service, intent: {...intent, kind: 'stop'}, stage: stages.get(one.rid)!}),
+  );
   return ok({
     id: `${service.name}/${intent.epoch}/${intent.kind}/${intent.count}`,
     service: service.name,
@@ -89,9 +98,27 @@ export function buildPlan(service: ServiceConfig, intent: PlanIntent): Result<Ac
     ...groundsOf(intent),
     steps,
     others,
+    ...(stopsFirst.length > 0 && {stopsFirst}),
     whole: intent.whole ?? true,
     within,
-    budgetMs: budgetOf(chosen.value, steps) + triggersMs(service, steps),
+    budgetMs:
+      budgetOf(followers, stopsFirst) + budgetOf(chosen.value, steps) + triggersMs(service, steps),
+  });
+}
+
+/** The resources that restart with these: those with `restart_after` that start later. */
+export function followersOf(
+  service: ServiceConfig,
+  rids: readonly ResourceId[],
+): readonly ResourceConfig[] {
+  const enabled = service.resources.filter(({disabled}) => !disabled).toSorted(byFamily);
+  const stages = stagesOf(enabled);
+  const first = Math.min(...rids.map((rid) => stages.get(rid) ?? Infinity));
+  return enabled.filter((one) => {
+    // To stop one of these would let go of the data.
+    const {reserves = false, handsOver = false} = traitsOf(one);
+    const mayFollow = one.starts && !one.neutral && !reserves && !handsOver && !isRetired(one);
+    return mayFollow && stages.get(one.rid)! > first && policyOf(service, one).follows;
   });
 }
 
@@ -187,6 +214,7 @@ function stepOf(resource: ResourceConfig, {service, intent, stage}: StepPlace): 
     stage: action === 'start' ? stage : service.resources.length - stage,
     standby: resource.standby,
     owesStop: intent.ranHere === true && mayLiveUnseen(resource),
+    ...(intent.hung?.includes(resource.rid) === true && {hangs: true}),
     requires: action === 'start' ? conditionsOf(resource, service) : [],
   };
 }
@@ -216,13 +244,14 @@ function conditionsOf(resource: ResourceConfig, service: ServiceConfig): PlanSte
  * The longest duration of one step: probe, action and second probe. For a start, this includes the
  * time to undo it.
  */
-function budgetMs(resource: ResourceConfig, {action, requires, owesStop}: PlanStep): number {
+function budgetMs(resource: ResourceConfig, {action, requires, owesStop, hangs}: PlanStep): number {
   const probeMs = actionMsMax(resource.probeMs);
-  const stopMs = stopTriesMax * (actionMsMax(resource.stopMs) + probeMs);
+  const hungMs = hangs ? actionMsMax(hungStopMs(resource)) + 2 * leftoverGraceMs + probeMs : 0;
+  const stopMs = hungMs + stopTriesMax * (actionMsMax(resource.stopMs) + probeMs);
   if (action === 'stop') return probeMs + stopMs;
   const lookMs = requires.reduce((sumMs, one) => sumMs + actionMsMax(one.probeMs), probeMs);
   // A resource in a failed state is stopped before it is started, so allow time for that stop.
-  const clearMs = owesStop || traitsOf(resource).mayBreak === true ? stopMs : 0;
+  const clearMs = owesStop || hangs || traitsOf(resource).mayBreak === true ? stopMs : 0;
   return lookMs + clearMs + actionMsMax(resource.startMs) + probeMs + probeMs + stopMs;
 }
 

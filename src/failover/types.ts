@@ -41,6 +41,8 @@ export interface PlanStep {
    * before the start.
    */
   readonly owesStop: boolean;
+  /** Set if it has failed by not answering. It is not asked again, and its stop is cut short. */
+  readonly hangs?: true;
   /**
    * Conditions for a start. They are checked when the step begins. If one is not fulfilled, the
    * step fails and does not wait.
@@ -70,6 +72,8 @@ export interface ActionPlan extends Grounds {
    * which stops all resources of the service.
    */
   readonly others: readonly PlanStep[];
+  /** For a restart: the stops that come before its first step, in their order. */
+  readonly stopsFirst?: readonly PlanStep[];
   /**
    * False if the action only restarts the failed resources of a running service. Otherwise true.
    */
@@ -185,6 +189,13 @@ export interface ProbeOutcome {
    */
   readonly broken?: true;
   /**
+   * True if the check has timed out, and the program is to blame. The state is `unknown`. The
+   * engine adds `broken` when that is a failure.
+   */
+  readonly late?: true;
+  /** True if a check that has timed out has spent its time in a queue of ours. */
+  readonly waited?: true;
+  /**
    * True if this node does not have the program that probes the resource. The state is then
    * `unknown`.
    */
@@ -267,6 +278,18 @@ export interface ServiceProbe {
   readonly partial: boolean;
   readonly verifiable: boolean;
   readonly resources: readonly ResourceProbe[];
+  /** Set if it is only a part, from a `Round`. Lists the resources whose checks still run. */
+  readonly pending?: readonly ResourceId[];
+}
+
+/** The regular checks of some resources. The result does not wait long for those not `awaited`. */
+export interface Round {
+  readonly rids: readonly ResourceId[];
+  readonly awaited: readonly ResourceId[];
+}
+
+export interface ProbeOrder extends Grounds {
+  readonly round?: Round;
 }
 
 export interface ResourceProbe extends ProbeOutcome {

@@ -55,7 +55,8 @@ export class SimScripts implements WorkDriver {
       return {state: 'unknown', verifiable: true, detail: 'held by another node', lost: true};
     }
     if (mode === 'unknown' || mode === 'hang') {
-      return {state: 'unknown', verifiable: true, detail: 'no clear answer'};
+      const code = mode === 'hang' && ({code: 'timed-out'} as const);
+      return {state: 'unknown', ...code, verifiable: true, detail: 'no clear answer'};
     }
     const state = resource.ask(mode);
     // No data is simulated, so a standby lacks nothing.

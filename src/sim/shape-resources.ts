@@ -17,6 +17,11 @@ export interface ResourcesShape {
   readonly parallel?: readonly number[];
   /** The resources that must be up before the last one starts. */
   readonly requires?: readonly number[];
+  /** The resources with `restart_after`, `timeout_fails`, `check_failures = 2`, and 1 s checks. */
+  readonly follows?: readonly number[];
+  readonly late?: readonly number[];
+  readonly twice?: readonly number[];
+  readonly often?: readonly number[];
   /** The resources that the faults of the service hit. If absent, they hit all. */
   readonly weak?: readonly number[];
   /** The resources that are no plain programs for the guard (see `Nature`). */
@@ -36,6 +41,10 @@ export const resourceLists = [
   'optional',
   'parallel',
   'requires',
+  'follows',
+  'late',
+  'twice',
+  'often',
   'weak',
   'addresses',
   'loose',
@@ -58,7 +67,7 @@ export const everyTrigger: readonly Trigger[] = (['start', 'stop'] as const).fla
 
 type Arranged = Pick<
   ScriptResource,
-  'rid' | 'optional' | 'parallel' | 'subset' | 'requires' | 'standby' | 'part'
+  'rid' | 'optional' | 'parallel' | 'subset' | 'requires' | 'standby' | 'part' | 'repair'
 >;
 
 /** The part of a resource's configuration that follows from its number. */
@@ -67,7 +76,14 @@ export function arrange(shape: ResourcesShape, number: number, place: Place): Ar
   const required = number === shape.resources ? (shape.requires ?? []) : [];
   const part = shape.promotable && (['instance', 'primary'] as const)[number - 1];
   const rid = resourceId(shape.resources === 1 ? 'script' : `script#${number}`);
+  const repair = {
+    ...(shape.follows?.includes(number) && {restartAfter: true}),
+    ...(shape.late?.includes(number) && {timeoutFails: true}),
+    ...(shape.twice?.includes(number) && {checkFailures: 2}),
+    ...(shape.often?.includes(number) && {checkIntervalMs: 1_000}),
+  };
   return {
+    ...(Object.keys(repair).length > 0 && {repair}),
     rid: part === 'primary' ? primaryRid(resourceId('script#1')) : rid,
     ...(part !== undefined && {part}),
     standby: part === 'instance',
@@ -87,7 +103,9 @@ export function drawResources<Shape extends ResourcesShape & {readonly probe: bo
   services: readonly Shape[],
 ): readonly Shape[] {
   const chance = new Chance(seed ^ 0x57a9e);
-  return services.map((service) => {
+  const policies = new Chance(seed ^ 0x9e9a1);
+  return services.map((plain) => {
+    const service = {...plain, ...(plain.probe && drawPolicies(policies, plain.resources))};
     const triggers = chance.percent(20) ? {triggers: true} : {};
     const {resources} = service;
     if (resources === 1) return {...service, ...triggers};
@@ -110,4 +128,13 @@ export function drawResources<Shape extends ResourcesShape & {readonly probe: bo
       ...(chance.percent(60) ? {weak: one(resources)} : {}),
     };
   });
+}
+
+function drawPolicies(chance: Chance, resources: number): Partial<ResourcesShape> {
+  if (!chance.percent(resources === 1 ? 10 : 60)) return {};
+  const numbers = Array.from({length: resources}, (_, index) => index + 1);
+  const lists = (['follows', 'late', 'twice', 'often'] as const).map(
+    (name) => [name, numbers.filter(() => chance.percent(50))] as const,
+  );
+  return Object.fromEntries(lists.filter(([, list]) => list.length > 0));
 }

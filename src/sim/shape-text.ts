@@ -138,7 +138,8 @@ export function parseCluster(text: string, faults: string[]): ClusterShape {
 
 const serviceFields = (
   'class orchestrate origin nodes drp has resources optional parallel requires weak ' +
-  'addresses loose unkillable triggers probe start stop failback flex promotable soft down suspend ' +
+  'follows late twice often addresses loose unkillable triggers probe start stop failback flex ' +
+  'promotable soft down suspend ' +
   'startlimit stoplimit monitor restarts memory retry track placement parents affinity anti copies'
 ).split(' ');
 

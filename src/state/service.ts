@@ -119,7 +119,11 @@ export interface ServiceRuntime {
    * ended since the probe was requested. Its result is then ignored, and a new probe follows.
    */
   looksAnew: boolean;
+  /** True if a probe of all resources was asked for while another probe ran. */
+  wantsAll: boolean;
+  /** When all resources are probed next. Regular checks have their own times: check-times.ts. */
   nextProbeMs: number | null;
+  readonly checks: Map<ResourceId, Checked>;
   /** The faults that the last probes have found. */
   faults: readonly ResourceFault[];
   readonly reprobe: Reprobe;
@@ -129,11 +133,8 @@ export interface ServiceRuntime {
   readonly ready: ReadyRuntime;
   /** Only engine/service/failback.ts changes it. */
   readonly failback: Readonly<FailbackRuntime>;
-  /**
-   * For each resource: how often it was restarted on this node since the last start of the service,
-   * and when it was last restarted.
-   */
-  readonly restarts: Map<ResourceId, {readonly count: number; readonly atMs: number}>;
+  /** The restarts of each resource on this node that are not forgotten yet. */
+  readonly restarts: Map<ResourceId, Restarts>;
   /** Of addresses, by other programs. Only engine/resources/removed-addresses.ts changes it. */
   removals?: {timesMs: readonly number[]; failed: number; readonly seenUp: Set<ResourceId>};
   /** The other node that ran the service when the standby resources were last checked. */
@@ -206,6 +207,27 @@ export interface ServiceRuntime {
    * operator has stopped it.
    */
   autostarted: boolean;
+}
+
+/** What the checks of a resource have found since it was last stopped or restarted. */
+export interface Checked {
+  /** When the last answer came. */
+  readonly atMs: number;
+  /** Failed checks in a row. */
+  readonly failures: number;
+  readonly wasUp: boolean;
+  /** True while a slow check goes on. */
+  readonly isPending?: boolean;
+}
+
+export interface Restarts {
+  readonly count: number;
+  /** When the last one began. */
+  readonly atMs: number;
+  /** False for the first starts of a standby resource. */
+  readonly hasFailed: boolean;
+  /** Since when checks find it up. Absent until one does. */
+  readonly wellSinceMs?: number | undefined;
 }
 
 /** The start or stop that is in progress. */

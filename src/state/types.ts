@@ -15,6 +15,7 @@ import type {
   PlanProgress,
   PowerReport,
   ServiceProbe,
+  Round,
 } from '../failover/types.ts';
 import type {GuardOrder, GuardReport} from '../guard/types.ts';
 import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
@@ -360,6 +361,8 @@ export type Effect =
   | {
       readonly type: 'probe';
       readonly service: ServiceName;
+      /** Absent if all resources are asked. */
+      readonly round?: Round;
       readonly alone?: boolean;
       readonly record?: CopyRecord;
       readonly roles?: Roles;

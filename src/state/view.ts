@@ -4,7 +4,7 @@
  */
 
 import type {Alarm} from '../base/common/problem-codes.ts';
-import type {ServiceClass} from '../config/types.ts';
+import type {MonitorAction, ServiceClass} from '../config/types.ts';
 import type {ProofClass, Verdict} from '../judge/types.ts';
 import type {PlanProgress, ServiceProbe} from '../failover/types.ts';
 import type {GuardNews} from '../guard/types.ts';
@@ -191,6 +191,8 @@ export interface LocalInstanceView {
    * is too old to report them.
    */
   readonly faults?: readonly ResourceFaultView[];
+  /** The resources whose failures still count. Absent if there are none. */
+  readonly repairs?: readonly RepairView[];
   /**
    * How many starts in a row have failed here. Absent if the last start succeeded, or if the daemon
    * is too old to report this.
@@ -205,6 +207,19 @@ export interface LocalInstanceView {
   /** How long the current action has been running, and its time limit. */
   readonly planAgeMs: number | null;
   readonly planBudgetMs: number | null;
+}
+
+export interface RepairView {
+  readonly rid: ResourceId;
+  /** Failed checks in a row, and how many make a failure. */
+  readonly failedChecks: number;
+  readonly failedChecksMax: number;
+  readonly restarts: number;
+  readonly restartsMax: number;
+  /** What a failure leads to now. */
+  readonly next: 'restart' | MonitorAction;
+  /** In how many ms the restarts are forgotten if it stays well. Null if they are not. */
+  readonly forgetMs: number | null;
 }
 
 export interface OlderView {

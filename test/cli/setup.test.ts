@@ -81,6 +81,8 @@ describe('ha init where nothing may be written', () => {
 });
 
 describe('ha check', () => {
+  const advice = {code: 'HA_CONF_HANG_UNSEEN', severity: 'note'};
+
   test('grades, names the scenario and prints the slack of each rule', async () => {
     const place = await initialised();
     const {exit, stdout} = await place.ha(['check']);
@@ -96,7 +98,7 @@ describe('ha check', () => {
       {kind: 'plan-end', cause, data: {plan: 'web#2', kind: 'done', durationMs: 25_000}},
     ]);
     expect(JSON.parse((await place.ha(['check', '--json'])).stdout)).toMatchObject({
-      findings: [{code: 'HA_CONF_GUARD_SLOW_STOP', file: 'web.conf'}],
+      findings: [{code: 'HA_CONF_GUARD_SLOW_STOP', file: 'web.conf'}, advice],
       guarded: [{service: 'web', way: 'resets', reserveMs: 1_000, longestStopMs: 25_000}],
     });
   });
@@ -106,7 +108,7 @@ describe('ha check', () => {
     const why = 'the daemon does not run as root';
     await serve(place, healthy({guard: {...holding, noReset: why, resetFault: why}}));
     expect(JSON.parse((await place.ha(['check', '--json'])).stdout)).toMatchObject({
-      findings: [{code: 'HA_CONF_GUARD_NO_RESET'}, {code: 'HA_CONF_GUARD_UNGUARDED'}],
+      findings: [{code: 'HA_CONF_GUARD_NO_RESET'}, {code: 'HA_CONF_GUARD_UNGUARDED'}, advice],
     });
   });
 
@@ -150,7 +152,7 @@ describe('ha check', () => {
   test('as JSON gives findings, grade and rules', async () => {
     const place = await initialised();
     const {stdout} = await place.ha(['check', '--json']);
-    expect(JSON.parse(stdout)).toMatchObject({valid: true, findings: [], grade: 'C'});
+    expect(JSON.parse(stdout)).toMatchObject({valid: true, findings: [advice], grade: 'C'});
   });
 });
 

@@ -1,5 +1,6 @@
 import {describe, expect, test} from 'vitest';
 import {policyOf, type RepairPolicy} from '../../src/config/service/repair-policy.ts';
+import {hungFindings} from '../../src/operator/forecast/hung.ts';
 import {accept, parse, withDisk, type Texts} from './support.ts';
 
 const app = '[app#1]\nstart = /opt/web/up\nstop = /opt/web/down\n';
@@ -94,4 +95,28 @@ test.each<[string, string, number]>([
 ])('%j in [DEFAULT] with %j in a section is refused at line %i', (defaults, own, line) => {
   const errors = parse(files(defaults, own)).findings.filter(({severity}) => severity === 'error');
   expect(errors).toMatchObject([{file: 'web.conf', line}]);
+});
+
+const other = '[app#2]\nstart = /opt/other\nstop = /opt/other -k\ncheck = /opt/other -q';
+
+test.each<[string, string, string, number]>([
+  ['', 'start_requires = app#1', '', 7],
+  ['', 'start_requires = app#2', `${other}\nstart_requires = app#1`, 7],
+  ['', 'start_requires = app#2(up,warn)', `${other}\nstart_requires = app#1(up,warn)`, 7],
+  ['parents = web', '', '', 3],
+  ['parents = db\nchildren = db', '', '', 4],
+  ['soft_parents = db\nchildren = db', '', '', 4],
+  ['hard_affinity = db\nchildren = db', '', '', 4],
+])('the circle %j %j is refused at a line', (defaults, own, more, line) => {
+  const db = '[DEFAULT]\nnodes = node1 node2\n[fs#1]\ntype = flag\n';
+  const {findings} = parse({...files(defaults, own, more), 'db.conf': db});
+  const errors = findings.filter(({severity}) => severity === 'error');
+  expect(errors).toMatchObject([{file: 'web.conf', line}]);
+});
+
+test('one note for a service names the checks whose timeout has no effect', () => {
+  const notes = (defaults: string) =>
+    hungFindings(accept(files(defaults, 'check = /opt/web/ask', other)));
+  expect(notes('')).toMatchObject([{file: 'web.conf', severity: 'note'}]);
+  expect([notes('timeout_fails = yes'), notes('timeout_fails = no')]).toEqual([[], []]);
 });

@@ -18,7 +18,7 @@ test('a refused clear only probes, and a confirmed one resets the counters', () 
   expect(desk.state()).toBe('STOP_FAILED');
   const service = desk.engine.byName.get(web)!;
   service.takenOverAtMs = 6_000;
-  service.restarts.set(resourceId('app#1'), {count: 1, atMs: 6_000});
+  service.restarts.set(resourceId('app#1'), {hasFailed: true, count: 1, atMs: 6_000});
   const counters = () => [
     service.takenOverAtMs,
     service.restarts.size,

@@ -104,6 +104,10 @@ export class Task<Value> {
     });
   }
 
+  get hasEnded(): boolean {
+    return this.#end !== null;
+  }
+
   /** Calls `run` when the work has ended, or at once if it has. */
   onEnd(run: () => void): void {
     if (this.#end === null) this.#waiting.push(run);

@@ -5,7 +5,7 @@
 
 import {takePrecedence} from './linux/cpu-priority.ts';
 import {hardenGuard, hurryDaemon} from './linux/urgency.ts';
-import {takeTopPriority} from './niceness.ts';
+import {hurryProcess, takeTopPriority} from './niceness.ts';
 import {platform} from './platform.ts';
 
 interface Urgency {
@@ -13,6 +13,8 @@ interface Urgency {
   hurryDaemon<Loaded>(load: () => Promise<Loaded>): Promise<Loaded>;
   /** True if the daemon's session now gets more of the CPU than others. */
   takePrecedence(): boolean;
+  /** Lets a child that has just begun, and what it starts, come before ordinary work. */
+  hurryCheck(pid: number): void;
   /** Afterwards the guard must start programs only through `asOrdinary`. */
   hardenGuard(): Promise<void>;
 }
@@ -20,8 +22,14 @@ interface Urgency {
 const byNiceness: Urgency = {
   hurryDaemon: (load) => load(),
   takePrecedence: () => false,
+  hurryCheck: hurryProcess,
   hardenGuard: async () => takeTopPriority(),
 };
 
+function hurryCheck(pid: number): void {
+  hurryProcess(pid);
+  takePrecedence(`/proc/${pid}`, pid);
+}
+
 export const urgency: Urgency =
-  platform === 'linux' ? {hurryDaemon, takePrecedence, hardenGuard} : byNiceness;
+  platform === 'linux' ? {hurryDaemon, takePrecedence, hurryCheck, hardenGuard} : byNiceness;

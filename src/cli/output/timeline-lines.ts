@@ -3,6 +3,7 @@
  * and the sequence of events after one chosen fault.
  */
 
+import {hungText} from '../../operator/forecast/hung.ts';
 import type {Takeover} from '../../config/times/takeover.ts';
 import type {ServiceGrade} from '../../config/times/timeline.ts';
 import type {FaultForecast, Outcome, ServiceForecast, Span} from '../../operator/forecast/types.ts';
@@ -59,7 +60,12 @@ export function takeoverLines(takeovers: readonly Takeover[]): readonly Line[] {
 /** One line per service, one column per fault. */
 export function matrixLines(forecasts: readonly ServiceForecast[]): readonly Line[] {
   const columns = forecasts.find(({faults}) => faults.length > 0)?.faults;
-  if (columns === undefined) return [];
+  const hung = hungLines(
+    forecasts.flatMap(({service, hung: one}) =>
+      one ? `${service}: if ${one.rid} hangs: ${hungText(one)}` : [],
+    ),
+  );
+  if (columns === undefined) return hung;
   const header = ['service', ...columns.map(({fault}) => fault)].map(dim);
   const rows = forecasts.map(({service, faults}): readonly Piece[] => [
     strong(service),
@@ -70,9 +76,14 @@ export function matrixLines(forecasts: readonly ServiceForecast[]): readonly Lin
   return [
     blank,
     ...table([header, ...rows], {elastic: 0}),
+    ...hung,
     blank,
     [dim(`step by step: ha timeline ${example}`)],
   ];
+}
+
+function hungLines(texts: readonly string[]): readonly Line[] {
+  return texts.length === 0 ? [] : [blank, ...texts.flatMap((text) => paragraph(text, 0))];
 }
 
 function wordOf(outcome: Outcome): Piece {
@@ -87,6 +98,9 @@ export function forecastLines(
   const {serviceClass, proofNeeded, proof, source} = grade;
   const {service, owner, contender, faults, flex, notes = []} = forecast;
   const orders = orderLines(forecast);
+  const hung = hungLines(
+    (forecast.hung?.resources ?? []).map((one) => `If ${one.rid} hangs: ${hungText(one)}`),
+  );
   const by = grade.possible ? ` by ${source}` : ', which is not enough';
   const has = `class ${serviceClass} needs proof ${proofNeeded}, has ${proof}${by}`;
   const isFree = flex !== undefined && (contender === null || flex.target < flex.max);
@@ -100,6 +114,7 @@ export function forecastLines(
       blank,
       [`${owner} is ${alone}, so no other node can take the service over.`],
       ...orders,
+      ...hung,
     ];
   }
   const header = ['', 'what happens', contender === null ? '' : `start on ${contender}`].map(dim);
@@ -116,6 +131,7 @@ export function forecastLines(
     blank,
     ...table([header, ...rows]),
     ...orders,
+    ...hung,
     ...shown.flatMap((fault) => faultLines(fault)),
     ...more,
   ];

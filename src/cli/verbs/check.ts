@@ -3,6 +3,7 @@
  * protects the services against faults.
  */
 
+import {hungFindings} from '../../operator/forecast/hung.ts';
 import type {Inequality} from '../../config/times/inequalities.ts';
 import type {Finding} from '../../config/findings/place.ts';
 import {timeline, type Timeline} from '../../config/times/timeline.ts';
@@ -49,7 +50,8 @@ export async function check(invocation: Invocation): Promise<number> {
       ? {line: null, findings: []}
       : await assess(invocation, {config, node, weak: weakNodes}, view);
   const ofParents = config === null ? [] : await parentsNotes(config, paths.state);
-  const findings = [...loaded.findings.map(withImport), ...ofGuard, ...ofParents];
+  const advice = config === null ? [] : hungFindings(config);
+  const findings = [...loaded.findings.map(withImport), ...ofGuard, ...ofParents, ...advice];
   const all = flags['all'] === true;
   const differences = view?.differences ?? {};
   const hostIds = config === null ? [] : await poolFaults(config, node, view);

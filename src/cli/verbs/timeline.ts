@@ -3,6 +3,7 @@
 import {timeline as timelineOf} from '../../config/times/timeline.ts';
 import {forecastClone} from '../../operator/forecast/clone.ts';
 import {asKnown, caveatsOf} from '../../operator/forecast/guard-known.ts';
+import {forecastHung} from '../../operator/forecast/hung.ts';
 import {forecastService} from '../../operator/forecast/play.ts';
 import {weakWatchdogs} from '../../operator/forecast/weak-watchdogs.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -31,9 +32,10 @@ export async function timeline(invocation: Invocation): Promise<number> {
     return exitCodes.noSuch;
   }
   const services = config.services.filter((one) => name === undefined || one.name === name);
-  const forecasts = services.map((service) =>
-    (service.flex === undefined ? forecastService : forecastClone)(config, service, weak),
-  );
+  const forecasts = services.map((service) => ({
+    ...(service.flex === undefined ? forecastService : forecastClone)(config, service, weak),
+    hung: forecastHung(config, service, {hasCgroups: facts.machine.noCgroups === null}),
+  }));
   const takeovers = grade === undefined ? line.takeovers : [grade];
   const all = flags['all'] === true;
   const caveats = caveatsOf({...config, services}, facts);

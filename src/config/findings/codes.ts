@@ -302,6 +302,10 @@ const serviceCodes = {
     'A resource has no status check. ha assumes that it is up after a start and down after a stop.',
     'Write check = true, or check = COMMAND, or add a check script such as C10web to SERVICE.d.',
   ),
+  HA_CONF_HANG_UNSEEN: note(
+    'A check that times out is no failure, so a program that hangs is never replaced.',
+    'Write timeout_fails = yes in its section, or no to keep this.',
+  ),
   HA_CONF_LAUNCHERS_TWICE: error(
     'Two resources of a service would both run the scripts in SERVICE.d.',
     'Keep one of the resources.',

@@ -82,7 +82,10 @@ function faultOf({rid, states}: Condition, within: Within): readonly [string, st
     return [`requires ${rid}, but there is no such resource`, `Existing resources: ${known}.`];
   }
   const needsUp = states.every((state) => state === 'up' || state === 'stdby up');
-  if (!needsUp) return null;
+  // What has not been started is not in the state `warn` either.
+  const needsStart =
+    !within.resources[at]!.standby && states.every((state) => /up|warn/.test(state));
+  if (!needsUp && !needsStart) return null;
   if (within.resources[at]!.disabled) {
     return [
       `requires ${rid} to be up, but ${rid} is disabled`,

@@ -20,7 +20,7 @@ export interface RepairPolicy {
   /** What follows when no restart is left. A second action is for a stop that fails. */
   readonly actions: readonly [MonitorAction, ...MonitorAction[]];
   /** The key because of which that action is `none`. */
-  readonly idleBy: string | null;
+  readonly idleBy: 'on_fail' | 'optional' | 'monitor' | 'monitor_action' | null;
   /** Restarts are forgotten after this time without a failure. 0: never. */
   readonly forgetMs: number;
   /** They are forgotten this long after the last one, even if it stays down. 0: never. */
@@ -28,6 +28,13 @@ export interface RepairPolicy {
   /** True if it restarts with each resource that starts before it. */
   readonly follows: boolean;
 }
+
+export const idleTexts = {
+  on_fail: 'on_fail = ignore',
+  optional: 'optional = yes',
+  monitor: 'only other resources have monitor = yes',
+  monitor_action: 'monitor_action = none',
+} as const;
 
 type Service = Omit<ServiceConfig, 'digest'>;
 
@@ -38,11 +45,11 @@ const standbyForgetMs = 60_000;
 /** Without a resource, it is the policy of the service as a whole. */
 export function policyOf(service: Service, resource?: ResourceConfig): RepairPolicy {
   const written = {...service.repair, ...resource?.repair};
-  const {standby = false, tags = []} = resource ?? {};
+  const {standby = false} = resource ?? {};
   const usualMs = standby ? standbyForgetMs : (service.retry ?? retryDefaults).retryDelayMaxMs;
   const memoryMs = service.retry === undefined && !standby ? service.failureMemoryMs : usualMs;
   return {
-    intervalMs: tags.includes('nostatus') ? 0 : (written.checkIntervalMs ?? service.monitorMs),
+    intervalMs: resource === undefined ? service.monitorMs : intervalOf(service, resource),
     failures: written.checkFailures ?? 1,
     timeoutFails: written.timeoutFails ?? (resource !== undefined && failsLate(resource)),
     ...answerOf(service, resource),
@@ -57,6 +64,12 @@ function failsLate(resource: ResourceConfig): boolean {
   return resource.checkUrl !== undefined || traitsOf(resource).lateFails === true;
 }
 
+/** The part of the policy that each turn of the engine asks for. */
+export function intervalOf(service: Service, {repair, tags}: ResourceConfig): number {
+  if (tags.includes('nostatus')) return 0;
+  return repair?.checkIntervalMs ?? service.repair?.checkIntervalMs ?? service.monitorMs;
+}
+
 function answerOf(
   service: Service,
   resource: ResourceConfig | undefined,
@@ -65,7 +78,7 @@ function answerOf(
   const own = resource?.repair?.onFail;
   const isSpared = own === undefined && !monitor && service.resources.some((one) => one.monitor);
   const onFail = own ?? inherited(service.repair, {restart, monitor, stays: optional || isSpared});
-  if (onFail === 'ignore') return {restarts: 0, actions: ['none'], idleBy: 'on_fail = ignore'};
+  if (onFail === 'ignore') return {restarts: 0, actions: ['none'], idleBy: 'on_fail'};
   const [action = 'switch', ...fallback] = service.monitorActions;
   if (onFail === 'move' && !optional) {
     const actions = [action === 'none' ? 'switch' : action, ...fallback] as const;
@@ -73,9 +86,9 @@ function answerOf(
   }
   const most = restart ?? (optional && own === undefined ? 0 : service.restarts);
   const restarts = standby ? Math.max(standbyRestartsMin, most) : most;
-  if (optional) return {restarts, actions: ['none'], idleBy: 'optional = yes'};
-  if (isSpared) return {restarts, actions: ['none'], idleBy: 'only others have monitor = yes'};
-  const idleBy = action === 'none' ? 'monitor_action = none' : null;
+  if (optional) return {restarts, actions: ['none'], idleBy: 'optional'};
+  if (isSpared) return {restarts, actions: ['none'], idleBy: 'monitor'};
+  const idleBy = action === 'none' ? 'monitor_action' : null;
   return {restarts, actions: [action, ...fallback], idleBy};
 }
 

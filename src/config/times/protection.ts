@@ -3,6 +3,7 @@
  * way, mostly by what the judge could prove with them, and each measure that falls is a loss.
  */
 
+import {intervalOf, policyOf} from '../service/repair-policy.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {someOf} from '../../base/common/plural.ts';
 import {proofNeeded, proofRank} from '../../base/common/proof.ts';
@@ -119,24 +120,28 @@ function ofProofs(
 const only = (applies: boolean, measure: Measure): readonly Measure[] => (applies ? [measure] : []);
 
 function ofChecks(service: ServiceConfig): Measures {
-  const {monitorMs, monitorActions, track, trackChecks = [], resources} = service;
+  const {track, trackChecks = [], resources} = service;
   const leased = leasedResources(service);
   const enabled = resources.filter(({disabled}) => !disabled);
-  const isAnyNamed = resources.some(({monitor}) => monitor);
-  const isVital = ({monitor, optional}: ResourceConfig): boolean =>
-    isAnyNamed ? monitor : !optional;
+  const idleBy = (one: ResourceConfig) => policyOf(service, one).idleBy;
+  const isVital = (one: ResourceConfig): boolean => [null, 'monitor_action'].includes(idleBy(one));
+  const isChecked = (one: ResourceConfig): boolean => intervalOf(service, one) > 0;
+  const hasChecks = enabled.some(isChecked);
   return measures([
-    ['nothing checks it while it runs', monitorMs > 0],
-    ['a failed check has no effect', monitorActions[0] !== 'none'],
+    ['nothing checks it while it runs', hasChecks],
+    ['a failed check has no effect', service.monitorActions[0] !== 'none'],
     ['it does not follow its clients', track !== undefined],
     ['a [track#N] check is gone', trackChecks.length],
-    ...enabled.map((one): Measure => [`${one.rid} has no check`, hasCheck(one)]),
+    ...enabled.map((one): Measure => [
+      `${one.rid} has no check`,
+      hasCheck(one) && (isChecked(one) || !hasChecks),
+    ]),
     ...enabled.map((one): Measure => [`a failure of ${one.rid} moves nothing`, isVital(one)]),
     ...leased.map((one): Measure => [`the guard can not end ${one.rid}`, reachOf(one) !== 'never']),
   ]);
 }
 
-function hasCheck(resource: ResourceConfig): boolean {
+export function hasCheck(resource: ResourceConfig): boolean {
   if (resource.checkUrl !== undefined) return true;
   if ('check' in resource) return resource.check !== null;
   return !('probe' in resource) || resource.probe !== 'none';

@@ -24,6 +24,7 @@ import {lastLine, printable, quotedOutput} from '../../base/host/output.ts';
 import {recentChecks} from '../../base/host/recent-checks.ts';
 import {run, type RunResult} from '../../base/host/run.ts';
 import {launchFault} from '../../base/host/run-as.ts';
+import {urgency} from '../../base/os/urgency.ts';
 import {isTracked, type ResourceGroups, type Role} from './resource-groups.ts';
 import {copyVariables} from './script-copy.ts';
 import {instanceOf, type Roles} from '../../base/common/roles.ts';
@@ -265,6 +266,7 @@ async function runEntered(
     environment: {...environmentOf(order), ...mark},
     onSpawn: (pid) => {
       record?.spawned(pid);
+      if (order.context.urgent === true) urgency.hurryCheck(pid);
       order.onSpawn?.(pid);
     },
     ...(group !== null && {group}),

@@ -7,7 +7,6 @@
 import type {OutcomeCode} from '../../failover/outcome-codes.ts';
 import type {ProbeOutcome} from '../../failover/types.ts';
 import {codeOf, sentence, type Ran} from './outcome.ts';
-import type {RunResult} from '../../base/host/run.ts';
 
 /**
  * How exit codes are interpreted:
@@ -71,8 +70,10 @@ export function verdictByCodes(
 }
 
 /** The result of a probe whose command has no exit code. */
-export function unanswered(result: RunResult, text: string): ProbeOutcome {
+export function unanswered(result: Ran, text: string): ProbeOutcome {
   const outcome = answer('unknown', text, codeOf(result));
+  const hadTime = result.began && result.durationMs >= result.limitMs / 2;
+  if (result.kind === 'timed-out' && !hadTime) return {...outcome, waited: true};
   return result.missing === true ? {...outcome, missing: true} : outcome;
 }
 

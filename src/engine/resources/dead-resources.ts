@@ -3,6 +3,11 @@
 import {countsAtAll} from '../../failover/merge-probes.ts';
 import type {ResourceProbe, ServiceProbe} from '../../failover/types.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
+import type {ResourceId} from '../../base/common/ids.ts';
+import {policyOf, type RepairPolicy} from '../../config/service/repair-policy.ts';
+import {thingsOf} from '../../drivers/things.ts';
+import {itemOf} from '../inventory/items.ts';
+import {isRunning} from '../service/check-times.ts';
 import {isRetired} from '../../config/service/as-started.ts';
 
 /** True if the resource must be repaired: it is down, or it reports that it is broken. */
@@ -23,8 +28,30 @@ export function isUnfit(probe: ResourceProbe): boolean {
 /** The failed resources, without those that an operator has stopped or taken out of the file. */
 export function deadIn(service: ServiceRuntime, probe: ServiceProbe): readonly ResourceProbe[] {
   return probe.resources.filter(
-    (one) => (isDead(one) || isUnfit(one)) && isWanted(service, one.rid),
+    (one) =>
+      (isDead(one) || isUnfit(one)) && isWanted(service, one.rid) && !isExcused(service, one.rid),
   );
+}
+
+export function policyFor({config}: ServiceRuntime, rid: ResourceId): RepairPolicy {
+  return policyOf(
+    config,
+    config.resources.find((one) => one.rid === rid),
+  );
+}
+
+/** True if too few checks in a row have failed. What has never run does not wait for more. */
+export function isExcused(service: ServiceRuntime, rid: ResourceId): boolean {
+  const {failures = 0, wasUp = false} = service.checks.get(rid) ?? {};
+  const hasRun = wasUp || (isRunning(service) && !isNew(service, rid));
+  return hasRun && Math.max(1, failures) < policyFor(service, rid).failures;
+}
+
+/** True for a section that was added to the running service. Its first start is no restart. */
+export function isNew(service: ServiceRuntime, rid: ResourceId): boolean {
+  const resource = service.config.resources.find((one) => one.rid === rid);
+  const holds = resource?.starts === true && !resource.standby && !resource.neutral;
+  return holds && itemOf(service, rid) === undefined && thingsOf(resource, {}).length > 0;
 }
 
 export function isWanted({held, config}: ServiceRuntime, rid: ResourceProbe['rid']): boolean {

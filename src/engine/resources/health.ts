@@ -4,19 +4,18 @@
  * fault becomes an alarm. This file does not start or stop anything. repair.ts does.
  */
 
-import type {ResourceConfig} from '../../config/types.ts';
 import {countsAtAll} from '../../failover/merge-probes.ts';
 import type {ResourceProbe, ServiceProbe} from '../../failover/types.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 import {claimsToRun} from '../../state/claims.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {FaultKind, ResourceFault, ServiceRuntime} from '../../state/service.ts';
-import {isDead, isUnfit, isWanted} from './dead-resources.ts';
+import {isDead, isExcused, isUnfit, isWanted, policyFor} from './dead-resources.ts';
 import type {Engine} from '../../state/state.ts';
 
 /**
  * An alarm is raised after this many consecutive probes without a clear result, over at least two
- * monitor intervals. So a single late result causes no alarm.
+ * of its intervals. So a single late result causes no alarm.
  */
 export const unansweredLooks = 3;
 
@@ -27,17 +26,17 @@ export const unansweredLooks = 3;
 export function noteHealth(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
   // The service is being repaired or stopped. The next probe shows the result.
   if (service.plan !== null || service.side?.purpose === 'address') return;
-  const configs = new Map(service.config.resources.map((one) => [one.rid, one]));
   service.faults = probe.resources.flatMap((seen) => {
     const kind = kindOf(service, seen) ?? strayKind(engine, service, seen);
     if (kind === null) return [];
     const {rid, detail, removal} = seen;
     const known = service.faults.find((one) => one.rid === rid && one.kind === kind);
     const sinceMs = known?.sinceMs ?? engine.nowMs;
-    const looks = (known?.looks ?? 0) + 1;
+    const isFresh = service.checks.get(rid)?.atMs === engine.nowMs;
+    const looks = (known?.looks ?? 0) + (isFresh ? 1 : 0);
     const way = removal === undefined ? {} : {removal};
     const fault = {rid, kind, detail, sinceMs, looks, ...way};
-    return [{...fault, severity: severityOf(engine, service, {fault, config: configs.get(rid)})}];
+    return [{...fault, severity: severityOf(engine, service, fault)}];
   });
 }
 
@@ -82,22 +81,18 @@ function runsElsewhere({peers}: Engine, service: ServiceRuntime): boolean {
 function severityOf(
   engine: Engine,
   service: ServiceRuntime,
-  {
-    fault,
-    config,
-  }: {
-    readonly fault: Omit<ResourceFault, 'severity'>;
-    readonly config: ResourceConfig | undefined;
-  },
+  fault: Omit<ResourceFault, 'severity'>,
 ): ResourceFault['severity'] {
-  const {kind, looks, sinceMs} = fault;
+  const {rid, kind, looks, sinceMs} = fault;
   if (kind === 'stray') return runsElsewhere(engine, service) ? 'critical' : 'warning';
   const {freeze} = service;
-  const {monitorMs} = service.config;
-  const isLasting = looks >= unansweredLooks && engine.nowMs - sinceMs >= 2 * monitorMs;
+  const {intervalMs, idleBy} = policyFor(service, rid);
+  const isLasting = looks >= unansweredLooks && engine.nowMs - sinceMs >= 2 * intervalMs;
   if (kind === 'unknown' && !isLasting) return 'note';
+  const isLost = service.probe?.resources.some((one) => one.rid === rid && one.lost) === true;
+  if (kind === 'broken' && !isLost && isExcused(service, rid)) return 'note';
   // The operator who froze the service looks after it. But a freeze is no order to be down.
   const isFrozen = (freeze ?? engine.facts.frozen ?? engine.facts.clusterFrozen) !== null;
   const isMild = kind === 'impaired' || (isFrozen && kind !== 'broken');
-  return isMild || config?.optional === true ? 'warning' : 'critical';
+  return isMild || idleBy === 'optional' ? 'warning' : 'critical';
 }

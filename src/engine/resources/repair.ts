@@ -1,8 +1,6 @@
 /**
- * Repairs a running service if one of its resources is down or broken. The resource is restarted on
- * this node, up to the configured number of times. If it fails again after that, `monitor_action`
- * says what happens, for example a move to another node. The restarts are counted from zero again
- * after some time, and after each start of the service.
+ * Repairs a running service if one of its resources has failed. The policy of the resource says how
+ * often it is restarted on this node, and what follows then, for example a move to another node.
  */
 
 import {isClusterWide, rivalriesOf} from '../../config/service/rivals.ts';
@@ -16,13 +14,14 @@ import {cause, notice, persistChanged} from '../../state/emit.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {sendEvent, askPermit} from '../service/machine.ts';
 import {isCandidate} from '../placement/candidates.ts';
+import {isRunning} from '../service/check-times.ts';
 import {withdrawStart} from '../service/orders.ts';
 import {startPlan} from '../service/plans.ts';
 import {dateOf, type Engine} from '../../state/state.ts';
 import {endNode} from '../proof/watchdog.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {isUnfit, deadIn} from './dead-resources.ts';
+import {isNew, isUnfit, deadIn, policyFor} from './dead-resources.ts';
 import {setFreeze} from '../../ownership/epoch.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
 import {no} from '../../ownership/refusal.ts';
@@ -30,8 +29,8 @@ import {hasRoles} from '../../base/common/roles.ts';
 import {lacksCopy} from '../service/copy-record.ts';
 import {readyOn} from '../placement/ready-nodes.ts';
 import {heldThing} from '../../ownership/things-free.ts';
-import {itemOf} from '../inventory/items.ts';
-import {thingsOf} from '../../drivers/things.ts';
+import {idleTexts, type RepairPolicy} from '../../config/service/repair-policy.ts';
+import {followersOf} from '../../failover/plan.ts';
 
 /**
  * How many times the resource may still be restarted here, and when the next restart is allowed.
@@ -40,13 +39,17 @@ export function restartsOf(
   engine: Engine,
   service: ServiceRuntime,
   rid: ResourceId,
-): Pick<Dead, 'left' | 'dueMs'> {
+): Pick<Dead, 'policy' | 'count' | 'left' | 'dueMs'> {
   return deadOne(engine, service, rid);
 }
 
 export function countRestart(engine: Engine, service: ServiceRuntime, rid: ResourceId): void {
-  const {count} = countOf(engine, service, rid);
-  service.restarts.set(rid, {count: count + 1, atMs: engine.nowMs});
+  const {count} = deadOne(engine, service, rid);
+  const known = service.checks.get(rid);
+  const hasFailed =
+    isRunning(service) || known?.wasUp === true || service.restarts.get(rid)?.hasFailed === true;
+  service.restarts.set(rid, {count: count + 1, atMs: engine.nowMs, hasFailed});
+  if (known !== undefined) service.checks.set(rid, {...known, failures: 0, wasUp: false});
 }
 
 /**
@@ -54,13 +57,12 @@ export function countRestart(engine: Engine, service: ServiceRuntime, rid: Resou
  * service is probed at this interval (in ms).
  */
 const otherMs = 5_000;
-/** A standby resource may be restarted at least this many times, whatever is configured. */
-const standbyRestartsMin = 2;
 
 interface Dead {
   readonly rid: ResourceId;
-  readonly optional: boolean;
-  readonly monitor: boolean;
+  readonly policy: RepairPolicy;
+  /** The restarts that it has had, and those that are left. */
+  readonly count: number;
   readonly left: number;
   /** The time when the resource may be restarted again. */
   readonly dueMs: number;
@@ -107,16 +109,27 @@ export function onResourceDown(engine: Engine, service: ServiceRuntime, probe: S
     return waitFor(engine, service, cause('thing-held', `${detail}; ${held.cause.detail}`));
   }
   const dead = deadOf(engine, service, probe);
-  const given = dead.filter(({optional, left}) => !optional && left === 0);
+  const spent = dead.filter(({left}) => left === 0);
+  const given = spent.filter(({policy}) => policy.idleBy === null);
   if (given.length > 0) {
+    const [action, fallback = null] = given[0]!.policy.actions;
     if (given.every(({unfit}) => unfit === true) && heirOf(engine, service) === undefined) {
       const text = `${detail}; the service continues to run, because no other node can run it`;
       waitFor(engine, service, cause('monitor-none', text));
-    } else giveUpOn(engine, service, {given, detail});
+    } else takeAction(engine, service, {action, fallback, detail});
     return;
   }
   const tried = dead.filter(({left}) => left > 0);
-  if (tried.length > 0) restart(engine, service, {tried, probe, detail});
+  const idleBy = spent.find(({policy}) => isNeeded(policy))?.policy.idleBy;
+  // A restart that fails would move the service, and so would one on storage that does not work.
+  const isStuck = spent.some(
+    ({unfit, policy}) => policy.idleBy === 'monitor_action' || (unfit && isNeeded(policy)),
+  );
+  if (tried.length > 0 && !isStuck) restart(engine, service, {tried, probe, detail});
+  else if (idleBy != null) {
+    const text = `${detail}; ${idleTexts[idleBy]}`;
+    waitFor(engine, service, cause('monitor-none', text));
+  }
 }
 
 interface Failure {
@@ -144,17 +157,25 @@ function restart(engine: Engine, service: ServiceRuntime, failure: Failure): voi
   if (isUnproven && (isDoubted || request.over.length > 0)) {
     const why = cause('resource-failed', `${detail}; ${foundText}`);
     sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
-  } else if (isTakenByRival(engine, request) && tried.some(({optional}) => !optional)) {
+  } else if (isTakenByRival(engine, request) && tried.some(({policy}) => isNeeded(policy))) {
     const why = cause('claimed-twice', `${detail}; ${request.refusal!.cause.detail}`);
     sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
   } else if (answered.ok) {
     service.waiting = null;
+    const extent = extentOf(service, tried);
     for (const {rid} of tried) if (!isNew(service, rid)) countRestart(engine, service, rid);
     const left = Math.min(...tried.map((one) => one.left - 1));
-    const why = cause('restarting-resource', `${detail}; ${left} restarts left`);
+    const along = extent.followers.length === 0 ? '' : `; with it: ${extent.followers.join(', ')}`;
+    const why = cause('restarting-resource', `${detail}; ${left} restarts left${along}`);
     notice(engine, 'warning', service, why);
     const patient = heirOf(engine, service) === undefined;
-    startPlan(engine, service, {type: 'start', cause: why, permit: answered.permit, patient});
+    startPlan(engine, service, {
+      type: 'start',
+      cause: why,
+      permit: answered.permit,
+      patient,
+      ...extent,
+    });
   } else {
     const doubt = isDoubted ? `${foundText}; not restarted: ` : '';
     waitFor(
@@ -167,6 +188,31 @@ function restart(engine: Engine, service: ServiceRuntime, failure: Failure): voi
     if (isEarly) service.waitUntilMs = againMs;
     service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, againMs);
   }
+}
+
+const isNeeded = ({idleBy}: RepairPolicy): boolean => idleBy !== 'optional';
+
+/**
+ * A restart also starts whatever else it finds down. It spares the resources whose own policy
+ * decides: those that are slow to answer, and those that have failed and are not to be restarted.
+ */
+function extentOf(
+  service: ServiceRuntime,
+  tried: readonly Dead[],
+): Record<'followers' | 'spared', readonly ResourceId[]> {
+  const rids = tried.map(({rid}) => rid);
+  const followers = followersOf(
+    service.config,
+    rids.filter((rid) => !isNew(service, rid)),
+  )
+    .map(({rid}) => rid)
+    .filter((rid) => !service.held.has(rid));
+  const spared = (service.probe?.resources ?? []).filter(({rid, code}) => {
+    if (rids.includes(rid) || followers.includes(rid)) return false;
+    const {failures = 0, isPending = false} = service.checks.get(rid) ?? {};
+    return isPending || code === 'timed-out' || (failures > 0 && isNeeded(policyFor(service, rid)));
+  });
+  return {followers, spared: spared.map(({rid}) => rid)};
 }
 
 /** If it waited instead, two broken rivals would wait for each other. */
@@ -194,58 +240,14 @@ function deadOf(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): r
   });
 }
 
-function deadOne(engine: Engine, service: ServiceRuntime, rid: ResourceId): Dead {
-  const resource = service.config.resources.find((one) => one.rid === rid);
-  const {optional = false, monitor = false, restartDelayMs = 0, standby = false} = resource ?? {};
-  const {count, atMs} = countOf(engine, service, rid);
-  const written = resource?.restart ?? (optional ? 0 : service.config.restarts);
-  const most = standby ? Math.max(standbyRestartsMin, written) : written;
-  const dueMs = count === 0 ? engine.nowMs : atMs + restartDelayMs;
-  const least = !optional && isNew(service, rid) ? 1 : 0;
-  return {rid, optional, monitor, left: Math.max(least, most - count), dueMs};
-}
-
-/** True for a section that was added to the running service. Its first start is no restart. */
-function isNew(service: ServiceRuntime, rid: ResourceId): boolean {
-  const resource = service.config.resources.find((one) => one.rid === rid);
-  const holds = resource?.starts === true && !resource.standby && !resource.neutral;
-  return holds && itemOf(service, rid) === undefined && thingsOf(resource, {}).length > 0;
-}
-
-/**
- * Returns how many times the resource was restarted, and the time of the last restart. The count is
- * reset once the time `failure_memory` has passed without a restart. With `failure_memory = 0`,
- * only the next start of the service resets it.
- */
-function countOf(
-  engine: Engine,
-  service: ServiceRuntime,
-  rid: ResourceId,
-): {readonly count: number; readonly atMs: number} {
-  const known = service.restarts.get(rid) ?? {count: 0, atMs: 0};
-  const memoryMs = service.config.failureMemoryMs;
-  const isForgotten = memoryMs > 0 && engine.nowMs - known.atMs >= memoryMs;
-  return isForgotten ? {count: 0, atMs: 0} : known;
-}
-
-/**
- * Runs the service's `monitor_action`. `given` lists the failed resources that have no restarts
- * left. If the service has resources with `monitor = yes`, the action runs only if one of those
- * resources is in `given`.
- */
-function giveUpOn(
-  engine: Engine,
-  service: ServiceRuntime,
-  {given, detail}: {readonly given: readonly Dead[]; readonly detail: string},
-): void {
-  const isWatched = service.config.resources.some((one) => one.monitor);
-  if (isWatched && given.every(({monitor}) => !monitor)) {
-    const text = `${detail}; no action is taken, because no failed resource has monitor = yes`;
-    waitFor(engine, service, cause('monitor-none', text));
-    return;
-  }
-  const [action = 'switch', fallback = null] = service.config.monitorActions;
-  takeAction(engine, service, {action, fallback, detail});
+function deadOne({nowMs}: Engine, service: ServiceRuntime, rid: ResourceId): Dead {
+  const policy = policyFor(service, rid);
+  const known = service.restarts.get(rid);
+  const hasExpired = policy.expireMs > 0 && nowMs - (known?.atMs ?? 0) >= policy.expireMs;
+  const count = known === undefined || hasExpired ? 0 : known.count;
+  const dueMs = count === 0 ? nowMs : known!.atMs + policy.delayMs;
+  const least = isNeeded(policy) && isNew(service, rid) ? 1 : 0;
+  return {rid, policy, count, left: Math.max(least, policy.restarts - count), dueMs};
 }
 
 function takeAction(
@@ -257,10 +259,9 @@ function takeAction(
     detail,
   }: {action: MonitorAction; fallback: MonitorAction | null; detail: string},
 ): void {
-  const because = (reason: ReasonCode, text = detail): Cause => cause(reason, text);
+  const because = (reason: ReasonCode): Cause => cause(reason, detail);
   switch (action) {
     case 'none':
-      waitFor(engine, service, because('monitor-none', `${detail}; monitor_action = none`));
       return;
     case 'switch':
       service.fallback = fallback;

@@ -11,7 +11,7 @@ import type {HaError} from '../../base/common/result.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {persistChanged, record, reply} from '../../state/emit.ts';
 import {wasStartedHere} from '../service/owed-stop.ts';
-import {lookAnew, runPlan} from '../service/plans.ts';
+import {hungIn, lookAnew, runPlan} from '../service/plans.ts';
 import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import type {Answer} from '../../state/types.ts';
@@ -28,6 +28,8 @@ export interface SideOrder extends Pick<SidePlan, 'kind' | 'purpose' | 'rids' | 
    * marks the local replica as outdated.
    */
   readonly stale?: boolean;
+  /** Only for a start: those of `rids` that are stopped before it. */
+  readonly followers?: readonly ResourceId[];
 }
 
 /**
@@ -40,7 +42,7 @@ export function beginSide(
   service: ServiceRuntime,
   order: SideOrder,
 ): HaError | null {
-  const {why, permit, stale = false, ...side} = order;
+  const {why, permit, stale = false, followers = [], ...side} = order;
   service.planCount += 1;
   prepareItems(engine, service);
   const built = buildPlan(service.config, {
@@ -51,6 +53,8 @@ export function beginSide(
     within: true,
     force: true,
     stale,
+    followers,
+    hung: hungIn(service),
     resumes: side.purpose === 'resume',
     patient: side.purpose === 'address',
     ...toldRoles(engine, service),

@@ -17,15 +17,13 @@ import {countRestart, restartsOf} from './repair.ts';
 import {beginSide, closeOrder, endSide, standbyOf} from './resource-plans.ts';
 import type {Engine} from '../../state/state.ts';
 import {isAlive} from '../../state/peer.ts';
-import {isDead, isWanted} from './dead-resources.ts';
+import {isDead, isExcused, isWanted, policyFor} from './dead-resources.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {askPermit} from '../service/machine.ts';
+import {followersOf} from '../../failover/plan.ts';
 import {pauseAfter} from '../service/retry-pace.ts';
-
-/** Once a standby resource has stayed up for this many ms, its count of start attempts is reset. */
-const wellMs = 60_000;
 
 /**
  * Starts the standby resources that are down, for a service that does not run here. After an action
@@ -40,13 +38,20 @@ export function keepStandby(engine: Engine, service: ServiceRuntime): void {
   const due: ResourceId[] = [];
   for (const one of probe.resources) {
     if (!standby.includes(one.rid) || !isWanted(service, one.rid)) continue;
-    if (one.state === 'up') forgetOld(engine, service, one.rid);
-    if (!isDead(one)) continue;
+    if (!isDead(one) || isExcused(service, one.rid) || isIgnored(service, one.rid)) continue;
     const dueMs = nextTryMs(engine, service, one.rid);
     if (dueMs <= engine.nowMs) due.push(one.rid);
     else service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, dueMs);
   }
   if (due.length > 0) startStandby(engine, service, due);
+}
+
+const wasUp = ({checks}: ServiceRuntime, rid: ResourceId): boolean =>
+  checks.get(rid)?.wasUp === true;
+
+/** A first start is no repair. */
+function isIgnored(service: ServiceRuntime, rid: ResourceId): boolean {
+  return wasUp(service, rid) && policyFor(service, rid).idleBy === 'on_fail';
 }
 
 function nextTryMs(engine: Engine, service: ServiceRuntime, rid: ResourceId): number {
@@ -77,18 +82,25 @@ function followActive(
   service.activePeer = name;
 }
 
-function startStandby(engine: Engine, service: ServiceRuntime, rids: readonly ResourceId[]): void {
+function startStandby(engine: Engine, service: ServiceRuntime, due: readonly ResourceId[]): void {
   const answered = askPermit(
     'start.standby',
     new StartRequest(engine, service, new Reading(engine)),
   );
   if (!answered.ok) return;
-  for (const rid of rids) countRestart(engine, service, rid);
+  const followers = followersOf(
+    service.config,
+    due.filter((rid) => wasUp(service, rid)),
+  )
+    .filter(({rid, standby}) => standby && isWanted(service, rid))
+    .map(({rid}) => rid);
+  const rids = [...new Set([...due, ...followers])];
+  for (const rid of due) countRestart(engine, service, rid);
   const text = `starting ${rids.join(', ')}, because standby resources must be up on every node`;
   const why = cause('standby-started', text);
   notice(engine, 'info', service, why);
   const order = {kind: 'start', purpose: 'standby', rids, order: null, next: null, why} as const;
-  const error = beginSide(engine, service, {...order, permit: answered.permit});
+  const error = beginSide(engine, service, {...order, followers, permit: answered.permit});
   if (error !== null) notice(engine, 'alarm', service, cause('standby-failed', error.message));
 }
 
@@ -168,9 +180,4 @@ export function standbyEnded(
     `${rids} --node ${engine.node}`;
   const detail = `${outcome.detail}${isOver && side.kind === 'start' ? hint : ''}`;
   notice(engine, isOver ? 'alarm' : 'warning', service, cause('standby-failed', detail));
-}
-
-function forgetOld(engine: Engine, {restarts}: ServiceRuntime, rid: ResourceId): void {
-  const known = restarts.get(rid);
-  if (known !== undefined && engine.nowMs - known.atMs >= wellMs) restarts.delete(rid);
 }

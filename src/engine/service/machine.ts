@@ -11,6 +11,7 @@ import type {ServiceEvent, ServiceIntent, PermitScope, Proposal} from '../../fsm
 import {activeStates, type Cause, type ServiceState} from '../../base/common/words.ts';
 import {announceService, isDown} from '../../state/claims.ts';
 import {cause, notice, persistChanged, recordTransition} from '../../state/emit.ts';
+import {nextCheckMs} from './check-times.ts';
 import {beginStop} from './children-first.ts';
 import {noteRetry} from './failed-start.ts';
 import {withdrawStart} from './orders.ts';
@@ -114,7 +115,10 @@ function enter(
   change: {readonly from: ServiceState; readonly to: ServiceState; readonly cause: Cause},
 ): void {
   const {from, to} = change;
+  // A stop may wait for the children, and the service is probed meanwhile.
+  const checkMs = Math.min(nextCheckMs(service), service.nextProbeMs ?? Infinity);
   followMachine(service);
+  if (checkMs < Infinity) service.nextProbeMs = checkMs;
   service.sinceMs = engine.nowMs;
   // When a failed start has been rolled back (STOPPING to START_FAILED), keep the earlier cause.
   // That cause tells the operator why the start failed.
@@ -158,7 +162,7 @@ function enter(
     // report a stop) does not begin such a wait.
     if (service.startGrounds.proof !== 'P4') service.takenOverAtMs = engine.nowMs;
   }
-  if (to === 'STARTED' || to === 'FROZEN_START') service.nextProbeMs = nextProbe(engine, service);
+  if (to === 'STARTED' || to === 'FROZEN_START') service.nextProbeMs = null;
 }
 
 /**
@@ -228,8 +232,4 @@ function replaceBroken(engine: Engine, service: ServiceRuntime): boolean {
   recordTransition(engine, service, {from, to: 'UNKNOWN', cause: why});
   announceService(engine, service);
   return true;
-}
-
-export function nextProbe(engine: Engine, service: ServiceRuntime): number | null {
-  return service.config.monitorMs === 0 ? null : engine.nowMs + service.config.monitorMs;
 }

@@ -5,7 +5,8 @@
 
 import {buildPlan, type PlanIntent} from '../../failover/plan.ts';
 import {groundsOf} from '../../failover/grounds.ts';
-import type {ActionPlan} from '../../failover/types.ts';
+import type {ResourceId} from '../../base/common/ids.ts';
+import type {ActionPlan, Round} from '../../failover/types.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {cause, persistChanged, record} from '../../state/emit.ts';
 import type {Engine} from '../../state/state.ts';
@@ -24,6 +25,9 @@ type Action =
       readonly cause: Cause;
       readonly permit: Permit;
       readonly patient?: boolean;
+      /** For a repair: what is stopped before it, and what it leaves as it is. */
+      readonly followers?: readonly ResourceId[];
+      readonly spared?: readonly ResourceId[];
     }
   | {readonly type: 'stop'; readonly cause: Cause; readonly permit?: undefined};
 
@@ -53,7 +57,8 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
     ...(intent.type === 'start' && intent.patient === true ? {patient: true} : {}),
     whole: !repair,
     ranHere: (repair || intent.type === 'stop') && wasStartedHere(engine, service),
-    ...extentOf(engine, service, {kind: intent.type, repair}),
+    hung: hungIn(service),
+    ...extentOf(engine, service, intent),
   });
   if (!built.ok) {
     const why = cause('plan-impossible', built.error.message);
@@ -98,18 +103,27 @@ function isForced(service: ServiceRuntime, {type}: Action, repair: boolean): boo
 function extentOf(
   engine: Engine,
   service: ServiceRuntime,
-  {kind, repair}: {readonly kind: 'start' | 'stop'; readonly repair: boolean},
-): Pick<PlanIntent, 'rids' | 'force'> {
-  if (kind === 'stop') return extentOfStop(engine, service);
+  intent: Action,
+): Pick<PlanIntent, 'rids' | 'force' | 'followers'> {
+  if (intent.type === 'stop') return extentOfStop(engine, service);
+  const {followers = [], spared = []} = intent;
   const {held, config} = service;
   const all = config.resources.filter(({starts}) => starts).map(({rid}) => rid);
-  if (!repair) {
+  if (intent.permit.scope !== 'repair') {
     held.clear();
     const {part} = service.ordered;
     const left = part === null ? [] : all.filter((rid) => !part.has(rid));
     for (const rid of left) held.add(rid);
   }
-  return held.size === 0 ? {} : {rids: new Set(all.filter((rid) => !held.has(rid)))};
+  const rids = new Set(all.filter((rid) => !held.has(rid) && !spared.includes(rid)));
+  return held.size + spared.length === 0 ? {followers} : {followers, rids};
+}
+
+/** The resources that have failed by not answering. */
+export function hungIn({probe, checks}: ServiceRuntime): readonly ResourceId[] {
+  return (probe?.resources ?? [])
+    .filter(({rid, late, broken}) => late && broken && checks.has(rid))
+    .map(({rid}) => rid);
 }
 
 /** A restart includes the promotable instances, but no other standby resources. */
@@ -136,6 +150,9 @@ export function runPlan(
 ): void {
   assert(plan.kind === 'stop' || permit !== undefined, 'a start without a permit');
   permit?.spend(plan);
+  const ends = plan.kind === 'stop' ? plan.steps : (plan.stopsFirst ?? []);
+  for (const {rid} of [...ends, ...plan.steps.filter(({hangs}) => hangs)])
+    service.checks.delete(rid);
   record(engine, {
     kind: 'plan',
     service: service.config.name,
@@ -145,7 +162,9 @@ export function runPlan(
       kind: plan.kind,
       epoch: plan.epoch,
       ...groundsOf(plan),
-      steps: plan.steps.map((step) => `${step.action} ${step.rid}`),
+      steps: [...(plan.stopsFirst ?? []), ...plan.steps].map(
+        (step) => `${step.action} ${step.rid}`,
+      ),
       budgetMs: plan.budgetMs,
       ...data,
     },
@@ -173,18 +192,20 @@ export function abortPlan(engine: Engine, service: ServiceRuntime): void {
   engine.out.push({type: 'abort-plan', plan: plan.id, service: service.config.name});
 }
 
-/** Starts a probe unless one is running. */
-export function requestProbe(engine: Engine, service: ServiceRuntime): void {
+/** Starts a probe unless one is running. Without a round, it asks all resources. */
+export function requestProbe(engine: Engine, service: ServiceRuntime, round?: Round): void {
+  service.wantsAll = service.probing;
   // No probe is useful while an action of the previous daemon may still run.
   if (service.probing || service.leftover !== null) return;
   // A frozen program answers no check.
   if (service.lease.suspension !== null) return;
   service.probing = true;
   // The result of this probe determines the time of the next one.
-  service.nextProbeMs = null;
+  if (round === undefined) service.nextProbeMs = null;
   engine.out.push({
     type: 'probe',
     service: service.config.name,
+    ...(round && {round}),
     ...toldRecord(engine, service),
     ...toldRoles(engine, service),
   });

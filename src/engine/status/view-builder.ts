@@ -1,5 +1,6 @@
 /** Creates the status data of the engine (view.ts). */
 
+import {repairViews} from './repair-view.ts';
 import {isUpState, placementSummary} from '../placement/relations.ts';
 import {standingViews} from './alarms.ts';
 import {pingView} from '../proof/ping.ts';
@@ -303,6 +304,7 @@ function localView(engine: Engine, service: ServiceRuntime): LocalInstanceView {
   const {probe} = service;
   const plan = service.plan ?? service.side;
   const older = olderViews(engine, service);
+  const repairs = repairViews(engine, service);
   const untilMs = service.waiting === null ? service.reach.dueMs : service.waitUntilMs;
   return {
     cause: service.cause,
@@ -319,6 +321,7 @@ function localView(engine: Engine, service: ServiceRuntime): LocalInstanceView {
     verified: probe?.verifiable ?? false,
     progress: service.progress,
     ...(service.faults.length === 0 ? {} : {faults: faultViews(engine, service)}),
+    ...(repairs.length > 0 && {repairs}),
     ...triesView(service),
     held: [...service.held],
     ...(older.length > 0 && {older}),

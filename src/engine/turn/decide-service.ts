@@ -49,6 +49,7 @@ import {tendRestoring} from '../resources/removed-addresses.ts';
 import {tendBid} from '../readiness/bid.ts';
 import {isBarredOn} from '../placement/ready-nodes.ts';
 import {awaitClients} from '../placement/reach.ts';
+import {nextCheckMs} from '../service/check-times.ts';
 import {tendRecord} from '../service/copy-record.ts';
 
 export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading): void {
@@ -257,6 +258,7 @@ export function serviceDueMs(engine: Engine, service: ServiceRuntime, rights: Ri
   const due = Math.min(
     service.waitUntilMs ?? Infinity,
     service.nextProbeMs ?? Infinity,
+    nextCheckMs(service),
     service.handUntilMs ?? Infinity,
     service.relativesDueMs ?? Infinity,
     service.reach.dueMs ?? Infinity,

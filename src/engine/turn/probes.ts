@@ -9,7 +9,7 @@
  */
 
 import {isDisasterNode} from '../../config/times/sites.ts';
-import {countsAtAll, isUnproven, mergeProbes} from '../../failover/merge-probes.ts';
+import {countsAtAll, isUnproven} from '../../failover/merge-probes.ts';
 import type {ResourceProbe, ServiceProbe} from '../../failover/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {awaitsCopy, endCut, noteReports, tendRecord} from '../service/copy-record.ts';
@@ -18,7 +18,9 @@ import {Reading} from '../../ownership/evidence.ts';
 import {noteHealth} from '../resources/health.ts';
 import {mustTakeDown} from '../service/leftovers.ts';
 import {noteLooked} from '../service/probe-freshness.ts';
-import {nextProbe, ranHere, sendEvent} from '../service/machine.ts';
+import {ranHere, sendEvent} from '../service/machine.ts';
+import {isRunning} from '../service/check-times.ts';
+import {checkDue, noteChecks} from '../resources/checks.ts';
 import {isAlive} from '../../state/peer.ts';
 import {deadIn, isUnfit} from '../resources/dead-resources.ts';
 import {passPeers} from '../../ownership/pass-peers.ts';
@@ -63,8 +65,10 @@ export function onProbeResult(
   const service = engine.byName.get(input.service);
   if (service === undefined) return;
   service.probing = false;
-  const {looksAgain: isOld, looksAnew: isOver} = service;
-  service.looksAgain = service.looksAnew = false;
+  const isWhole = input.probe.pending === undefined;
+  const isOld = service.looksAgain || (service.wantsAll && !isWhole);
+  const isOver = service.looksAnew;
+  service.looksAgain = service.looksAnew = service.wantsAll = false;
   // The next probe must not be told a record that this one has outdated.
   if (!isOver && service.lease.suspension === null) noteReports(engine, service, input.probe);
   const mayRelax = !isReviewing(engine) && tendRecord(engine, service);
@@ -77,23 +81,18 @@ export function onProbeResult(
   }
   const wasTry = service.inventory.tried.length > 0;
   const counts = noteProbe(engine, service, input.probe);
-  const {held, config, inventory} = service;
+  const {config, inventory} = service;
+  const probe = noteChecks(engine, service, input.probe);
   if (!wasTry && inventory.tried.length > 0) requestProbe(engine, service);
   if (!counts) {
     service.nextProbeMs = engine.nowMs + Math.max(unclearProbeMs, config.monitorMs);
     return markDirty(engine, service);
   }
-  const own = input.probe;
-  const probe = held.size === 0 ? own : mergeProbes(own.resources, config.resources, held);
   service.probe = probe;
   service.probeAtMs = engine.nowMs;
-  const monitorMs = nextProbe(engine, service);
-  const resting = service.state !== 'STARTED' && service.state !== 'FROZEN_START';
-  service.nextProbeMs =
-    monitorMs !== null && resting && !hasRoles(config)
-      ? engine.nowMs + service.config.monitorMs * restingProbeFactor
-      : monitorMs;
-  if (!isOld) endCut(service, probe);
+  const resting = !isRunning(service);
+  if (isWhole || service.nextProbeMs === null) service.nextProbeMs = nextProbe(engine, service);
+  if (isWhole && !isOld) endCut(service, probe);
   // While the replicas on other nodes may be out of date, those nodes can not start the service.
   // Probe again soon, so that we can tell them quickly when their replicas have caught up.
   if (service.copies.isCut || awaitsCopy(engine, service)) {
@@ -109,9 +108,9 @@ export function onProbeResult(
   }
   // Some servers come up as a primary, and their start then demotes them.
   if (service.side !== null && resting && hasRoles(config)) return;
-  judgeProbe(engine, service, probe);
+  if (isWhole || !resting) judgeProbe(engine, service, probe);
   noteHealth(engine, service, probe);
-  if (tellsState(engine, service, probe)) noteLooked(engine, service);
+  if (isWhole && tellsState(engine, service, probe)) noteLooked(engine, service);
   if (service.state !== 'UNKNOWN') return;
   const untilMs = service.interrupted?.untilMs ?? Infinity;
   service.nextProbeMs = Math.min(engine.nowMs + unclearProbeMs, Math.max(untilMs, engine.nowMs));
@@ -422,9 +421,16 @@ function lostCause({resources}: ServiceProbe): Cause | null {
   return cause('reservation-lost', detail);
 }
 
-/** Requests the next regular probe if it is time for it. */
+/** Requests the next regular probe or round of checks if it is time for it. */
 export function probeDue(engine: Engine, service: ServiceRuntime): void {
-  if (service.nextProbeMs === null || engine.nowMs < service.nextProbeMs) return;
+  if (engine.nowMs < (service.nextProbeMs ?? Infinity)) return checkDue(engine, service);
   service.nextProbeMs = nextProbe(engine, service);
   if (service.plan === null) requestProbe(engine, service);
+}
+
+/** Null for a service that runs here: each of its resources has its own interval. */
+function nextProbe({nowMs}: Engine, service: ServiceRuntime): number | null {
+  const {config} = service;
+  if (config.monitorMs === 0 || isRunning(service)) return null;
+  return nowMs + config.monitorMs * (hasRoles(config) ? 1 : restingProbeFactor);
 }

@@ -9,8 +9,8 @@ import {awaited, promised} from '../../base/common/work.ts';
 import {guarded, type Lingering, type WorkDriver} from '../run/act.ts';
 import type {ReadyQuestion} from '../run/readiness.ts';
 import {PlanRunner, type RunnerPorts} from '../run/runner.ts';
-import type {Driver, ServiceProbe, StepOutcome, TriggerCall} from '../types.ts';
-import type {Grounds} from '../grounds.ts';
+import type {Driver, ProbeOrder, ServiceProbe, StepOutcome, TriggerCall} from '../types.ts';
+import {isBusy} from '../../base/host/busy.ts';
 
 export type {ServiceLine} from '../run/runner.ts';
 
@@ -33,7 +33,7 @@ export interface Runner extends Pick<
   PlanRunner,
   'run' | 'lookAhead' | 'abort' | 'hold' | 'isQuiet' | 'counts'
 > {
-  probe(service: ServiceConfig, told?: Grounds): Promise<ServiceProbe>;
+  probe(service: ServiceConfig, told?: ProbeOrder): Promise<ServiceProbe>;
   ready(question: ReadyQuestion): Promise<readonly Check[]>;
   close(): Promise<void>;
 }
@@ -43,6 +43,7 @@ export function createRunner(options: RunnerOptions): Runner {
   const runner = new PlanRunner({
     ...others,
     runtime: hostRuntime,
+    isBusy: options.isBusy ?? (() => awaited(isBusy())),
     hasGroup: (group) => signalGroup(group, 0),
     driverFor: (resource) => asWork(driverFor(resource)),
     ...(runTriggers && {runTriggers: (call) => awaited(runTriggers(call))}),
@@ -75,6 +76,7 @@ function asWork(driver: Driver): WorkDriver {
     start: (resource, context) => awaited(driver.start(resource, context)),
     stop: (resource, context) => awaited(driver.stop(resource, context)),
     ready: (resource, context) => awaited(driver.ready(resource, context)),
+    ...(driver.killTarget && {killTarget: (...order) => awaited(driver.killTarget!(...order))}),
     ...(driver.clear && {clear: (...order) => awaited(driver.clear!(...order))}),
   };
 }

@@ -6,7 +6,8 @@
 
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {formatDuration} from '../../base/common/duration.ts';
-import {actionMsMax, killGraceMs, leftoverGraceMs} from '../../base/common/ending.ts';
+import type {KillTarget} from '../../base/common/kill-target.ts';
+import {actionMsMax, hungStopMs, killGraceMs, leftoverGraceMs} from '../../base/common/ending.ts';
 import type {Readiness} from '../../base/common/readiness.ts';
 import {sleep, Task, whyOf, type Runtime, type Work} from '../../base/common/work.ts';
 import {groundsOf, type Grounds} from '../grounds.ts';
@@ -27,6 +28,7 @@ export interface WorkDriver extends Pick<Driver, 'startsAgain' | 'label' | 'prep
   start(resource: ResourceConfig, context: DriverContext): Work<StepOutcome>;
   stop(resource: ResourceConfig, context: DriverContext): Work<StepOutcome>;
   ready(resource: ResourceConfig, context: ReadyContext): Work<Readiness>;
+  killTarget?(resource: ResourceConfig, context: DriverContext): Work<KillTarget>;
   clear?(resource: ResourceConfig, context: DriverContext, graceMs: number): Work<StepOutcome>;
 }
 
@@ -48,7 +50,7 @@ export interface Actor extends Grounds {
   readonly onSettling?: (detail: string) => void;
 }
 
-export interface StopLimits extends Pick<PlanStep, 'deadlineMs' | 'probeMs'> {
+export interface StopLimits extends Pick<PlanStep, 'deadlineMs' | 'probeMs' | 'hangs'> {
   /** True if the probe said "down" before the stop, so that "down" can not confirm the stop. */
   readonly wasDown?: boolean;
 }
@@ -190,6 +192,8 @@ export function* stopTwice(
   limits: StopLimits,
   signal: AbortSignal,
 ): Work<StepOutcome> {
+  if (limits.hangs === true && (yield* isHeld(actor, signal)))
+    return yield* stopHung(actor, limits, signal);
   if (actor.instance !== undefined) return yield* demote(actor, actor.instance, limits, signal);
   let outcome = yield* stopOnce(actor, limits, signal);
   for (let tries = 1; tries < stopTriesMax; tries += 1) {
@@ -201,6 +205,52 @@ export function* stopTwice(
     outcome = {...second, durationMs, detail: `tried twice: ${second.detail}`};
   }
   return outcome;
+}
+
+/** True if ending the processes that we know ends all of the resource's work. */
+function* isHeld(actor: Actor, signal: AbortSignal): Work<boolean> {
+  const holder = actor.instance ?? actor;
+  const {runtime, driver, resource} = holder;
+  if (driver.clear === undefined || driver.killTarget === undefined) return false;
+  const budget = {deadlineMs: resource.probeMs, signal};
+  function* ask(own: AbortSignal): Work<boolean> {
+    const context = contextOf(holder, {...budget, signal: own});
+    return (yield* driver.killTarget!(resource, context)).isWhole;
+  }
+  return yield* guarded(runtime, budget, ask, () => false);
+}
+
+/**
+ * A program that answers no check seldom heeds its stop, and clients wait. So the stop or demotion
+ * gets little time, and then the processes are ended. That proves nothing: unless the first stop
+ * has worked, a whole one follows, which cleans up and is confirmed as any other.
+ */
+function* stopHung(actor: Actor, limits: StopLimits, signal: AbortSignal): Work<StepOutcome> {
+  const {deadlineMs, probeMs} = limits;
+  const holder = actor.instance ?? actor;
+  const begunMs = actor.runtime.nowMs();
+  const since = (outcome: StepOutcome): StepOutcome => ({
+    ...outcome,
+    durationMs: actor.runtime.nowMs() - begunMs,
+  });
+  const shortMs = hungStopMs({probeMs, stopMs: deadlineMs});
+  const acted = yield* callDriver(actor, 'stop', {deadlineMs: shortMs, signal});
+  if (acted.lingering === true) return acted;
+  if (signal.aborted) return {...acted, kind: 'unknown'};
+  const confirm = function* (): Work<StepOutcome | null> {
+    if (acted.kind !== 'done') return null;
+    const seen = yield* look(actor, probeMs, signal);
+    const isOver = seen.state === 'down' && (holder === actor || seen.role === 'standby');
+    return isOver ? judgeStop(actor, limits, {acted, seen, begunMs}) : null;
+  };
+  const demoted = holder === actor ? null : yield* confirm();
+  if (demoted !== null) return demoted;
+  if (acted.kind !== 'done') actor.log(`it hangs, so its processes are ended: ${acted.detail}`);
+  const graceMs = Math.min(leftoverGraceMs, deadlineMs);
+  const fault = yield* clearLeftovers(holder, {deadlineMs: 2 * graceMs, signal}, graceMs);
+  if (fault !== null) return since(fault);
+  const stopped = holder === actor ? yield* confirm() : null;
+  return since(stopped ?? (yield* stopTwice(holder, {deadlineMs, probeMs}, signal)));
 }
 
 /**

@@ -35,6 +35,8 @@ const afterStopMsMin = 1_000;
 /** Why a start does not continue. `brief` is a short text for the log. */
 type Fault = Required<Pick<StepOutcome, 'detail' | 'brief'>>;
 
+const hung: ProbeOutcome = {state: 'unknown', verifiable: true, broken: true, detail: 'it hangs'};
+
 function isDown({verifiable, state}: ProbeOutcome): boolean {
   return verifiable && state === 'down';
 }
@@ -44,6 +46,8 @@ class PlanRun {
   readonly #reports: StepReports;
   readonly #touched = new Map<ResourceId, Touch>();
   readonly #notes: string[] = [];
+  /** The resources that this restart has stopped before its first step. */
+  readonly #stopped = new Set<ResourceId>();
   /**
    * Set if a trigger (a configured command such as `pre_stop`) could not be killed and might still
    * be running. Holds the error message. Otherwise null.
@@ -69,6 +73,8 @@ class PlanRun {
   *start(): Work<Ended> {
     const refused = yield* this.#around('pre');
     if (refused !== null) return yield* this.#undo(refused);
+    const standing = yield* this.#stopFollowers();
+    if (standing !== null) return yield* this.#undo(standing);
     for (const stage of byStage(this.#execution.plan.steps)) {
       // Start all steps of this stage in parallel, and wait for all of them, even if one fails.
       // Otherwise a slow step could start its resource after the rollback.
@@ -84,6 +90,24 @@ class PlanRun {
     if (this.#execution.signal.aborted) return yield* this.#undo('the start was cancelled');
     const count = plural(this.#execution.plan.steps.length, 'resource');
     return {kind: 'done', clean: true, detail: [`${count} started`, ...this.#notes].join('; ')};
+  }
+
+  /** Returns why the restart can not go on, or null. */
+  *#stopFollowers(): Work<string | null> {
+    const {steps, stopsFirst = []} = this.#execution.plan;
+    for (const stage of byStage(stopsFirst)) {
+      this.#stillRuns = true;
+      const placed = stage.map(({step}) => ({
+        step,
+        index: steps.findIndex(({rid}) => rid === step.rid),
+      }));
+      for (const {step, outcome} of yield* this.#stage(placed, 'stop')) {
+        if (outcome === null) return 'the start was cancelled';
+        if (outcome.kind !== 'done') return `${step.rid} could not be stopped: ${outcome.detail}`;
+        this.#stopped.add(step.rid);
+      }
+    }
+    return null;
   }
 
   *stop(): Work<Ended> {
@@ -196,7 +220,10 @@ class PlanRun {
     if (actor === null) return this.#reports.missing(step, index);
     this.#reports.begin(step, index, 'start');
     const begunMs = this.#nowMs();
-    const before = yield* this.#lookBefore(actor, step, index);
+    // What is left of a failed primary has ended in the step of its instance.
+    const mayBeLeft = actor.instance === undefined && !this.#stopped.has(step.rid);
+    const isHung = mayBeLeft && step.hangs === true;
+    const before = isHung ? hung : yield* this.#lookBefore(actor, step, index);
     if (before.unfinished === true && this.#execution.plan.within) {
       return yield* this.#startRest(actor, step, index);
     }
@@ -233,8 +260,7 @@ class PlanRun {
     // Add the resource to `#touched` BEFORE starting it, so that a rollback stops it even if its
     // start is interrupted.
     this.#touched.set(step.rid, {step, certain: false, lingering: false, wasUp: false});
-    // What is left of a failed primary has ended in the step of its instance.
-    const owesStop = step.owesStop && actor.instance === undefined;
+    const owesStop = step.owesStop && mayBeLeft;
     const hasFailed = before.broken === true || (owesStop && isDown(before));
     const outcome =
       (hasFailed ? yield* this.#clearBroken(actor, step) : null) ??
@@ -304,7 +330,7 @@ class PlanRun {
     const actor = {...found, stillRuns: plan.within || this.#stillRuns};
     this.#reports.begin(step, index, 'stop');
     const begunMs = this.#nowMs();
-    const before = yield* look(actor, step.probeMs, signal);
+    const before = step.hangs === true ? hung : yield* look(actor, step.probeMs, signal);
     const isGone = isDown(before) && !step.owesStop;
     const ended = isGone
       ? yield* leaveDown(actor, {plan, step, before, signal})
@@ -316,8 +342,8 @@ class PlanRun {
   }
 
   #limitsOf(step: PlanStep): StopLimits {
-    const {deadlineMs, probeMs} = step;
-    return {deadlineMs: Math.max(deadlineMs / 2, deadlineMs - this.#spentMs(step)), probeMs};
+    const {deadlineMs} = step;
+    return {...step, deadlineMs: Math.max(deadlineMs / 2, deadlineMs - this.#spentMs(step))};
   }
 
   /**

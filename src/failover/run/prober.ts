@@ -6,15 +6,17 @@
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
 import {Places} from '../../base/common/places.ts';
-import {all, caught, Task, type Runtime, type Work} from '../../base/common/work.ts';
-import type {Grounds} from '../grounds.ts';
+import {all, caught, Task, wait, type Runtime, type Work} from '../../base/common/work.ts';
+import {groundsOf, type Grounds} from '../grounds.ts';
 import {mergeProbes} from '../merge-probes.ts';
 import {ProbesAfterStart, type SeenUp} from '../probes-after-start.ts';
 import {ProbesAtRest} from '../probes-at-rest.ts';
-import type {ProbeOutcome, ResourceProbe, ServiceProbe} from '../types.ts';
-import {look, type Lingering, type WorkDriver} from './act.ts';
+import type {ProbeOrder, ProbeOutcome, ResourceProbe, Round, ServiceProbe} from '../types.ts';
+import type {Lingering, WorkDriver} from './act.ts';
+import {check, type Checking} from './check.ts';
+import {roundWaitMs} from '../../base/common/ending.ts';
 
-export interface ProberOptions {
+export interface ProberOptions extends Pick<Checking, 'isBusy'> {
   readonly runtime: Runtime;
   readonly driverFor: (resource: ResourceConfig) => WorkDriver;
   readonly log: (service: ServiceName, rid: ResourceId, line: string) => void;
@@ -42,15 +44,34 @@ interface Asked {
   next: Task<ServiceProbe> | null;
 }
 
+/** The check of one resource. */
+interface Look {
+  readonly rid: ResourceId;
+  /** Ends when it has its place among the parallel probes. */
+  readonly placed: Task<void>;
+  readonly seen: Task<ResourceProbe>;
+}
+
 function unseen(detail: string): ProbeOutcome {
   return {state: 'unknown', verifiable: true, detail};
 }
+
+interface Question {
+  readonly grounds: Grounds;
+  /** An answer that is fresh enough. */
+  readonly known?: ProbeOutcome | undefined;
+  readonly onPlaced?: () => void;
+}
+
+const hasEnded = ({seen}: Look): boolean => seen.hasEnded;
 
 /** One prober per daemon. */
 export class Prober {
   readonly #options: ProberOptions;
   readonly #places = new Places(probesParallelMax);
   readonly #asked = new Map<ServiceName, Asked>();
+  /** The checks for which the last round of each service has not waited. */
+  readonly #slow = new Map<ServiceName, readonly Look[]>();
   readonly #atRest = new ProbesAtRest();
   readonly #afterStart = new ProbesAfterStart();
   readonly #controller = new AbortController();
@@ -64,9 +85,10 @@ export class Prober {
    * probe begins after it has ended. Right after the service has started, the results that
    * confirmed its resources as up are reused (see `keep`).
    */
-  *probe(service: ServiceConfig, grounds: Grounds): Work<ServiceProbe> {
+  *probe(service: ServiceConfig, order: ProbeOrder): Work<ServiceProbe> {
     const asked = this.#asked.get(service.name);
-    if (asked === undefined) return yield* this.#begin(service, grounds).result();
+    const grounds = groundsOf(order);
+    if (asked === undefined) return yield* this.#begin(service, grounds, order.round).result();
     asked.next ??= new Task(this.#options.runtime, this.#after(asked.running, service, grounds));
     return yield* asked.next.result();
   }
@@ -114,6 +136,7 @@ export class Prober {
   *close(): Work<void> {
     this.#controller.abort();
     for (const {running, next} of this.#asked.values()) yield* (next ?? running).result();
+    for (const {seen} of [...this.#slow.values()].flat()) yield* seen.result();
   }
 
   *#after(
@@ -125,8 +148,14 @@ export class Prober {
     return yield* this.#begin(service, grounds).result();
   }
 
-  #begin(service: ServiceConfig, grounds: Grounds): Task<ServiceProbe> {
-    const running = new Task(this.#options.runtime, this.#askAll(service, grounds));
+  #begin(service: ServiceConfig, grounds: Grounds, round?: Round): Task<ServiceProbe> {
+    // A reload may have taken a resource of the round away.
+    const isThere = (rid: ResourceId): boolean =>
+      service.resources.some((one) => one.rid === rid && !one.disabled);
+    const work = round?.rids.every(isThere)
+      ? this.#askSome(service, grounds, round)
+      : this.#askAll(service, grounds);
+    const running = new Task(this.#options.runtime, work);
     const asked: Asked = {running, next: null};
     this.#asked.set(service.name, asked);
     running.onEnd(() => {
@@ -137,26 +166,76 @@ export class Prober {
 
   *#askAll(service: ServiceConfig, grounds: Grounds): Work<ServiceProbe> {
     const {runtime} = this.#options;
+    // What they find may be older than the reason for this probe.
+    for (const {seen} of this.#takeSlow(service)) yield* seen.result();
     const keep = this.#atRest.begin(service, runtime.nowMs());
     const enabled = service.resources.filter(({disabled}) => !disabled);
     const known = this.#afterStart.take(service, runtime.nowMs());
     // The probe that confirmed a promotion was told other roles.
     const works = enabled.map((resource) =>
-      this.#ask(service, resource, resource.part ? undefined : known.get(resource.rid), grounds),
+      this.#ask(service, resource, {
+        grounds,
+        known: resource.part ? undefined : known.get(resource.rid),
+      }),
     );
     const probe = mergeProbes(yield* all(runtime, works), enabled);
     keep(probe);
     return probe;
   }
 
+  /** A check that is slow goes on, and gives its answer to a later round. */
+  *#askSome(service: ServiceConfig, grounds: Grounds, round: Round): Work<ServiceProbe> {
+    const {runtime} = this.#options;
+    const keep = this.#atRest.begin(service, runtime.nowMs());
+    const enabled = service.resources.filter(({disabled}) => !disabled);
+    const slow = this.#takeSlow(service);
+    const begun = enabled
+      .filter(({rid}) => round.rids.includes(rid) && slow.every((one) => one.rid !== rid))
+      .map((resource) => this.#look(service, resource, grounds));
+    const looks = [...slow, ...begun];
+    for (const {placed} of begun) yield* placed.result();
+    const untilMs = runtime.nowMs() + roundWaitMs;
+    for (const {rid, seen} of looks) {
+      const leftMs = Math.max(0, untilMs - runtime.nowMs());
+      yield* round.awaited.includes(rid) ? seen.result() : seen.within(leftMs, () => null);
+    }
+    const [ended, open] = [looks.filter(hasEnded), looks.filter((one) => !hasEnded(one))];
+    if (open.length > 0) this.#slow.set(service.name, open);
+    const answers = yield* all(
+      runtime,
+      ended.map(({seen}) => seen.result()),
+    );
+    const probe = mergeProbes(answers, enabled);
+    keep(probe);
+    const isWhole = open.length === 0 && begun.length === enabled.length;
+    return isWhole ? probe : {...probe, pending: open.map(({rid}) => rid)};
+  }
+
+  #takeSlow({name}: ServiceConfig): readonly Look[] {
+    const slow = this.#slow.get(name) ?? [];
+    this.#slow.delete(name);
+    return slow;
+  }
+
+  #look(service: ServiceConfig, resource: ResourceConfig, grounds: Grounds): Look {
+    const {runtime} = this.#options;
+    let onPlaced!: () => void;
+    const placed = new Task(
+      runtime,
+      wait<void>((resume) => (onPlaced = resume)),
+    );
+    const seen = new Task(runtime, this.#ask(service, resource, {grounds, onPlaced}));
+    seen.onEnd(onPlaced);
+    return {rid: resource.rid, placed, seen};
+  }
+
   *#ask(
     service: ServiceConfig,
     resource: ResourceConfig,
-    known: ProbeOutcome | undefined,
-    grounds: Grounds,
+    {grounds, known, onPlaced}: Question,
   ): Work<ResourceProbe> {
     const {signal} = this.#controller;
-    const {runtime} = this.#options;
+    const {runtime, isBusy} = this.#options;
     const lookNow = (): Work<ProbeOutcome> => {
       const actor = {
         ...grounds,
@@ -168,7 +247,11 @@ export class Prober {
         lingering: this.#options.lingering,
         log: (line: string) => this.#options.log(service.name, resource.rid, line),
       };
-      return this.#places.during(look(actor, resource.probeMs, signal));
+      function* inPlace(): Work<ProbeOutcome> {
+        onPlaced?.();
+        return yield* check(actor, {signal, isBusy});
+      }
+      return this.#places.during(inPlace());
     };
     const what = `the probe of ${resource.rid} of ${service.name}`;
     const seen = known ?? (yield* caught(runtime, what, lookNow, unseen));

@@ -18,6 +18,7 @@ import type {
   PlanId,
   PlanOutcome,
   PlanProgress,
+  ProbeOrder,
   ServiceProbe,
   StepOutcome,
 } from '../types.ts';
@@ -29,9 +30,9 @@ import {Prober} from './prober.ts';
 import {checkResources, type ReadyQuestion} from './readiness.ts';
 import {StartGate} from '../start-gate.ts';
 import {actorOf, type Execution} from './execution.ts';
-import {groundsOf, type Grounds} from '../grounds.ts';
+import type {Checking} from './check.ts';
 
-export interface RunnerPorts {
+export interface RunnerPorts extends Pick<Checking, 'isBusy'> {
   readonly runtime: Runtime;
   readonly driverFor: (resource: ResourceConfig) => WorkDriver;
   readonly onProgress: (progress: PlanProgress) => void;
@@ -142,6 +143,7 @@ export class PlanRunner {
     this.#prober = new Prober({
       runtime: options.runtime,
       driverFor: options.driverFor,
+      isBusy: options.isBusy,
       log: (service, rid, line) => this.#log({service, rid, level: 'info', line}),
       lingering: this.#lingering,
     });
@@ -203,9 +205,9 @@ export class PlanRunner {
     return running !== undefined;
   }
 
-  /** Probes every enabled resource, with a timeout. */
-  probe(service: ServiceConfig, told: Grounds = {}): Work<ServiceProbe> {
-    return this.#prober.probe(service, groundsOf(told));
+  /** Probes every enabled resource, or those of a round, with a timeout. */
+  probe(service: ServiceConfig, told: ProbeOrder = {}): Work<ServiceProbe> {
+    return this.#prober.probe(service, told);
   }
 
   /** Asks the resources whether they could start. */

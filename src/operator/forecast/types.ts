@@ -7,6 +7,7 @@ import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {ProofClass} from '../../base/common/proof.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
+import type {HungForecast} from './hung.ts';
 import type {Flex} from '../../config/options/flex.ts';
 import type {SignsOfLife} from '../../config/times/silence.ts';
 
@@ -88,4 +89,6 @@ export interface ServiceForecast {
   /** What else a reader must know about its instances or roles. */
   readonly notes?: readonly string[];
   readonly faults: readonly FaultForecast[];
+  /** What becomes of a program that hangs. Null if the service has no program. */
+  readonly hung?: HungForecast | null;
 }

@@ -1,5 +1,6 @@
 /** The abnormal states of services, as items of the status. */
 
+import {repairSentences} from './repairs.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {InstanceView, LocalInstanceView, ServiceView} from '../../state/view.ts';
 import {reasons} from '../../base/common/reasons.ts';
@@ -398,14 +399,18 @@ function unclearItem({name, instances}: ServiceView): readonly Item[] {
   const own = instances.find((instance) => instance.local !== null);
   const unclear = (own?.local?.faults ?? []).filter(({severity}) => severity === 'note');
   if (own === undefined || unclear.length === 0) return [];
+  const found = unclear.some(({kind}) => kind === 'broken') ? 'has failed' : 'had no clear result';
   return [
     {
       code: 'NO_ANSWER',
       node: own.node,
       subject: name,
-      title: `${name} on ${own.node}: the last probe had no clear result`,
+      title: `${name} on ${own.node}: the last probe ${found}`,
       ageMs: Math.max(...unclear.map(({ageMs}) => ageMs)),
-      sentences: unclear.map(({rid, detail}) => `${rid}: ${detail}`),
+      sentences: [
+        ...unclear.map(({rid, detail}) => `${rid}: ${detail}`),
+        ...repairSentences(own.local),
+      ],
       commands: [],
     },
   ];

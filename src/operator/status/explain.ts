@@ -4,6 +4,7 @@
  * nodes are described from their heartbeats.
  */
 
+import {repairSentences} from './repairs.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
 import {arbiterText} from './arbiter.ts';
 import type {InstanceView, LocalInstanceView, ServiceView, VerdictView} from '../../state/view.ts';
@@ -201,6 +202,7 @@ function localLines(
     ...(local.freeze === null ? [] : field('freeze', [freezeSentence(local.freeze)])),
     ...(progress === null ? [] : field('step', [progress])),
     ...field('probe', [probeText(local)]),
+    ...field('failed', repairSentences(local)),
     ...field('role', instance.role === undefined ? [] : roleTexts(local)),
     ...field('guard', [
       ...holdSentences(view, service),

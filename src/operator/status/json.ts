@@ -156,6 +156,7 @@ function knownInstanceJson(view: DaemonView, instance: InstanceView) {
           planBudgetMs: local.planBudgetMs,
           resources: local.probe?.resources ?? null,
           faults: local.faults ?? [],
+          ...(local.repairs && {repairs: local.repairs}),
           hold: local.hold ?? null,
           older: local.older ?? [],
         }),

@@ -3,6 +3,7 @@
  * each node, the readiness checks, its processes, and its problems.
  */
 
+import {repairSentences} from './repairs.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {CopyState, InstanceView, ServiceView} from '../../state/view.ts';
 import {formatAge, formatDuration} from '../../base/common/duration.ts';
@@ -41,7 +42,13 @@ export function servicePage(
   const sentences = stale === null ? holdSentences(view, service) : [];
   const held = sentences.flatMap((sentence) => paragraph(sentence, 0));
   const guard = held.length === 0 ? [] : [blank, ...held];
+  const failed = service.instances.flatMap(({node, local}) =>
+    repairSentences(stale === null ? local : null).flatMap((text) =>
+      paragraph(`On ${node}, ${text}`, 0),
+    ),
+  );
   const below = [
+    ...(failed.length === 0 ? [] : [blank, ...failed]),
     ...copyLines(service),
     ...checkLines(service.instances),
     ...processLines(processes),

@@ -293,6 +293,7 @@ const instance = object({
   planBudgetMs: ms.nullable().exactOptional(),
   resources: z.array(anything).nullable().exactOptional(),
   faults: z.array(anything).exactOptional(),
+  repairs: z.array(anything).exactOptional(),
   older: z.array(object({rid: z.string(), why: z.string(), detail: z.string()})).exactOptional(),
   hold: object({
     leftMs: ms,

@@ -4,6 +4,7 @@
  * only argument. After a start or stop, a probe must confirm the result.
  */
 
+import {intervalOf} from '../../../config/service/repair-policy.ts';
 import {mkdir} from 'node:fs/promises';
 import {keyOf} from '../../kit/resource-groups.ts';
 import type {OcfResource} from './type.ts';
@@ -227,8 +228,8 @@ class OcfAgents implements AgentPorts {
 }
 
 /** The interval of a recurring monitor action. It is never 0, which would mean a one-time probe. */
-function monitorMs({context}: Act<OcfResource>): number {
-  return Math.max(1, context.service.monitorMs);
+function monitorMs({context, resource}: Act<OcfResource>): number {
+  return Math.max(1, intervalOf(context.service, resource));
 }
 
 function environmentOf(

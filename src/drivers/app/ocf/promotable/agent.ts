@@ -8,6 +8,7 @@ import type {AgentNews, AgentNotice} from '../../../../base/common/agent-news.ts
 import type {NodeName} from '../../../../base/common/ids.ts';
 import type {Roles} from '../../../../base/common/roles.ts';
 import {readBootId} from '../../../../base/host/boot-id.ts';
+import {intervalOf} from '../../../../config/service/repair-policy.ts';
 import type {DriverHost} from '../../../kit/call.ts';
 import type {OcfResource} from '../type.ts';
 import {meta, type Variables} from '../variables.ts';
@@ -122,7 +123,7 @@ export class Agent {
       const values = this.board
         .visible([own])
         .filter((line) => line.split(' ')[2] !== this.scoreName);
-      const interval = Math.max(1, act.context.service.monitorMs);
+      const interval = Math.max(1, intervalOf(act.context.service, act.resource));
       const variables = meta({interval, role: 'Unpromoted', clone_max: last === own ? 1 : 2});
       this.#isTrial = true;
       try {

@@ -11,6 +11,7 @@ import type {NodeName} from '../../../../base/common/ids.ts';
 import type {Readiness} from '../../../../base/common/readiness.ts';
 import {isVacant} from '../../../../base/common/roles.ts';
 import {apart} from '../../../../base/host/faults.ts';
+import {intervalOf} from '../../../../config/service/repair-policy.ts';
 import type {ProbeOutcome} from '../../../../failover/types.ts';
 import {outcomeOf, type Untimed} from '../../../kit/outcome.ts';
 import {answer} from '../../../kit/verdict.ts';
@@ -155,10 +156,10 @@ export class Instance {
   async #look(act: Act<OcfResource>): Promise<ProbeOutcome> {
     await this.#agent.loaded;
     const wasUp = this.#wasUp;
-    const interval = Math.max(1, act.context.service.monitorMs);
+    const interval = Math.max(1, intervalOf(act.context.service, act.resource));
     const recurring = wasUp ? meta({interval, role: this.#role()}) : {};
     const result = await this.#agent.call(act, 'monitor', recurring);
-    if (result === null) return answer('unknown', busy, 'timed-out');
+    if (result === null) return {...answer('unknown', busy, 'timed-out'), waited: true};
     this.#code = result.code;
     const seen = ocfVerdict(this.#program(act, 'monitor'), result, {wasUp});
     if (seen.state !== 'unknown') this.#wasUp = seen.state === 'up';

@@ -1,0 +1,31 @@
+/** When the regular check of each resource is due. */
+
+import {intervalOf} from '../../config/service/repair-policy.ts';
+import type {ResourceConfig} from '../../config/types.ts';
+import {isDown} from '../../state/claims.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+
+export function isRunning({state}: Pick<ServiceRuntime, 'state'>): boolean {
+  return state === 'STARTED' || state === 'FROZEN_START';
+}
+
+/**
+ * Where the service is stopped, all resources are probed together, and seldom. Only a standby
+ * resource with an interval of its own is also checked in between.
+ */
+export function dueMsOf(service: ServiceRuntime, resource: ResourceConfig): number {
+  const {config, probing, plan, leftover, lease} = service;
+  if (probing || plan !== null || leftover !== null || lease.suspension !== null) return Infinity;
+  const intervalMs = resource.disabled ? 0 : intervalOf(config, resource);
+  const hasOwn = resource.standby && intervalMs !== config.monitorMs && isDown(service.state);
+  if (intervalMs === 0 || !(hasOwn || isRunning(service))) return Infinity;
+  const last = service.checks.get(resource.rid);
+  if (last?.isPending === true) return service.sinceMs;
+  return Math.max(last?.atMs ?? service.probeAtMs ?? -Infinity, service.sinceMs) + intervalMs;
+}
+
+export function nextCheckMs(service: ServiceRuntime): number {
+  let firstMs = Infinity;
+  for (const one of service.config.resources) firstMs = Math.min(firstMs, dueMsOf(service, one));
+  return firstMs;
+}

@@ -1,0 +1,33 @@
+/** What has failed how often on this node, and what the next failure leads to. */
+
+import type {RepairView} from '../../state/view.ts';
+import {restartsOf} from '../resources/repair.ts';
+import {isRunning} from '../service/check-times.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
+
+export function repairViews(engine: Engine, service: ServiceRuntime): readonly RepairView[] {
+  const runs = isRunning(service);
+  return service.config.resources.flatMap(({rid, standby}): readonly RepairView[] => {
+    const {failures = 0, wasUp = false} = service.checks.get(rid) ?? {};
+    const known = service.restarts.get(rid);
+    const hasFailed = known?.hasFailed === true || (failures > 0 && (runs || wasUp));
+    if (!hasFailed || !(runs || standby) || service.held.has(rid)) return [];
+    const {policy, count, left} = restartsOf(engine, service, rid);
+    // Where the service does not run, a standby resource is started again and again.
+    const isRetried = !runs && policy.idleBy !== 'on_fail';
+    const wellMs = engine.nowMs - (known?.wellSinceMs ?? engine.nowMs);
+    const isFading = known?.wellSinceMs !== undefined && policy.forgetMs > 0;
+    return [
+      {
+        rid,
+        failedChecks: failures,
+        failedChecksMax: policy.failures,
+        restarts: count,
+        restartsMax: policy.restarts,
+        next: left > 0 || isRetried ? 'restart' : policy.actions[0],
+        forgetMs: isFading ? Math.max(0, policy.forgetMs - wellMs) : null,
+      },
+    ];
+  });
+}
