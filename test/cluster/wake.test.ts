@@ -56,7 +56,7 @@ pairTest('waiting clients are reset once the other node listens', options, async
   await network.cut('node1');
   await pair.powerOff('node1');
 
-  expect(await Promise.all(clients)).toMatchObject([{code: 0}, {code: 0}]);
+  for (const ended of await Promise.all(clients)) expect(ended.code, ended.stderr).toBe(0);
   const said = async () => (await pair.journal('node2')).filter(({kind}) => kind === 'clients');
   await waitFor('the journal has it', async () => (await said()).length > 0);
   expect(await said()).toMatchObject([

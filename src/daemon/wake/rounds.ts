@@ -37,6 +37,11 @@ const rounds: readonly (readonly [number, Tickle])[] = [
   [3_000, 'syn'],
   [27_000, 'syn-ack'],
 ];
+/**
+ * After a SYN, a client that comes back from the same port may have to try for so long, ms. Another
+ * SYN would end its attempt.
+ */
+const synGapMs = 20_000;
 /** A woken client connects again at once, so its port gets this long to listen, ms. */
 const listenMsMax = 10_000;
 /** All services together send this many segments, and then pause for a millisecond. */
@@ -53,11 +58,16 @@ export function createRounds(ports: RoundPorts): (waking: Waking) => Promise<voi
   const listeners = new SharedTurn(() => readListeners(ports.system));
   const sendRound = createSender(ports);
 
-  async function repeat(groups: readonly Group[], {isWanted}: Waking): Promise<void> {
+  async function repeat(groups: readonly Group[], {isWanted}: Waking, first: Sent): Promise<void> {
+    let sinceSynMs = first.filtered === undefined ? Infinity : 0;
     for (const [pauseMs, kind] of rounds.slice(1)) {
       await ports.sleep(pauseMs);
       if (!isWanted()) return;
-      await sendRound(groups, kind, isWanted);
+      sinceSynMs += pauseMs;
+      const maySyn = sinceSynMs >= synGapMs;
+      if (kind === 'syn' && !maySyn) continue;
+      const {filtered} = await sendRound(groups, {kind, maySyn}, isWanted);
+      if (maySyn && (kind === 'syn' || filtered !== undefined)) sinceSynMs = 0;
     }
   }
 
@@ -71,8 +81,9 @@ export function createRounds(ports: RoundPorts): (waking: Waking) => Promise<voi
       for (const [key] of ready) waiting.delete(key);
       if (ready.length > 0) {
         const groups = ready.map(([, group]) => group);
-        sent = sum(sent, await sendRound(groups, rounds[0]![1], waking.isWanted));
-        repeats.push(repeat(groups, waking));
+        const first = await sendRound(groups, {kind: rounds[0]![1], maySyn: true}, waking.isWanted);
+        sent = sum(sent, first);
+        repeats.push(repeat(groups, waking, first));
       }
       const pauseMs = waitedMs < 1_000 ? 10 : 50;
       if (waiting.size > 0) await ports.sleep(pauseMs);
@@ -126,7 +137,16 @@ function createSender({system, sleep}: RoundPorts) {
     return (paused = paused.then(() => sleep(1)));
   };
 
-  return async (groups: readonly Group[], kind: Tickle, isWanted: () => boolean): Promise<Sent> => {
+  const send = (seat: Seat, all: readonly Connection[], kind: Tickle): Promise<Sent> => {
+    const segments = all.map((one) => tickle(one, kind));
+    return system.send(seat, segments);
+  };
+
+  return async (
+    groups: readonly Group[],
+    {kind, maySyn}: {readonly kind: Tickle; readonly maySyn: boolean},
+    isWanted: () => boolean,
+  ): Promise<Sent> => {
     const bySeat = Map.groupBy(groups, ({seat}) => seat);
     for (const {address} of bySeat.keys()) asked.set(address.text, address);
     const own = await alive.take('');
@@ -139,13 +159,11 @@ function createSender({system, sleep}: RoundPorts) {
         if (!isWanted()) return sent;
         const dead = slice.filter((one) => !own.has(one));
         if (dead.length === 0) continue;
-        const send = (as: Tickle): Promise<Sent> =>
-          system.send(
-            seat,
-            dead.map((one) => tickle(one, as)),
-          );
-        const first = await send(kind);
-        sent = sum(sent, first.isFiltered === true && kind !== 'syn' ? await send('syn') : first);
+        const first = await send(seat, dead, kind);
+        const again =
+          maySyn && kind !== 'syn' ? (first.filtered ?? []).map((one) => dead[one]!) : [];
+        if (again.length === 0) sent = sum(sent, first);
+        else sent = sum(sum(sent, {...first, fault: null}), await send(seat, again, 'syn'));
       }
     }
     return sent;
@@ -153,5 +171,7 @@ function createSender({system, sleep}: RoundPorts) {
 }
 
 function sum(first: Sent, second: Sent): Sent {
-  return {count: first.count + second.count, fault: first.fault ?? second.fault};
+  const filtered = first.filtered ?? second.filtered;
+  const fault = first.fault ?? second.fault;
+  return {count: first.count + second.count, fault, ...(filtered && {filtered})};
 }

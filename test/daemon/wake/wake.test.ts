@@ -161,11 +161,12 @@ describe('after a takeover', () => {
       b.system.send = async (_, [segment]) => {
         flags.push(segment!.bytes[13]!);
         const isSyn = flags.at(-1) === 0x02;
-        return isSyn ? {count: 1, fault: null} : {count: 0, fault: 'dropped', isFiltered: true};
+        return isSyn ? {count: 1, fault: null} : {count: 0, fault: 'dropped', filtered: [0]};
       };
     });
     await nodes.takeOver();
-    expect(flags).toEqual([0x12, 0x02]);
+    await nodes.pass(15_000);
+    expect(flags).toEqual([0x12, 0x02, 0x11, 0x12, 0x11]);
     expect(nodes.b.records).toMatchObject([{cause: {reason: 'clients-woken'}}]);
   });
 

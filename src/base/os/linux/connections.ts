@@ -21,7 +21,7 @@ const listMsMax = 10_000;
 const kernel = [afNetlink, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
 /** EPERM, which a sender gets for a packet that netfilter drops. */
 const dropped = 1;
-const filtered =
+const filterFault =
   'the firewall of this node drops them; let new TCP connections out from the address';
 const noKoffi = 'the Node.js package koffi is not installed';
 
@@ -150,12 +150,14 @@ async function send(
       return {count: 0, fault: `${address.text} can not send (errno ${calls.errno()})`};
     }
     let [count, errno] = [0, 0];
-    for (const {to, bytes} of segments) {
+    const filtered: number[] = [];
+    for (const [index, {to, bytes}] of segments.entries()) {
       place.set(to, at);
       if (calls.sendto(fd, bytes, bytes.length, dontWait, place, place.length) >= 0) count += 1;
+      else if (calls.errno() === dropped) filtered.push(index);
       else errno ||= calls.errno();
     }
-    if (errno === dropped) return {count, fault: filtered, isFiltered: true};
+    if (filtered.length > 0) return {count, fault: filterFault, filtered};
     return {count, fault: errno === 0 ? null : `the kernel refused a packet (errno ${errno})`};
   } finally {
     calls.close(fd);

@@ -14,8 +14,8 @@ export interface Sent {
   readonly count: number;
   /** Why the others were not sent. It names no receiver. */
   readonly fault: string | null;
-  /** True if the packet filter of this host has dropped some. */
-  readonly isFiltered?: boolean;
+  /** The places of the segments that the packet filter of this host has dropped, if any. */
+  readonly filtered?: readonly number[];
 }
 
 /** No function makes the event loop wait. */
