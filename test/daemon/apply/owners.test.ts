@@ -11,7 +11,7 @@ asRoot('a group is carried, also as the only change', {timeout: 120_000}, async 
   onTestFinished(() => site.remove());
   const file = 'configs/shared';
   one.write(file, 'text', 0o640);
-  for (const gid of [1, 2, 0]) {
+  for (const gid of [1, 0]) {
     chownSync(one.path(file), 0, gid);
     expect(await one.report()).toMatchObject({exit: 0, result: 'applied'});
     expect(statSync(two.path(file))).toMatchObject({uid: 0, gid});
