@@ -155,13 +155,11 @@ export class Agent {
     try {
       while (!over.signal.aborted) {
         await Promise.race([ended, delay(askMs)]);
-        for (const ask of await this.#files.asks()) {
-          const name = JSON.stringify(ask);
-          if (answered.has(name) || over.signal.aborted) continue;
-          answered.add(name);
-          const mayBeStray = action === 'monitor' && this.#isForOwner(act, ask.key);
-          await this.#files.answer(ask, mayBeStray || (await this.#publish(during, ask)));
-        }
+        const ask = (await this.#files.asks()).find((one) => !answered.has(JSON.stringify(one)));
+        if (ask === undefined || over.signal.aborted) continue;
+        answered.add(JSON.stringify(ask));
+        const mayBeStray = action === 'monitor' && this.#isForOwner(act, ask.key);
+        await this.#files.answer(ask, mayBeStray || (await this.#publish(during, ask)));
       }
     } catch (error) {
       act.context.log(`the attributes of the agent can not be passed on: ${String(error)}`);
