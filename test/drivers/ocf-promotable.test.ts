@@ -198,7 +198,7 @@ test.each(['-N node2 -l forever', '-N node1 -l forever', '-t crm_config'])(
   },
 );
 
-test('a value of a living node that does not answer is not set, unless a primary ends', async () => {
+test('a value of a living node that does not answer is set only in a demotion', async () => {
   const state = 'crm_attribute -N node2 -n state';
   const commands = `${state} -v lost; echo $?; ${state} -q -d unset`;
   const hurried = {...context, deadlineMs: 6_000};
@@ -216,7 +216,7 @@ test('a value of a living node that does not answer is not set, unless a primary
 const election = `[ ! -e $HA_NODE.unfit ] && ! crm_master -G -N node1 && ! crm_master -G -N node2 &&
   crm_master -v 100 -N $(crm_node -p | cut -d' ' -f1)`;
 
-test('a standby that only an election would give a score is ready, and can be promoted', async () => {
+test('a standby that only an election gives a score is ready, and is promoted', async () => {
   const ready = (node: NodeName) => on(node).ready(instance, context);
   await folder.file('monitor', election);
   for (const node of living) await on(node).start(instance, context);
@@ -237,7 +237,7 @@ test('a standby that only an election would give a score is ready, and can be pr
   await expect.poll(() => ready(node1), {timeout: 20_000}).toMatchObject({score: 0});
 });
 
-test('a standby hears of a demotion before its promotion, also if the primary was stopped', async () => {
+test('a standby hears of a demotion, also if its primary was only stopped', async () => {
   for (const node of living) await calls(node, 'crm_master -v 5');
   await on(node1).start(primary, context);
   await untilFollows();

@@ -1,4 +1,4 @@
-/** Types docs/recipes/mariadb-replication.md: Debian's agent `mariadb`, unchanged, and its server. */
+/** Types docs/recipes/mariadb-replication.md: Debian's agent `mariadb` with its server. */
 
 import {expect, vi} from 'vitest';
 import {clusterTest} from '../cluster/harness/cluster-test.ts';

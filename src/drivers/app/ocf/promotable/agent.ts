@@ -22,7 +22,7 @@ import {Deadline} from '../../../../base/os/deadline.ts';
 import type {Act} from '../../../kit/act.ts';
 import type {Ran} from '../../../kit/outcome.ts';
 
-/** `recover` is a notification in which the agent may start its server, in order to stop it well. */
+/** `recover` is a notification in which the agent may start its server, to stop it cleanly. */
 export type Action = AgentNotice['operation'] | 'monitor' | 'notify' | 'recover' | 'meta-data';
 
 export interface AgentPorts {
