@@ -186,6 +186,18 @@ describe('the metrics', () => {
   });
 });
 
+test.each([
+  [{severity: 'critical'}, 0],
+  [{severity: 'warning'}, 1],
+  [{severity: 'critical', node: 'node9'}, 1],
+] as const)('with a broken resource %j the availability is %i', (rest, value) => {
+  const {name: service} = healthy().services[0]!;
+  const alarm = {code: 'RESOURCE_BROKEN', text: '', remedies: [], ageMs: 0, service} as const;
+  expect(metricsText(healthy({alarms: [{...alarm, ...rest}]}))).toContain(
+    `ha_service_available{service="${service}"} ${value}`,
+  );
+});
+
 test('the metrics have one sample for each severity of an alarm', () => {
   const alarm = {code: 'RESOURCE_BROKEN', text: '', remedies: [], ageMs: 0} as const;
   const alarms = (['critical', 'warning', 'warning'] as const).map((severity) => ({

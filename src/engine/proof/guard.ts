@@ -325,7 +325,7 @@ function onNews(engine: Engine, report: GuardReport & {readonly kind: 'news'}): 
   const {reason, detail} = causeOf(news);
   const why = cause(reason, `${detail}${when}`);
   guard.last = {news, atMs};
-  tell(engine, service, 'alarm', why);
+  tell(engine, service, 'alarm', {...why, ...(!isNow && {ageMs: Math.round(engine.nowMs - atMs)})});
   if (service === null) return;
   const endMs = guard.deadlines.get(name);
   const mayRunHere = date === undefined ? endMs !== undefined : mayRun(engine, service);
@@ -393,8 +393,9 @@ function tell(
   engine: Engine,
   service: ServiceRuntime | null,
   level: 'warning' | 'alarm',
-  why: Cause,
+  {ageMs, ...why}: Cause & {readonly ageMs?: number},
 ): void {
-  record(engine, {kind: 'daemon', service: service?.config.name ?? null, cause: why, data: {}});
+  const data = ageMs === undefined ? {} : {ageMs};
+  record(engine, {kind: 'daemon', service: service?.config.name ?? null, cause: why, data});
   notice(engine, level, service, why);
 }

@@ -3,6 +3,7 @@
  * it begins.
  */
 
+import {failingOf} from './failing.ts';
 import {buildPlan, type PlanIntent} from '../../failover/plan.ts';
 import {groundsOf} from '../../failover/grounds.ts';
 import type {ResourceId} from '../../base/common/ids.ts';
@@ -134,6 +135,8 @@ function extentOfStop(engine: Engine, service: ServiceRuntime): Pick<PlanIntent,
   return {force: true, rids: new Set(stopped.map(({rid}) => rid))};
 }
 
+const afterChecks = new Set(['restarting-resource', 'resource-failed', 'monitor-freezestop']);
+
 interface Run {
   readonly plan: ActionPlan;
   /** Undefined for a stop. */
@@ -166,6 +169,7 @@ export function runPlan(
         (step) => `${step.action} ${step.rid}`,
       ),
       budgetMs: plan.budgetMs,
+      ...(afterChecks.has(why.reason) && failingOf(engine, service)),
       ...data,
     },
   });

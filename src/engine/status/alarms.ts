@@ -25,6 +25,8 @@ import {agreesOnFiles} from './change-view.ts';
 import {isUpState} from '../placement/relations.ts';
 import {tooOldText} from '../../base/common/too-old.ts';
 import {ordersAbout} from '../../state/order-record.ts';
+import {isOutage} from '../../base/common/outage.ts';
+import {failingOf} from '../service/failing.ts';
 import {standsBy} from '../service/removed.ts';
 import {heirsOf, olderAlarm} from './inventory-view.ts';
 
@@ -39,7 +41,7 @@ export function refreshAlarms(engine: Engine): void {
     const known = engine.alarms.get(key);
     const sinceMs = known?.sinceMs ?? engine.nowMs;
     engine.alarms.set(key, {...alarm, sinceMs});
-    if (known === undefined) raise(engine, alarm);
+    if (known === undefined || isOutage(known) !== isOutage(alarm)) raise(engine, alarm);
   }
 }
 
@@ -68,7 +70,10 @@ function tell(
 ): void {
   const about = name === undefined ? null : (engine.byName.get(name) ?? null);
   const down = raised && code === 'DOWN' && about !== null ? {because: whyDown(about).reason} : {};
-  record(engine, {kind: 'alarm', service: name ?? null, cause: why, data: {code, raised, ...down}});
+  const isOfChecks = code === 'RESOURCE_BROKEN' || code === 'RESOURCE_UNKNOWN';
+  const away = raised && isOfChecks && about !== null && {severity, ...failingOf(engine, about)};
+  const data = {code, raised, ...down, ...away};
+  record(engine, {kind: 'alarm', service: name ?? null, cause: why, data});
   const level = severity === 'critical' ? 'alarm' : 'warning';
   notice(engine, raised ? level : 'info', about, why);
 }

@@ -8,6 +8,7 @@ import type {DaemonView} from '../control/daemon-view.ts';
 import type {FlexView, ReadinessView} from '../../state/view.ts';
 import {unguardedInstance} from './guard.ts';
 import {isRunning} from './model.ts';
+import {isAvailable} from './available.ts';
 import {problemsOf} from './problems.ts';
 import {measuredTakeover, needsNoTakeover} from './unguarded.ts';
 
@@ -119,6 +120,13 @@ export const metrics: readonly Metric[] = [
         labels: {service: name},
         value: instances.filter(isRunning).length,
       })),
+  },
+  {
+    name: 'ha_service_available',
+    type: 'gauge',
+    help: '1 if the service runs on a node without an alarm that counts as an outage.',
+    samples: (view) =>
+      view.services.flatMap((own) => one(flag(isAvailable(view, own)), {service: own.name})),
   },
   {
     name: 'ha_clone_instances',

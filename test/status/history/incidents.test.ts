@@ -2,6 +2,7 @@
 
 import {readFileSync} from 'node:fs';
 import {describe, expect, test} from 'vitest';
+import {alarms as meanings} from '../../../src/base/common/problem-codes.ts';
 import {byTime, type EventRecord} from '../../../src/operator/status/events.ts';
 import {
   availabilityOf,
@@ -149,6 +150,64 @@ describe('availability', () => {
     const [text = ''] = readFileSync('test/scenarios/clients-cut-off.txt', 'utf8').split('----');
     const told = incidentsOf(play(text).records).map(({sentence}) => sentence);
     expect(told).toMatchSnapshot();
+  });
+
+  const failed = ({records, presentOn}: Played): number =>
+    stretchesOf(records, presentOn('node1'))
+      .filter(({activity}) => activity === 'failed')
+      .reduce((sumMs, {fromMs, toMs}) => sumMs + toMs - fromMs, 0);
+
+  /** node1 runs web for 100 s. Each alarm begins or ends at its second. */
+  function alarmed(...alarms: readonly (readonly [number, EventRecord['data']])[]): Played {
+    const played = story('run 80s');
+    const first = played.records.find(({node}) => node === 'node1')!;
+    const added = alarms.map(([second, data]): EventRecord => {
+      const {reason} = meanings[data['code'] as 'COMMITS_WAITING'];
+      const at = new Date(bootMs + second * 1_000).toISOString();
+      return {...first, at, kind: 'alarm', service: 'web', cause: {reason, detail: ''}, data};
+    });
+    return {...played, records: byTime([...played.records, ...added])};
+  }
+
+  test('counts alarms that overlap once, and the time line agrees', () => {
+    const played = alarmed(
+      [30, {code: 'COMMITS_WAITING', raised: true}],
+      [40, {code: 'RESOURCE_BROKEN', raised: true}],
+      [50, {code: 'COMMITS_WAITING', raised: false}],
+      [60, {code: 'RESOURCE_BROKEN', raised: false}],
+      [70, {code: 'RESOURCE_BROKEN', raised: true, severity: 'warning'}],
+    );
+    expect(outages(played)).toMatchObject([{awayMs: 30_000, to: 'node1'}]);
+    expect([availability(played, 'node1').unplannedMs, failed(played)]).toEqual([30_000, 30_000]);
+  });
+
+  test('counts commits that still wait until now', () => {
+    const played = alarmed([30, {code: 'COMMITS_WAITING', raised: true}]);
+    expect(seconds(played, 'node1')).toMatchObject({unplanned: 70});
+    expect(failed(played)).toBe(availability(played, 'node1').unplannedMs);
+  });
+
+  test('counts a check without an answer from its first failure, not from the alarm', () => {
+    const lines = 'probe-answers node1 web unknown;run 60s;probe-answers node1 web ok;run 20s';
+    const played = story(lines);
+    const alarm = played.records.find(({data}) => data['code'] === 'RESOURCE_UNKNOWN');
+    const [outage, ...others] = outages(played);
+    expect([outage?.state, others]).toEqual(['closed', []]);
+    expect(outage!.fromMs).toBeLessThanOrEqual(Date.parse(alarm!.at) - 20_000);
+    expect(outage!.fromMs).toBeGreaterThanOrEqual(bootMs + 20_000);
+  });
+
+  test('counts a suspension that began while the daemon was away', () => {
+    const played = story(
+      'cut * *>*;disk node2 * eio;kill-daemon node1;run 30s;start-daemon node1;run 1s;' +
+        'heal * *>*;disk node2 * ok;run 20s',
+      '',
+      'resources=2 addresses=1',
+    );
+    const [outage] = outages(played);
+    expect(outage).toMatchObject({from: 'node1', state: 'closed'});
+    expect(outage!.fromMs).toBeLessThan(bootMs + 30_000);
+    expect(failed(played)).toBeGreaterThan(20_000);
   });
 
   test('forgets an outage after 30 days', () => {

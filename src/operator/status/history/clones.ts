@@ -1,7 +1,7 @@
 /** Follows the instances of the clones through the journals. A clone is away only without any. */
 
 import {word, type EventRecord} from '../events.ts';
-import {activityOf} from './stretches.ts';
+import {isRunning} from './signs.ts';
 
 export class Clones {
   /** Where each clone was up, as its last transition has seen it. */
@@ -14,7 +14,7 @@ export class Clones {
     this.#up.delete(service);
     if (!Array.isArray(upOn)) return false;
     this.#up.set(service, [...upOn.map(word), node]);
-    if (activityOf(word(to)) === 'runs') this.#down.delete(`${service} ${node}`);
+    if (isRunning(to)) this.#down.delete(`${service} ${node}`);
     else this.#down.add(`${service} ${node}`);
     return true;
   }
@@ -25,6 +25,13 @@ export class Clones {
         service,
         up.filter((one) => one !== node),
       );
+  }
+
+  /** True if the record is from the only instance that is up. */
+  isLast(record: EventRecord): boolean {
+    const isUp =
+      this.#up.has(record.service) && !this.#down.has(`${record.service} ${record.node}`);
+    return isUp && !this.goesOn(record);
   }
 
   /** True if the record is about a clone that is up on another node. */

@@ -3,61 +3,12 @@
  * The journal of any node may be missing. Then a time is unknown, and is never guessed.
  */
 
+import {isOutage, mayBeOutage} from '../../../base/common/outage.ts';
 import {isDaemonStart, word, type EventRecord} from '../events.ts';
 import {Clones} from './clones.ts';
-import {isHeard, lastHeardMs, renameIn} from './signs.ts';
-
-export interface Episode {
-  readonly first: EventRecord;
-  /** `silent`, or the reason code of the first record. */
-  readonly why: string;
-  readonly node: string;
-  readonly atMs: number;
-  readonly records: EventRecord[];
-  readonly absences: Absence[];
-  /** The command that caused it. */
-  readonly order: EventRecord | null;
-  /** The silent node has itself recorded a silence: it was alive. */
-  isMutual: boolean;
-  /** The silent node had announced that only its daemon ends. */
-  isKept: boolean;
-  /** When the silent node was heard again. */
-  backMs: number | null;
-}
-
-export interface Absence {
-  readonly service: string;
-  readonly episode: Episode;
-  readonly from: string;
-  to: string | null;
-  fromMs: number;
-  toMs: number | null;
-  /**
-   * `doubted`: its node is silent, and may still run it. `void`: that doubt was not confirmed.
-   * `untimed`: it has ended, but the records do not say when.
-   */
-  state: 'doubted' | 'void' | 'open' | 'closed' | 'untimed';
-  /** `most` counts from the last sign of life, `least` from when the fault was noticed. */
-  bound: 'exact' | 'most' | 'least';
-  /** It was stopped only because it needs another service of the episode. */
-  readonly isChild?: boolean;
-}
-
-interface Track {
-  runsOn: string | null;
-  /** The epoch of the last start in the records. Null after a start that is not in them. */
-  epoch: number | null;
-  /** Since it last ran. There are two if a planned stop was followed by a failure. */
-  absences: Absence[];
-  /** The restart of a resource that has just failed. The stop that follows continues it. */
-  failedRestart?: Absence | undefined;
-  /** When it last started or stopped. */
-  changedMs: number;
-  /** Nodes that it was taken from, and that have not recorded their own stop yet. */
-  readonly displaced: Set<string>;
-  /** The time of the last transition of each node. */
-  readonly toldMs: Map<string, number>;
-}
+import {isHeard, isRunning, lastHeardMs, renameIn} from './signs.ts';
+import {arrive, dateBack, end, forget, isBackUntold, open, timeOf, whileStarted} from './track.ts';
+import type {Absence, Episode, Track} from './track.ts';
 
 export const plannedReasons: ReadonlySet<string> = new Set([
   'operator-order',
@@ -81,9 +32,6 @@ const healthyStops = new Set([...plannedReasons, ...leaseEnds, 'affinity', 'pare
 /** Records that are further apart do not have one cause. */
 const togetherMs = 60_000;
 const ordersMax = 20;
-
-const isRunning = (state: unknown): boolean => state === 'STARTED' || state === 'FROZEN_START';
-const timeOf = ({at}: EventRecord): number => Date.parse(at);
 
 /** `records` must be sorted by time. */
 export function episodesOf(records: readonly EventRecord[]): readonly Episode[] {
@@ -138,6 +86,8 @@ class Reader {
       runsOn: null,
       epoch: null,
       absences: [],
+      troubles: new Set(),
+      backMs: -Infinity,
       changedMs: -Infinity,
       displaced: new Set(),
       toldMs: new Map(),
@@ -248,29 +198,53 @@ class Reader {
     if (kind === 'transition') this.#ofTransition(record, track);
     else if (kind === 'verdict') this.#ofVerdict(record, track);
     else if (kind === 'plan' && repairs.has(cause.reason)) {
+      track.troubles.add(`${node} restart`);
       if (this.#clones.goesOn(record)) this.#begin(record, {records: [record]});
       else if (before === undefined) this.#away(record, track);
-    } else if (kind === 'plan-end' && before !== undefined && repairs.has(before.episode.why)) {
-      end(track, timeOf(record), data['kind'] === 'done' ? node : null);
-      track.failedRestart = before.to === null ? before : undefined;
+    } else if (kind === 'plan-end') {
+      const isOver = track.troubles.delete(`${node} restart`) && !isTroubled(track, node);
+      if (isOver && isInPlace(before, node)) {
+        end(track, timeOf(record), data['kind'] === 'done' ? node : null);
+        track.failedRestart = before.to === null ? before : undefined;
+      }
     } else if (cause.reason === 'dual-active' && typeof data['keptAs'] === 'number') {
       Object.assign(track, {runsOn: node, epoch: data['keptAs']});
       track.displaced.delete(node);
-    } else if (data['code'] === 'CLIENTS_CUT_OFF') this.#ofClients(record, track);
+    } else if (kind === 'alarm' && mayBeOutage(data['code'])) this.#ofAlarm(record, track);
+    else if (kind === 'daemon' && cause.reason === 'guard-suspended') this.#ofGuard(record, track);
     else if (data['code'] === 'DOWN' && data['raised'] === true && before !== undefined) {
       this.#fail(record, track);
     }
+    if (track.absences.at(-1)?.bound === 'least') dateBack(track, record, data['failingMs']);
     const absence = track.absences.at(-1) ?? before;
     if (absence?.state !== 'untimed') absence?.episode.records.push(record);
   }
 
-  /** A service that runs where no client can reach it is away. */
-  #ofClients(record: EventRecord, track: Track): void {
-    const known = track.absences.at(-1);
-    if (track.runsOn !== record.node) return;
-    if (record.data['raised'] === true) {
-      if (known === undefined) this.#away(record, track);
-    } else if (known?.episode.why === 'clients-cut-off') end(track, timeOf(record), record.node);
+  /** A service that runs, but serves no client, is away until the last of the causes has ended. */
+  #ofAlarm(record: EventRecord, track: Track): void {
+    const {node, data} = record;
+    const trouble = `${node} ${word(data['code'])}`;
+    track.troubles.delete(trouble);
+    if (data['raised'] === true && isOutage(data)) {
+      // Its start may be older than the records. Only one of these alarms comes without a start.
+      const isFirst = track.changedMs === -Infinity && track.toldMs.size === 0;
+      if (isFirst && data['code'] !== 'RESOURCE_UNKNOWN') track.runsOn ??= node;
+      if (track.runsOn !== node && !this.#clones.isLast(record)) return;
+      track.troubles.add(trouble);
+      // Its own word ends the doubt of a node that does not hear it.
+      if (track.absences.at(-1)?.state === 'doubted') forget(track);
+      if (track.absences.length === 0) this.#away(record, track);
+    } else if (!isTroubled(track, node) && isInPlace(track.absences.at(-1), node)) {
+      if (track.runsOn === node || this.#clones.isLast(record)) end(track, timeOf(record), node);
+    }
+  }
+
+  /** The guard has suspended the service while no daemon answered, so no transition says when. */
+  #ofGuard(record: EventRecord, track: Track): void {
+    if (track.runsOn !== record.node || record.data['ageMs'] === undefined) return;
+    if (track.absences.at(-1)?.state === 'doubted') forget(track);
+    if (track.absences.length === 0) this.#away(record, track);
+    dateBack(track, record, record.data['ageMs']);
   }
 
   /** Finds a takeover that the record of the silence has not announced, as before release 0.3. */
@@ -304,6 +278,8 @@ class Reader {
     const atMs = timeOf(record);
     const epoch = typeof data['epoch'] === 'number' ? data['epoch'] : null;
     track.toldMs.set(node, atMs);
+    if (isRunning(from) && isRunning(to) && isTroubled(track, node)) return;
+    for (const one of track.troubles) if (one.startsWith(`${node} `)) track.troubles.delete(one);
     if (typeof to !== 'string' || (to === 'UNKNOWN' && cause.reason !== 'guard-suspended')) return;
     if (this.#clones.take(record)) return this.#ofInstance(record, track);
     const wasDisplaced = track.displaced.delete(node);
@@ -347,18 +323,20 @@ class Reader {
   #stop(record: EventRecord, track: Track): void {
     const {node, data, cause} = record;
     const successor = track.runsOn === node ? null : track.runsOn;
-    const known = track.absences.at(-1);
     track.runsOn = successor;
     const wasAlive = isRunning(data['from']);
+    if (wasAlive && isInPlace(track.absences.at(-1), node)) {
+      // The stop is the repair of that fault, unless it has a cause of its own.
+      if (!healthyStops.has(cause.reason)) return;
+      end(track, timeOf(record), node);
+    }
+    const known = track.absences.at(-1);
     if (known?.from === node && (!wasAlive || leaseEnds.includes(cause.reason))) {
       known.state = 'open';
       const isStalled = known.episode.records.some(({kind}) => kind === 'stall');
-      if (wasAlive && !isStalled) Object.assign(known, {fromMs: timeOf(record), bound: 'exact'});
+      const isDated = isStalled || known.bound === 'exact';
+      if (wasAlive && !isDated) Object.assign(known, {fromMs: timeOf(record), bound: 'exact'});
       return;
-    }
-    if (known?.episode.why === 'clients-cut-off') {
-      if (cause.reason === 'clients-elsewhere') return;
-      end(track, timeOf(record), node);
     }
     forget(track);
     const absence = this.#away(record, track);
@@ -420,6 +398,14 @@ class Reader {
   }
 }
 
+function isTroubled({troubles}: Track, node: string): boolean {
+  return [...troubles].some((one) => one.startsWith(`${node} `));
+}
+
+function isInPlace(absence: Absence | undefined, node: string): absence is Absence {
+  return absence?.from === node && whileStarted.has(absence.episode.why);
+}
+
 function doubtedOn({absences}: Episode, node: string): readonly Absence[] {
   return absences.filter(({state, from}) => state === 'doubted' && from === node);
 }
@@ -430,44 +416,4 @@ function isCauseOf({data, service}: EventRecord, {cause}: EventRecord): boolean 
   const signs = [`by ${word(data['actor'])}`, `same node as ${service},`];
   const isOrdered = plannedReasons.has(cause.reason) && cause.reason !== 'failback';
   return isOrdered && signs.some((sign) => cause.detail.includes(sign));
-}
-
-function open(track: Track, begin: Omit<Absence, 'to' | 'toMs'>): Absence {
-  const absence = {...begin, to: null, toMs: null};
-  track.absences.push(absence);
-  absence.episode.absences.push(absence);
-  return absence;
-}
-
-/** The service starts or runs on the node of this transition. */
-function arrive(record: EventRecord, track: Track): void {
-  const {node, data} = record;
-  const known = track.absences.at(-1);
-  if (known?.state === 'doubted' && known.from === node) forget(track);
-  else if (known?.state === 'doubted') known.state = 'open';
-  const {runsOn} = track;
-  if (known !== undefined && runsOn !== null && runsOn !== node) track.displaced.add(runsOn);
-  track.runsOn = isRunning(data['to']) ? node : null;
-  if (track.runsOn !== null) end(track, timeOf(record), node);
-}
-
-function end(track: Track, toMs: number, to: string | null): void {
-  const last = track.absences.at(-1);
-  if (last !== undefined) Object.assign(last, {state: 'closed', toMs, to});
-  track.absences = [];
-}
-
-/** The service has run again, or all the time, and no record says since when. */
-function forget(track: Track): void {
-  for (const absence of track.absences.splice(0)) {
-    absence.state = absence.state === 'doubted' ? 'void' : 'untimed';
-    absence.toMs = null;
-  }
-}
-
-/** True if the silent node was back before that time, and its own word is not in the records. */
-function isBackUntold({absences, toldMs}: Track, beforeMs: number): boolean {
-  const last = absences.at(-1);
-  if (last === undefined || (last.episode.backMs ?? Infinity) >= beforeMs) return false;
-  return (toldMs.get(last.from) ?? -Infinity) < last.fromMs;
 }

@@ -1,10 +1,11 @@
 /** The incidents in the journals of a cluster. The page, the history and the alerts tell them. */
 
 import type {EventRecord} from '../events.ts';
-import {episodesOf, plannedReasons, type Absence, type Episode} from './episodes.ts';
+import {episodesOf, plannedReasons} from './episodes.ts';
 import {momentsOf, type Moment} from './moments.ts';
 import {hasLostPower, sentenceOf} from './sentence.ts';
 import {activityOf, type Present} from './stretches.ts';
+import {whileStarted, type Absence, type Episode} from './track.ts';
 
 export interface Incident {
   /** Made of its first record, so it stays while the journals grow. */
@@ -40,9 +41,6 @@ export function incidentsOf(
     .sort((a, b) => a.atMs - b.atMs);
 }
 
-/** During these outages a service stays STARTED. */
-const whileStarted = new Set(['restarting-resource', 'address-removed', 'clients-cut-off']);
-
 function backIn({instances, atMs}: Present): (absence: Absence) => boolean {
   const idle = new Set(instances.map(({service}) => service));
   for (const {service, state} of instances) if (activityOf(state) === 'runs') idle.delete(service);
@@ -58,7 +56,9 @@ function backIn({instances, atMs}: Present): (absence: Absence) => boolean {
 }
 
 function incidentOf(episode: Episode, isBack: (absence: Absence) => boolean): Incident {
-  const {first, atMs, node, why, isKept, records} = episode;
+  const {first, node, why, isKept, records} = episode;
+  const dated = whileStarted.has(why) ? episode.absences.map(({fromMs}) => fromMs) : [];
+  const atMs = Math.min(episode.atMs, ...dated);
   const isOff = hasLostPower(episode);
   const absences = episode.absences.flatMap((one): readonly Absence[] => {
     if (one.state === 'void' || (one.state === 'doubted' && (isKept || isBack(one)))) return [];

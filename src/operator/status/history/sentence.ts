@@ -3,8 +3,8 @@
 import {formatAge} from '../../../base/common/duration.ts';
 import {reasons} from '../../../base/common/reasons.ts';
 import {word} from '../events.ts';
-import type {Absence, Episode} from './episodes.ts';
 import {actorOf} from './moments.ts';
+import {whileStarted, type Absence, type Episode} from './track.ts';
 
 const namesMax = 3;
 const boundWords = {exact: '', most: 'up to ', least: 'at least '} as const;
@@ -23,11 +23,14 @@ export function sentenceOf(episode: Episode): string {
     add(fence.node, `${fence.data['off'] === true ? 'switched' : 'could not switch'} ${whom} off`);
   }
   for (const to of new Set(absences.flatMap((one) => one.to ?? []))) {
-    if (why === 'clients-cut-off' && to === node) continue;
+    const isInPlace = to === node && whileStarted.has(why);
+    const isRestart = isInPlace && episode.records.some(({kind}) => kind === 'plan');
+    if (isInPlace && !isRestart) continue;
     const own = absences.filter((one) => one.to === to);
     const hasRun = episode.first.data['from'] !== 'STARTING';
+    const deed = why === 'address-removed' ? 'added it again' : 'restarted it';
     const again = hasRun && own.every(({from}) => from === to) ? ' again' : '';
-    add(to, entry(repaired, why) ?? `started ${names(own)}${again}`);
+    add(to, isRestart ? deed : `started ${names(own)}${again}`);
   }
   const done = [...deeds].map(([who, what]) => `${who} ${what.join(' and ')}`).join(', ');
   const children = absences.filter(({isChild}) => isChild);
@@ -79,6 +82,9 @@ const causes: Readonly<Record<string, string>> = {
   'monitor-freezestop': '{what} failed on {node} and was frozen',
   'restarting-resource': 'A resource of {what} failed on {node}',
   'address-removed': 'Another program removed an address of {what} on {node}',
+  'resource-broken': 'A resource of {what} failed on {node}',
+  'resource-unknown': 'A check of {what} gave no clear answer on {node}',
+  'commits-waiting': 'Commits of {what} had to wait on {node}',
   'track-failed': 'A check of {what} failed on {node}',
   'reservation-lost': '{node} lost its hold on the disks of {what}',
   'higher-epoch': '{what} ran on two nodes, and {node} gave way',
@@ -89,8 +95,6 @@ const causes: Readonly<Record<string, string>> = {
   'stop-failed': '{what} failed to stop on {node}',
   'service-down': '{what} stayed down although it should run',
 };
-
-const repaired = {'restarting-resource': 'restarted it', 'address-removed': 'added it again'};
 
 const ordered: Readonly<Record<string, string>> = {
   switch: '{who} ordered {what} to move from {node}',

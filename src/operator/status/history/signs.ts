@@ -4,6 +4,9 @@ import type {EventRecord} from '../events.ts';
 
 export const isHeard = (state: unknown): boolean => state === 'alive' || state === 'degraded';
 
+export const isRunning = (state: unknown): boolean =>
+  state === 'STARTED' || state === 'FROZEN_START';
+
 export const isGone = (state: unknown): boolean =>
   state === 'silent' || state === 'dead' || state === 'left';
 

@@ -4,7 +4,9 @@
  */
 
 import {isDaemonStart, word, type EventRecord} from '../events.ts';
+import {episodesOf} from './episodes.ts';
 import {isHeard, lastHeardMs, renameIn} from './signs.ts';
+import {whileStarted, type Absence} from './track.ts';
 
 /**
  * What a service did on a node during a period. `unknown` means that the node sent no heartbeats,
@@ -93,8 +95,6 @@ interface Open {
   readonly node: string;
   readonly state: string;
   readonly fromMs: number;
-  /** It is STARTED, but an alarm says that one of its resources is broken. */
-  readonly isBroken?: boolean;
 }
 
 /**
@@ -105,9 +105,30 @@ export function stretchesOf(records: readonly EventRecord[], present: Present): 
   const ledger = new Ledger(seamlessStarts(records));
   for (const record of records) ledger.take(record);
   const clones = new Set(present.clones);
+  const unserved = episodesOf(records).flatMap(({why, absences}) =>
+    whileStarted.has(why) || why === 'guard-suspended' ? absences : [],
+  );
   return ledger
     .close(present)
+    .flatMap((one) => cut(one, unserved))
     .map((one) => (clones.has(one.service) ? {...one, isOfClone: true} : one));
+}
+
+/** While its clients get nothing, a service has failed, whatever its state is. */
+function cut(stretch: Stretch, absences: readonly Absence[]): readonly Stretch[] {
+  if (stretch.activity !== 'runs' && stretch.activity !== 'unknown') return [stretch];
+  const pieces: Stretch[] = [];
+  let {fromMs} = stretch;
+  for (const {service, from, state, fromMs: awayMs, toMs: backMs} of absences) {
+    if (service !== stretch.service || from !== stretch.node) continue;
+    const beginMs = Math.max(fromMs, awayMs);
+    const endMs = Math.min(stretch.toMs, backMs ?? Infinity);
+    if (state === 'untimed' || endMs <= beginMs) continue;
+    pieces.push({...stretch, fromMs, toMs: beginMs});
+    pieces.push({...stretch, activity: 'failed', fromMs: beginMs, toMs: endMs});
+    fromMs = endMs;
+  }
+  return [...pieces, {...stretch, fromMs}].filter((one) => one.toMs > one.fromMs);
 }
 
 /** "NODE INCARNATION" of the daemons that another node heard without a silence before them. */
@@ -161,7 +182,6 @@ class Ledger {
     }
     this.#aliveMs.set(node, atMs);
     this.#rename(record);
-    if (data['code'] === 'RESOURCE_BROKEN') this.#break(record, atMs);
     if (kind !== 'transition' || service === null) return;
     const {from, to} = data;
     if (typeof from !== 'string' || typeof to !== 'string') return;
@@ -201,17 +221,6 @@ class Ledger {
     }
   }
 
-  #break({service, node, data}: EventRecord, atMs: number): void {
-    const open = this.#open.get(`${service} ${node}`);
-    if (open === undefined) return;
-    this.#end(open, atMs);
-    this.#open.set(`${service} ${node}`, {
-      ...open,
-      fromMs: atMs,
-      isBroken: data['raised'] === true,
-    });
-  }
-
   #skip(node: string, lateMs: number, atMs: number): void {
     if (!(lateMs > stallMsMax)) return;
     for (const [key, open] of this.#open) {
@@ -240,8 +249,8 @@ class Ledger {
     }
   }
 
-  #end({service, node, state, fromMs, isBroken}: Open, toMs: number): void {
-    const activity = isBroken && activityOf(state) === 'runs' ? 'failed' : activityOf(state);
+  #end({service, node, state, fromMs}: Open, toMs: number): void {
+    const activity = activityOf(state);
     if (activity !== null && toMs > fromMs) {
       this.#done.push({service, node, activity, state, fromMs, toMs});
     }

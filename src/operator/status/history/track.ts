@@ -1,0 +1,120 @@
+/** The absences of one service, while the records are read. episodes.ts decides what they are. */
+
+import type {EventRecord} from '../events.ts';
+import {isRunning} from './signs.ts';
+
+export interface Episode {
+  readonly first: EventRecord;
+  /** `silent`, or the reason code of the first record. */
+  readonly why: string;
+  readonly node: string;
+  readonly atMs: number;
+  readonly records: EventRecord[];
+  readonly absences: Absence[];
+  /** The command that caused it. */
+  readonly order: EventRecord | null;
+  /** The silent node has itself recorded a silence: it was alive. */
+  isMutual: boolean;
+  /** The silent node had announced that only its daemon ends. */
+  isKept: boolean;
+  /** When the silent node was heard again. */
+  backMs: number | null;
+}
+
+export interface Absence {
+  readonly service: string;
+  readonly episode: Episode;
+  readonly from: string;
+  to: string | null;
+  fromMs: number;
+  toMs: number | null;
+  /**
+   * `doubted`: its node is silent, and may still run it. `void`: that doubt was not confirmed.
+   * `untimed`: it has ended, but the records do not say when.
+   */
+  state: 'doubted' | 'void' | 'open' | 'closed' | 'untimed';
+  /** `most` counts from the last sign of life, `least` from when the fault was noticed. */
+  bound: 'exact' | 'most' | 'least';
+  /** It was stopped only because it needs another service of the episode. */
+  readonly isChild?: boolean;
+}
+
+export interface Track {
+  runsOn: string | null;
+  /** The epoch of the last start in the records. Null after a start that is not in them. */
+  epoch: number | null;
+  /** Since it last ran. There are two if a planned stop was followed by a failure. */
+  absences: Absence[];
+  /** The restart of a resource that has just failed. The stop that follows continues it. */
+  failedRestart?: Absence | undefined;
+  /** "NODE CAUSE" for each alarm or restart that keeps it from serving while it is STARTED. */
+  readonly troubles: Set<string>;
+  /** When it last began to serve. */
+  backMs: number;
+  /** When it last started or stopped. */
+  changedMs: number;
+  /** Nodes that it was taken from, and that have not recorded their own stop yet. */
+  readonly displaced: Set<string>;
+  /** The time of the last transition of each node. */
+  readonly toldMs: Map<string, number>;
+}
+
+/** The reasons of the absences during which a service stays STARTED. */
+export const whileStarted: ReadonlySet<string> = new Set([
+  'restarting-resource',
+  'address-removed',
+  'resource-broken',
+  'resource-unknown',
+  'commits-waiting',
+  'clients-cut-off',
+]);
+
+export const timeOf = ({at}: EventRecord): number => Date.parse(at);
+
+/** The last absence began `ageMs` before this record, but not before the service was last back. */
+export function dateBack(track: Track, record: EventRecord, ageMs: unknown): void {
+  const last = track.absences.at(-1);
+  if (last?.from !== record.node || typeof ageMs !== 'number') return;
+  last.fromMs = Math.min(last.fromMs, Math.max(timeOf(record) - ageMs, track.backMs));
+}
+
+export function open(track: Track, begin: Omit<Absence, 'to' | 'toMs'>): Absence {
+  const absence = {...begin, to: null, toMs: null};
+  track.absences.push(absence);
+  absence.episode.absences.push(absence);
+  return absence;
+}
+
+/** The service starts or runs on the node of this transition. */
+export function arrive(record: EventRecord, track: Track): void {
+  const {node, data} = record;
+  const known = track.absences.at(-1);
+  if (known?.state === 'doubted' && known.from === node) forget(track);
+  else if (known?.state === 'doubted') known.state = 'open';
+  const {runsOn} = track;
+  if (known !== undefined && runsOn !== null && runsOn !== node) track.displaced.add(runsOn);
+  track.runsOn = isRunning(data['to']) ? node : null;
+  if (track.runsOn !== null) end(track, timeOf(record), node);
+}
+
+export function end(track: Track, toMs: number, to: string | null): void {
+  const last = track.absences.at(-1);
+  if (last !== undefined) Object.assign(last, {state: 'closed', toMs, to});
+  track.absences = [];
+  track.backMs = toMs;
+}
+
+/** The service has run again, or all the time, and no record says since when. */
+export function forget(track: Track): void {
+  for (const absence of track.absences.splice(0)) {
+    absence.state = absence.state === 'doubted' ? 'void' : 'untimed';
+    absence.toMs = null;
+  }
+}
+
+/** True if the silent node was back before that time, and its own word is not in the records. */
+export function isBackUntold({absences, toldMs}: Track, beforeMs: number): boolean {
+  const last = absences.at(-1);
+  if (last === undefined || (last.episode.backMs ?? Infinity) >= beforeMs) return false;
+  return (toldMs.get(last.from) ?? -Infinity) < last.fromMs;
+}
