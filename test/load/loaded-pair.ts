@@ -27,7 +27,13 @@ device = ${diskPath}
 const address = (last: number): string => `[ip#1]\nipname = 10.50.0.${last}\nipdev = eth0\n`;
 const script = '[app#1]\nscript = /etc/ha/forking\nstart = yes\nstop = yes\ncheck = yes\n';
 const simple = '[app#1]\ntype = simple\nstart = /etc/ha/work\n';
+/** nginx, asked by the daemon itself, and by a program whose timeout is a failure. */
+const server = (port: number, check: string): string =>
+  `[app#1]\ntype = simple\nstart = /etc/ha/serve ${port}\n${check} http://127.0.0.1:${port}/\n`;
+const curl = 'timeout_fails = yes\nretcodes = 0:up 7:down 22:down\ncheck = curl -sf -o /dev/null';
 const services = {
+  site: `[DEFAULT]\nnodes = node1 node2\n${server(8081, 'check_url =')}`,
+  shop: `[DEFAULT]\nnodes = node2 node1\n${server(8082, curl)}`,
   web: `[DEFAULT]\nnodes = node1 node2\n${address(100)}${script}`,
   db: `[DEFAULT]\nnodes = node2 node1\n${address(101)}${simple}`,
   vip: `[DEFAULT]\nnodes = node1 node2\nclass = address\n${address(102)}`,
@@ -41,6 +47,13 @@ status) [ -e /run/forking.pid ] && kill -0 "$(cat /run/forking.pid)" || exit 3 ;
 esac
 `;
 const work = '#!/bin/sh\necho $$ >>/run/workers\nexec sleep infinity\n';
+const serve = `#!/bin/sh
+echo $$ >>/run/workers
+echo "daemon off; pid /run/$1.pid; events {}
+  http { access_log off; server { listen 127.0.0.1:$1; return 200; } }" >/run/$1.conf
+mkdir -p /var/lib/nginx
+exec nginx -e /run/$1.log -c /run/$1.conf
+`;
 
 /** Restarts the daemon with the pause of the shipped unit, unless /run/halt exists. */
 const supervisor = (ha: string): string => `while :; do
@@ -59,7 +72,7 @@ export class LoadedPair {
   async start(pressure: Pressure): Promise<void> {
     const ha = await copyProduct(pressure, join(this.cluster.shared, 'product'));
     const files = Object.entries(services).map(([name, text]) => [`${name}.conf`, text] as const);
-    const own = {'secret.key': makeSecret(), 'cluster.conf': clusterConf, forking, work};
+    const own = {'secret.key': makeSecret(), 'cluster.conf': clusterConf, forking, work, serve};
     for (const node of this.cluster.nodes) {
       node.configure({...own, ...Object.fromEntries(files)});
       this.halt(node.name, true);
@@ -106,7 +119,7 @@ export class LoadedPair {
     return [
       ...this.cluster.nodes.filter(({isOn}) => !isOn).map(({name}) => `${name} was reset`),
       ...(changes.length === 3 ? [] : [`the addresses have changed:\n${changes.join('\n')}`]),
-      ...(workers.length === 2 ? [] : [`${workers.length} programs were started instead of 2`]),
+      ...(workers.length === 4 ? [] : [`${workers.length} programs were started instead of 4`]),
       ...workers.filter(({isAlive}) => !isAlive).map(({what}) => `${what} has ended`),
       ...this.cluster.nodes.flatMap(({directory}) => guardActs(join(directory, 'state'))),
     ];
