@@ -34,6 +34,7 @@ const ask = 'redis-cli -e -h 10.50.0.100 -a secret --no-auth-warning'.split(' ')
 
 recipeTest('containers', {
   service: 'cache',
+  watched: 'redis-server',
   disks: {'/dev/disk/by-id/wwn-0x5000c500a1b2c3d4': 512},
   packages: ['redis-server'],
   machines: {bmcs: true},

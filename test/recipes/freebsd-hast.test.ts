@@ -6,6 +6,7 @@ import {recipeTest} from './kit/recipe-test.ts';
 
 recipeTest('freebsd-hast', {
   service: 'cache',
+  watched: 'redis-server',
   machines: {bmcs: true},
   boot: freebsdBoot(),
   after: expectNothingOfLinux,

@@ -36,6 +36,7 @@ let socket = (): string => '';
 recipeTest('haproxy', {
   service: 'balancer',
   watched: 'haproxy',
+  hangsInGate: true,
   around: async (cluster) => {
     first = join(cluster.shared, 'first-web-server');
     socket = () => cluster.node('node2').path('/run/haproxy.sock');

@@ -6,6 +6,7 @@ import {recipeTest} from './kit/recipe-test.ts';
 
 recipeTest('libvirt', {
   service: 'web',
+  watched: 'nginx',
   around: async (cluster) => {
     for (const {name, number} of cluster.nodes) {
       const site = await siteIn(cluster, `10.50.0.${250 + number}`);

@@ -6,6 +6,7 @@ const copy = (number: number): string => `nfs-cp $f '${files}/${number}?version=
 /** Each number is the name of a file, which has as many bytes as its name. */
 recipeTest('nfs', {
   service: 'nfs',
+  watched: 'ganesha.nfsd',
   disks: {'/dev/disk/by-id/wwn-0x5000c500a1b2c3d4': 512},
   machines: {bmcs: true},
   write: (number) => [

@@ -13,6 +13,7 @@ const mebibytes = 512;
 recipeTest('postgresql-drbd', {
   ...postgresqlTraffic,
   service: 'db',
+  watched: 'postgres',
   disks: async (cluster) => {
     const drbd = await DrbdDisks.start(cluster);
     onTestFinished(() => drbd.end());

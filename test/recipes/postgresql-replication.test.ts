@@ -13,6 +13,7 @@ END`;
 recipeTest('postgresql-replication', {
   ...postgresqlTraffic,
   service: 'db',
+  watched: 'postgres',
   machines: {bmcs: true},
   churn,
 });

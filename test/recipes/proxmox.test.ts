@@ -10,6 +10,7 @@ const authority = '/usr/local/share/ca-certificates/pve.crt';
 
 recipeTest('proxmox', {
   service: 'web',
+  watched: 'nginx',
   around: async (cluster, machines) => {
     const power = (name: string): string => cluster.powerSwitch(name);
     const proxmox = await Proxmox.start(await siteIn(cluster, '10.50.0.250'), {

@@ -12,6 +12,7 @@ import {makeSshFiles, startSsh} from '../cluster/kit/zfs-pair.ts';
 import {packagesOf} from './kit/bare.ts';
 import {pageBlocks} from './kit/blocks.ts';
 import {Client} from './kit/client.ts';
+import {hang, isHangTimed} from './kit/hang.ts';
 import {Machine} from './kit/machine.ts';
 import {typeBlocks} from './kit/type-blocks.ts';
 
@@ -98,6 +99,7 @@ async function story(cluster: Cluster): Promise<void> {
   if (!(await fetch())) await waitFor('the scheduled transfer has ended', fetch, waitMs);
   await client.served();
   await untilReady(machines, 'node1');
+  if (isHangTimed) await hang(node1, {service: 'files', program: 'smbd', client});
   expect(await client.lost()).toEqual([]);
 }
 

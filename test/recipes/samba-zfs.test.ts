@@ -27,6 +27,7 @@ END_OF_PROGRAM`,
 /** Each number is the name of a file, which has as many bytes as its name. */
 recipeTest('samba-zfs', {
   service: 'files',
+  watched: 'smbd',
   disks: {
     '/dev/disk/by-id/wwn-0x5000c500a1b2c301': 256,
     '/dev/disk/by-id/wwn-0x5000c500a1b2c302': 256,

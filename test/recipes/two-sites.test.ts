@@ -12,6 +12,7 @@ import {prepareZfs} from '../cluster/kit/zfs-pair.ts';
 import {packagesOf} from './kit/bare.ts';
 import {pageBlocks, type PageBlock} from './kit/blocks.ts';
 import {Client} from './kit/client.ts';
+import {hang, isHangTimed} from './kit/hang.ts';
 import {Machine} from './kit/machine.ts';
 import {typeBlocks} from './kit/type-blocks.ts';
 
@@ -64,6 +65,7 @@ async function story(cluster: Cluster): Promise<void> {
   });
   await typeBlocks(machines, below('If the first site'));
   await client.served();
+  if (isHangTimed) await hang(machines[1]!, {service: 'site', program: 'nginx', client});
   const lost = await client.lost();
   expect(lost.filter((number) => number <= copied)).toEqual([]);
 }

@@ -165,6 +165,7 @@ script = web
 start = yes
 stop = yes
 check = yes
+timeout_fails = yes
 timeout = 10s
 `;
 

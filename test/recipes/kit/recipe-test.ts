@@ -13,10 +13,10 @@ import {isPublishing, publish} from '../../bench/figures.ts';
 import {row} from '../../bench/measure.ts';
 import type {Cluster, ClusterOptions} from '../../cluster/harness/cluster.ts';
 import {clusterTest} from '../../cluster/harness/cluster-test.ts';
-import {waitFor} from '../../cluster/harness/wait-for.ts';
 import {packagesOf} from './bare.ts';
 import {pageBlocks, type PageBlock} from './blocks.ts';
 import {Client, type Traffic} from './client.ts';
+import {hang, isHangTimed} from './hang.ts';
 import {Machine, type Disks} from './machine.ts';
 import {readyMs, untilMissed, untilReady} from './ready.ts';
 import {typeBlocks} from './type-blocks.ts';
@@ -34,12 +34,14 @@ export interface Recipe extends Traffic {
   readonly packages?: readonly string[];
   /** Lines of sh on the active machine: they need room, and leave an absent copy far behind. */
   readonly churn?: string;
-  /** Called while no machine is on, for a service that keeps something in memory only. */
+  /** Called while no machine is on, and after a hang: for what a server keeps in memory only. */
   readonly whileAllOff?: () => void;
   /** What is around the machines: routers, other servers, hypervisors. */
   readonly around?: (cluster: Cluster, machines: readonly Machine[]) => Promise<void>;
-  /** A program that the page's `check` watches. At the end it hangs, and must be replaced. */
+  /** The server that the page's check watches. In the long form it hangs, and must be replaced. */
   readonly watched?: string;
+  /** Set if that is quick enough for the short form too. */
+  readonly hangsInGate?: true;
   /** Further assertions at the end. */
   readonly after?: (cluster: Cluster) => void;
 }
@@ -47,7 +49,7 @@ export interface Recipe extends Traffic {
 const crashes = Number(process.env['CRASHES'] ?? 1);
 const isLong = process.env['LONG'] === '1';
 /** The long form takes as long as so many power cuts. */
-const longCrashes = isLong ? 6 : 0;
+const longCrashes = (isLong ? 6 : 0) + (isHangTimed ? 1 : 0);
 const fullMs = 20_000;
 const crashMsMax = 300_000;
 
@@ -130,9 +132,13 @@ class Play {
       console.info(`power cut ${gaps.length}: ${gap.toFixed(0)} ms without an answer`);
     }
     if (isLong) await this.#liveOn(client);
+    const {service, watched: program, hangsInGate = false, whileAllOff} = this.#recipe;
+    if (program !== undefined && (isHangTimed || hangsInGate)) {
+      await hang(await this.#untilReady(), {service, program, client, onEnded: whileAllOff});
+      await this.#untilReady();
+    }
     const {count} = client;
     expect(await client.lost()).toEqual([]);
-    if (this.#recipe.watched !== undefined) await this.#hang(this.#recipe.watched);
     this.#recipe.after?.(this.#cluster);
     gaps.sort((left, right) => left - right);
     const [shortest, median, longest] = [0, gaps.length >> 1, -1].map((at) => gaps.at(at));
@@ -153,18 +159,6 @@ class Play {
     await active.powerOn();
     await this.#untilReady();
     return gap;
-  }
-
-  async #hang(program: string): Promise<void> {
-    const {node} = await this.#untilReady();
-    const hung = node.pidsOf(program);
-    expect(hung).not.toEqual([]);
-    for (const pid of hung) process.kill(pid, 'SIGSTOP');
-    await waitFor(`${program} is replaced on ${node.name}`, () => {
-      const now = node.pidsOf(program);
-      return now.length > 0 && now.every((pid) => !hung.includes(pid));
-    });
-    await this.#untilReady();
   }
 
   /** Where the time of a gap has gone. */
