@@ -46,7 +46,7 @@ it('the mark is saved, and a service that comes later gets none', async () => {
   expect(await servicesOf03(state)).toEqual(new Set(read.facts.services.keys()));
 });
 
-it('ha check tells the meaning of each child that has no key, and no digest has the key', async () => {
+it('ha check tells the meaning where the key is missing, and no digest has the key', async () => {
   const file = (lines: string): string =>
     `[DEFAULT]\nnodes = node1\n${lines}\n[app#1]\nscript = /srv/app\nstart = yes\nstop = yes\n`;
   const configOf = (key: string) =>
