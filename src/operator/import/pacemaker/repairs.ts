@@ -196,7 +196,7 @@ export class Repairs {
   }
 
   #nameReaction(unit: Unit, one: Primitive): void {
-    const {notes} = this.#source;
+    const {notes, fates} = this.#source;
     const reaction = reactionOf(one);
     const dependants = this.#dependants.get(one)!;
     if (reaction === 'stop' && this.#freezes(unit)) {
@@ -205,6 +205,12 @@ export class Repairs {
     } else if (!/^(?:restart|ignore)$/.test(reaction)) {
       const text = inexact.get(reaction)?.[1] ?? 'unknown value; it is restarted';
       notes.missing(decidingOf(one)!, `${one.id} monitor on-fail=${reaction}: ${text}`);
+    }
+    const monitor = decidingOf(one);
+    const isLeftDown = reaction === 'stop' && !this.#freezes(unit);
+    if (isLeftDown || (monitor !== undefined && wordOf(one, monitor) === 'block')) {
+      const running = [...dependants].filter((other) => fates.get(other)!.word === 'runs');
+      this.#add(running, [one], (ids) => `keeps running if ${ids} fails. Pacemaker stopped it`);
     }
     for (const name of ['start', 'promote', 'stop', 'demote']) {
       const operation = one.operations.find((other) => other.name === name);
