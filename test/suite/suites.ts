@@ -80,7 +80,10 @@ export const suites: readonly Suite[] = [
     name: 'placement',
     command: 'release',
     minutesMax: 90,
-    steps: ['test:slow test/import/pacemaker-placement.test.ts'],
+    steps: [
+      'test:slow test/import/pacemaker-placement.test.ts',
+      'test:slow test/import/pacemaker-failures.test.ts',
+    ],
     env: {CLUSTERS: '1-200'},
   },
   {name: 'bench', command: 'release', minutesMax: 240, steps: ['bench --all']},

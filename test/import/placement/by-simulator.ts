@@ -1,12 +1,13 @@
 /** Runs imported files in our simulator, and looks where the resources really are. */
 
+import {nodeName} from '../../../src/base/common/ids.ts';
 import {textOfBundle} from '../../../src/operator/import/plan.ts';
 import type {Imported} from '../../../src/operator/import/types.ts';
 import type {Action} from '../../../src/sim/actions.ts';
 import {defaultShape} from '../../../src/sim/shape.ts';
 import {World} from '../../../src/sim/world.ts';
 import {accept} from '../../config/support.ts';
-import {placesOf, type Places} from './compare.ts';
+import {placesOf, resourceOf, type Aftermath, type Failure, type Places} from './compare.ts';
 
 /** Longer than any wait for fencing, for a preferred node, or for the shortened failback. */
 const calmMs = 22_000;
@@ -16,9 +17,54 @@ const withShortFailback = (text: string): string =>
   text.replace('failback = auto\n', '$&failback_delay = 5s\n');
 
 export function placeBySimulator(
-  {cluster, services}: Imported,
+  imported: Imported,
   fault: Action,
 ): {readonly before: Places; readonly after: Places} {
+  const {world, settled} = booted(imported);
+  const before = settled();
+  world.apply(fault);
+  return {before, after: settled()};
+}
+
+/** Longer than an interval and a timeout of the generated monitors. */
+const noticeMs = 20_000;
+/** Long enough for a move of several services, but too short for a retry on the same node. */
+const answerMs = 8_000;
+
+/** A resource fails until it is stopped. */
+export function failBySimulator(
+  imported: Imported,
+  {id, node, kind}: Failure,
+): Aftermath & {readonly before: Places} {
+  const stopped = new Set<string>();
+  const {world, resources, settled, places} = booted(imported, (service, rid, on) => {
+    const {key} = resources.find((one) => one.name === service && one.rid === rid)!;
+    stopped.add(resourceOf(key));
+    if (resourceOf(key) === id && on === node) for (const one of failing()) one.setProbe('ok');
+  });
+  const failing = () =>
+    resources
+      .filter(({key}) => resourceOf(key) === id)
+      .map(({name, rid}) => world.machine(nodeName(node)).resource(name, rid));
+  const before = settled();
+  stopped.clear();
+  for (const one of failing()) {
+    if (kind === 'timeout') one.setProbe('hang');
+    else one.set(false);
+  }
+  const untilMs = world.clock.nowMs() + noticeMs;
+  while (stopped.size === 0 && world.clock.nowMs() < untilMs)
+    world.runUntil(world.clock.nowMs() + 500);
+  if (stopped.size > 0) world.runUntil(world.clock.nowMs() + answerMs);
+  // Pacemaker also shows a resource as started whose failure it ignores.
+  else for (const one of failing()) if (kind !== 'timeout') one.set(true);
+  return {before, places: places(), stopped};
+}
+
+function booted(
+  {cluster, services}: Imported,
+  onStop: (service: string, rid: string, node: string) => void = () => undefined,
+) {
   const texts = Object.fromEntries(
     services.map((one) => [`${one.service}.conf`, withShortFailback(textOfBundle(one))]),
   );
@@ -33,7 +79,14 @@ export function placeBySimulator(
     config,
     seed: 0,
     noise: false,
-    observers: () => [{onTruth}],
+    observers: () => [
+      {
+        onTruth,
+        onScript: ({plan, action, rid, node}) => {
+          if (action === 'stop') onStop(plan.service, rid, node);
+        },
+      },
+    ],
   });
   const resources = config.services.flatMap(({name, resources: own}) => {
     const sections = texts[`${name}.conf`]!.split('\n\n');
@@ -52,6 +105,9 @@ export function placeBySimulator(
       if (changedMs > runMsMax) throw new Error('the services never come to rest');
       world.runUntil(changedMs + calmMs);
     }
+    return places();
+  };
+  const places = (): Places => {
     const found = resources.flatMap(({name, rid, key}) =>
       world.nodes
         .filter((node) => world.machine(node).resource(name, rid).active)
@@ -60,7 +116,5 @@ export function placeBySimulator(
     return placesOf(found);
   };
   for (const node of world.nodes) world.apply({verb: 'boot', node});
-  const before = settled();
-  world.apply(fault);
-  return {before, after: settled()};
+  return {world, resources, settled, places};
 }
