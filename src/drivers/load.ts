@@ -5,6 +5,7 @@ import {lazy} from '../base/common/lazy.ts';
 import type {Driver} from '../failover/types.ts';
 import type {DriverHost} from './kit/call.ts';
 import type {ResourceConfig, ResourceOf} from './types.ts';
+import {urlCode} from './url/lazy.ts';
 import type {DefinedDriver} from './kit/act.ts';
 
 type TypeName = ResourceConfig['type'];
@@ -75,8 +76,6 @@ const factories = new Map(
 );
 
 export const storageCode = lazy('the code for storage', () => import('./storage/layers.ts'));
-
-export const urlCode = lazy('the code for check_url', () => import('./url/layers.ts'));
 
 export const needsStorageCode = ({type}: {readonly type: string}): boolean =>
   /^(?:disk|fs|sync)\b/.test(type);

@@ -23,8 +23,9 @@ import {withBlockingTriggers} from './kit/ready/blocking-triggers.ts';
 import type {CopyRun} from './array/hp3par/driver.ts';
 import type {ReplicaFencing} from './disk/drbd/driver.ts';
 import type {TaskDriver} from './task/driver.ts';
-import {factoryOf, needsStorageCode, storageCode, urlCode, type DriverOf} from './load.ts';
+import {factoryOf, needsStorageCode, storageCode, type DriverOf} from './load.ts';
 import type {UrlLayers} from './url/layers.ts';
+import {urlCode} from './url/lazy.ts';
 import type {HandedBack} from '../base/common/hand-back.ts';
 import type {AgentNews} from '../base/common/agent-news.ts';
 

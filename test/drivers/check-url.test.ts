@@ -12,7 +12,7 @@ import {nodeName} from '../../src/base/common/ids.ts';
 import {asDaemon} from '../../src/base/common/run-as.ts';
 import {Deadline} from '../../src/base/os/deadline.ts';
 import type {ResourceConfig} from '../../src/config/types.ts';
-import {urlCode} from '../../src/drivers/load.ts';
+import {urlCode} from '../../src/drivers/url/lazy.ts';
 import {runServiceCommand} from '../../src/drivers/service/command.ts';
 import {askUrl} from '../../src/drivers/url/ask.ts';
 import {buildPlan} from '../../src/failover/plan.ts';

@@ -7,7 +7,8 @@
 
 import {fromText} from '../../config/as-text.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
-import {loadDrivers, urlCode} from '../../drivers/load.ts';
+import {loadDrivers} from '../../drivers/load.ts';
+import {urlCode} from '../../drivers/url/lazy.ts';
 import type {ServiceFacts} from '../../state/saved-state.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {diskCode, etcdCode, fenceCode} from '../process/optional-code.ts';

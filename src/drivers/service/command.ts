@@ -7,7 +7,7 @@ import {call, type DriverHost} from '../kit/call.ts';
 import {wordsBefore} from '../../base/host/run-as.ts';
 import {outcomeOf} from '../kit/outcome.ts';
 import {serviceRid} from './triggers.ts';
-import {urlCode} from '../load.ts';
+import {urlCode} from '../url/lazy.ts';
 import {begun} from '../kit/context.ts';
 
 export interface ServiceCommand {
