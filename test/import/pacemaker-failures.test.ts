@@ -48,11 +48,12 @@ describe.skipIf(!existsSync(crmSimulate))(
           const named = told.flatMap(({resources, through}) =>
             through!.includes(id) ? resources : [],
           );
-          for (const key of healthy.keys()) {
+          const untold = [...healthy.keys()].flatMap((key) => {
             const [left, right] = [fateOf(key, theirs), fateOf(key, ours)];
-            if (left === right || named.includes(resourceOf(key))) continue;
-            faults.push(`${kind} of ${id}: ${key} ${left}, but in ha ${right}`);
-          }
+            if (left === right || named.includes(resourceOf(key))) return [];
+            return [`${kind} of ${id}: ${key} ${left}, but in ha ${right}`];
+          });
+          faults.push(...untold);
         }
       }
       expect(faults, cib).toEqual([]);

@@ -110,9 +110,10 @@ function foundMs(service: ServiceConfig, resource: ResourceConfig, policy: Repai
 }
 
 function endedMs(resource: ResourceConfig, policy: RepairPolicy, {hasCgroups}: Holding): number {
-  const {tracked, guardReach, clientOf} = traitsOf(resource);
+  const traits = traitsOf(resource);
+  const {tracked, guardReach} = traits;
   const isKnown = tracked !== undefined && (hasCgroups || guardReach === 'always');
-  const isHeld = isKnown && !resource.encap && !resource.leftovers && !clientOf?.(resource);
+  const isHeld = isKnown && !resource.encap && !resource.leftovers && !traits.clientOf?.(resource);
   const lookMs = actionMsMax(resource.probeMs);
   if (!isHeld || !policy.timeoutFails)
     return lookMs + stopTriesMax * (actionMsMax(resource.stopMs) + lookMs);

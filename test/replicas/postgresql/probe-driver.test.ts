@@ -72,14 +72,14 @@ real('an idle pair starts no program, and takes no sender', patient, async () =>
   await rounds(3);
   const position = (): Promise<string> => one.sql('select pg_current_wal_flush_lsn()');
   const before = await position();
-  const programs: unknown[] = [];
-  const note = (): void => void programs.push('a child of Node');
+  const started: unknown[] = [];
+  const note = (): void => void started.push('a child of Node');
   subscribe('child_process', note);
   await overseeRuns(
-    (options, run) => (programs.push(options.argv), run(options)),
+    (options, run) => (started.push(options.argv), run(options)),
     () => rounds(25),
   ).finally(() => unsubscribe('child_process', note));
-  expect(programs).toEqual([]);
+  expect(started).toEqual([]);
   expect(await position(), 'the trials commit').not.toBe(before);
   expect(await one.sql('select application_name from pg_stat_replication')).toBe('node2');
 
