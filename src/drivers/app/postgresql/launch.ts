@@ -3,7 +3,7 @@
 import {stat} from 'node:fs/promises';
 import {printable} from '../../../base/host/output.ts';
 import {dataFile, hasFile, onDisk, readControl, settingOf, settingsFile} from './files.ts';
-import {findPostmaster, halt, recoveryOf, running, type Postmaster} from './postmaster.ts';
+import {findPostmaster, halt, recoveryOf, type Postmaster} from './postmaster.ts';
 import {overruling} from './rules/settings.ts';
 import {asTrouble, Server, Trouble} from './server.ts';
 import {surround} from './surroundings.ts';
@@ -91,9 +91,12 @@ async function launchWith(
     await halt(server);
     return new Trouble('exited', 'PostgreSQL does not start: its restore_command hangs');
   }
-  if (!(first instanceof Trouble)) return running(server);
-  if (first.code !== 'exited') throw first;
-  return failureIn(server, logFile, log?.size ?? 0, first);
+  // pg_ctl of version 18 reports success if a standby that was shut down ends at once.
+  const ended = new Trouble('exited', 'it has ended');
+  const end = first instanceof Trouble ? first : ((await findPostmaster(server)) ?? ended);
+  if (!(end instanceof Trouble)) return end;
+  if (end.code !== 'exited') throw end;
+  return failureIn(server, logFile, log?.size ?? 0, end);
 }
 
 const hangs = Symbol('hangs');
