@@ -116,6 +116,7 @@ describe('the paths that the host is asked about', () => {
       fencePrograms: [],
       passwordFiles: [],
       credentials: [],
+      databases: [],
       drbd: [],
     });
     expect(namedPaths(filesOf(texts, {nodeName: 'node3'}))).toEqual({
