@@ -66,7 +66,7 @@ _ha() {
     alert) flags="--conf --state --run --nodename --help --json" words="" ;;
     timeline) flags="--conf --state --run --nodename --help --json --all" words="$(ha completion services 2>/dev/null)" ;;
     apply) flags="--conf --state --run --nodename --help --json --dry-run --yes --force --why" words="" ;;
-    config) flags="--conf --state --run --nodename --help --json --kw --eval --impersonate --dry-run --yes --force --why" words="create print get set unset edit validate rename remove history diff rollback $(ha completion services 2>/dev/null)" ;;
+    config) flags="--conf --state --run --nodename --help --json --kw --eval --impersonate --dry-run --yes --force --why --hand-back" words="create print get set unset edit validate rename remove history diff rollback $(ha completion services 2>/dev/null)" ;;
     demo) flags="--help --once --launcher" words="" ;;
     carp) flags="--conf --state --run --nodename --help --for" words="watch" ;;
     hook) flags="--conf --state --run --nodename --help --dry-run" words="hast drbd carp devd udev ip install uninstall" ;;

@@ -505,6 +505,7 @@ complete -c ha -n '__fish_seen_subcommand_from config' -l dry-run -d 'show what 
 complete -c ha -n '__fish_seen_subcommand_from config' -l yes -s y -d 'do not ask for confirmation; needed in scripts'
 complete -c ha -n '__fish_seen_subcommand_from config' -l force -d 'override a safety check; docs/commands.md says which'
 complete -c ha -n '__fish_seen_subcommand_from config' -l why -r -d 'your reason for the action; ha status shows it'
+complete -c ha -n '__fish_seen_subcommand_from config' -l hand-back -d 'with remove: leave the data of PostgreSQL to the system'\''s own start'
 complete -c ha -n '__fish_seen_subcommand_from demo' -l help -s h -d 'show this help'
 complete -c ha -n '__fish_seen_subcommand_from demo' -l once -d 'exit after the demonstration'
 complete -c ha -n '__fish_seen_subcommand_from demo' -l launcher -r -d 'use this script to start and stop the demo web server'

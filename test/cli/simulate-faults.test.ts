@@ -94,7 +94,7 @@ describe('a fault played on a configuration', () => {
 
   test('that one node alone notices moves nothing', async () => {
     const {stdout} = await configured().ha(['simulate', '--deafen', 'node2=30s']);
-    expect(outcomeOf(stdout)).toContain('web: node1');
+    expect(outcomeOf(stdout)).toContain('web: stays on node1');
     expect(stdout).toContain('degraded');
   });
 

@@ -14,7 +14,12 @@ const rid = resourceId('bad#1');
 /** What all kinds have in common is there. */
 function poisoned(type: ResourceConfig['type']): ResourceConfig {
   const {triggers, tags, encap, optional, standby} = scriptResource('/bin/false');
-  const unset = {readyCommand: undefined, promoteRw: undefined, isCompared: undefined};
+  const unset = {
+    checkUrl: undefined,
+    readyCommand: undefined,
+    promoteRw: undefined,
+    isCompared: undefined,
+  };
   const base = {type, rid, triggers, tags, encap, optional, standby, ...unset};
   return new Proxy(base as unknown as ResourceConfig, {
     get: (target, key) => {

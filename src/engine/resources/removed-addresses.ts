@@ -108,5 +108,7 @@ export function removalAlarms(engine: Engine, service: ServiceRuntime): readonly
   const text =
     `another program on ${engine.node} removes the addresses of ${name} again and again. ` +
     'Look for it in the log of the network manager';
-  return [{...alarmOf('IMPAIRED', text, ['ha check', `ha events ${name}`]), service: name}];
+  return [
+    {...alarmOf('IMPAIRED', text, ['ha check', `ha events --service ${name}`]), service: name},
+  ];
 }
