@@ -115,8 +115,9 @@ function wrapped(
   };
   let urls: UrlLayers | undefined;
   /** A primary is judged through its instance. */
-  const urlsOf = ({checkUrl, part}: ResourceConfig): UrlLayers | undefined => {
-    const code = checkUrl === undefined || part === 'primary' ? undefined : urlCode.ifLoaded();
+  const urlsOf = (one: ResourceConfig): UrlLayers | undefined => {
+    const isChecked = one.checkUrl !== undefined && one.part !== 'primary';
+    const code = isChecked ? urlCode.ifLoaded() : undefined;
     return code && (urls ??= new code.UrlLayers(host));
   };
   return (resource: ResourceConfig): Driver => {

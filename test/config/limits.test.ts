@@ -136,6 +136,7 @@ describe('the paths that the host is asked about', () => {
       fencePrograms: [],
       passwordFiles: [],
       credentials: [],
+      databases: [],
       drbd: [],
     });
   });
