@@ -259,7 +259,7 @@ export class WriteAheadExecutor {
       return;
     }
     const {commitMsMax} = this.#limits;
-    const cancelLate = this.#ports.timers.later(commitMsMax, () => {
+    const cancelLate = afterAwake(this.#ports.timers, commitMsMax, () => {
       this.#fail({
         code: 'HA_STORAGE_LATE',
         message: `a write to the state directory timed out after ${commitMsMax} ms`,
@@ -329,6 +329,20 @@ export class WriteAheadExecutor {
       this.#ports.dropped(effect, this.#failure);
     } else this.#ports.perform(effect);
   }
+}
+
+/**
+ * Like `later`, but in parts, so that a pause of the daemon uses up only one of them. After a pause
+ * the timers run before the end of a write is read.
+ */
+function afterAwake(timers: Timers, ms: number, then: () => void): () => void {
+  const parts = 5;
+  let cancel: () => void;
+  const wait = (left: number): void => {
+    cancel = timers.later(ms / parts, () => (left === 1 ? then() : wait(left - 1)));
+  };
+  wait(parts);
+  return () => cancel();
 }
 
 /**
