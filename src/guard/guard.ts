@@ -61,8 +61,8 @@ export class Guard {
   }
 
   /** Takes the news of another guard. */
-  settle({service, kind}: GuardNews): void {
-    this.#holds.get(service)?.settle(kind);
+  settle({service, kind}: GuardNews, nowMs: number): void {
+    this.#holds.get(service)?.settle(kind, nowMs);
   }
 
   /**

@@ -180,10 +180,21 @@ export class Hold {
   }
 
   /** What another guard has finished is not done again. */
-  settle(kind: GuardNews['kind']): void {
-    if (kind === 'suspended' || kind === 'stopping') return;
-    if (kind !== 'resumed') this.#phase = 'over';
+  settle(kind: GuardNews['kind'], nowMs: number): void {
+    if (kind === 'stopping') return;
+    if (kind === 'suspended') this.#awaitKillTargets(nowMs);
+    else if (kind !== 'resumed') this.#phase = 'over';
     else if (this.#resumeMs !== null) this.#beginAnew();
+  }
+
+  /**
+   * The stand-in of a new daemon may know no kill targets yet. Without them it would end what the
+   * guard has just suspended, or reset the node.
+   */
+  #awaitKillTargets(nowMs: number): void {
+    if (this.#guard.killTargets.has(this.#service)) return;
+    if (this.#phase === 'suspended') this.#beginAnew();
+    this.#describedMs = nowMs + describeMs;
   }
 
   stopEnded(isClean: boolean): void {

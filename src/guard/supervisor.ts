@@ -155,7 +155,7 @@ export class Supervisor {
       const ageMs = this.#ports.host.nowMs() + this.#ports.offsetMs - atMs;
       // A daemon that has hung gets the news from the guard itself.
       this.#ports.dropNotes();
-      this.#standIn.settle(news);
+      this.#standIn.settle(news, this.#ports.host.nowMs() - backupMs);
       this.#ports.report({kind: 'news', news, ...(ageMs > pollMs && {ageMs})});
     } else if ('keptMs' in message) {
       this.#standIn.keep(message.keptMs - this.#ports.offsetMs);

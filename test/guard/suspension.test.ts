@@ -84,6 +84,39 @@ describe('a suspended service', () => {
   });
 });
 
+describe('a stand-in that knows no kill targets yet', () => {
+  function hears(atMs: number) {
+    const made = rig(null);
+    made.order({suspendMs});
+    made.world.nowMs = atMs;
+    return made;
+  }
+  const news = {service: web, kind: 'suspended', remains: [], lateMs: 0} as const;
+
+  it.each([
+    ['before its own deadline', 7_900, false],
+    ['after a stall', 9_000, false],
+    ['when it has begun a second look', 9_000, true],
+  ])('leaves alone what the guard has suspended, and hears of it %s', (_, atMs, isLate) => {
+    const {guard, done, runTo, tick} = hears(atMs);
+    if (isLate) tick();
+    done.length = 0;
+    guard.settle(news, atMs);
+    tick();
+    runTo(12_000);
+    guard.killTarget(web, {'app#1': program});
+    tick();
+    runTo(30_000);
+    expect(done).toEqual(['12000 freeze', '12000 suspended']);
+  });
+
+  it('resets the node if it has heard nothing of the guard', () => {
+    const {done, runTo} = hears(0);
+    runTo(30_000);
+    expect(done).toEqual(['4000 stopping', expect.stringMatching(/^8400 reset/)]);
+  });
+});
+
 describe('at its deadline', () => {
   it('a process that neither freezes nor dies causes a reset in time', () => {
     const {world, done, order, runTo} = rig();
