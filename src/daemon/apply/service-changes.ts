@@ -186,15 +186,16 @@ function changedResources(
 ): readonly string[] {
   if (before === after) return [];
   const prints = (all: readonly ResourceConfig[]): ReadonlyMap<string, string> =>
-    new Map(all.map((one) => [one.rid, JSON.stringify(one, withoutPlaces)]));
+    new Map(all.map((one) => [one.rid, JSON.stringify(one, withoutHandling)]));
   const [old, next] = [prints(before), prints(after)];
   return [...new Set([...old.keys(), ...next.keys()])].filter(
     (rid) => old.get(rid) !== next.get(rid),
   );
 }
 
-/** The line of a resource in its file, and its time limits, do not concern what is running. */
-function withoutPlaces(key: string, value: unknown): unknown {
+/** What runs does not depend on the line in the file, on time limits, or on how it is checked. */
+function withoutHandling(key: string, value: unknown): unknown {
   if (/^places?$|Place$|^(?:start|stop|digestStop|probe|check)Ms$/.test(key)) return undefined;
+  if (/^(?:repair|checkUrl|checkSend|checkExpect)$/.test(key)) return undefined;
   return value instanceof Map ? [...(value as Map<unknown, unknown>)] : value;
 }

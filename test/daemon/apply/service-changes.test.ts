@@ -34,6 +34,14 @@ test.each([
   expect(said(app, app + section).includes('is started on node1')).toBe(isAnnounced);
 });
 
+test.each(['check_failures = 3', 'on_fail = move', 'check_url = tcp://127.0.0.1:80'])(
+  'no restart is asked for %s',
+  (line) => {
+    const changes = serviceChanges(portsOf(app), configOf(`${app}${line}\n`), ['web.conf']);
+    expect(changes).toMatchObject([{service: 'web', change: 'changed'}]);
+  },
+);
+
 test('it says what keeps running, and what ends it', () => {
   const way = 'ha restart web';
   expect(said(app + ip(1), app + ip(2))).toEqual(naming('ip#1', 'started', 'node1', way));
