@@ -339,11 +339,13 @@ function described(
   const after = staging.own?.config;
   const paths = files.map(({path}) => path);
   const own = after === undefined ? [] : serviceChanges(ports, after, paths);
+  const answers = [...staging.accepted.values()];
+  const failing = answers.flatMap((one) => one.failing ?? []);
   // Another node may have services that this one has never had.
-  const all = [...own, ...[...staging.accepted.values()].flatMap(({gone}) => gone)];
+  const all = [...failing, ...own, ...answers.flatMap(({gone}) => gone)];
   const services = [...Map.groupBy(all, ({service}) => service).values()].map((one) => one[0]!);
   // Each node compares with what it has in force, which may be of another history.
-  const losses = [...new Set([...staging.accepted.values()].flatMap((one) => one.losses ?? []))];
+  const losses = [...new Set(answers.flatMap((one) => one.losses ?? []))];
   const more = [...losses, ...ownersLeft(wish, staging)].map((line) => `warning: ${line}`);
   const warnings = [...warningsOf(staging), ...more];
   const nodes = [...staging.accepted.keys()].map((node): NodeOutcome => ({

@@ -58,6 +58,8 @@ export interface Accepted extends Checked {
   readonly isDone: boolean;
   /** The services that this node takes for removed or renamed. */
   readonly gone: readonly ServiceChange[];
+  /** Those that run here, and would fail their new checks. */
+  readonly failing: readonly ServiceChange[];
 }
 
 export interface StageRefusal extends Refusal {
@@ -80,6 +82,7 @@ const pollMs = 10;
 const checkCode = lazy('the code that checks a change', async () => ({
   ...(await import('./check-staged.ts')),
   ...(await import('./service-changes.ts')),
+  ...(await import('./try-checks.ts')),
 }));
 
 export class Member {
@@ -224,7 +227,7 @@ export class Member {
   async #stage(offer: Offer, from: NodeName): Promise<Result<Accepted, StageRefusal>> {
     const unloaded = await loadForCommand(checkCode);
     if (unloaded !== null) return err(refusal('HA_APPLY_INVALID', ...unloaded.split('\n')));
-    const {checkStaged, serviceChanges} = checkCode.get();
+    const {checkStaged, serviceChanges, tryNewChecks} = checkCode.get();
     const {node, place} = this.#ports;
     const own = this.#files.history;
     await this.#drop();
@@ -259,7 +262,8 @@ export class Member {
     const gone = serviceChanges(this.#ports, checked.value.config, pathsOf(changes)).filter(
       ({change}) => change === 'removed' || change === 'renamed',
     );
-    return ok({...checked.value, isDone, gone});
+    const failing = await tryNewChecks(this.#ports, checked.value.config);
+    return ok({...checked.value, isDone, gone, failing});
   }
 
   /** A file that only gets another owner is installed anew too. A link to one stays as it is. */

@@ -23,6 +23,8 @@ export interface StepValues {
     readonly losses?: readonly string[];
     /** The same. */
     readonly takesOwners?: true;
+    /** The same. */
+    readonly failing?: readonly ServiceChange[];
     readonly isDone: boolean;
     readonly gone: readonly ServiceChange[];
   };
@@ -64,8 +66,9 @@ async function stepHere(
         if (typeof offer === 'string') return err(refusal('HA_APPLY_SILENT', offer));
         const staged = await member.stage(change, offer, node);
         if (!staged.ok) return staged;
-        const {config, warnings, losses, isDone, gone} = staged.value;
-        return ok({digest: config.digest, warnings, losses, isDone, gone, takesOwners: true});
+        const {config, warnings, losses, isDone, gone, failing} = staged.value;
+        const {digest} = config;
+        return ok({digest, warnings, losses, isDone, gone, failing, takesOwners: true});
       }
       case 'install':
         return resultOf(await member.install(change));
