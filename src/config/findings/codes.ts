@@ -303,8 +303,8 @@ const serviceCodes = {
     'Write check = true, or check = COMMAND, or add a check script such as C10web to SERVICE.d.',
   ),
   HA_CONF_HANG_UNSEEN: note(
-    'A check that times out is no failure, so a program that hangs is never replaced.',
-    'Write timeout_fails = yes in its section, or no to keep this.',
+    'A program that hangs is never replaced: a timeout is no failure, or the check only connects.',
+    'Write timeout_fails = yes, or no to keep this. With tcp://, write check_send or check_expect.',
   ),
   HA_CONF_LAUNCHERS_TWICE: error(
     'Two resources of a service would both run the scripts in SERVICE.d.',

@@ -44,6 +44,7 @@ export interface Holding {
 /** For the stop of a resource that does not hang. */
 const stopAllowanceMs = 5_000;
 const timeoutRemedy = 'write timeout_fails = yes';
+const answerRemedy = 'write check_send or check_expect';
 
 /** Null for a service without a program. */
 export function forecastHung(
@@ -62,7 +63,10 @@ export function forecastHung(
     const others = moves
       ? service.resources.filter((other) => other !== one && !other.disabled && !other.neutral)
       : [...(served === one ? [] : [served]), ...followersOf(service, [served.rid])];
-    const handOverMs = moves ? 2 * config.timing.deadMs : 0;
+    // With one node the whole service stops, and is started there again.
+    const isLone = service.nodes.length === 1;
+    const againMs = isLone ? (service.retry?.retryDelayMs ?? service.failureMemoryMs) : 0;
+    const handOverMs = moves ? 2 * config.timing.deadMs + againMs : 0;
     const beginsMs = Math.ceil(
       foundMs(service, one, policy) +
         endedMs(one, policy, holding) +
@@ -70,7 +74,7 @@ export function forecastHung(
         handOverMs,
     );
     const untilMs = beginsMs + sum([one, ...others].map(({startMs}) => startMs));
-    return {rid, outcome: moves ? 'move' : 'restart', beginsMs, untilMs, remedy};
+    return {rid, outcome: moves && !isLone ? 'move' : 'restart', beginsMs, untilMs, remedy};
   });
   const worstOf = (key: 'beginsMs' | 'untilMs'): HungProgram =>
     resources.reduce((worst, one) =>
@@ -88,11 +92,16 @@ function programsOf({resources}: ServiceConfig): readonly ResourceConfig[] {
 
 function remedyOf(resource: ResourceConfig, policy: RepairPolicy): string | null {
   const {findsHangMs, asksManager} = traitsOf(resource);
-  const isAsked = hasCheck(resource) && asksManager !== true;
-  if (!isAsked && resource.checkUrl === undefined) return 'write check_url';
+  const {checkUrl, checkSend, checkExpect, ...own} = resource;
+  const isAsked = hasCheck(own) && asksManager !== true;
+  if (!isAsked && checkUrl === undefined) return 'write check_url';
+  // The kernel accepts connections for a server that hangs.
+  const onlyConnects = /^tcp:/i.test(checkUrl ?? '') && !checkSend && !checkExpect;
+  if (!isAsked && onlyConnects) return answerRemedy;
   if (policy.intervalMs === 0) return 'write check_interval';
   if (!policy.timeoutFails && findsHangMs === undefined) return timeoutRemedy;
   if (policy.restarts > 0) return null;
+  if (policy.idleBy === 'on_fail') return `remove ${idleTexts.on_fail}`;
   if (policy.idleBy !== null)
     return `write restart = 1, or change this: ${idleTexts[policy.idleBy]}`;
   return policy.actions[0] === 'freezestop' ? 'remove monitor_action = freezestop' : null;
@@ -131,23 +140,28 @@ export function hungText({outcome, beginsMs, untilMs, remedy}: HungProgram): str
   return `${what} within ${begins}, and runs again within ${ends}`;
 }
 
-/** One note for each service with checks whose timeout has no effect, unless a key says so. */
+/** Notes for the services whose checks can not find a hang, unless a key says that they need not. */
 export function hungFindings({services}: ClusterConfig): readonly Finding[] {
-  return services.flatMap((service) => {
-    const open = programsOf(service).filter(
-      (one) =>
-        remedyOf(one, policyOf(service, one)) === timeoutRemedy &&
-        (one.repair?.timeoutFails ?? service.repair?.timeoutFails) === undefined,
-    );
-    if (open.length === 0) return [];
-    const rids = open.map(({rid}) => rid).join(', ');
-    const where = service.origin === 'openha' ? `[service#${service.name}]` : 'its section';
-    return {
-      ...service.place,
-      severity: 'note',
-      code: 'HA_CONF_HANG_UNSEEN',
-      message: `if ${rids} of ${service.name} hangs, it is never replaced`,
-      hint: `Write timeout_fails = yes in ${where}, or no to keep this.`,
-    };
-  });
+  return services.flatMap((service) =>
+    [timeoutRemedy, answerRemedy].flatMap((remedy) => {
+      const open = programsOf(service).filter(
+        (one) =>
+          remedyOf(one, policyOf(service, one)) === remedy &&
+          (one.repair?.timeoutFails ?? service.repair?.timeoutFails) === undefined,
+      );
+      if (open.length === 0) return [];
+      const rids = open.map(({rid}) => rid).join(', ');
+      const where = service.origin === 'openha' ? `[service#${service.name}]` : 'its section';
+      return {
+        ...service.place,
+        severity: 'note',
+        code: 'HA_CONF_HANG_UNSEEN',
+        message: `if ${rids} of ${service.name} hangs, it is never replaced`,
+        hint:
+          remedy === timeoutRemedy
+            ? `Write timeout_fails = yes in ${where}, or no to keep this.`
+            : 'A server that hangs still accepts connections. Write check_send or check_expect.',
+      };
+    }),
+  );
 }

@@ -217,6 +217,17 @@ describe('a program that hangs', () => {
     expect(node.after('a', 'hung', resources[0]!.beginsMs!)).toEqual(replaced);
   });
 
+  it.each([
+    [{checkUrl: 'tcp://127.0.0.1:80'}, 'never'],
+    [{checkUrl: 'tcp://127.0.0.1:80', checkExpect: '220'}, 'restart'],
+    [{checkUrl: 'http://127.0.0.1/', repair: {onFail: 'move'}}, 'restart'],
+  ] as const)('on the only node, with %j: %s', (check, outcome) => {
+    const {service} = new Node({a: {}});
+    const resources = [{...service.resources[0]!, check: null, ...check}];
+    const forecast = forecastHung(clusterConfig({}), {...service, resources}, {hasCgroups: true});
+    expect(forecast).toMatchObject({outcome});
+  });
+
   it('is killed on the way out too', () => {
     const node = new Node({a: {repair: {timeoutFails: true, onFail: 'move'}}, b: {}});
     expect(node.after('a', 'hung', 40_000).slice(0, 4)).toEqual([
