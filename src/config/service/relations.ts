@@ -123,7 +123,7 @@ function relationFault(
       service === own
         ? `must not name the service ${own} itself`
         : `names the service ${service}, which does not exist`;
-    const others = [...nodesOf.keys()].filter((name) => name !== own);
+    const others = service === own ? [] : [...nodesOf.keys()].filter((name) => name !== own);
     const hint = didYouMean(service, others, 'Correct the name, or remove it.');
     return {message, hint};
   }
