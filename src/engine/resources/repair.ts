@@ -169,11 +169,13 @@ function restart(engine: Engine, service: ServiceRuntime, failure: Failure): voi
     const why = cause('restarting-resource', `${detail}; ${left} restarts left${along}`);
     notice(engine, 'warning', service, why);
     const patient = heirOf(engine, service) === undefined;
+    const touched = new Set([...tried.map(({rid}) => rid), ...extent.followers]);
     startPlan(engine, service, {
       type: 'start',
       cause: why,
       permit: answered.permit,
       patient,
+      isOptional: service.config.resources.every((one) => one.optional || !touched.has(one.rid)),
       ...extent,
     });
   } else {

@@ -29,6 +29,8 @@ type Action =
       /** For a repair: what is stopped before it, and what it leaves as it is. */
       readonly followers?: readonly ResourceId[];
       readonly spared?: readonly ResourceId[];
+      /** True if a repair touches only optional resources, so that it is no outage. */
+      readonly isOptional?: boolean;
     }
   | {readonly type: 'stop'; readonly cause: Cause; readonly permit?: undefined};
 
@@ -85,7 +87,8 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
   notePlan(engine, service, plan);
   if (isStart) beginRecord(engine, service);
   persistChanged(engine, service);
-  runPlan(engine, service, {plan, permit, why: intent.cause, data: {repair}});
+  const optional = intent.type === 'start' && intent.isOptional === true && {optional: true};
+  runPlan(engine, service, {plan, permit, why: intent.cause, data: {repair, ...optional}});
 }
 
 /**

@@ -98,6 +98,15 @@ describe('a dead resource', () => {
     expect(desk.state()).toBe('STOPPING');
   });
 
+  it.each([true, false])('has a record of its restart that says optional: %s', (optional) => {
+    const desk = running({}, [resource('a', {optional, restart: 1}), resource('b')]);
+    probe(desk, {a: down});
+    const marks = desk.effects.flatMap((one) =>
+      one.type === 'record' && one.entry.data['repair'] === true ? [one.entry.data] : [],
+    );
+    expect(marks.map((data) => data['optional'] === true)).toEqual([optional]);
+  });
+
   it('is restarted with patience only where no other node could run the service', () => {
     const patience = [running({restarts: 1}), besideAnother({restarts: 1})].flatMap((desk) => {
       probe(desk, {a: down});

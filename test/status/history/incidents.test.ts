@@ -73,6 +73,14 @@ test('a failed restart and the move after it are one incident', () => {
   expect(incidentsOf(played.records)).toMatchObject([{outages: [{fromMs, to: 'node2'}]}]);
 });
 
+test('the restart of an optional resource is no incident', () => {
+  const {records} = story('die node1 web;run 30s', '', 'restarts=1');
+  const optional = records.map((one) =>
+    one.kind === 'plan' ? {...one, data: {...one.data, optional: true}} : one,
+  );
+  expect([incidentsOf(records).length, incidentsOf(optional).length]).toEqual([1, 0]);
+});
+
 describe('a takeover', () => {
   test('counts from the last heartbeat, not from the end of the dead time', () => {
     const [outage] = outages(powerLoss);

@@ -197,7 +197,7 @@ class Reader {
     const before = track.absences.at(-1);
     if (kind === 'transition') this.#ofTransition(record, track);
     else if (kind === 'verdict') this.#ofVerdict(record, track);
-    else if (kind === 'plan' && repairs.has(cause.reason)) {
+    else if (kind === 'plan' && repairs.has(cause.reason) && data['optional'] !== true) {
       track.troubles.add(`${node} restart`);
       if (this.#clones.goesOn(record)) this.#begin(record, {records: [record]});
       else if (before === undefined) this.#away(record, track);
