@@ -17,7 +17,7 @@ import {generateFailing} from './placement/generate-failing.ts';
 const [first, last] = process.env['CLUSTERS']?.split('-').map(Number) ?? [];
 const seeds =
   first === undefined
-    ? [3, 6]
+    ? [3, 63]
     : Array.from({length: (last ?? first) - first + 1}, (_, at) => first + at);
 
 function fateOf(key: string, {places, stopped}: Aftermath): string {
@@ -39,10 +39,13 @@ describe.skipIf(!existsSync(crmSimulate))(
       const told = toldIn(result).filter(({effect}) => effect === 'failure');
       const healthy = (await placeByPacemaker(path, started))!;
       const faults: string[] = [];
+      let compared = 0;
       for (const [id, intervalMs] of intervalsMs) {
         for (const kind of ['exit code', 'timeout'] as const) {
           const failure = {id, node: 'node1', kind, intervalMs};
-          const theirs = (await failByPacemaker(started, join(folder, 'failed.xml'), failure))!;
+          const theirs = await failByPacemaker(started, join(folder, 'failed.xml'), failure);
+          if (theirs === null) continue;
+          compared += 1;
           const ours = failBySimulator(result, failure);
           expect(sorted(ours.before), cib).toEqual(sorted(healthy));
           const named = told.flatMap(({resources, through}) =>
@@ -56,6 +59,7 @@ describe.skipIf(!existsSync(crmSimulate))(
           faults.push(...untold);
         }
       }
+      expect(compared, cib).toBeGreaterThan(0);
       expect(faults, cib).toEqual([]);
     });
   },

@@ -93,12 +93,53 @@ describe('what restarts with a resource', () => {
   });
 });
 
+describe('a failure that moves other resources than in Pacemaker is named', () => {
+  const once = 'op monitor interval=9s meta migration-threshold=1';
+  const db = (meta = '') => [
+    `primitive db ocf:pacemaker:Stateful op monitor interval=9s ${meta}`,
+    'ms dbs db',
+  ];
+  const blocked = 'op monitor interval=9s on-fail=block meta migration-threshold=1';
+
+  it.each([
+    [[...db(), unit('a'), 'colocation x inf: a dbs:Master'], [[['db', 'a'], ['db']]]],
+    [
+      [...db('meta migration-threshold=1'), unit('a'), 'colocation x inf: a dbs:Master'],
+      [[['db'], ['db']]],
+    ],
+    [[unit('a'), unit('b', once), 'colocation x inf: b a'], []],
+    [
+      [unit('a'), unit('b'), unit('c', once), 'colocation x inf: b a', 'colocation y inf: c b'],
+      [[['a', 'b', 'c'], ['c']]],
+    ],
+    [[unit('a'), unit('b', blocked), 'colocation x inf: b a'], [[['a', 'b'], ['b']]]],
+    [
+      [
+        unit('a'),
+        unit('b', 'op monitor interval=9s on-fail=block'),
+        'clone all b',
+        'colocation x inf: a all',
+      ],
+      [[['a'], ['b']]],
+    ],
+  ])('in %j', async (lines, named) => {
+    expect(failuresIn(await crm(...lines))).toEqual(named);
+  });
+});
+
 describe('an order after a clone', () => {
   const lines = [unit('share'), unit('shop'), 'order o inf: shares shop'];
 
   it('waits for the instance of the own node', async () => {
     const shop = serviceOf(await crm(...lines, 'clone shares share'), 'shop');
     expect(shop).toMatchObject({parentsDown: 'stop', placement: {hardAffinity: ['shares']}});
+  });
+
+  it('is said to count before a preferred node', async () => {
+    const said = async (...more: readonly string[]) =>
+      notesOf(await crm(...lines, 'clone shares share', ...more), 'changed');
+    expect(await said('location l shop 9: node2')).toEqual(naming('clone', 'failback'));
+    expect(await said()).not.toEqual(naming('failback'));
   });
 
   it('is named if a node may have no instance', async () => {

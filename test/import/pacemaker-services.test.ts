@@ -143,6 +143,17 @@ it('puts a node in standby behind its equals, and names what could use it', asyn
   expect(namedIn(result, 'any')).toEqual(['a', 'b', 'c']);
 });
 
+it.each([
+  'node node0 attributes standby=on; group g front back',
+  'group g front back meta target-role=Stopped',
+  'group g front back; clone all g meta ordered=false',
+  'primitive p ocf:pacemaker:ping params host_list=192.0.2.1; clone pings p; ' +
+    'group g front back; location l g rule -inf: pingd lte 0',
+])('the report names no single resource for %s', async (text) => {
+  const result = await crm(`primitive front systemd:front; primitive back systemd:back; ${text}`);
+  expect(notesOf(result)).not.toEqual(naming('front'));
+});
+
 it('spreads services over equal nodes', async () => {
   const {services} = accepted(await crm(''));
   expect(services.map(({nodes}) => nodes[0])).toEqual(['node1', 'node2', 'node1']);

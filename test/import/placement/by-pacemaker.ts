@@ -2,7 +2,7 @@
 
 import {readFileSync, writeFileSync} from 'node:fs';
 import {attribute, below, readCibXml} from '../../../src/operator/import/pacemaker/xml.ts';
-import {must} from '../../cluster/harness/command.ts';
+import {must, runCommand} from '../../cluster/harness/command.ts';
 import {placesOf, resourceOf, type Aftermath, type Failure, type Places} from './compare.ts';
 
 export const crmSimulate = '/usr/sbin/crm_simulate';
@@ -13,7 +13,8 @@ const builtIn = /^stonith:|:ping$/;
 
 /**
  * Plays transitions until one does nothing, and saves the CIB as `to`. Null if Pacemaker never
- * comes to rest: version 2.1.5 swaps the instances of some clones for ever.
+ * comes to rest: version 2.1.5 swaps the instances of some clones for ever, and calls its own
+ * transition invalid if a blocked resource is banned.
  */
 export async function placeByPacemaker(
   from: string,
@@ -46,7 +47,9 @@ async function settle(first: readonly string[], to: string): Promise<Aftermath |
   const stopped = new Set<string>();
   for (let round = 0; round < transitionsMax; round += 1) {
     const argv = [crmSimulate, ...input, '--simulate', '--save-output', to, '--output-as=xml'];
-    const output = await must(argv, {deadlineMs});
+    const {code, stdout: output, stderr} = await runCommand(argv, {deadlineMs});
+    if (output.includes('An invalid transition was produced')) return null;
+    if (code !== 0) throw new Error(`${argv.join(' ')}: ${stderr}${output}`);
     const hasActed = /<rsc_action [^>]*op="(?:start|stop|promote|demote)"/.test(output);
     if (round > 0 && !hasActed) return {places: placesIn(output), stopped};
     for (const [, id] of output.matchAll(/<rsc_action resource="([^"]+)" op="(?:stop|demote)"/g))

@@ -30,6 +30,7 @@ export function placeBySimulator(
 const noticeMs = 20_000;
 /** Long enough for a move of several services, but too short for a retry on the same node. */
 const answerMs = 8_000;
+const lateMs = 2_000;
 
 /** A resource fails until it is stopped. */
 export function failBySimulator(
@@ -46,6 +47,11 @@ export function failBySimulator(
     resources
       .filter(({key}) => resourceOf(key) === id)
       .map(({name, rid}) => world.machine(nodeName(node)).resource(name, rid));
+  // What needs an instance starts beside the first one. Both managers must begin on `node`.
+  for (const {name, rid} of resources.filter(({isClone}) => isClone)) {
+    for (const other of world.nodes.filter((one) => one !== node))
+      world.machine(other).resource(name, rid).behaviour.startMs += lateMs;
+  }
   const before = settled();
   stopped.clear();
   for (const one of failing()) {
@@ -88,7 +94,7 @@ function booted(
       },
     ],
   });
-  const resources = config.services.flatMap(({name, resources: own}) => {
+  const resources = config.services.flatMap(({name, flex, resources: own}) => {
     const sections = texts[`${name}.conf`]!.split('\n\n');
     // A simulated resource also starts if it is disabled: that is the work of its driver.
     return own
@@ -96,7 +102,8 @@ function booted(
       .map(({rid, part}) => {
         const section = sections.find((text) => text.includes(`[${rid.split('.')[0]}]`))!;
         const id = section.split(' ')[1]!;
-        return {name, rid, key: part === 'primary' ? `${id}:primary` : id};
+        const key = part === 'primary' ? `${id}:primary` : id;
+        return {name, rid, key, isClone: flex !== undefined};
       });
   });
   const settled = (): Places => {

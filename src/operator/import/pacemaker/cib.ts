@@ -85,9 +85,11 @@ function rankOf(set: Element): number {
   return scoreOf(attribute(set, 'score') || '0');
 }
 
-/** What a group is anyway. */
+/** What a group or a clone is anyway. */
 const isImplied = (element: Element, [name, value]: readonly [string, string]): boolean =>
-  element.name === 'group' && /^(?:ordered|collocated)$/.test(name) && isTrue(value);
+  element.name === 'group'
+    ? /^(?:ordered|collocated)$/.test(name) && isTrue(value)
+    : name === 'ordered' && isFalse(value);
 
 const inside = ['primitive', 'group', 'clone', 'master'];
 

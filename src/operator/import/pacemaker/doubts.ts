@@ -13,7 +13,9 @@ export function nameDoubts(
   units: readonly Unit[],
   relations: readonly Relation[],
 ): void {
-  for (const unit of units.filter(({runs}) => runs)) {
+  const running = units.filter(({runs}) => runs);
+  nameClusterSettings(source, running);
+  for (const unit of running) {
     nameEqualNodes(source, unit);
     nameSettings(source, unit);
     for (const one of unit.enabled) {
@@ -26,6 +28,7 @@ export function nameDoubts(
     nameRelation(source, relation);
     nameInstanceRules(source, relation);
     nameEarlyStart(source, relation, active);
+    nameFirstInstance(source, relation);
   }
   for (const relation of relations) nameInfluence(source, relation, relations);
   nameReserved(source, relations);
@@ -46,17 +49,25 @@ function nameEqualNodes({differences}: UnitSource, unit: Unit): void {
   }
 }
 
-/** Settings of the cluster, the nodes and the members that took part in Pacemaker's choice. */
-function nameSettings({cib, differences}: UnitSource, {name, enabled, scores}: Unit): void {
-  const lose = (what: string): void => differences.lost(enabled, what);
+/** These took part in the choice for all services, so one line says it for all. */
+function nameClusterSettings({cib, differences}: UnitSource, running: readonly Unit[]): void {
+  const all = running.flatMap(({enabled}) => enabled);
+  const tell = (cause: string): void => {
+    const text = `Any service may run elsewhere, or where it did not run, because ${cause}.`;
+    differences.add(all, {effect: 'any', isGeneral: true}, text);
+  };
   const strategy = cib.properties.get('placement-strategy') ?? 'default';
-  if (strategy !== 'default' && enabled.some(({hasLoad}) => hasLoad)) lose('the utilization');
-  for (const node of scores.keys()) {
-    const values = cib.attributesOf(node);
-    for (const mode of ['standby', 'maintenance']) {
-      if (isTrue(values.get(mode) ?? '')) lose(`the ${mode} of ${node}`);
-    }
+  if (strategy !== 'default' && all.some(({hasLoad}) => hasLoad)) tell('ha ignores utilization');
+  const used = cib.nodes.filter((node) => running.some(({scores}) => scores.has(node)));
+  for (const mode of ['standby', 'maintenance']) {
+    const nodes = used.filter((node) => isTrue(cib.attributesOf(node).get(mode) ?? ''));
+    if (nodes.length > 0) tell(`the ${mode} of ${nodes.join(', ')} is not imported`);
   }
+}
+
+/** Settings of the members that took part in Pacemaker's choice. */
+function nameSettings({differences}: UnitSource, {name, enabled}: Unit): void {
+  const lose = (what: string): void => differences.lost(enabled, what);
   for (const {meta} of enabled) {
     if (isFalse(meta.get('collocated') ?? '')) lose('collocated=false');
     if (Number(meta.get('resource-stickiness')) < 0) lose('a negative stickiness');
@@ -139,6 +150,15 @@ function nameEarlyStart(
   notes.changed(
     `${from.enabled.map(({id}) => id).join(', ')}: starts when the first instance of ${to.name} ` +
       'is up, also if its own node has none yet. Pacemaker waited for all of them.',
+  );
+}
+
+function nameFirstInstance({notes}: UnitSource, {key, from, to}: Relation): void {
+  if (key !== 'hard_affinity' || from.instances !== null || (to.instances ?? 1) === 1) return;
+  if (new Set(from.scores.values()).size < 2) return;
+  notes.changed(
+    'A service that needs an instance of a clone starts where the first one is up, also if it ' +
+      'prefers another node. It only moves there with failback = auto.',
   );
 }
 

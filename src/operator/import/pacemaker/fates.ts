@@ -113,6 +113,9 @@ function withNeed(own: Fate, {what, isBeside}: Need, other: Fate): Fate {
   return {...next, word: other.word, why: `it depends on ${what.id}, which is not started`};
 }
 
+const stoppedText =
+  'What Pacemaker kept stopped is not started automatically. A comment in its section says why.';
+
 function nameFate({cib, notes, differences}: Context, one: Primitive, {word, why}: Fate): void {
   if (word === 'dropped' || isReporter(one)) {
     const way = `${one.type} only works with Pacemaker; see [track#N] and [alert#N] instead`;
@@ -123,6 +126,6 @@ function nameFate({cib, notes, differences}: Context, one: Primitive, {word, why
     // Pacemaker runs the standbys of a resource that it can not promote.
     const ran = word === 'held' || (cib.resourceOf(one).clone === 'promotable' && !isStopped(one));
     if (ran) differences.add([one], {effect: 'fewer'}, text);
-    else notes.changed(`${one.id}: ${text}`);
+    else notes.changed(stoppedText);
   }
 }

@@ -10,7 +10,7 @@ import {isDrbd} from './agents.ts';
 import {infinity, isFalse, scoreOf, type Operation, type Primitive} from './cib.ts';
 import type {Relation} from './relations.ts';
 import {checkTimeoutOf, durationOf, everyMs, monitorsOf} from './sections.ts';
-import type {Unit, UnitSource} from './units.ts';
+import {unitWith, type Unit, type UnitSource} from './units.ts';
 
 /** The most that `restarts` and `start_retries` allow. It stands for Pacemaker's INFINITY. */
 const countMax = 100;
@@ -46,16 +46,21 @@ function reactionOf(one: Primitive): string {
   return monitor === undefined ? 'ignore' : wordOf(one, monitor).replace('block', 'ignore');
 }
 
+function isBlocked(one: Primitive): boolean {
+  const monitor = decidingOf(one);
+  return monitor !== undefined && wordOf(one, monitor) === 'block';
+}
+
 /** How often Pacemaker restarted it on one node. */
 function restartsOf({meta}: Primitive): number {
   const threshold = scoreOf(meta.get('migration-threshold') ?? '');
   return threshold < 1 ? countMax : Math.min(countMax, threshold - 1);
 }
 
-const restartsInPlace = (one: Primitive): boolean =>
+const wasRestarted = (one: Primitive): boolean =>
   /^(?:restart|demote)$/.test(reactionOf(one)) && restartsOf(one) > 0;
 const movesInTheEnd = (one: Primitive): boolean =>
-  !/^(?:ignore|stop)$/.test(reactionOf(one)) && !(restartsInPlace(one) && isEndless(one));
+  !/^(?:ignore|stop)$/.test(reactionOf(one)) && !(wasRestarted(one) && isEndless(one));
 const isEndless = (one: Primitive): boolean => restartsOf(one) === countMax;
 
 const forgetMsOf = ({meta}: Primitive): number =>
@@ -150,12 +155,10 @@ export class Repairs {
         this.#nameReaction(unit, one);
         this.#nameRestarts(running, unit, one);
       }
+      this.#namePrimary(unit, relations);
+      this.#nameBans(unit, relations);
     }
-    for (const {key, from, to, tie} of relations) {
-      if (key !== 'hard_affinity' || !from.runs || tie.kind !== 'order') continue;
-      const causes = to.enabled.filter(movesInTheEnd);
-      this.#add(from.enabled, causes, (ids) => `leaves a node on which ${ids} has failed for good`);
-    }
+    for (const relation of relations) this.#nameAffinity(relation, relations);
     const banned = running
       .flatMap(({enabled}) => enabled)
       .filter((one) => movesInTheEnd(one) && forgetMsOf(one) === 0);
@@ -171,13 +174,26 @@ export class Repairs {
     return this.#source.cib.resourceOf(one).clone === 'promotable' || isDrbd(one);
   }
 
+  #hasRoles(one: Primitive): boolean {
+    return this.#isCopy(one) && !isDrbd(one);
+  }
+
+  /** A primary that restarts from its disk can lose data, so it only does so up to a threshold. */
+  #isReplaced(one: Primitive): boolean {
+    return this.#hasRoles(one) && wasRestarted(one) && isEndless(one);
+  }
+
+  #restartsInPlace(one: Primitive): boolean {
+    return wasRestarted(one) && !this.#isReplaced(one);
+  }
+
   #isUnchecked({members}: Unit): boolean {
     return members.every((one) => intervalOf(one) === null && !this.#isCopy(one));
   }
 
   /** `monitor_action` is for the whole service, so no other member may rely on a move. */
   #freezes({enabled}: Unit): boolean {
-    const hasRoles = enabled.some((one) => this.#isCopy(one) && !isDrbd(one));
+    const hasRoles = enabled.some((one) => this.#hasRoles(one));
     const stops = enabled.some((one) => reactionOf(one) === 'stop');
     return stops && !hasRoles && enabled.every((one) => /^(?:stop|ignore)$/.test(reactionOf(one)));
   }
@@ -206,9 +222,8 @@ export class Repairs {
       const text = inexact.get(reaction)?.[1] ?? 'unknown value; it is restarted';
       notes.missing(decidingOf(one)!, `${one.id} monitor on-fail=${reaction}: ${text}`);
     }
-    const monitor = decidingOf(one);
     const isLeftDown = reaction === 'stop' && !this.#freezes(unit);
-    if (isLeftDown || (monitor !== undefined && wordOf(one, monitor) === 'block')) {
+    if (isLeftDown || isBlocked(one)) {
       const running = [...dependants].filter((other) => fates.get(other)!.word === 'runs');
       this.#add(running, [one], (ids) => `keeps running if ${ids} fails. Pacemaker stopped it`);
     }
@@ -229,16 +244,96 @@ export class Repairs {
     const order = startOrderOf(unit);
     const ours = this.#follows(unit, one) ? order.slice(0, order.indexOf(one)) : [];
     const isTheirs = (cause: Primitive): boolean => this.#dependants.get(cause)!.has(one);
-    const more = ours.filter((cause) => restartsInPlace(cause) && !isTheirs(cause));
+    const more = ours.filter((cause) => this.#restartsInPlace(cause) && !isTheirs(cause));
     this.#add([one], more, (ids) => `restarts with ${ids}, which it did not in Pacemaker`);
     // A child only stops before the last instance of a clone.
     const fewer = running.flatMap(({enabled, instances}) =>
       enabled.filter((cause) => {
-        const isSpared = restartsInPlace(cause) || (instances !== null && movesInTheEnd(cause));
+        const isSpared =
+          this.#restartsInPlace(cause) || (instances !== null && movesInTheEnd(cause));
         return isSpared && isTheirs(cause) && !ours.includes(cause);
       }),
     );
     this.#add([one], fewer, (ids) => `Pacemaker restarted it with ${ids}. In ha it keeps running`);
+  }
+
+  #namePrimary(unit: Unit, relations: readonly Relation[]): void {
+    const beside = relations
+      .filter(({key, from, to}) => key === 'hard_affinity' && to === unit && from.runs)
+      .flatMap(({from}) => reachedFrom(from, relations));
+    this.#add(
+      [...unit.enabled, ...beside],
+      unit.enabled.filter((one) => this.#isReplaced(one)),
+      (ids) =>
+        `moves or restarts if the primary of ${ids} fails, because a standby takes over. ` +
+        `Pacemaker could promote the same node again. For that, give ${ids} the key restart`,
+    );
+    const causes = unit.enabled.filter((one) => this.#hasRoles(one) && movesInTheEnd(one));
+    for (const one of causes) {
+      this.#add([one], [one], () => 'returns as a standby where Pacemaker banned it for failures');
+    }
+    const children = relations
+      .filter(({key, from, to}) => key === 'parents' && to === unit && from.runs)
+      .flatMap(({from}) => reachedFrom(from, relations))
+      .filter((one) => !beside.includes(one));
+    const text = 'Pacemaker could keep it running';
+    this.#add(children, causes, (ids) => `restarts if ${ids} has failed for good. ${text}`);
+  }
+
+  /** A blocked failure counts for `migration-threshold`, and so does an ignored one of a clone. */
+  #wasBannedInPlace(one: Primitive): boolean {
+    if (decidingOf(one) === undefined || restartsOf(one) > 0) return false;
+    const isClone = this.#source.cib.resourceOf(one).clone !== 'no';
+    return isClone ? reactionOf(one) === 'ignore' : isBlocked(one);
+  }
+
+  #nameBans(unit: Unit, relations: readonly Relation[]): void {
+    const {cib, ties} = this.#source;
+    this.#add(
+      reachedFrom(unit, relations),
+      unit.enabled.filter((one) => this.#wasBannedInPlace(one)),
+      (ids) => `stays if ${ids} fails. Pacemaker could move or stop it for migration-threshold`,
+    );
+    const joins = ties.filter(
+      ({kind, score, first}) =>
+        kind === 'colocation' && score === infinity && unitWith([unit], first.members) === unit,
+    );
+    const partnersOf = (one: Primitive): readonly Primitive[] =>
+      joins
+        .filter(({second}) =>
+          cib.resourceOf(one).members.some((own) => second.members.includes(own)),
+        )
+        .flatMap(({first}) => first.members);
+    // The ban of a resource moves its partner, but not always a primary, or the partner's partner.
+    const isFar = (one: Primitive): boolean =>
+      partnersOf(one).some((other) => this.#isCopy(other) || partnersOf(other).length > 0);
+    this.#add(
+      reachedFrom(unit, relations),
+      unit.enabled.filter((one) => movesInTheEnd(one) && isFar(one)),
+      (ids) => `moves or restarts if ${ids} has failed for good. Pacemaker could leave it alone`,
+    );
+  }
+
+  #nameAffinity({key, from, to, tie}: Relation, relations: readonly Relation[]): void {
+    if (key !== 'hard_affinity' || !from.runs) return;
+    const wasBeside = (one: Relation): boolean =>
+      one.key === key && one.from === from && one.to === to && one.tie.kind === 'colocation';
+    if (tie.kind === 'order' && !relations.some(wasBeside)) {
+      this.#add(
+        reachedFrom(from, relations),
+        to.enabled.filter(movesInTheEnd),
+        (ids) => `moves or restarts if ${ids} has failed for good on the node of ${from.name}`,
+      );
+    }
+    const blocked = to.instances === null ? [] : to.enabled.filter(isBlocked);
+    const text = 'Pacemaker moved it to another instance';
+    this.#add(reachedFrom(from, relations), blocked, (ids) => `stays if ${ids} fails. ${text}`);
+    if (to.instances !== null || from.instances !== null) return;
+    this.#add(
+      reachedFrom(to, relations),
+      from.enabled.filter((one) => movesInTheEnd(one) || this.#wasBannedInPlace(one)),
+      (ids) => `may stay or stop if ${ids} has failed for good. Pacemaker could move it instead`,
+    );
   }
 
   #add(
@@ -251,6 +346,17 @@ export class Repairs {
     const text = `${textOf(through.join(' or '))}.`;
     this.#source.differences.add(concerned, {effect: 'failure', through}, text);
   }
+}
+
+/** The resources of the service, and of all that stop when it moves. */
+function reachedFrom(unit: Unit, relations: readonly Relation[]): readonly Primitive[] {
+  const reached = new Set([unit]);
+  for (const leader of reached) {
+    for (const {key, from, to} of relations) {
+      if (/^(?:hard_affinity|parents)$/.test(key) && to === leader && from.runs) reached.add(from);
+    }
+  }
+  return [...reached].flatMap(({enabled}) => enabled);
 }
 
 /** A restart goes on through the later members of a group, and through mandatory orders. */

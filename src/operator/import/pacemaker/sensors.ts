@@ -100,11 +100,10 @@ export class Tracking {
       const now = `${this.#needed} of ${this.#targets.join(' ')}`;
       tell(`${rule} needed ${needed} of ${sensor.targets.join(' ')}, but [ping] needs ${now}.`);
     }
-    tell(
-      bans
-        ? `${rule} became tracking. If no node is connected, ha does not stop the service.`
-        : `${rule} became tracking. ha leaves a node that is cut off, and weighs no scores.`,
-    );
+    const way = bans
+      ? 'If no node is connected, ha does not stop the service'
+      : 'ha leaves a node that is cut off, and weighs no scores';
+    this.#context.notes.changed(`Each rule on ${sensor.attribute} became tracking. ${way}.`);
   }
 
   #nameSettings(one: Primitive): void {
