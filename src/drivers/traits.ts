@@ -114,6 +114,9 @@ function landsInPlace({src, dst}: ResourceOf<'task.rsync'>): boolean {
   return src.every((path) => folderOf(path) === dst.replace(/\/+$/, ''));
 }
 
+/** A server that says nothing for so long hangs. A shorter silence may come from load. */
+export const postgresqlHangMs = 20_000;
+
 /** A type without a row has none of these traits. */
 const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Type>>} = {
   'script': {
@@ -225,7 +228,7 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     guardReach: 'cgroup',
     tracked: 'start',
     mayBreak: true,
-    findsHangMs: 20_000,
+    findsHangMs: postgresqlHangMs,
     endsWithDaemon: true,
     keepsCopy: ({part}) => part === 'primary',
     staysOnSite: ({staysOnSite}) => staysOnSite === true,

@@ -8,6 +8,7 @@ import type {DriverHost} from '../../kit/call.ts';
 import {refused, type Untimed} from '../../kit/outcome.ts';
 import {notReady, refusal, unknown, unmeasured} from '../../kit/ready/answers.ts';
 import {answer} from '../../kit/verdict.ts';
+import {postgresqlHangMs} from '../../traits.ts';
 import {isLeftAlone, tellStored} from './adopt.ts';
 import {handBack} from './hand-back.ts';
 import {closedCopy, ownCopy, rests} from './disk.ts';
@@ -141,8 +142,6 @@ async function change(server: Server, work: (server: Server) => Promise<string>)
 
 // The probe of the server, in either role.
 
-/** A server that says nothing for so long hangs. A shorter silence may come from load. */
-const silentMsMax = 20_000;
 const stuckText = 'its recovery makes no progress';
 
 const broken = (detail: string): ProbeOutcome => ({
@@ -170,7 +169,7 @@ async function probeInstance(server: Server): Promise<ProbeOutcome> {
   }
   if (isRefusal(seen.state)) return impaired(seen.message);
   if (seen.state === states.notNow && closureOf(server) === 'stuck') return broken(stuckText);
-  const hangs = performance.now() - (run.silentSinceMs ?? Infinity) >= silentMsMax;
+  const hangs = performance.now() - (run.silentSinceMs ?? Infinity) >= postgresqlHangMs;
   return hangs ? broken(seen.message) : answer('unknown', seen.message, seen.code);
 }
 
