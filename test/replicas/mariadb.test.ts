@@ -6,6 +6,7 @@ import {waitFor} from '../cluster/harness/wait-for.ts';
 import {askStatus} from '../cluster/kit/status.ts';
 import {pageBlocks} from '../recipes/kit/blocks.ts';
 import {Client} from '../recipes/kit/client.ts';
+import {hang} from '../recipes/kit/hang.ts';
 import {Machine} from '../recipes/kit/machine.ts';
 import {mariadbTraffic} from '../recipes/kit/mariadb.ts';
 import {readyMs, untilReady} from '../recipes/kit/ready.ts';
@@ -76,15 +77,22 @@ clusterTest(
     await typeBlocks(machines, section('A new copy'));
     await expectWell('a primary with a write that its standby lacks', node2);
     expect(await sql(node1, 'select count(*) from numbers where number = -1')).toBe('0');
+    expect(await client.lost()).toEqual([]);
+  },
+);
 
-    await client.lost();
-    const hung = node2.node.pidsOf('mariadbd');
-    expect(hung).not.toEqual([]);
-    for (const pid of hung) process.kill(pid, 'SIGSTOP');
-    const state = async () => (await askStatus(node1.node)).stateOf('db', 'node1');
-    await waitFor('node1 takes over', async () => (await state()) === 'STARTED', 2 * readyMs);
-    client.resume();
+clusterTest(
+  'a primary that hangs is replaced as soon as forecast, with each confirmed write',
+  {bmcs: true, disk: 'none'},
+  async (cluster) => {
+    const machines = await Machine.install(cluster, {});
+    const client = await Client.plug(cluster, mariadbTraffic);
+    await typeBlocks(machines, section('Set up'));
+    await client.start();
     await client.served();
+    const active = await untilReady(machines, 'db');
+    await hang(active, {service: 'db', program: 'mariadbd', client, isTimed: true});
+    await untilReady(machines, 'db');
     expect(await client.lost()).toEqual([]);
   },
 );

@@ -20,12 +20,14 @@ interface Hang {
   readonly service: string;
   readonly program: string;
   readonly client: Client;
+  /** Set in a test that is never part of the gate. */
+  readonly isTimed?: true;
   /** Called when the server has ended, and with it what it kept in memory. */
   readonly onEnded?: (() => void) | undefined;
 }
 
 export async function hang(active: Machine, order: Hang): Promise<void> {
-  const {service, program, client, onEnded} = order;
+  const {service, program, client, onEnded, isTimed = isHangTimed} = order;
   const {forecasts} = JSON.parse(await active.type(`ha timeline ${service} --json`)) as {
     readonly forecasts: readonly {readonly hung: HungForecast}[];
   };
@@ -55,7 +57,7 @@ export async function hang(active: Machine, order: Hang): Promise<void> {
     `${program} hangs: ended after ${endedMs} ms (forecast ${beginsMs}), ` +
       `replaced after ${servedMs} ms (forecast ${untilMs})`,
   );
-  if (!isHangTimed) return;
+  if (!isTimed) return;
   expect(endedMs).toBeLessThanOrEqual(beginsMs!);
   expect(servedMs).toBeLessThanOrEqual(untilMs!);
 }
