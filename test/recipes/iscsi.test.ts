@@ -13,13 +13,10 @@ let program = '';
 /** Each number is in the block of that number. */
 recipeTest('iscsi', {
   service: 'disks',
+  watched: 'tgtd',
+  watchedBy: 'tgt',
   disks: {'/dev/disk/by-id/wwn-0x5000c500a1b2c3d4': 64},
   machines: {bmcs: true},
-  // Debian's package starts it at boot.
-  boot: [
-    'setsid tgtd -f >/run/tgtd.log 2>&1 </dev/null &',
-    `timeout 60 sh -c 'until tgtadm --op show --mode target; do sleep 0.1; done' 2>/dev/null`,
-  ],
   around: async ({shared}) => {
     program = join(shared, 'iscsi-numbers');
     const source = join(projectRoot, 'test/recipes/kit/iscsi-numbers.c');

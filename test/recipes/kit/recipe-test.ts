@@ -40,6 +40,8 @@ export interface Recipe extends Traffic {
   readonly around?: (cluster: Cluster, machines: readonly Machine[]) => Promise<void>;
   /** The server that the page's check watches. In the long form it hangs, and must be replaced. */
   readonly watched?: string;
+  /** The service that runs it, if that is another one. */
+  readonly watchedBy?: string;
   /** Set if that is quick enough for the short form too. */
   readonly hangsInGate?: true;
   /** Further assertions at the end. */
@@ -132,7 +134,8 @@ class Play {
       console.info(`power cut ${gaps.length}: ${gap.toFixed(0)} ms without an answer`);
     }
     if (isLong) await this.#liveOn(client);
-    const {service, watched: program, hangsInGate = false, whileAllOff} = this.#recipe;
+    const {watched: program, hangsInGate = false, whileAllOff} = this.#recipe;
+    const service = this.#recipe.watchedBy ?? this.#recipe.service;
     if (program !== undefined && (isHangTimed || hangsInGate)) {
       await hang(await this.#untilReady(), {service, program, client, onEnded: whileAllOff});
       await this.#untilReady();
