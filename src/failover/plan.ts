@@ -55,6 +55,8 @@ export interface PlanIntent extends Grounds {
   readonly ranHere?: boolean;
   /** The resources that have failed by not answering. */
   readonly hung?: readonly ResourceId[];
+  /** Those that have failed, but may still run. */
+  readonly broken?: readonly ResourceId[];
   /** For a restart: the resources that are stopped before it (`followersOf`). */
   readonly followers?: readonly ResourceId[];
   /** A number that makes the id of this action unique. */
@@ -205,6 +207,7 @@ interface StepPlace {
 
 function stepOf(resource: ResourceConfig, {service, intent, stage}: StepPlace): PlanStep {
   const action = intent.kind;
+  const isBroken = intent.broken?.includes(resource.rid) === true;
   return {
     rid: resource.rid,
     action,
@@ -215,6 +218,7 @@ function stepOf(resource: ResourceConfig, {service, intent, stage}: StepPlace): 
     standby: resource.standby,
     owesStop: intent.ranHere === true && mayLiveUnseen(resource),
     ...(intent.hung?.includes(resource.rid) === true && {hangs: true}),
+    ...(isBroken && policyOf(service, resource).timeoutFails && {mayHang: true}),
     requires: action === 'start' ? conditionsOf(resource, service) : [],
   };
 }

@@ -43,6 +43,8 @@ export interface PlanStep {
   readonly owesStop: boolean;
   /** Set if it has failed by not answering. It is not asked again, and its stop is cut short. */
   readonly hangs?: true;
+  /** Set if its check has failed in another way. If it now gives no answer, it hangs as well. */
+  readonly mayHang?: true;
   /**
    * Conditions for a start. They are checked when the step begins. If one is not fulfilled, the
    * step fails and does not wait.

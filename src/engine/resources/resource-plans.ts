@@ -11,7 +11,7 @@ import type {HaError} from '../../base/common/result.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {persistChanged, record, reply} from '../../state/emit.ts';
 import {wasStartedHere} from '../service/owed-stop.ts';
-import {hungIn, lookAnew, runPlan} from '../service/plans.ts';
+import {failedIn, lookAnew, runPlan} from '../service/plans.ts';
 import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import type {Answer} from '../../state/types.ts';
@@ -54,7 +54,7 @@ export function beginSide(
     force: true,
     stale,
     followers,
-    hung: hungIn(service),
+    ...failedIn(service),
     resumes: side.purpose === 'resume',
     patient: side.purpose === 'address',
     ...toldRoles(engine, service),

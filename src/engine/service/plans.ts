@@ -60,7 +60,7 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
     ...(intent.type === 'start' && intent.patient === true ? {patient: true} : {}),
     whole: !repair,
     ranHere: (repair || intent.type === 'stop') && wasStartedHere(engine, service),
-    hung: hungIn(service),
+    ...failedIn(service),
     ...extentOf(engine, service, intent),
   });
   if (!built.ok) {
@@ -123,11 +123,11 @@ function extentOf(
   return held.size + spared.length === 0 ? {followers} : {followers, rids};
 }
 
-/** The resources that have failed by not answering. */
-export function hungIn({probe, checks}: ServiceRuntime): readonly ResourceId[] {
-  return (probe?.resources ?? [])
-    .filter(({rid, late, broken}) => late && broken && checks.has(rid))
-    .map(({rid}) => rid);
+/** The resources that have failed but may still run, and those of them that do not answer. */
+export function failedIn({probe, checks}: ServiceRuntime): Pick<PlanIntent, 'broken' | 'hung'> {
+  const failed = (probe?.resources ?? []).filter(({rid, broken}) => broken && checks.has(rid));
+  const hung = failed.filter(({late}) => late);
+  return {broken: failed.map(({rid}) => rid), hung: hung.map(({rid}) => rid)};
 }
 
 /** A restart includes the promotable instances, but no other standby resources. */

@@ -36,6 +36,9 @@ const afterStopMsMin = 1_000;
 type Fault = Required<Pick<StepOutcome, 'detail' | 'brief'>>;
 
 const hung: ProbeOutcome = {state: 'unknown', verifiable: true, broken: true, detail: 'it hangs'};
+const hangsNow = ({mayHang}: PlanStep, {code}: ProbeOutcome): boolean =>
+  mayHang === true && code === 'timed-out';
+const asHung = (step: PlanStep): PlanStep => ({...step, hangs: true});
 
 function isDown({verifiable, state}: ProbeOutcome): boolean {
   return verifiable && state === 'down';
@@ -261,9 +264,10 @@ class PlanRun {
     // start is interrupted.
     this.#touched.set(step.rid, {step, certain: false, lingering: false, wasUp: false});
     const owesStop = step.owesStop && mayBeLeft;
-    const hasFailed = before.broken === true || (owesStop && isDown(before));
+    const isSilent = mayBeLeft && hangsNow(step, before);
+    const hasFailed = before.broken === true || isSilent || (owesStop && isDown(before));
     const outcome =
-      (hasFailed ? yield* this.#clearBroken(actor, step) : null) ??
+      (hasFailed ? yield* this.#clearBroken(actor, isSilent ? asHung(step) : step) : null) ??
       (yield* startOnce(actor, step, {signal, myTurn: () => this.#turnToLook(index)}));
     if (outcome.seen?.state === 'up') this.#execution.onSeenUp(step.rid, outcome.seen);
     if (outcome.untouched === true) this.#touched.delete(step.rid);
@@ -332,9 +336,10 @@ class PlanRun {
     const begunMs = this.#nowMs();
     const before = step.hangs === true ? hung : yield* look(actor, step.probeMs, signal);
     const isGone = isDown(before) && !step.owesStop;
+    const limits = this.#limitsOf(hangsNow(step, before) ? asHung(step) : step);
     const ended = isGone
       ? yield* leaveDown(actor, {plan, step, before, signal})
-      : yield* stopTwice(actor, {...this.#limitsOf(step), wasDown: isDown(before)}, signal);
+      : yield* stopTwice(actor, {...limits, wasDown: isDown(before)}, signal);
     const outcome = isGone ? {...ended, durationMs: this.#nowMs() - begunMs} : ended;
     this.#isUnconfirmed ||= outcome.kind === 'unknown' && outcome.seen?.state === 'down';
     this.#lastMs = this.#nowMs() - begunMs + this.#spentMs(step);

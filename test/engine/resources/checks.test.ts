@@ -11,8 +11,11 @@ import {forecastHung} from '../../../src/operator/forecast/hung.ts';
 import {clusterConfig, Desk, node1, web} from '../rig.ts';
 import {resource, type Change} from './bench.ts';
 
-/** `hung` answers nothing until it is killed. `starved` answers only a check with priority. */
-type Condition = 'up' | 'down' | 'hung' | 'starved' | 'queued';
+/**
+ * `hung` answers nothing until it is killed. `starved` answers only a check with priority.
+ * `failing` says once that it is broken, and then hangs.
+ */
+type Condition = 'up' | 'down' | 'hung' | 'starved' | 'queued' | 'failing';
 
 class Node {
   readonly desk: Desk;
@@ -80,6 +83,10 @@ class Node {
       probe: ({rid}, {deadlineMs, urgent}): Work<ProbeOutcome> => {
         this.checks.push(rid);
         const now = this.is.get(rid) ?? 'down';
+        if (now === 'failing') {
+          this.is.set(rid, 'hung');
+          return this.#after(10, {state: 'unknown', verifiable: true, broken: true, detail: ''});
+        }
         const state = now === 'starved' && urgent ? 'up' : now;
         if (state === 'up' || state === 'down')
           return this.#after(10, {state, verifiable: true, detail: ''});
@@ -226,6 +233,10 @@ describe('a program that hangs', () => {
     const resources = [{...service.resources[0]!, check: null, ...check}];
     const forecast = forecastHung(clusterConfig({}), {...service, resources}, {hasCgroups: true});
     expect(forecast).toMatchObject({outcome});
+  });
+
+  it('is stopped before its restart, if its check has given up first', () => {
+    expect(new Node({a: fails, b: {}}).after('a', 'failing', 60_000)).toEqual(replaced);
   });
 
   it('is killed on the way out too', () => {
