@@ -64,6 +64,8 @@ export async function boot(): Promise<void> {
   }
   // As in main.ts, now for the drivers.
   flushCompileCache();
+  // BEFORE the first heartbeat: later, this pause would count against the dead time.
+  await urgency.releaseMemory();
   const {incarnation} = prepared.value.facts;
   const version = readVersion();
   log.info(

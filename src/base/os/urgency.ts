@@ -4,7 +4,7 @@
  */
 
 import {takePrecedence} from './linux/cpu-priority.ts';
-import {hardenGuard, hurryDaemon} from './linux/urgency.ts';
+import {hardenGuard, hurryDaemon, releaseMemory} from './linux/urgency.ts';
 import {hurryProcess, takeTopPriority} from './niceness.ts';
 import {platform} from './platform.ts';
 
@@ -17,6 +17,8 @@ interface Urgency {
   hurryCheck(pid: number): void;
   /** Afterwards the guard must start programs only through `asOrdinary`. */
   hardenGuard(): Promise<void>;
+  /** Gives back the memory that only the start needed. The process stands still meanwhile. */
+  releaseMemory(): Promise<void>;
 }
 
 const byNiceness: Urgency = {
@@ -24,6 +26,7 @@ const byNiceness: Urgency = {
   takePrecedence: () => false,
   hurryCheck: hurryProcess,
   hardenGuard: async () => takeTopPriority(),
+  releaseMemory: async () => globalThis.gc?.(),
 };
 
 function hurryCheck(pid: number): void {
@@ -32,4 +35,6 @@ function hurryCheck(pid: number): void {
 }
 
 export const urgency: Urgency =
-  platform === 'linux' ? {hurryDaemon, takePrecedence, hurryCheck, hardenGuard} : byNiceness;
+  platform === 'linux'
+    ? {hurryDaemon, takePrecedence, hurryCheck, hardenGuard, releaseMemory}
+    : byNiceness;

@@ -54,9 +54,15 @@ export async function hardenGuard(score = neverKilled): Promise<void> {
   // A cgroup without a real-time budget refuses this. Then the niceness counts.
   calls.schedule(0, policies.realTime | policies.resetOnFork, Int32Array.of(1));
   lockCode(calls);
-  // This frees 2 MB that only the start needed, and brings in the code of the collector.
+  // This also brings in the code of the collector.
+  await releaseMemory();
+}
+
+/** Gives back the memory that only the start needed. The process stands still meanwhile. */
+export async function releaseMemory(): Promise<void> {
+  const calls = await loadCalls();
   globalThis.gc?.({type: 'major', execution: 'sync', flavor: 'last-resort'});
-  quietly(() => calls.trim());
+  quietly(() => calls?.trim());
 }
 
 /**
