@@ -3,7 +3,7 @@
  * into `reachWords`.
  */
 
-/** How often a node checks the network interfaces that clients use, ms. */
+/** A node notices the change of a network interface within this time, ms. */
 export const interfaceLookMs = 1_000;
 
 export const reachWords = ['unknown', 'reachable', 'unreachable', 'left'] as const;

@@ -1,6 +1,6 @@
 /** The names and the carrier of interfaces, from the kernel's files or else from a program. */
 
-import type {CarrierFault, CarrierWatch, Interface, UplinkWatch} from '../os/parts/network.ts';
+import type {CarrierFault, Interface} from '../os/parts/network.ts';
 import {system} from '../os/system.ts';
 import {ask} from './query.ts';
 
@@ -29,17 +29,17 @@ export async function interfaceNames(): Promise<readonly string[] | null> {
   return network.files?.names() ?? (await listed())?.map(({name}) => name) ?? null;
 }
 
-export function watchCarrier(): CarrierWatch {
-  return network.files?.carrier() ?? {look: lookInList, close: () => undefined};
+export function readCarrier(iface: string): Promise<CarrierFault> {
+  return network.files?.carrier(iface) ?? lookInList(iface);
 }
 
-export function watchUplink(device: string): UplinkWatch {
-  return network.files?.uplink(device) ?? {look: () => lookInList(device), close: () => undefined};
+export function readUplink(device: string): Promise<CarrierFault> {
+  return network.files?.uplink(device) ?? lookInList(device);
 }
 
-async function lookInList(iface: string | null): Promise<CarrierFault> {
-  const interfaces = iface === null ? null : await listed();
-  return iface === null || interfaces === null ? undefined : carrierIn(interfaces, iface);
+async function lookInList(iface: string): Promise<CarrierFault> {
+  const interfaces = await listed();
+  return interfaces === null ? undefined : carrierIn(interfaces, iface);
 }
 
 export function carrierIn(interfaces: readonly Interface[], iface: string): CarrierFault {

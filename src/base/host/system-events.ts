@@ -56,13 +56,9 @@ export class SystemEvents {
 
   /** Follows `instead` if the kernel can not be heard directly. */
   async #listen(listen: NonNullable<EventSource['listen']>, instead: Source): Promise<void> {
-    const over = (): void => {
-      this.#ends.delete(instead);
-      if (!this.#isOver) this.#follow(instead);
-    };
-    const close = await listen((hint) => this.#gather(hint), over).catch(() => null);
-    if (close === null) over();
-    else if (this.#isOver) close();
+    const close = await listen((hint) => this.#gather(hint)).catch(() => null);
+    if (this.#isOver) close?.();
+    else if (close === null) this.#follow(instead);
     else this.#ends.set(instead, close);
   }
 

@@ -50,5 +50,6 @@ export function ifconfigNetwork(words: IfconfigWords): Omit<Network, 'parseList'
     openIcmp: nothing,
     openIcmp6: nothing,
     openAddresses: nothing,
+    addressTable: nothing,
   };
 }

@@ -9,6 +9,7 @@ import {Pinger} from '../../arbitration/io/pinger.ts';
 import {isPlacedByLoad} from '../../config/options/placement.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {ClientNetwork} from '../../drivers/ip/client-network.ts';
+import {heedDevd} from '../../base/host/follow-interfaces.ts';
 import {SystemEvents} from '../../base/host/system-events.ts';
 import type {Input} from '../../engine/index.ts';
 import type {NodeName} from '../../base/common/ids.ts';
@@ -49,7 +50,7 @@ export class Senses {
     const services = config.services.filter(({nodes}) => nodes.includes(this.#node));
     this.#network.apply(services.flatMap(({track}) => track?.devices ?? []));
     this.#events ??= new SystemEvents((hint) => {
-      this.#network.heed(hint);
+      heedDevd(hint);
       this.#heed(hint);
     });
     this.#time.apply(config);

@@ -6,8 +6,8 @@
 
 import {isIPv6} from 'node:net';
 import {networkInterfaces, type NetworkInterfaceInfo} from 'node:os';
-import {watchCarrier} from '../../base/host/interface-state.ts';
-import {settled} from '../../base/host/faults.ts';
+import {followInterfaces} from '../../base/host/follow-interfaces.ts';
+import {readCarrier} from '../../base/host/interface-state.ts';
 import {isLinkLocal} from '../../base/common/ip-address.ts';
 
 /** The state of the interface. `address` is null if the interface has no suitable address. */
@@ -26,63 +26,23 @@ export interface InterfaceWatchOptions {
   readonly family: 4 | 6;
   /** True if packets must pass routers, which they can not do from a link-local address. */
   readonly isRouted?: boolean;
-  /** The interval between two checks, ms. */
-  readonly watchMs: number;
   /** Called after each change. */
   readonly onChange: (now: InterfaceState, before: InterfaceState) => void;
 }
 
 type Interfaces = NodeJS.Dict<NetworkInterfaceInfo[]>;
-type Look = (interfaces: Interfaces) => void;
-
-/**
- * A timer that is shared by all interface monitors with the same polling interval. On each tick it
- * lists the host's interfaces once and passes the list to every monitor, because listing them takes
- * much CPU time.
- */
-class Round {
-  static readonly #byPause = new Map<number, Round>();
-  readonly #looks = new Set<Look>();
-  readonly #timer: NodeJS.Timeout;
-
-  private constructor(pauseMs: number) {
-    this.#timer = setInterval(() => {
-      const found = interfaces();
-      for (const look of this.#looks) look(found);
-    }, pauseMs);
-  }
-
-  static join(pauseMs: number, look: Look): void {
-    const round = Round.#byPause.get(pauseMs) ?? new Round(pauseMs);
-    Round.#byPause.set(pauseMs, round);
-    round.#looks.add(look);
-  }
-
-  static leave(pauseMs: number, look: Look): void {
-    const round = Round.#byPause.get(pauseMs);
-    if (round === undefined) return;
-    round.#looks.delete(look);
-    if (round.#looks.size > 0) return;
-    clearInterval(round.#timer);
-    Round.#byPause.delete(pauseMs);
-  }
-}
 
 export class InterfaceWatch {
   readonly #options: InterfaceWatchOptions;
-  readonly #carrier = watchCarrier();
-  readonly #onRound: Look = (found) => void this.#look(found);
+  readonly #unfollow: () => void;
   #state: InterfaceState;
-  #looking = false;
   #closed = false;
 
   /** Finds the address at once. The carrier is checked in the background. */
   constructor(options: InterfaceWatchOptions) {
     this.#options = options;
-    const found = interfaces();
-    this.#state = findAddress(options, found, null);
-    void this.#look(found);
-    Round.join(options.watchMs, this.#onRound);
+    this.#state = findAddress(options, interfaces(), null);
+    this.#unfollow = followInterfaces(() => this.#look());
   }
 
   get state(): InterfaceState {
@@ -91,34 +51,24 @@ export class InterfaceWatch {
 
   close(): void {
     this.#closed = true;
-    Round.leave(this.#options.watchMs, this.#onRound);
-    if (!this.#looking) this.#carrier.close();
+    this.#unfollow();
   }
 
-  /** Runs one check at a time. Never rejects. */
-  async #look(interfacesNow: Interfaces): Promise<void> {
-    if (this.#looking) return;
-    this.#looking = true;
-    const found = findAddress(this.#options, interfacesNow, this.#state.address);
+  /** True if the interface is known to work. */
+  async #look(): Promise<boolean> {
+    const found = findAddress(this.#options, interfaces(), this.#state.address);
     // The system does not list an interface that has no carrier. So if our address was not found,
     // the cause may be a lost carrier. To find out, check the interface that last had the address.
     const iface = found.iface ?? this.#state.iface;
-    const carrierFault = await settled(
-      'looking for carrier',
-      async () => (await this.#carrier.look(iface)) ?? null,
-      (why) => why,
-    );
-    this.#looking = false;
-    if (this.#closed) {
-      this.#carrier.close();
-      return;
-    }
+    const carrierFault = await (iface === null ? null : readCarrier(iface));
+    if (this.#closed) return true;
     const fault = carrierFault ?? found.fault;
     const before = this.#state;
     this.#state = {iface, address: found.address, fault};
     const same =
       before.iface === iface && before.address === found.address && before.fault === fault;
     if (!same) this.#options.onChange(this.#state, before);
+    return fault === null && carrierFault === null;
   }
 }
 

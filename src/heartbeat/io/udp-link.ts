@@ -26,11 +26,8 @@ export interface UdpLinkOptions {
   readonly onPacket: (bytes: Uint8Array, from: string) => void;
   /** Called when this node's end of the link gets a new fault, and with null when it recovers. */
   readonly onFault: (fault: string | null) => void;
-  /** The interval between two checks of carrier and address, ms. */
-  readonly watchMs?: number;
 }
 
-const watchMsDefault = 1_000;
 /**
  * How often the node joins its multicast group again, ms. If no router asks for the members of the
  * group, a switch forgets a member after about 260 s (RFC 3376, 8.4).
@@ -75,7 +72,6 @@ export class UdpLink {
       address: end.address,
       family: this.#family,
       isRouted: link.ttl > 1,
-      watchMs: options.watchMs ?? watchMsDefault,
       onChange: (now, before) => this.#interfaceChanged(now, before),
     });
     this.#watchFault = this.#watch.state.fault;

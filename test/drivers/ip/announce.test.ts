@@ -8,6 +8,7 @@ import {
 } from '../../../src/drivers/kit/network/neighbour-packets.ts';
 import {serviceName} from '../../../src/base/common/ids.ts';
 import {parseAddress, type IpAddress} from '../../../src/base/common/ip-address.ts';
+import {findAddress} from '../../../src/drivers/kit/network/interfaces.ts';
 import {hintOfIp} from '../../../src/base/os/linux/events.ts';
 import type {Interface, InterfaceAddress} from '../../../src/base/os/parts/network.ts';
 import {naming} from '../../naming.ts';
@@ -32,9 +33,9 @@ class Host {
   readonly announcer = new Announcer({
     mayHold: () => this.mayHold,
     warn: (text) => this.warnings.push(text),
-    interfaces: async () => {
+    lookUp: async (wanted) => {
       this.reads += 1;
-      const read = [this.link()];
+      const read = findAddress([this.link()], wanted);
       this.whileReading();
       return read;
     },
@@ -129,7 +130,7 @@ describe('an address is announced', () => {
     await pass(1_950);
     expect(host.sent).toHaveLength(1_000);
     expect(new Set(host.sent.map(({about}) => about)).size).toBe(1_000);
-    expect(host.reads).toBe(20);
+    expect(new Set(host.sent.map(({atMs}) => atMs)).size).toBe(20);
   });
 });
 

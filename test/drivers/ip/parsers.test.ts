@@ -3,7 +3,7 @@ import {describe, expect, it} from 'vitest';
 import {findAddress, type Interface} from '../../../src/drivers/kit/network/interfaces.ts';
 import {parseIfconfig} from '../../../src/base/os/freebsd/network.ts';
 import {parseIpJson} from '../../../src/base/os/linux/parse-ip-json.ts';
-import {ipv6LineIn, parseIfInet6} from '../../../src/drivers/kit/network/read-interfaces.ts';
+import {parseIfInet6} from '../../../src/drivers/kit/network/read-interfaces.ts';
 import {addressInHosts} from '../../../src/base/common/ip-address.ts';
 import {parseAddress} from '../../../src/base/common/ip-address.ts';
 
@@ -41,7 +41,7 @@ describe('the list of interfaces', () => {
   it('says of FreeBSD too whether another host has an address of IPv6', () => {
     const interfaces = parseIfconfig(read('ifconfig.txt'))!;
     const states = ['fe80::a00:27ff:fe0c:2241', '2001:db8::10', '2001:db8::11', '2001:db8::12'].map(
-      (text) => ipv6LineIn(interfaces, parseAddress(text)!)?.state,
+      (text) => findAddress(interfaces, parseAddress(text)!)?.held.state,
     );
     expect(states).toEqual(['ok', 'tentative', 'duplicate', undefined]);
   });

@@ -8,16 +8,14 @@ import {mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync} from 'node:f
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, it} from 'vitest';
-import {Uplink} from '../../../src/base/os/linux/uplink.ts';
+import {uplinkOf} from '../../../src/base/os/linux/uplink.ts';
 
 let folder: string;
-const open: Uplink[] = [];
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'ha-net-'));
 });
 afterEach(() => {
-  for (const uplink of open.splice(0)) uplink.close();
   rmSync(folder, {recursive: true});
 });
 
@@ -39,61 +37,55 @@ function set(name: string, carrier: boolean): void {
   writeFileSync(join(folder, name, 'carrier'), carrier ? '1\n' : '0\n');
 }
 
-function uplinkOf(device: string): Uplink {
-  const made = new Uplink(device, folder);
-  open.push(made);
-  return made;
-}
-
 describe('the way out behind an interface', () => {
   it('is its own carrier where no card is below it', async () => {
     make('veth0');
-    const one = uplinkOf('veth0');
-    expect(await one.look(0)).toBeNull();
+    const look = () => uplinkOf('veth0', folder);
+    expect(await look()).toBeNull();
     set('veth0', false);
-    expect(await one.look(1_000)).toBe('no carrier on veth0');
+    expect(await look()).toBe('no carrier on veth0');
   });
 
   it('of a bridge is lost with its card, whatever machines hang on it', async () => {
     make('eth0', {isCard: true});
     make('tap1');
     make('br0', {on: ['eth0', 'tap1']});
-    const one = uplinkOf('br0');
-    expect(await one.look(0)).toBeNull();
+    const look = () => uplinkOf('br0', folder);
+    expect(await look()).toBeNull();
     set('eth0', false);
-    expect(await one.look(1_000)).toBe('no carrier on eth0 (used by br0)');
+    expect(await look()).toBe('no carrier on eth0 (used by br0)');
   });
 
   it('of a bond lasts as long as one of its cards has carrier', async () => {
     for (const card of ['eth0', 'eth1']) make(card, {isCard: true});
     make('bond0', {on: ['eth0', 'eth1']});
     make('bond0.7', {on: ['bond0']});
-    const one = uplinkOf('bond0.7');
+    const look = () => uplinkOf('bond0.7', folder);
     set('eth0', false);
-    expect(await one.look(0)).toBeNull();
+    expect(await look()).toBeNull();
     set('eth1', false);
-    expect(await one.look(1_000)).toBe('no carrier on eth0, no carrier on eth1 (used by bond0.7)');
+    expect(await look()).toBe('no carrier on eth0, no carrier on eth1 (used by bond0.7)');
   });
 
   it('is looked for anew when cards are added', async () => {
     make('eth0', {isCard: true, carrier: false});
     make('br0');
-    const one = uplinkOf('br0');
-    expect(await one.look(0)).toBeNull();
+    const look = () => uplinkOf('br0', folder);
+    expect(await look()).toBeNull();
     symlinkSync('../eth0', join(folder, 'br0', 'lower_eth0'));
-    expect(await one.look(60_000)).toBe('no carrier on eth0 (used by br0)');
+    expect(await look()).toBe('no carrier on eth0 (used by br0)');
   });
 
   it('is none without the interface, and there again with it', async () => {
-    const one = uplinkOf('eth3');
-    expect(await one.look(0)).toBe('no interface eth3');
+    const look = () => uplinkOf('eth3', folder);
+    expect(await look()).toBe('no interface eth3');
     make('eth3', {isCard: true});
-    expect(await one.look(1_000)).toBeNull();
+    expect(await look()).toBeNull();
   });
 });
 
 describe('the kernel', () => {
   it('says of the loopback that it has carrier', async () => {
-    expect(await new Uplink('lo').look(0)).toBeNull();
+    expect(await uplinkOf('lo')).toBeNull();
   });
 });

@@ -52,7 +52,6 @@ const links = names.map(
     new UdpLink({
       link: config,
       node,
-      watchMs: 20,
       onPacket: (bytes, from) => say({node, from, text: new TextDecoder().decode(bytes)}),
       onFault: (fault) => say({node, fault}),
     }),

@@ -27,7 +27,6 @@ function open(link: LinkConfig, node: NodeName): Side {
   const udp = new UdpLink({
     link,
     node,
-    watchMs: 50,
     onPacket: (bytes, from) => {
       side.got.push(`${from} ${new TextDecoder().decode(bytes)}`.slice(0, 40));
       side.sizes.push(bytes.length);

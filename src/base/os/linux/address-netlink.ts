@@ -5,18 +5,12 @@
 
 import {getSystemErrorName} from 'node:util';
 import {loadSocketCalls, type SocketCalls} from '../libc-socket.ts';
-import {
-  addressBody,
-  addressIn,
-  afInet,
-  attribute,
-  isSecondary,
-  linkIn,
-} from './netlink-messages.ts';
+import type {IpAddress} from '../../common/ip-address.ts';
+import {addressBody, afInet, attribute, isSecondary, linkIn} from './netlink-messages.ts';
 import {messagesIn, newAddressBody, ownBytesIn, partBytes} from './netlink-messages.ts';
-import {sizes, types, words} from './netlink-messages.ts';
+import {sizes, types, words, type Link} from './netlink-messages.ts';
 import {closeOnExec, dontWait} from './sockets.ts';
-import type {Interface, InterfaceAddress, KnownPlacement} from '../parts/network.ts';
+import type {InterfaceAddress, KnownPlacement} from '../parts/network.ts';
 import type {KernelAddress, KernelAddresses} from '../parts/sockets.ts';
 
 const afNetlink = 16;
@@ -40,7 +34,7 @@ export function openRouteSocket(calls: SocketCalls): number {
   return calls.socket(afNetlink, sockRaw | closeOnExec, 0);
 }
 
-class AddressNetlink implements KernelAddresses {
+export class AddressNetlink implements KernelAddresses {
   readonly #calls: SocketCalls;
   readonly #fd: number;
   readonly #part = Buffer.alloc(partBytes);
@@ -55,21 +49,24 @@ class AddressNetlink implements KernelAddresses {
 
   /** The addresses of all interfaces, also of those that are down. Null if that is unknown. */
   list(): readonly KernelAddress[] | null {
-    return this.#addresses()?.flatMap((body) => kernelAddressIn(body) ?? []) ?? null;
+    return this.addresses()?.flatMap((body) => kernelAddressIn(body) ?? []) ?? null;
   }
 
-  interfaces(): readonly Interface[] | null {
+  links(): readonly Link[] | null {
     const filter = attribute(attributes.filter, words(withoutCounters));
     const links = this.#dump(types.getLink, Buffer.concat([Buffer.alloc(sizes.link), filter]));
-    const addresses = this.#addresses();
-    if (links === null || addresses === null) return null;
-    const byIndex = Map.groupBy(addresses, (body) => body.readUInt32LE(4));
-    return links
-      .flatMap((body) => linkIn(body) ?? [])
-      .map((link) => ({
-        ...link,
-        addresses: byIndex.get(link.index)?.flatMap((body) => addressIn(body) ?? []) ?? [],
-      }));
+    return links?.flatMap((body) => linkIn(body) ?? []) ?? null;
+  }
+
+  addresses(): readonly Buffer[] | null {
+    return this.#dump(types.getAddress, Buffer.alloc(sizes.address));
+  }
+
+  /** One IPv6 address, on any link. Null if it is not there, undefined if that is unknown. */
+  ipv6(address: IpAddress): Buffer | null | undefined {
+    const answer = this.#ask(types.getAddress, flags.acknowledge, addressBody(0, address, 0));
+    if (typeof answer !== 'string') return answer[0];
+    return answer === 'EADDRNOTAVAIL' ? null : undefined;
   }
 
   add(index: number, place: KnownPlacement): string | null {
@@ -93,10 +90,6 @@ class AddressNetlink implements KernelAddresses {
     const ipv4 = attribute(afInet, attribute(attributes.ipv4Settings, on));
     const body = Buffer.concat([link, attribute(attributes.familySettings, ipv4)]);
     this.#change(types.setLink, 0, body);
-  }
-
-  #addresses(): readonly Buffer[] | null {
-    return this.#dump(types.getAddress, Buffer.alloc(sizes.address));
   }
 
   #dump(type: number, body: Buffer): readonly Buffer[] | null {

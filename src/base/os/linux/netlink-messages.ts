@@ -40,8 +40,10 @@ export function* messagesIn(part: Buffer): Generator<Buffer> {
   }
 }
 
+export type Link = Omit<Interface, 'addresses'> & {readonly index: number};
+
 /** Null if the message has no name. */
-export function linkIn(body: Buffer): (Omit<Interface, 'addresses'> & {index: number}) | null {
+export function linkIn(body: Buffer): Link | null {
   const name = valueIn(body, sizes.link, ofLink.name);
   if (name === null) return null;
   const has = (flag: number): boolean => (body.readUInt32LE(8) & flag) !== 0;
@@ -69,6 +71,13 @@ export function ownBytesIn(body: Buffer): Buffer | null {
   // If both are given, `address` is the other end of a point-to-point link.
   const local = valueIn(body, sizes.address, ofAddress.local);
   return local ?? valueIn(body, sizes.address, ofAddress.address);
+}
+
+/** What tells an address from all others. With IPv4, one link may have it for several networks. */
+export function identityOf(body: Buffer): string {
+  const own = `${body.readUInt32LE(4)} ${ownBytesIn(body)?.toString('hex')}`;
+  if (body[0] !== afInet) return own;
+  return `${own} ${valueIn(body, sizes.address, ofAddress.address)?.toString('hex')}/${body[1]}`;
 }
 
 export function isSecondary(body: Buffer): boolean {

@@ -2,12 +2,13 @@
 
 import {readFile} from 'node:fs/promises';
 import type {Network} from '../parts/network.ts';
-import {Carrier} from './carrier.ts';
+import {carrierOf} from './carrier.ts';
 import {holds} from './holds.ts';
 import {parseIpJson} from './parse-ip-json.ts';
-import {Uplink} from './uplink.ts';
+import {uplinkOf} from './uplink.ts';
 import {openIcmp} from '../icmp-socket.ts';
 import {openAddressNetlink} from './address-netlink.ts';
+import {addressTable} from './address-table.ts';
 import {addressRemover} from './address-removers.ts';
 import {openArp, openIcmpv6, openIpv4Tap} from './link-socket.ts';
 import {broadcastPrefixMax} from './netlink-messages.ts';
@@ -61,8 +62,8 @@ export const network: Network = {
   announcesItself: false,
   files: {
     names,
-    carrier: () => new Carrier(),
-    uplink: (device) => new Uplink(device),
+    carrier: carrierOf,
+    uplink: uplinkOf,
     neighbours: () => readFile('/proc/net/arp', 'utf8').catch(() => ''),
     boundUdpPorts,
     addressRemover,
@@ -72,6 +73,7 @@ export const network: Network = {
   openIcmp: () => openIcmp(icmpDialect),
   openIcmp6,
   openAddresses: openAddressNetlink,
+  addressTable,
 };
 
 /** /sys/class/net is not used, because it may show another namespace. */

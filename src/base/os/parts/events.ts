@@ -5,8 +5,8 @@ export type EventSource = ({readonly pipe: string} | {readonly argv: readonly st
   /** Null if the event does not concern a service. */
   readonly hintOf: (line: string) => Hint | null;
   /**
-   * Hears the same events from the kernel itself, and calls `over` if that ends. Returns how to
-   * stop listening. Null if the program is needed.
+   * Hears the same events from the kernel itself. Returns how to stop listening. Null if the
+   * program is needed.
    */
-  readonly listen?: (tell: (hint: Hint) => void, over: () => void) => Promise<(() => void) | null>;
+  readonly listen?: (tell: (hint: Hint) => void) => Promise<(() => void) | null>;
 };

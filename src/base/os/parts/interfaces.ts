@@ -30,6 +30,11 @@ export interface Interface {
   readonly addresses: readonly InterfaceAddress[];
 }
 
+export interface Held {
+  readonly at: Interface;
+  readonly held: InterfaceAddress;
+}
+
 export interface Placement {
   readonly address: IpAddress;
   /** The length of the prefix, or the text `PREFIX` while the length is unknown. */

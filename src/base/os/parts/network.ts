@@ -4,7 +4,7 @@ import type {IpAddress} from '../../common/ip-address.ts';
 import type {Interface, InterfaceAddress, KnownPlacement, Placement} from './interfaces.ts';
 import type {Connections} from './connections.ts';
 import type {Holds} from './holds.ts';
-import type {IcmpSocket, KernelAddresses, Packets} from './sockets.ts';
+import type {AddressTable, IcmpSocket, KernelAddresses, Packets} from './sockets.ts';
 
 export type {Interface, InterfaceAddress, KnownPlacement, Placement};
 
@@ -23,9 +23,9 @@ export interface Network {
   /** Null if only `listCommand` shows interfaces and carrier. Node.js then ignores the carrier. */
   readonly files: {
     names(): Promise<readonly string[] | null>;
-    carrier(): CarrierWatch;
+    carrier(device: string): Promise<CarrierFault>;
     /** Also looks at the cards below a virtual interface. */
-    uplink(device: string): UplinkWatch;
+    uplink(device: string): Promise<CarrierFault>;
     /** The ARP table. Empty if it can not be read. */
     neighbours(): Promise<string>;
     boundUdpPorts(): Promise<readonly number[]>;
@@ -42,6 +42,8 @@ export interface Network {
   openIcmp6(): Promise<IcmpSocket | string | null>;
   /** Null if only programs can list, add and remove addresses. */
   openAddresses(): Promise<KernelAddresses | null>;
+  /** The same for each caller. Null if only programs can list addresses. */
+  addressTable(): Promise<AddressTable | null>;
 }
 
 export interface AddressRemover {
@@ -52,13 +54,3 @@ export interface AddressRemover {
 
 /** What is wrong with an interface. Null if it has carrier, undefined if this is unknown. */
 export type CarrierFault = string | null | undefined;
-
-export interface CarrierWatch {
-  look(iface: string | null): Promise<CarrierFault>;
-  close(): void;
-}
-
-export interface UplinkWatch {
-  look(nowMs: number): Promise<CarrierFault>;
-  close(): void;
-}

@@ -1,6 +1,8 @@
 /** Sockets that Node.js does not offer. Their functions never wait. */
 
-import type {Interface, InterfaceAddress, KnownPlacement} from './interfaces.ts';
+import type {Hint} from '../../common/hint.ts';
+import type {IpAddress} from '../../common/ip-address.ts';
+import type {Held, Interface, InterfaceAddress, KnownPlacement} from './interfaces.ts';
 
 export interface IcmpSocket {
   /** Sends a packet. Returns null if it was sent, else the reason why not. */
@@ -48,8 +50,6 @@ export interface KernelAddress {
 export interface KernelAddresses {
   /** Null if they are unknown. */
   list(): readonly KernelAddress[] | null;
-  /** What `listCommand` shows. Null if that is unknown. */
-  interfaces(): readonly Interface[] | null;
   /** These do what `addCommand` and `deleteCommand` do. They return null, or why they failed. */
   add(index: number, place: KnownPlacement): string | null;
   delete(index: number, held: InterfaceAddress): string | null;
@@ -57,6 +57,16 @@ export interface KernelAddresses {
   remove(address: KernelAddress): boolean;
   /** Afterwards no removal on this interface takes other addresses with it. */
   keepSecondaries(index: number): void;
+}
+
+/** The interfaces and addresses of this host, kept by the events of the kernel. */
+export interface AddressTable {
+  /** What `listCommand` shows, but newer addresses come last. Null if that is unknown. */
+  interfaces(): readonly Interface[] | null;
+  /** Null if no interface has the address now. Undefined if that is unknown. */
+  find(address: IpAddress): Held | null | undefined;
+  /** Tells each change, and null for lost ones. Returns how to end that, or null if it can not. */
+  listen(tell: (hint: Hint | null) => void): (() => void) | null;
 }
 
 /** Each returns null without koffi, or a message if the system refuses the socket. */

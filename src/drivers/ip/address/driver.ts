@@ -29,7 +29,7 @@ import {
   type Held,
   type Interface,
 } from '../../kit/network/interfaces.ts';
-import {ipv6State, readInterfaces, listCommand} from '../../kit/network/read-interfaces.ts';
+import {ipv6State, lookUp, readInterfaces, listCommand} from '../../kit/network/read-interfaces.ts';
 import {Names} from '../resolve.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import {notReady, ready, unmeasured} from '../../kit/ready/answers.ts';
@@ -241,9 +241,8 @@ class IpDriver {
 
   async #takeDown(resource: IpResource, address: IpAddress, context: ActContext): Promise<Untimed> {
     this.#announcer.cancel(address);
-    const interfaces = await readInterfaces();
-    if (typeof interfaces === 'string') return {kind: 'failed', detail: interfaces};
-    const found = findAddress(interfaces, address);
+    const found = await lookUp(address);
+    if (typeof found === 'string') return {kind: 'failed', detail: found};
     if (found === null) {
       return {kind: 'done', detail: `${address.text} is already down on ${resource.device}`};
     }
@@ -256,11 +255,11 @@ class IpDriver {
 
   /** The address to add, and the interface of this host that already has it, if any. */
   async #find(resource: IpResource, context: ActContext): Promise<Found | string> {
-    const interfaces = await readInterfaces();
-    if (typeof interfaces === 'string') return interfaces;
-    const address = await this.#addressToTake(resource, interfaces, context);
+    const address = await this.#addressToTake(resource, context);
     if (typeof address === 'string') return address;
-    return {interfaces, address, held: findAddress(interfaces, address)};
+    const [interfaces, held] = await Promise.all([readInterfaces(), lookUp(address)]);
+    if (typeof interfaces === 'string') return interfaces;
+    return typeof held === 'string' ? held : {interfaces, address, held};
   }
 
   /**
@@ -268,13 +267,10 @@ class IpDriver {
    * keep the address that the name had at the last start, provided that this address is still on a
    * local interface. Otherwise resolve the name again, because its address may have changed.
    */
-  async #addressToTake(
-    resource: IpResource,
-    interfaces: readonly Interface[],
-    context: ActContext,
-  ): Promise<IpAddress | string> {
+  async #addressToTake(resource: IpResource, context: ActContext): Promise<IpAddress | string> {
+    if (resource.address !== null) return resource.address;
     const address = await this.#addressOf(resource, context);
-    const isGone = typeof address !== 'string' && findAddress(interfaces, address) === null;
+    const isGone = typeof address !== 'string' && (await lookUp(address)) === null;
     const isOld = isGone && this.#names.release(resource.name);
     return isOld ? this.#addressOf(resource, context) : address;
   }

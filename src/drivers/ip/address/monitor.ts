@@ -16,7 +16,7 @@ import {openQuestions, probeCount, probeGapMs, senderOn, whoAnswers} from './que
 import type {Questions} from './questions.ts';
 import {findAddress, type Interface} from '../../kit/network/interfaces.ts';
 import {neighboursOn} from '../../kit/network/neighbours.ts';
-import {kernelAddresses} from '../../kit/network/read-interfaces.ts';
+import {addressTable} from '../../kit/network/read-interfaces.ts';
 import type {ActContext} from '../../kit/context.ts';
 
 const turnMs = 20;
@@ -91,7 +91,7 @@ export class AddressMonitor {
     if (holder.hardware === null) return null;
     const found = await this.#await(watch, excuseOf(holder), {...context, endMs});
     if (typeof found === 'string') return null;
-    const on = (await kernelAddresses())?.interfaces()?.find(({name}) => name === resource.device);
+    const on = (await addressTable())?.interfaces()?.find(({name}) => name === resource.device);
     if (on === undefined) return found.hardware;
     const {owners, proxies} = await whoAnswers(on, watch.address!, context.signal);
     if (!proxies.includes(found.hardware)) return found.hardware;
@@ -156,7 +156,7 @@ export class AddressMonitor {
   }
 
   async #askDue(): Promise<void> {
-    const kernel = await kernelAddresses();
+    const kernel = await addressTable();
     const nowMs = performance.now();
     this.#read();
     this.#forget(kernel === null ? Infinity : nowMs);

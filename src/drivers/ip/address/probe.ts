@@ -4,11 +4,11 @@ import type {IpResource} from './type.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
 import type {IpAddress} from '../../../base/common/ip-address.ts';
 import {answer} from '../../kit/verdict.ts';
-import {findAddress} from '../../kit/network/interfaces.ts';
 import {
+  addressTable,
   glimpse,
   ipv6State,
-  readInterfaces,
+  lookUp,
   type Ipv6Line,
 } from '../../kit/network/read-interfaces.ts';
 import {dependents, removalByHand} from './removal.ts';
@@ -20,13 +20,12 @@ export async function probeAddress(
   const ipv6 = address.family === 6 ? await ipv6State(address) : undefined;
   if (ipv6 === null) return answer('down', `${address.text} is not configured on any interface`);
   if (ipv6 !== undefined) return ipv6Answer(address, ipv6, resource);
-  const seen = glimpse(address);
+  const seen = (await addressTable()) === null ? glimpse(address) : null;
   if (seen !== null) {
     return {...answer('up', remarks(resource, address, seen)), ...removalByHand(address, seen)};
   }
-  const interfaces = await readInterfaces();
-  if (typeof interfaces === 'string') return answer('unknown', interfaces);
-  const found = findAddress(interfaces, address);
+  const found = await lookUp(address);
+  if (typeof found === 'string') return answer('unknown', found);
   if (found === null) return answer('down', `${address.text} is not configured on any interface`);
   const {at, held} = found;
   const text = remarks(resource, address, {device: at.name, prefix: held.prefix});

@@ -1,7 +1,7 @@
 /**
  * Tells the other hosts in the network that an address is on this node: gratuitous ARP for IPv4,
  * unsolicited neighbour advertisements for IPv6. The first announcement is sent at once. Before
- * each later one the interfaces are read again, so that it is about an address that is there, and
+ * each later one the address is looked up again, so that it is about an address that is there, and
  * has the present hardware address.
  */
 
@@ -15,14 +15,14 @@ import {Schedule} from './announce-schedule.ts';
 import type {Held as Seat, Interface} from './interfaces.ts';
 import {announcementFrames} from './neighbour-packets.ts';
 import {neighboursOn} from './neighbours.ts';
-import {readInterfaces} from './read-interfaces.ts';
+import {lookUp} from './read-interfaces.ts';
 
 interface AnnouncerPorts {
   /** False while this node must not draw the clients of the service to itself. */
   readonly mayHold: (service: ServiceName) => boolean;
   /** Gets the reason why a repetition has failed, once. */
   readonly warn: (text: string) => void;
-  readonly interfaces: typeof readInterfaces;
+  readonly lookUp: typeof lookUp;
   /** Null where the kernel announces, and ha can not. */
   readonly openSender: (() => Promise<LinkSender | string | null>) | null;
 }
@@ -47,7 +47,7 @@ export class Announcer {
     this.#ports = {
       mayHold: () => true,
       warn: () => undefined,
-      interfaces: readInterfaces,
+      lookUp,
       openSender: announcesItself || packets === null ? null : () => packets.openSender(),
       ...ports,
     };
@@ -127,41 +127,32 @@ export class Announcer {
       const due = this.#schedule.take(nowMs, ({service}) => this.#ports.mayHold(service));
       if (due.length === 0) return;
       const sender = (await this.#ports.openSender?.()) ?? null;
-      const seats = sender === null || typeof sender === 'string' ? sender : await this.#seats();
-      if (!this.#isClosed) for (const held of due) this.#repeat(held, sender, seats);
+      const seats = await Promise.all(
+        due.map(async ({address}) =>
+          sender === null || typeof sender === 'string'
+            ? (sender ?? noKoffi)
+            : this.#ports.lookUp(address),
+        ),
+      );
+      if (!this.#isClosed) due.forEach((held, at) => this.#repeat(held, sender, seats[at] ?? null));
     } finally {
       this.#isInRound = false;
       this.#plan();
     }
   }
 
-  /** The interface of each address, or why they are unknown. */
-  async #seats(): Promise<ReadonlyMap<string, Seat> | string> {
-    const interfaces = await this.#ports.interfaces();
-    if (typeof interfaces === 'string') return interfaces;
-    const pairs = interfaces.flatMap((at) =>
-      at.addresses.map((held) => [held.address.text, {at, held}] as const),
-    );
-    return new Map(pairs);
-  }
-
-  #repeat(
-    held: Held,
-    sender: LinkSender | string | null,
-    seats: ReadonlyMap<string, Seat> | string | null,
-  ): void {
+  #repeat(held: Held, sender: LinkSender | string | null, seat: Seat | string | null): void {
     const nowMs = performance.now();
     const key = held.address.text;
     // A stop or a start has come while the interfaces were read.
     if (this.#schedule.get(key) !== held) return;
     if (!this.#ports.mayHold(held.service)) return this.#schedule.postpone(key, nowMs);
-    if (seats === null || typeof seats === 'string') {
-      this.#note(held, seats ?? noKoffi);
+    if (typeof seat === 'string') {
+      this.#note(held, seat);
       return this.#schedule.sent(key, nowMs);
     }
-    const seat = seats.get(key);
     // If it comes back, a start or a probe tells of it.
-    if (seat === undefined) return this.#schedule.forget(key);
+    if (seat === null) return this.#schedule.forget(key);
     const on = seat.at;
     held.device = on.name;
     if (!on.isUp || on.hasCarrier === false) return this.#schedule.skip(key, nowMs);

@@ -2,14 +2,9 @@
 
 import type {Hint} from '../../../base/common/hint.ts';
 import {sameAddress, sameNetwork, type IpAddress} from '../../../base/common/ip-address.ts';
-import type {Interface, InterfaceAddress} from '../../../base/os/parts/network.ts';
+import type {Held, Interface, InterfaceAddress} from '../../../base/os/parts/interfaces.ts';
 
-export type {Interface};
-
-export interface Held {
-  readonly at: Interface;
-  readonly held: InterfaceAddress;
-}
+export type {Held, Interface};
 
 /**
  * Searches all interfaces for the address. Returns the interface and its entry for this address.

@@ -1,7 +1,7 @@
 /**
- * Finds out which addresses this node has. Node.js lists the addresses of interfaces that are up
- * and have carrier, and Linux lists all IPv6 addresses in /proc. The whole list comes from the
- * kernel, or else from `ip` or `ifconfig`.
+ * Finds out which addresses this node has: from the table that the kernel keeps up to date, or else
+ * from `ip` or `ifconfig`. Without the table two sources save a program: Node.js lists the
+ * addresses of interfaces that are up and have carrier, and Linux lists all IPv6 addresses in /proc.
  */
 
 import {readFile} from 'node:fs/promises';
@@ -16,9 +16,9 @@ import {listBytesMax} from '../../../base/common/limits.ts';
 import {sentence} from '../outcome.ts';
 import {run} from '../../../base/host/run.ts';
 import {sharedRead} from '../shared-read.ts';
-import {findAddress, type Interface} from './interfaces.ts';
+import {findAddress, type Held, type Interface} from './interfaces.ts';
 import {system} from '../../../base/os/system.ts';
-import type {KernelAddresses} from '../../../base/os/parts/sockets.ts';
+import type {AddressTable, KernelAddresses} from '../../../base/os/parts/sockets.ts';
 import {netFile} from '../../../base/os/linux/network-files.ts';
 
 /** A list of interfaces, or an error message that says why it could not be read. */
@@ -29,16 +29,18 @@ const listMs = 5_000;
 
 export const {listCommand} = system.network;
 
+export const addressTable = (): Promise<AddressTable | null> => system.network.addressTable();
+
 let opened: Promise<KernelAddresses | null> | null = null;
 
-/** Null if only programs can list and change addresses. */
+/** Null if only programs can change addresses. */
 export function kernelAddresses(): Promise<KernelAddresses | null> {
   return (opened ??= system.network.openAddresses());
 }
 
 /** Lists all interfaces. */
 export const readInterfaces = sharedRead(async (): Promise<InterfacesRead> => {
-  const listed = (await kernelAddresses())?.interfaces() ?? null;
+  const listed = (await addressTable())?.interfaces() ?? null;
   if (listed !== null) return listed;
   const [program = ''] = listCommand;
   const asked = {argv: listCommand, deadlineMs: listMs, outputBytesMax: listBytesMax};
@@ -51,6 +53,14 @@ export const readInterfaces = sharedRead(async (): Promise<InterfacesRead> => {
     `${listCommand.join(' ')}: its output can not be parsed`
   );
 });
+
+/** Where the address is now. Null if this node does not have it, a message if that is unknown. */
+export async function lookUp(address: IpAddress): Promise<Held | null | string> {
+  const found = (await addressTable())?.find(address);
+  if (found !== undefined) return found;
+  const interfaces = await readInterfaces();
+  return typeof interfaces === 'string' ? interfaces : findAddress(interfaces, address);
+}
 
 export interface Glimpse {
   readonly device: string;
@@ -72,7 +82,8 @@ export function glimpse(address: IpAddress): Glimpse | null {
     infos.map((info) => ({device: label.split(':')[0] ?? '', info})),
   );
   const at = all.findIndex(({info}) => {
-    const found = info.address === address.text ? address : parseAddress(info.address);
+    if (address.family === 4) return info.address === address.text;
+    const found = parseAddress(info.address);
     return found !== null && sameAddress(found, address);
   });
   const seen = all[at];
@@ -122,9 +133,9 @@ export function parseIfInet6(text: string): readonly Ipv6Line[] {
  * system does not report the state.
  */
 export async function ipv6State(address: IpAddress): Promise<Ipv6Line | null | undefined> {
-  if (system.network.files === null) {
-    const interfaces = await readInterfaces();
-    return typeof interfaces === 'string' ? undefined : ipv6LineIn(interfaces, address);
+  if (system.network.files === null || (await addressTable()) !== null) {
+    const found = await lookUp(address);
+    return typeof found === 'string' ? undefined : found && lineOf(found);
   }
   try {
     const text = await readFile(netFile('self', 'if_inet6'), 'utf8');
@@ -134,9 +145,6 @@ export async function ipv6State(address: IpAddress): Promise<Ipv6Line | null | u
   }
 }
 
-export function ipv6LineIn(interfaces: readonly Interface[], address: IpAddress): Ipv6Line | null {
-  const found = findAddress(interfaces, address);
-  if (found === null) return null;
-  const {at, held} = found;
-  return {address, device: at.name, prefix: held.prefix, state: held.state};
+function lineOf({at, held: {address, prefix, state}}: Held): Ipv6Line {
+  return {address, device: at.name, prefix, state};
 }
