@@ -1,6 +1,6 @@
 // Joins the modules of the programs whose start must be fast, because Node needs about a
-// millisecond for each file. `ha status` has 37 modules, and the daemon has about 700. The guard
-// saves memory by it. All other commands load their modules one by one.
+// millisecond for each file. `ha status` has 37 modules, and the daemon has about 700. The
+// processes beside the daemon save memory by it. All other commands load their modules one by one.
 
 import {createHash} from 'node:crypto';
 import {readFileSync, renameSync, writeFileSync} from 'node:fs';
@@ -107,8 +107,18 @@ export async function joinModules(dist) {
   });
   // The stop helper stays one file: once it has said that it is ready, it needs the disk for no
   // code.
-  for (const program of ['guard/io/main.js', 'daemon/guard/stop-helper-main.js']) {
+  for (const program of [
+    'guard/io/main.js',
+    'daemon/guard/stop-helper-main.js',
+    'heartbeat/io/disk-helper.js',
+  ]) {
     const file = join(dist, program);
     await joinInto(file, {plugins: [keepPlaces(dirname(file))]});
   }
+  const front = join(dist, 'operator/web/io/front-main.js');
+  await joinInto(front, {
+    plugins: [keepPlaces(dirname(front))],
+    splitting: true,
+    chunkNames: 'part-[hash]',
+  });
 }

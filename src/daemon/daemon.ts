@@ -361,6 +361,7 @@ export class Daemon {
       wallMs: () => this.#setup.clocks().wallMs,
       config: () => this.#config,
       engine: () => this.#live(),
+      requests: (): Requests => this.#requests,
       peer: (node: NodeName) => this.#peers.get(node),
       reload: (actor: string) => this.reload(actor),
       changed: () => this.#viewFile?.changed(),

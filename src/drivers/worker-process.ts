@@ -7,7 +7,6 @@
 import type {StepOutcome} from '../failover/types.ts';
 import type {Progress} from '../base/common/progress.ts';
 import {settled} from '../base/host/faults.ts';
-import {beginPulse} from '../base/host/kept-helper.ts';
 import {runContainer} from './container/image/run-once.ts';
 import {copyTo as btrfs} from './copy/btrfs/driver.ts';
 import {copyOnce as rsync} from './copy/rsync/driver.ts';
@@ -94,5 +93,7 @@ function hear(message: ToWorker): void {
 
 const take = readLines((message) => hear(message as ToWorker));
 process.stdin.setEncoding('latin1').on('data', take).on('error', end).on('end', end);
-beginPulse();
+process.stdout.on('error', () => undefined); // The daemon may end first.
+// Empty lines show the daemon that this process does not hang.
+setInterval(() => process.stdout.write('\n'), 1_000);
 process.stdout.write('\n');

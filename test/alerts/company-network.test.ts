@@ -23,7 +23,8 @@ import {afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, 
 import type {Answer} from '../../src/operator/alerts/answer.ts';
 import {deliver} from '../../src/operator/alerts/io/deliver.ts';
 import type {AlertConfig} from '../../src/config/options/alert.ts';
-import {AlertProcess} from '../../src/daemon/node/alert-process.ts';
+import {Alerts} from '../../src/daemon/node/alerts.ts';
+import {err} from '../../src/base/common/result.ts';
 import {initialised} from '../cli/initialised.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {naming} from '../naming.ts';
@@ -137,7 +138,7 @@ test('the proxy of the environment counts only with the switch, and not for no_p
 });
 
 test.each(['NODE_EXTRA_CA_CERTS', 'SSL_CERT_FILE'])(
-  'ha alert test goes through the alert process, which has %s of the daemon',
+  'ha alert test goes through the daemon, whose sender gets its %s',
   async (variable) => {
     const place = await initialised();
     const [run, state] = [place.env['HA_RUN']!, place.env['HA_STATE']!];
@@ -145,10 +146,11 @@ test.each(['NODE_EXTRA_CA_CERTS', 'SSL_CERT_FILE'])(
     const section = `[alert#1]\nwebhook = ${await receiver('https')}\n`;
     appendFileSync(file, section);
     mkdirSync(run, {recursive: true});
-    const alerts = new AlertProcess({node: 'node1', options: {run, state}, log: () => undefined});
-    onTestFinished(() => alerts.close());
     vi.stubEnv(variable, caFile);
-    alerts.apply(accept({'cluster.conf': twoLinks + section}));
+    const call = async () => err({code: 'HA_DAEMON_GONE', message: ''});
+    const alerts = new Alerts({node: 'node1', options: {run, state}, call, say: () => undefined});
+    onTestFinished(() => alerts.close());
+    alerts.apply(accept({'cluster.conf': twoLinks + section}).alerts!);
     vi.unstubAllEnvs();
     await expect
       .poll(() => place.ha(['alert', 'test']), patience)

@@ -5,6 +5,7 @@ import {tmpdir} from 'node:os';
 import {expect, onTestFinished, test} from 'vitest';
 import type {Answer} from '../../src/operator/alerts/answer.ts';
 import {bookPath, readBook, writeBook} from '../../src/operator/alerts/io/book-file.ts';
+import {movesIn} from '../../src/operator/alerts/find-moves.ts';
 import {Watch} from '../../src/operator/alerts/io/watch.ts';
 import {textOf, titleOf, type Message} from '../../src/operator/alerts/message.ts';
 import {untold} from '../../src/operator/alerts/book.ts';
@@ -74,11 +75,12 @@ class Story {
           const view = stage.view(node) as DaemonView;
           return {...view, alarms: [...view.alarms, ...(node === 'node1' ? this.alarms : [])]};
         },
-        journal: async (peer) => stage.events.filter((one) => one.node === (peer ?? node)),
         eventsSince: async () => [],
         leave: async (lines) => void this.#notes.set(node, lines),
         notesOf: async (peer) => this.#notes.get(peer) ?? null,
       },
+      findMoves: async (peers) =>
+        movesIn([node, ...peers].map((name) => stage.events.filter((one) => one.node === name))),
       say: () => undefined,
       nowMs: () => stage.wallMs + this.aheadMs,
       deliver: async (_, message) => {

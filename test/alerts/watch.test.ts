@@ -34,8 +34,8 @@ class Scene {
         eventsSince: async () => ['an event'],
         leave: async (lines) => void (this.notes = reportIn(lines).notes),
         notesOf: async () => linesOf(this.heard),
-        journal: async () => [],
       },
+      findMoves: async () => ({moves: [], isWhole: true}),
       say: (line) => void this.said.push(line),
       nowMs: () => this.nowMs,
       deliver: async (_, message) => {

@@ -27,10 +27,9 @@ export async function webBench(): Promise<readonly Row[]> {
     await delay(windowMs);
     const quietMs = await lagMs(base);
     const daemon = daemons.pids[0]!;
-    const gates = childrenOf(daemon).filter((pid) =>
-      readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('web-main'),
+    const others = childrenOf(daemon).filter((pid) =>
+      readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('front-main'),
     );
-    const others = gates.flatMap((pid) => [pid, ...childrenOf(pid)]);
     const cpuMs = (): readonly number[] => [[daemon], others].map((pids) => usageOf(pids).cpuMs);
     const before = cpuMs();
     const {p50, p99} = spreadOf(await visits(`${base}/service/web`));
@@ -42,7 +41,7 @@ export async function webBench(): Promise<readonly Row[]> {
       row({what, at: '99th percentile', value: p99, runs: 1, unit: 'ms', atMost: 5}),
       row({
         what: 'processor time',
-        at: 'both processes of ha web',
+        at: 'the HTTP process',
         value: web!,
         runs: 1,
         unit: '% of a core',

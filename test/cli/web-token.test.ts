@@ -2,7 +2,7 @@
 
 import {readFileSync, writeFileSync} from 'node:fs';
 import {expect, test} from 'vitest';
-import {holderOf} from '../../src/operator/web/io/token-list.ts';
+import {holdersIn, sumOf} from '../../src/operator/web/io/token-list.ts';
 import {Place} from './cli.ts';
 
 async function place(): Promise<{ha: Place['ha']; file: string}> {
@@ -18,8 +18,9 @@ test('a token is printed once, and the file has only its checksum', async () => 
   expect(stderr).toMatchSnapshot();
   const token = stdout.trim();
   expect(readFileSync(file, 'utf8')).not.toContain(token);
-  expect(await holderOf(file, token)).toMatchObject({value: {name: 'alice', role: 'operate'}});
-  expect(await holderOf(file, `${token}x`)).toMatchObject({value: null});
+  expect(await holdersIn(file)).toMatchObject({
+    value: [{name: 'alice', role: 'operate', sum: sumOf(token)}],
+  });
 });
 
 test('tokens are listed, and end when they are removed', async () => {

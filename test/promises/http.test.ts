@@ -3,7 +3,8 @@
 import {agentVariables} from '../../src/operator/alerts/agent-variables.ts';
 import {bodyOf} from '../../src/operator/alerts/forms.ts';
 import {openapi} from '../../src/operator/web/openapi.ts';
-import {lineOf, orderBody} from '../../src/operator/web/orders.ts';
+import {orderBody} from '../../src/operator/web/order-shape.ts';
+import {lineOf} from '../../src/operator/web/orders.ts';
 import {routeOf} from '../../src/operator/web/route.ts';
 import {causeOf, messageOf} from '../alerts/support.ts';
 import {PathTypes} from './path-types.ts';

@@ -7,7 +7,7 @@ import {eventually} from '../eventually.ts';
 /** Any free port, which the log names. */
 export const webSection = '[web]\nlisten = 127.0.0.1:0\n';
 
-/** Three processes start one after the other, each from its sources. */
+/** The processes start one after the other, each from its sources. */
 const openMsMax = 150_000;
 /** For the hook that waits for a port. */
 export const webHookMs = 200_000;

@@ -50,11 +50,11 @@ function check(path = '/service/web'): Promise<string> {
 }
 
 /** The living processes of node1's port. */
-function pids(program = /web-main|front-main/): readonly number[] {
+function pids(): readonly number[] {
   return readdirSync(node1.place.run).flatMap((name) => {
     const pid = Number(/^web\.(\d+)/.exec(name)?.[1]);
     try {
-      return program.test(readFileSync(`/proc/${pid}/cmdline`, 'utf8')) ? [pid] : [];
+      return readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('front-main') ? [pid] : [];
     } catch {
       return [];
     }
@@ -64,7 +64,7 @@ function pids(program = /web-main|front-main/): readonly number[] {
 /** Checks all the time, until `work` has led to new processes. Returns the different answers. */
 async function heardWhileReplaced(work: () => unknown): Promise<readonly string[]> {
   const old = pids();
-  expect(old).toHaveLength(2);
+  expect(old).toHaveLength(1);
   const heard = new Set<string>();
   const over = new AbortController();
   const checking = (async () => {
@@ -77,7 +77,7 @@ async function heardWhileReplaced(work: () => unknown): Promise<readonly string[
   })();
   try {
     await work();
-    await until(() => expect(pids().map((pid) => old.includes(pid))).toEqual([false, false]));
+    await until(() => expect(pids().map((pid) => old.includes(pid))).toEqual([false]));
   } finally {
     over.abort();
   }
@@ -115,13 +115,8 @@ describe('the port', {timeout: webHookMs}, () => {
     expect(await check('/v1/status')).toMatch(/^401 /);
   });
 
-  test('answers without its gate, which is replaced if it hangs', async () => {
-    const heard = await heardWhileReplaced(() => process.kill(pids(/web-main/)[0]!, 'SIGSTOP'));
-    expect(heard).toEqual(['200 STARTED']);
-  });
-
   test('gets a new HTTP process if that hangs', async () => {
-    process.kill(pids(/front-main/)[0]!, 'SIGSTOP');
+    process.kill(pids()[0]!, 'SIGSTOP');
     await until(async () => expect(await check()).toBe('200 STARTED'));
   });
 
@@ -130,6 +125,10 @@ describe('the port', {timeout: webHookMs}, () => {
       await node1.kill();
       await until(async () => expect(await check('/node')).toBe('503 DOWN'));
       expect(await check()).toBe('200 STARTED');
+      const headers = {authorization: 'Bearer unchecked'};
+      const metrics = await fetch(`http://127.0.0.1:${port}/metrics`, {headers});
+      expect(await metrics.text()).toContain('ha_up 0\n');
+      expect((await fetch(`http://127.0.0.1:${port}/v1/status`, {headers})).status).toBe(503);
       await node1.up();
     });
     node1.signal('SIGTERM');

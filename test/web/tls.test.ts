@@ -15,7 +15,8 @@ import {
   newAuthority,
   ownIdentity,
 } from '../../src/operator/web/io/own-certificate.ts';
-import {tlsTexts, watchTls} from '../../src/operator/web/io/tls-source.ts';
+import {tlsTexts} from '../../src/operator/web/io/tls-source.ts';
+import {watchTls} from '../../src/operator/web/io/tls-watch.ts';
 import type {TlsTexts} from '../../src/operator/web/messages.ts';
 import {Site} from '../daemon/harness.ts';
 import {eventually} from '../eventually.ts';
@@ -89,7 +90,7 @@ test.each([400, -400])('a clock that is set by %i days gets another certificate'
   const first = await tlsTexts(place);
   if (!first.ok) throw new Error(first.error);
   const ports = {renew: (tls: TlsTexts) => renewed.push(tls), say: () => undefined};
-  const timer = watchTls(place, first.value!, ports);
+  const timer = watchTls(place, first.value!, {...ports, make: () => tlsTexts(place)});
   const untilRenewed = (count: number): Promise<void> =>
     eventually(() => {
       vi.advanceTimersToNextTimer();

@@ -13,25 +13,19 @@ export interface KeptOptions extends Omit<HelperOptions, 'onText' | 'onEnd'> {
   readonly onStart: (helper: Helper) => (text: string) => void;
   /** Called when the process has exited. `how` is the reason, and `pauseMs` the restart delay. */
   readonly onEnd: (how: string, pauseMs: number) => void;
-  /** Set if the process calls `beginPulse`. It is then replaced if it hangs. */
+  /** Set if the process answers each empty line. It is then replaced if it hangs. */
   readonly hasPulse?: true;
 }
 
 const pausesMs = [250, 30_000] as const;
 /** If the process ran for more than this many ms, the restart delay is reset to its minimum. */
 const wellMs = 60_000;
-const pulseMs = 1_000;
+const pulseMs = 5_000;
 /**
  * A process hangs if it has missed this many pulses in a row. Pulses are counted, not time, because
  * a stall of the whole machine is not its fault.
  */
-const missedMax = {starting: 120, running: 10};
-
-/** Writes empty lines, to show the parent that this process does not hang. */
-export function beginPulse(): void {
-  process.stdout.on('error', () => undefined); // The parent may end first.
-  setInterval(() => process.stdout.write('\n'), pulseMs);
-}
+const missedMax = {starting: 24, running: 2};
 
 export class KeptHelper {
   readonly #options: KeptOptions;
@@ -80,8 +74,9 @@ export class KeptHelper {
     const {onStart, onEnd: _, hasPulse, ...order} = this.#options;
     let pulsesLeft = missedMax.starting;
     const look = (): void => {
+      if (pulsesLeft === 0) return this.refuse('it hung, and was killed');
       pulsesLeft -= 1;
-      if (pulsesLeft === 0) this.refuse('it hung, and was killed');
+      this.tell('\n');
     };
     if (hasPulse) this.#pulse = setInterval(look, pulseMs);
     attempt(

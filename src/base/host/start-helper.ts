@@ -17,6 +17,11 @@ export interface HelperOptions {
   readonly environment?: NodeJS.ProcessEnv;
   /** Gives the process a higher priority, which the programs that it starts would inherit. */
   readonly isUrgent?: true;
+  /**
+   * For a process that is not trusted. Its output is read with rests, and
+   * it is killed if it leaves more than this many bytes unread.
+   */
+  readonly unreadBytesMax?: number;
   /** Called with each piece of the process's standard output, as latin1. */
   readonly onText: (text: string) => void;
   /**
@@ -40,8 +45,20 @@ export interface Helper {
   kill(): void;
 }
 
+/** For a process that mostly waits: no threads or optimizing compilers, and a small young heap. */
+export const leanFlags = [
+  '--max-semi-space-size=1',
+  '--v8-pool-size=1',
+  '--single-threaded',
+  '--no-opt',
+  '--no-maglev',
+  '--disable-sigusr1',
+];
+
 /** How many characters of the process's error output are kept. */
 const complaintCharsMax = 4_000;
+const noticeableMs = 2;
+const restMsMax = 50;
 
 /** The tests run the source. */
 export function programUrl(built: URL): URL {
@@ -49,7 +66,7 @@ export function programUrl(built: URL): URL {
 }
 
 export function startHelper(options: HelperOptions): Helper {
-  const {script, flags, argument, onText, onEnd} = options;
+  const {script, flags, argument, unreadBytesMax, onText, onEnd} = options;
   let over = false;
   let complaint = '';
   const child = asOrdinary(() =>
@@ -83,14 +100,22 @@ export function startHelper(options: HelperOptions): Helper {
   // Errors of the pipes are ignored, because 'exit' reports the end of the process.
   for (const pipe of [child.stdin, child.stdout, child.stderr]) pipe.on('error', () => undefined);
   child.stdout.setEncoding('latin1').on('data', (text: string) => {
+    const beganMs = performance.now();
     if (!over) onText(text);
+    const usedMs = performance.now() - beganMs;
+    if (unreadBytesMax === undefined || usedMs < noticeableMs) return;
+    child.stdout.pause();
+    setTimeout(() => child.stdout.resume(), Math.min(4 * usedMs, restMsMax));
   });
   child.stderr.setEncoding('latin1').on('data', (text: string) => {
     complaint = (complaint + text).slice(0, complaintCharsMax);
   });
   return {
     pid: child.pid,
-    tell: (text) => void child.stdin.write(text),
+    tell(text) {
+      if (child.stdin.writableLength > (unreadBytesMax ?? Infinity)) child.kill('SIGKILL');
+      else child.stdin.write(text);
+    },
     kill() {
       kill();
       for (const pipe of [child.stdin, child.stdout, child.stderr]) pipe.destroy();

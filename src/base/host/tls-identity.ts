@@ -5,7 +5,7 @@ import {readFile} from 'node:fs/promises';
 import {createSecureContext} from 'node:tls';
 import {writerSentence} from '../common/foreign-writer.ts';
 import {err, ok, type Result} from '../common/result.ts';
-import {numberOf} from './become-user.ts';
+import {numberOf} from './user-numbers.ts';
 import {foreignWriter} from './foreign-writer.ts';
 import {readPrivateKey} from './secret-file.ts';
 

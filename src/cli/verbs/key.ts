@@ -12,7 +12,7 @@ import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {isPresent} from '../../operator/status/model.ts';
-import {authorityFile} from '../../operator/web/io/tls-source.ts';
+import {authorityFile} from '../../operator/web/io/tls-watch.ts';
 import {applyChange, tryChange, type Change} from '../apply/apply-change.ts';
 import {confirm} from '../ask-daemon/confirm.ts';
 import type {Invocation} from '../command-line/invocation.ts';

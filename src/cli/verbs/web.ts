@@ -1,18 +1,17 @@
 /**
  * `ha web` runs the HTTP server in the foreground. The daemon starts the same server by itself if
- * cluster.conf has a section `[web]`. The server answers most requests by running an `ha` command
- * and returning its output.
+ * cluster.conf has a section `[web]`.
  */
 
 import {hostname} from 'node:os';
 import {defaultWeb, type WebConfig} from '../../config/options/web.ts';
+import {call} from '../../operator/control/io/client.ts';
 import {controlSocketPath} from '../../operator/control/paths.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../operator/status/text.ts';
 import {Answerer, type Printed} from '../../operator/web/io/answerer.ts';
-import {Gate, type GatePorts} from '../../operator/web/io/gate.ts';
-import {tlsTexts, watchTls} from '../../operator/web/io/tls-source.ts';
-import type {TlsTexts} from '../../operator/web/messages.ts';
+import {Gate} from '../../operator/web/io/gate.ts';
+import {tlsTexts} from '../../operator/web/io/tls-source.ts';
 import {tokenFile} from '../../operator/web/tokens.ts';
 import type {Program} from '../command-line/command-spec.ts';
 import type {Invocation, Verb} from '../command-line/invocation.ts';
@@ -44,7 +43,7 @@ export function webBy(program: Program): Verb {
   };
 }
 
-export interface WebSettings extends WebConfig {
+interface WebSettings extends WebConfig {
   readonly cluster: string;
 }
 
@@ -56,46 +55,41 @@ async function printOpenapi(world: World): Promise<number> {
   return exitCodes.done;
 }
 
-/** Serves the HTTP port until a signal ends the program. Only the daemon's port has `report`. */
-export async function runWeb(
+/** Serves the HTTP port until a signal ends the program. */
+async function runWeb(
   {world, paths}: Pick<Invocation, 'world' | 'paths'>,
   {cluster, ...web}: WebSettings,
   program: Program,
-  report?: GatePorts['report'],
 ): Promise<number> {
-  const {listen, user, look, orders, names} = web;
   const say = (text: string): void => world.stdout.write(`${printable(text)}\n`);
-  const place = {conf: paths.conf, cluster, web};
+  const place = {conf: paths.conf, cluster, web, run: null};
   const tls = await tlsTexts(place);
   if (!tls.ok) {
     say(tls.error);
-    report?.(tls.error, null);
     return exitCodes.configuration;
   }
-  const socketPath = controlSocketPath(paths.run);
-  const answerer = new Answerer({
-    socketPath,
-    run: (line, actor) => printed({...world, actor: async () => actor}, paths, {program, line}),
-    tokens: `${paths.conf}/${tokenFile}`,
-    orders,
+  const answerer = answererIn(world, paths, program);
+  const gate = new Gate(place, {
+    call: (options) => call({...options, socketPath: controlSocketPath(paths.run)}),
+    perform: (command) => answerer.answer(command),
+    makeTls: () => tlsTexts(place, say),
+    say,
   });
-  const isRoot = process.getuid?.() === 0;
-  const run = report === undefined ? null : paths.run;
-  const gate = new Gate(
-    {listen, look, orders, names, tls: tls.value, user: isRoot ? user : null, run},
-    {socketPath, answer: (question) => answerer.answer(question), say, report},
-  );
-  const renew = (next: TlsTexts): void => gate.renew(next);
-  const watch = tls.value === null ? undefined : watchTls(place, tls.value, {renew, say});
   await new Promise<void>((resolve) => {
     const release = world.onInterrupt(() => {
       release();
       resolve();
     });
   });
-  clearInterval(watch);
   gate.close();
   return exitCodes.done;
+}
+
+export function answererIn(world: World, paths: Paths, program: Program): Answerer {
+  return new Answerer({
+    run: (line, actor) => printed({...world, actor: async () => actor}, paths, {program, line}),
+    tokens: `${paths.conf}/${tokenFile}`,
+  });
 }
 
 /** Runs a command in this process, and returns its output. */

@@ -3,7 +3,8 @@
 import {X509Certificate} from 'node:crypto';
 import {readFileSync} from 'node:fs';
 import {setTimeout as delay} from 'node:timers/promises';
-import {becomeUser, groupsOf} from '../../base/host/become-user.ts';
+import {becomeUser} from '../../base/host/become-user.ts';
+import {groupsOf} from '../../base/host/user-numbers.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {Gate} from '../../witness/io/gate.ts';
 import {listen} from '../../witness/io/port.ts';

@@ -1,31 +1,36 @@
-/** Manages two helper processes of the daemon: the web server and the alert sender. */
+/** Starts and ends the HTTP port and the alerts, as the configuration wants them. */
 
+import type {NodeName} from '../../base/common/ids.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {AlarmView, Effect, Engine} from '../../engine/index.ts';
+import {callerOf} from '../../operator/control/io/caller.ts';
+import type {RequestHandler} from '../../operator/control/io/session.ts';
 import type {Log} from '../log/log.ts';
-import {AlertProcess} from './alert-process.ts';
+import {alertCode, webCode} from '../process/optional-code.ts';
+import type {DaemonOptions} from '../process/options.ts';
+import type {Alerts} from './alerts.ts';
 import {ServingWriter} from './serving-writer.ts';
-import {WebProcess, type WebProcessPorts} from './web-process.ts';
+import type {WebProcess} from './web-process.ts';
 
-interface Ports extends Omit<WebProcessPorts, 'log'> {
+interface Ports {
+  readonly node: NodeName;
+  readonly options: Pick<DaemonOptions, 'conf' | 'state' | 'run'>;
   readonly log: Pick<Log, 'info' | 'warn'>;
   readonly engine: () => Engine;
+  readonly requests: () => {readonly fromClient: RequestHandler};
 }
 
 export class SideProcesses {
   readonly #ports: Ports;
-  readonly #web: WebProcess;
   readonly #serving: ServingWriter;
-  readonly #alerts: AlertProcess;
+  #web: WebProcess | null = null;
+  #alerts: Alerts | null = null;
 
-  constructor(given: Ports, bootId: string) {
-    const {log, node, options, engine} = given;
-    const ports: WebProcessPorts = {node, options, log: (level, line) => log[level](line)};
+  constructor(ports: Ports, bootId: string) {
+    const {log, options, engine} = ports;
     const warn = (line: string): void => log.warn(line);
-    this.#ports = given;
-    this.#web = new WebProcess(ports);
+    this.#ports = ports;
     this.#serving = new ServingWriter({run: options.run, bootId, engine, warn});
-    this.#alerts = new AlertProcess(ports);
   }
 
   /** Takes over what the previous daemon has told its port. Call this before the engine starts. */
@@ -35,24 +40,41 @@ export class SideProcesses {
   }
 
   async apply(config: ClusterConfig): Promise<void> {
-    this.#alerts.apply(config);
-    this.#web.apply(config);
+    const {node, options, log, requests} = this.#ports;
+    const ports = {node, options, call: callerOf((...given) => requests().fromClient(...given))};
+    const {alerts = [], web} = config;
+    if (alerts.length > 0) {
+      this.#alerts ??= new (alertCode.get().Alerts)({...ports, say: (line) => log.info(line)});
+      this.#alerts.apply(alerts);
+    } else {
+      this.#alerts?.close();
+      this.#alerts = null;
+    }
+    if (web?.has(node) === true) {
+      const say = (line: string): void => log.info(`ha web: ${line}`);
+      this.#web ??= new (webCode.get().WebProcess)({...ports, say});
+      this.#web.apply(config);
+    } else {
+      this.#web?.close();
+      this.#web = null;
+    }
     await this.open(config);
   }
 
   heed(effects: readonly Effect[]): void {
     this.#serving.heed(effects);
+    if (this.#alerts !== null && effects.some(({type}) => type === 'record')) this.#alerts.heed();
   }
 
   alarms(): readonly AlarmView[] {
-    return this.#web.alarms();
+    return this.#web?.alarms() ?? [];
   }
 
   /** The port stays if the services stay. */
   async close(): Promise<void> {
-    this.#alerts.close();
+    this.#alerts?.close();
     if (this.#ports.engine().leaving === 'keeping') return this.#serving.leave();
-    this.#web.close();
+    this.#web?.close();
     await this.#serving.remove();
   }
 }

@@ -1,63 +1,78 @@
 /**
- * Runs `ha web` if there is a `[web]` section. It is a separate process, so that it can not delay a
- * heartbeat, and can outlive the daemon. A new one ends its predecessors once it listens.
+ * Runs the HTTP port if there is a `[web]` section. The daemon is its gate. The requests are read
+ * by a separate process, which is not root, can not delay a heartbeat, and can outlive the daemon.
+ * Its predecessors are ended once it listens.
  */
 
+import type {NodeName} from '../../base/common/ids.ts';
 import {alarmOf} from '../../base/common/problem-codes.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import {KeptHelper} from '../../base/host/kept-helper.ts';
+import {apart} from '../../base/host/faults.ts';
 import {programUrl} from '../../base/host/start-helper.ts';
 import type {AlarmView} from '../../engine/index.ts';
-import {readLines} from '../../guard/io/wire.ts';
-import type {NodeName} from '../../base/common/ids.ts';
+import type {Caller} from '../../operator/control/io/caller.ts';
+import {Errands} from '../../operator/control/io/errands.ts';
+import {fault} from '../../operator/web/answers.ts';
+import {Gate, type GatePlace, type GatePorts} from '../../operator/web/io/gate.ts';
+import {retireOthers} from '../../operator/web/io/succession.ts';
+import type {Answer, Command} from '../../operator/web/messages.ts';
 import type {DaemonOptions} from '../process/options.ts';
+
+type Folders = Pick<DaemonOptions, 'conf' | 'state' | 'run'>;
 
 export interface WebProcessPorts {
   readonly node: NodeName;
-  readonly options: Pick<DaemonOptions, 'conf' | 'state' | 'run'>;
-  readonly log: (level: 'info' | 'warn', line: string) => void;
+  readonly options: Folders;
+  readonly call: Caller;
+  readonly say: (line: string) => void;
 }
 
-/** A line of the process. `fault` says why the port is closed, and is null when it has opened. */
-type Said = {readonly log: string} | {readonly fault: string | null};
+export type WebJob =
+  | {readonly tls: GatePlace}
+  | {readonly command: Command; readonly paths: Folders & {readonly nodeName: string}};
 
-const flags = ['--max-old-space-size=192', '--max-semi-space-size=4', '--disable-sigusr1'];
+/** An order may wait for ten minutes, and a dry run may follow it. */
+const withinMs = {tls: 10_000, explain: 60_000, order: 660_000};
+/** Somebody who has clicked once will click again. */
+const stayMs = 20_000;
 
 export class WebProcess {
   readonly #ports: WebProcessPorts;
-  #helper: KeptHelper | null = null;
-  /** The process with the previous settings. It answers until its successor does. */
-  #former: KeptHelper | null = null;
-  /** The settings of the running process. */
-  #argument: string | null = null;
+  readonly #errands: Errands<WebJob>;
+  #gate: Gate | null = null;
+  /** The port with the previous settings. It answers until its successor does. */
+  #former: Gate | null = null;
+  #settings = '';
   #isOpen = false;
   #fault: {readonly why: string; readonly sinceMs: number} | null = null;
 
   constructor(ports: WebProcessPorts) {
     this.#ports = ports;
+    const script = programUrl(new URL('../../cli/web-main.js', import.meta.url));
+    this.#errands = new Errands({script, stayMs, say: ports.say});
   }
 
   apply({web, name: cluster}: ClusterConfig): void {
-    const {node, options} = this.#ports;
-    const {conf, state, run} = options;
-    const own = web?.get(node);
-    if (own === undefined) return this.close();
-    const paths = {conf, state, run, nodeName: node};
+    const {node, options, call, say} = this.#ports;
+    const own = web!.get(node)!;
     // A section that has only moved in its file needs no new process.
-    const argument = JSON.stringify({
-      paths,
-      cluster,
-      web: {...own, place: {...own.place, line: 0}},
-    });
-    if (argument === this.#argument) return;
+    const settings = JSON.stringify([cluster, {...own, place: null}]);
+    if (settings === this.#settings) return;
     if (this.#isOpen) {
       this.#former?.close();
-      this.#former = this.#helper;
+      this.#former = this.#gate;
       this.#former?.release();
-    } else this.#helper?.close();
+    } else this.#gate?.close();
     this.#isOpen = false;
-    this.#argument = argument;
-    this.#helper = this.#start(argument);
+    this.#settings = settings;
+    const place = {conf: options.conf, run: options.run, cluster, web: own};
+    this.#gate = new Gate(place, {
+      call,
+      say,
+      perform: (command) => this.#perform(command),
+      makeTls: () => this.#makeTls(place),
+      report: (why) => settings === this.#settings && this.#note(why),
+    });
   }
 
   alarms(): readonly AlarmView[] {
@@ -69,39 +84,33 @@ export class WebProcess {
 
   close(): void {
     this.#former?.close();
-    this.#helper?.close();
-    this.#helper = this.#former = this.#argument = null;
-    this.#fault = null;
-    this.#isOpen = false;
+    this.#gate?.close();
+    this.#errands.close();
   }
 
-  #start(argument: string): KeptHelper {
-    const {log} = this.#ports;
-    let told: string | null = null;
-    const hear = (said: Said): void => {
-      if ('log' in said) log('info', `ha web: ${said.log}`);
-      else if (argument === this.#argument) this.#note((told = said.fault));
-    };
-    return new KeptHelper({
-      script: programUrl(new URL('../../cli/web-main.js', import.meta.url)),
-      flags,
-      argument,
-      hasPulse: true,
-      onStart: () => {
-        told = null;
-        const take = readLines((said) => hear(said as Said));
-        return (text) => take(Buffer.from(text, 'latin1').toString('utf8'));
-      },
-      onEnd: (how, pauseMs) => {
-        this.#former?.close();
-        this.#note(told ?? `its process has ended (${how})`);
-        log('warn', `ha web has exited (${how}); restarting it in ${pauseMs} ms`);
-      },
-    });
+  async #perform(command: Command): Promise<Answer> {
+    const {node: nodeName, options} = this.#ports;
+    const paths = {conf: options.conf, state: options.state, run: options.run, nodeName};
+    const done = await this.#errands.run<Answer>({command, paths}, withinMs[command.kind]);
+    return done.ok ? done.value : fault(500, done.error);
   }
 
+  async #makeTls(tls: GatePlace): ReturnType<GatePorts['makeTls']> {
+    const made = await this.#errands.run<Awaited<ReturnType<GatePorts['makeTls']>>>(
+      {tls},
+      withinMs.tls,
+    );
+    return made.ok ? made.value : made;
+  }
+
+  /** The predecessors also go after a failure: they may be in the way, or have laxer settings. */
   #note(why: string | null): void {
     this.#isOpen = why === null;
     this.#fault = why === null ? null : {why, sinceMs: this.#fault?.sinceMs ?? performance.now()};
+    const former = this.#former;
+    apart('ending the previous port', async () => {
+      await retireOthers(this.#ports.options.run, () => this.#gate?.pid ?? null);
+      former?.close();
+    });
   }
 }

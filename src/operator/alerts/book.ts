@@ -99,7 +99,7 @@ export interface Sight {
 }
 
 /**
- * Filters the saved faults after a restart of the alert process. A fault is kept if it is over, or
+ * Filters the saved faults after a restart of the daemon. A fault is kept if it is over, or
  * if an alert about it was sent or attempted. Any other fault may have disappeared while the
  * process was down, and keeping it could cause a needless alert. So it is dropped. If it still
  * exists, the next check records it as a new fault.

@@ -1,10 +1,14 @@
-/** Finds the moves that nobody has ordered, in the words of `ha history`. */
+/** Decides when the journals are searched for moves, and which of these are news. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import {byTime, type EventRecord} from '../status/events.ts';
-import {incidentsOf} from '../status/history/incidents.ts';
 import type {Happening} from './book.ts';
 import {runningNodes} from '../status/model.ts';
+
+export interface FoundMoves {
+  readonly moves: readonly (Happening & {readonly isOver: boolean})[];
+  /** False if a journal could not be read. */
+  readonly isWhole: boolean;
+}
 
 /** A move that is found later than so many ms is only history. */
 const newsMs = 1_800_000;
@@ -32,37 +36,16 @@ export class Moves {
     return this.#wait !== null && Math.abs(nowMs - this.#wait.fromMs) >= this.#wait.forMs;
   }
 
-  /** `journals` are those of the living nodes, with null for one that could not be read. */
-  read(journals: readonly (readonly EventRecord[] | null)[], nowMs: number): readonly Happening[] {
-    const records = byTime(journals.flatMap((one) => one ?? []));
-    const recent = movesIn(records).filter(({endMs}) => Math.abs(nowMs - endMs) < newsMs);
+  get isWaiting(): boolean {
+    return this.#wait !== null;
+  }
+
+  read({moves, isWhole}: FoundMoves, nowMs: number): readonly Happening[] {
+    const recent = moves.filter(({endMs}) => Math.abs(nowMs - endMs) < newsMs);
     const ripe = recent.filter(({isOver, endMs}) => isOver || nowMs - endMs >= gatherMs);
-    const isDone = ripe.length === recent.length && !journals.includes(null);
+    const isDone = ripe.length === recent.length && isWhole;
     const forMs = 2 * (this.#wait?.forMs ?? pauseMs);
     this.#wait = isDone || forMs > newsMs ? null : {fromMs: nowMs, forMs};
     return ripe;
   }
-}
-
-function movesIn(records: readonly EventRecord[]): readonly (Happening & {isOver: boolean})[] {
-  return incidentsOf(records).flatMap(({isPlanned, isOver, sentence, outages}) =>
-    outages.flatMap(({service, from, to, fromMs, toMs}) => {
-      if (isPlanned || to === null || to === from) return [];
-      // If the clocks of two nodes differ much, only the time of the stop is known.
-      const endMs = toMs ?? fromMs;
-      const cause = {
-        // The time is that of one record, so all nodes get the same key.
-        key: `MOVED ${service} ${endMs}`,
-        kind: 'MOVED',
-        severity: 'warning' as const,
-        node: to,
-        service,
-        sentence: sentence.replace(/\.$/, ''),
-        proof: [],
-        commands: [`ha history ${service}`],
-        graceMs: 0,
-      };
-      return [{cause, sinceMs: fromMs, endMs, isOver}];
-    }),
-  );
 }

@@ -32,7 +32,7 @@ export interface Report {
   readonly notes: readonly Note[];
   readonly sees: readonly string[];
   readonly quiet: readonly {readonly alert: string; readonly leftMs: number}[];
-  /** Null from a node whose alert process has not spoken yet. */
+  /** Null from a node whose daemon has not looked yet. */
   readonly stamp: number | null;
 }
 

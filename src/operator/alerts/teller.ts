@@ -1,5 +1,5 @@
 /**
- * All that one node decides about alerts, without input or output. The alert process and the
+ * All that one node decides about alerts, without input or output. The daemon and the
  * simulator both run it.
  */
 

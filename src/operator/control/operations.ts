@@ -186,7 +186,7 @@ export const operations = {
   'drill': {fault: choice(drillFaults), medium: orNull(text(64)), forMs: count(0, drillMsMax)},
   /**
    * Returns the notes that say which alerts a node has sent (`alerts/notes.ts`). `notes` replaces
-   * them first: the alert process keeps them in its daemon, where other nodes can read them.
+   * them first: the alerts keep them in their daemon, where other nodes can read them.
    */
   'alert-notes': {notes: optional(texts(limits.running.alertNotes.most, noteCharsMax))},
   ...applyOperations,

@@ -23,6 +23,11 @@ export function word(status: number, text: string): Answer {
   return {status, type: 'text/plain', body: `${text}\n`};
 }
 
+export const noOrders = fault(
+  403,
+  'commands over HTTP are disabled: set orders = yes in [web] of cluster.conf',
+);
+
 export const noService = 'NO_SUCH_SERVICE';
 
 /**

@@ -1,66 +1,122 @@
 /**
- * The messages between the two processes of `ha web`, one JSON object per line. The HTTP process is
- * exposed to the network. So the privileged process (the "gate") does not trust it, and validates
- * every message.
+ * The messages between the HTTP process and its gate, one JSON object per line. The HTTP process is
+ * exposed to the network. So the gate, which is root, does not trust it, and checks every message.
  */
 
-import {z} from 'zod';
 import {isName} from '../../base/common/ids.ts';
 import {limits} from '../../base/common/limit-table.ts';
-import {order} from './orders.ts';
+import type {Result} from '../../base/common/result.ts';
+import type {Order} from './orders.ts';
 
-const name = z.string().refine(isName, 'expected a name');
+/** The gate passes the daemon's reply on, and the HTTP process makes the answer of it. */
+export type Read =
+  | {readonly kind: 'service'; readonly service: string; readonly standby: boolean}
+  /** `copies` is the replication lag of the last few days. */
+  | {readonly kind: 'node' | 'metrics' | 'status' | 'copies'}
+  | {
+      readonly kind: 'events';
+      readonly service: string | null;
+      /** The node whose journal is read. Null for this node. */
+      readonly node: string | null;
+      /** Only records with a sequence number higher than `since` are returned. */
+      readonly since: number;
+      readonly limit: number;
+    };
 
-/** Maximum length of a token. Real tokens are shorter. */
-const token = z.string().min(1).max(200);
+/** The answer is the output of an `ha` command. */
+export type Command =
+  | {readonly kind: 'explain'; readonly service: string}
+  | {readonly kind: 'order'; readonly token: string; readonly from: string; readonly order: Order};
 
-const question = z.discriminatedUnion('kind', [
-  z.strictObject({kind: z.literal('service'), service: name, standby: z.boolean()}),
-  z.strictObject({kind: z.literal('node')}),
-  z.strictObject({kind: z.literal('metrics')}),
-  z.strictObject({kind: z.literal('status')}),
-  /** Asks for the replication lag of the last few days. */
-  z.strictObject({kind: z.literal('copies')}),
-  z.strictObject({kind: z.literal('explain'), service: name}),
-  z.strictObject({
-    kind: z.literal('events'),
-    service: name.nullable(),
-    /** The node whose journal is read. Null for this node. */
-    node: name.nullable(),
-    /** Only records with a sequence number higher than `since` are returned. */
-    since: z.int().min(0),
-    limit: z.int().min(1).max(limits.running.events.most),
-  }),
-  /** Asks whether the owner of this token may read the status. */
-  z.strictObject({kind: z.literal('look'), token}),
-  z.strictObject({kind: z.literal('order'), token, from: z.string().max(64), order}),
-]);
+/** `look` asks whether the owner of this token may read the status. */
+export type Question = Read | Command | {readonly kind: 'look'; readonly token: string};
 
-const message = z.union([
-  z.strictObject({id: z.int().min(1), question}),
-  /**
-   * Turns event forwarding on when the first client subscribes, and off when the last one
-   * disconnects.
-   */
-  z.strictObject({follow: z.boolean()}),
+export type FrontMessage =
+  | {readonly id: number; readonly question: Question}
+  /** True when the first client subscribes to events, and false when the last one has left. */
+  | {readonly follow: boolean}
   /** The addresses of the ports, sent when they are open. */
-  z.strictObject({open: z.array(z.string().max(100)).max(limits.cluster.webAddresses.most)}),
-  /** A line for the log. */
-  z.strictObject({log: z.string().max(500)}),
-]);
+  | {readonly open: readonly string[]}
+  | {readonly log: string};
 
-export type Question = z.infer<typeof question>;
-export type FrontMessage = z.infer<typeof message>;
+export type Reply = Result<{readonly exit: number; readonly text: string; readonly data: unknown}>;
+
+export function isCommand(question: Question): question is Command {
+  return question.kind === 'explain' || question.kind === 'order';
+}
 
 /** True for the questions of load balancers. They share no limit with the others. */
 export function isCheck({kind}: Question): boolean {
   return kind === 'service' || kind === 'node';
 }
 
+type Test = (value: unknown) => boolean;
+type Shape = Readonly<Record<string, Test>>;
+
+const text =
+  (most: number): Test =>
+  (value) =>
+    typeof value === 'string' && value.length <= most;
+const whole =
+  (least: number, most = Number.MAX_SAFE_INTEGER): Test =>
+  (value) =>
+    Number.isInteger(value) && (value as number) >= least && (value as number) <= most;
+const flag: Test = (value) => typeof value === 'boolean';
+const name: Test = (value) => typeof value === 'string' && isName(value);
+const nameOrNull: Test = (value) => value === null || name(value);
+/** Real tokens are shorter. */
+const token = text(200);
+
+/** True for an object with exactly these fields. */
+function fits(value: unknown, shape: Shape): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  const fields = Object.entries(value);
+  return (
+    fields.length === Object.keys(shape).length &&
+    fields.every(([key, one]) => Object.hasOwn(shape, key) && shape[key]!(one))
+  );
+}
+
+const questions: Readonly<Record<Question['kind'], Shape>> = {
+  service: {service: name, standby: flag},
+  node: {},
+  metrics: {},
+  status: {},
+  copies: {},
+  events: {
+    service: nameOrNull,
+    node: nameOrNull,
+    since: whole(0),
+    limit: whole(1, limits.running.events.most),
+  },
+  explain: {service: name},
+  look: {token},
+  // The process that runs the order checks its content.
+  order: {token, from: text(64), order: (value) => typeof value === 'object'},
+};
+
+const question: Test = (value) =>
+  Object.entries(questions).some(([kind, shape]) =>
+    fits(value, {...shape, kind: (found) => found === kind}),
+  );
+
+const addresses: Test = (value) =>
+  Array.isArray(value) &&
+  value.length <= limits.cluster.webAddresses.most &&
+  value.every(text(100));
+
+const messages: readonly Shape[] = [
+  {id: whole(1), question},
+  {follow: flag},
+  {open: addresses},
+  {log: text(500)},
+];
+
 /** Returns the message. Null if the line is not a valid message. */
 export function readFrontMessage(line: string): FrontMessage | null {
   try {
-    return message.parse(JSON.parse(line));
+    const value: unknown = JSON.parse(line);
+    return messages.some((shape) => fits(value, shape)) ? (value as FrontMessage) : null;
   } catch {
     return null;
   }
@@ -84,6 +140,9 @@ export type GateMessage =
   /** The certificate was renewed. */
   | {readonly tls: TlsTexts}
   | {readonly id: number; readonly answer: Answer}
+  | {readonly id: number; readonly reply: Reply}
+  /** A stored record, before the reply. Without one it says that the daemon still searches. */
+  | {readonly id: number; readonly stored?: unknown}
   | {readonly record: unknown}
   /**
    * The gate has lost the event stream from the daemon. Clients that follow events must reconnect.
@@ -96,7 +155,7 @@ export interface FrontSettings {
    * The unprivileged user that the HTTP process switches to after startup. Null if the process was
    * not started by root.
    */
-  readonly user: string | null;
+  readonly user: {readonly name: string; readonly groups: readonly number[]} | null;
   /** The run directory of the daemon that has started the port. Null if it was started by hand. */
   readonly run: string | null;
   /** The certificate of the port. Null if TLS is not used. */

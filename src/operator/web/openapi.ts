@@ -1,7 +1,8 @@
 /** The OpenAPI description of the HTTP interface. The build writes it to `conf/openapi.json`. */
 
 import {z} from 'zod';
-import {orderBody, verbs, type Order} from './orders.ts';
+import {orderBody} from './order-shape.ts';
+import {verbs, type Order} from './orders.ts';
 import {event, explanation, outcome, problem, status, trace} from './schema.ts';
 
 type Json = Readonly<Record<string, unknown>>;

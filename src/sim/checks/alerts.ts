@@ -1,5 +1,5 @@
 /**
- * Rule L16: alerts can be believed. Each node runs the logic of the alert process, and all send to
+ * Rule L16: alerts can be believed. Each node runs the logic of the alerts, and all send to
  * one receiver. They only read the engines, without timers or chance, so they change no run.
  */
 
@@ -125,7 +125,7 @@ export class Alerts implements Observer {
     return this.#processes.get(node)?.teller.book ?? [];
   }
 
-  /** A new daemon has a new alert process, which reads the saved list. */
+  /** A new daemon reads the saved list. */
   #processOf(node: NodeName): Process {
     const {engine} = this.#world.daemon(node)!;
     const known = this.#processes.get(node);

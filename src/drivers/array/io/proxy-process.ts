@@ -6,7 +6,8 @@
 
 import {err, messageOf, ok, type Result} from '../../../base/common/result.ts';
 import type {ProxyConfig} from '../config/proxy/proxy-file.ts';
-import {becomeUser, groupsOf, numberOf} from '../../../base/host/become-user.ts';
+import {becomeUser} from '../../../base/host/become-user.ts';
+import {groupsOf, numberOf} from '../../../base/host/user-numbers.ts';
 import {exitCodes} from '../../../base/common/exit-codes.ts';
 import {shellWord} from '../../../base/common/shell-word.ts';
 import {LogFile} from './log-file.ts';

@@ -1,55 +1,24 @@
-/**
- * The process that sends the alerts. The daemon starts it if there is an `[alert#N]`, and it exits
- * when the daemon exits. It reads its settings from standard input, because they may contain
- * secrets. Each input line is a complete set of settings that replaces the previous one.
- */
+/** Sends alerts for the daemon, and searches the journals for moves. It starts on demand. */
 
-import {createInterface} from 'node:readline';
-import {messageOf} from '../../../base/common/result.ts';
 import type {AlertConfig} from '../../../config/options/alert.ts';
+import {call} from '../../control/io/client.ts';
+import {serveErrands} from '../../control/io/errands.ts';
 import {controlSocketPath} from '../../control/paths.ts';
-import {DaemonSocket} from './daemon-socket.ts';
-import {retryingDeferred} from './deferred-mail.ts';
-import {deliver} from './deliver.ts';
-import {serveTests} from './test-socket.ts';
-import {Watch} from './watch.ts';
+import {movesIn} from '../find-moves.ts';
+import type {Message} from '../message.ts';
+import {DaemonQuestions} from './daemon-questions.ts';
 
-interface Place {
-  readonly node: string;
-  readonly state: string;
-  readonly run: string;
-}
+export type AlertJob =
+  | {readonly alert: AlertConfig; readonly message: Message; readonly sequence: number}
+  | {readonly run: string; readonly peers: readonly string[]; readonly limit: number};
 
-const lookMs = 3_000;
-
-const {node, state, run} = JSON.parse(process.argv[2]!) as Place;
-const say = (line: string): void => void process.stdout.write(`${line}\n`);
-const daemon = new DaemonSocket(controlSocketPath(run));
-const watch = new Watch({
-  node,
-  state,
-  daemon,
-  say,
-  nowMs: () => Date.now(),
-  deliver: retryingDeferred(deliver, say),
-});
-let alerts: readonly AlertConfig[] = [];
-
-const settings = createInterface({input: process.stdin});
-settings.on('line', (line) => {
-  alerts = JSON.parse(line) as readonly AlertConfig[];
-  watch.apply(alerts);
-});
-settings.once('line', () => serveTests(run, () => alerts, say));
-settings.on('close', () => process.exit(0));
-
-for (;;) {
-  try {
-    await watch.look();
-  } catch (error) {
-    say(`alerts: ${messageOf(error)}`);
+serveErrands<AlertJob>(async (job) => {
+  if ('alert' in job) {
+    const {deliver} = await import('./deliver.ts');
+    return deliver(job.alert, job.message, job.sequence);
   }
-  await new Promise((resolve) => {
-    setTimeout(resolve, lookMs);
-  });
-}
+  const socketPath = controlSocketPath(job.run);
+  const daemon = new DaemonQuestions((options) => call({...options, socketPath}));
+  const nodes = [null, ...job.peers];
+  return movesIn(await Promise.all(nodes.map((node) => daemon.journal(node, job.limit))));
+});

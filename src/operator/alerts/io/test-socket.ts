@@ -1,36 +1,40 @@
 /**
- * How `ha alert test` lets the alert process send its message. The shell of an operator has other
+ * How `ha alert test` lets the daemon send its message. The shell of an operator has other
  * variables, limits and rights than the daemon, so a test from there proves less.
  */
 
 import {once} from 'node:events';
-import {rmSync} from 'node:fs';
-import {createServer, request, type IncomingMessage} from 'node:http';
+import {chmodSync, rmSync} from 'node:fs';
+import type {IncomingMessage} from 'node:http';
 import {json} from 'node:stream/consumers';
 import type {AlertConfig} from '../../../config/options/alert.ts';
 import type {Answer} from '../answer.ts';
 import type {Message} from '../message.ts';
-import {deliver} from './deliver.ts';
+import type {WatchPorts} from './watch.ts';
+
+// An `import` would also load Node's whole client for `fetch`.
+const {createServer, request} = process.getBuiltinModule('node:http');
 
 const pathIn = (run: string): string => `${run}/alerts.sock`;
-/** How much longer than the section's timeout the process may need for its answer, ms. */
-const beyondMs = 10_000;
+/** How much longer than the section's timeout the daemon may need for its answer, ms. */
+const beyondMs = 35_000;
 const connectionsMax = 64;
 
-/** The process only compares this. It sends to no receiver that the daemon has not given to it. */
+/** The daemon only compares this. It sends to no receiver that its configuration lacks. */
 const settingsOf = (alert: AlertConfig): string => JSON.stringify({...alert, place: null});
 
-export function serveTests(
-  run: string,
-  alerts: () => readonly AlertConfig[],
-  say: (line: string) => void,
-): void {
+interface TestPorts extends Pick<WatchPorts, 'deliver' | 'say'> {
+  readonly alerts: () => readonly AlertConfig[];
+}
+
+/** Returns the function that closes the socket. */
+export function serveTests(run: string, {alerts, deliver, say}: TestPorts): () => void {
   const answer = async (question: IncomingMessage): Promise<Answer | null> => {
     const {settings, message} = (await json(question)) as {settings: string; message: Message};
     const alert = alerts().find((one) => settingsOf(one) === settings);
     return alert === undefined ? null : deliver(alert, {...message, what: 'test'}, 0);
   };
-  const server = createServer((question, response) => {
+  const server = createServer({connectionsCheckingInterval: 600_000}, (question, response) => {
     answer(question).then(
       (found) => response.end(JSON.stringify(found)),
       () => response.destroy(),
@@ -38,18 +42,17 @@ export function serveTests(
   });
   server.maxConnections = connectionsMax;
   const fail = ({message}: Error): void => say(`alerts: no socket for "ha alert test": ${message}`);
-  const umask = process.umask(0o177);
   try {
     rmSync(pathIn(run), {force: true});
     server.on('error', fail).listen(pathIn(run));
+    chmodSync(pathIn(run), 0o600);
   } catch (error) {
     fail(error as Error);
-  } finally {
-    process.umask(umask);
   }
+  return () => server.close().closeAllConnections();
 }
 
-/** Null if nothing was sent, because no process with these settings can be reached. */
+/** Null if nothing was sent, because no daemon with these settings can be reached. */
 export async function askForTest(
   run: string,
   alert: AlertConfig,
@@ -64,6 +67,6 @@ export async function askForTest(
     return (await json(response)) as Answer | null;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).syscall === 'connect') return null;
-    return {ok: false, text: 'the alert process has not answered; see the log of the daemon'};
+    return {ok: false, text: 'the daemon has not answered; see its log'};
   }
 }

@@ -7,22 +7,24 @@ import {randomUUID} from 'node:crypto';
 import type {AlertConfig} from '../../../config/options/alert.ts';
 import type {DaemonView} from '../../control/daemon-view.ts';
 import {isPresent} from '../../status/model.ts';
-import type {Entry, Happening} from '../book.ts';
+import {isEvent, type Entry, type Happening} from '../book.ts';
 import type {Due, What} from '../due.ts';
 import type {Message} from '../message.ts';
-import {Moves} from '../moves.ts';
+import {Moves, type FoundMoves} from '../moves.ts';
 import {isSameEntry, Teller} from '../teller.ts';
 import {readBook, writeBook} from './book-file.ts';
-import type {DaemonSocket} from './daemon-socket.ts';
-import {deliver} from './deliver.ts';
+import type {DaemonQuestions} from './daemon-questions.ts';
+import type {deliver} from './deliver.ts';
 
 export interface WatchPorts {
   readonly node: string;
   readonly state: string;
-  readonly daemon: Pick<DaemonSocket, 'view' | 'journal' | 'eventsSince' | 'leave' | 'notesOf'>;
+  readonly daemon: Pick<DaemonQuestions, 'view' | 'eventsSince' | 'leave' | 'notesOf'>;
   readonly say: (line: string) => void;
   readonly nowMs: () => number;
-  readonly deliver?: typeof deliver;
+  readonly deliver: typeof deliver;
+  /** Searches the newest `limit` records of this node and of each peer. */
+  readonly findMoves: (peers: readonly string[], limit: number) => Promise<FoundMoves>;
 }
 
 /**
@@ -60,6 +62,13 @@ export class Watch {
     this.#teller?.retry();
   }
 
+  /** True if no fault lasts, and nothing was or is to be sent. */
+  get isCalm(): boolean {
+    const isPast = (entry: Entry): boolean =>
+      entry.overMs !== null && !isEvent(entry) && Object.keys(entry.tellings).length === 0;
+    return !this.#moves.isWaiting && this.#teller?.book.every(isPast) === true;
+  }
+
   /** Checks the cluster once. It does not wait for the deliveries that it starts. */
   async look(): Promise<void> {
     const {daemon, nowMs} = this.#ports;
@@ -90,14 +99,13 @@ export class Watch {
   }
 
   async #findMoves(view: DaemonView, peers: readonly string[]): Promise<readonly Happening[]> {
-    const {daemon, nowMs} = this.#ports;
+    const {findMoves, nowMs} = this.#ports;
     if (!this.#moves.isDue(view, nowMs())) return [];
     const limit = Math.min(
       recordsRead.least + recordsRead.perService * view.services.length,
       recordsRead.most,
     );
-    const journals = await Promise.all([null, ...peers].map((one) => daemon.journal(one, limit)));
-    return this.#moves.read(journals, nowMs());
+    return this.#moves.read(await findMoves(peers, limit), nowMs());
   }
 
   async #hear(peers: readonly string[]): Promise<ReadonlyMap<string, readonly string[]>> {
@@ -125,7 +133,7 @@ export class Watch {
       if (entries.length === 0) continue;
       const message = await this.#messageOf(view, what, entries);
       this.#sequence += 1;
-      const answer = await (this.#ports.deliver ?? deliver)(alert, message, this.#sequence);
+      const answer = await this.#ports.deliver(alert, message, this.#sequence);
       for (const entry of entries) teller.sent(alert, {entry, what}, answer, nowMs());
       const end = answer.ok ? 'was sent' : 'could not be sent';
       say(`${alert.name}: ${what} "${message.cause.key}" ${end} (${answer.text})`);

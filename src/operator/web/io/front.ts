@@ -1,15 +1,16 @@
 /**
  * The HTTP server of `ha web`. It runs without privileges and can not reach the daemon, so it
- * forwards requests to the privileged process (the "gate").
+ * forwards requests to its gate.
  */
 
 import type {IncomingMessage, ServerResponse} from 'node:http';
 import type {ServingList} from '../../../base/common/serving.ts';
-import {fault, json, word} from '../answers.ts';
+import {fault, json, noOrders, word} from '../answers.ts';
 import {strangerFault} from '../callers.ts';
 import {Door, type Verdict} from '../door.ts';
 import type {Answer, FrontMessage, FrontSettings, Question, TlsTexts} from '../messages.ts';
-import {orderBody, type Order} from '../orders.ts';
+import type {Order, orderBody} from '../order-shape.ts';
+import {metricsAnswer, unheard} from '../read-answer.ts';
 import {routeOf, type Route} from '../route.ts';
 import {limits} from '../../../base/common/limit-table.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
@@ -20,7 +21,7 @@ import {safeHeaders, send, sendFile} from './respond.ts';
 import {Streams} from './streams.ts';
 
 export interface FrontPorts {
-  /** Sends a request to the gate process. `isFresh` bypasses the cache. */
+  /** Sends a request to the gate. `isFresh` bypasses the cache. */
   readonly ask: (question: Question, isFresh?: boolean) => Promise<Answer>;
   readonly tell: (message: FrontMessage) => void;
   readonly page: PageFiles;
@@ -58,6 +59,8 @@ export class Front {
   readonly #settings: FrontSettings;
   #open: OpenPorts | null = null;
   #unreadChars = 0;
+  /** Null if orders are off. */
+  #orderBody: typeof orderBody | null = null;
 
   constructor(settings: FrontSettings, ports: FrontPorts) {
     this.#settings = settings;
@@ -66,6 +69,8 @@ export class Front {
   }
 
   async open(): Promise<void> {
+    // Now, because the user of this process may be unable to read the code.
+    if (this.#settings.orders) this.#orderBody = (await import('../order-shape.ts')).orderBody;
     this.#open = await openPorts(this.#settings, {
       log: (text) => this.#log(text),
       enter: (from) => this.#admit(from, this.#door.enter(from, performance.now()), 'connections'),
@@ -147,7 +152,9 @@ export class Front {
       default: {
         const {question} = route;
         const refusal = forLookers.includes(question.kind) ? await this.#mayLook(talk) : null;
-        if (refusal !== null) send(response, refusal);
+        // Only the daemon can check a token. That it is down is no secret: `/node` says it too.
+        if (refusal === unheard && question.kind === 'metrics') send(response, metricsAnswer(null));
+        else if (refusal !== null) send(response, refusal);
         else if (route.kind === 'stream') await this.#stream(route.question, talk);
         else this.#answer(response, await this.#ask(question));
       }
@@ -184,11 +191,7 @@ export class Front {
   }
 
   async #order(order: Omit<Order, 'body'>, talk: Talk): Promise<Answer> {
-    if (!this.#settings.orders)
-      return fault(
-        403,
-        'commands over HTTP are disabled: set orders = yes in [web] of cluster.conf',
-      );
+    if (this.#orderBody === null) return noOrders;
     // Require JSON, to prevent cross-site request forgery. An HTML form on another site can not
     // send JSON, and a script there could do so only with CORS permission, which this server never
     // gives.
@@ -197,7 +200,7 @@ export class Front {
     }
     const read = await readBody(talk.request);
     if (!read.ok) return read.error;
-    const body = orderBody.safeParse(read.value);
+    const body = this.#orderBody.safeParse(read.value);
     if (!body.success) {
       const issues = body.error.issues.map(({path, message}) => `${path.join('.')}: ${message}`);
       return fault(400, issues.join('; ').slice(0, 500));

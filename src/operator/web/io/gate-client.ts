@@ -1,21 +1,25 @@
 /**
- * The HTTP process's connection to the gate process, over standard input and output. Identical
+ * The HTTP process's connection to its gate, over standard input and output. Identical
  * concurrent requests share one response, and responses are cached briefly. So more clients do not
  * cause more work for the daemon.
  */
 
+import {err} from '../../../base/common/result.ts';
 import {LineSplitter} from '../../control/line-splitter.ts';
 import {fault, word} from '../answers.ts';
 import {
   isCheck,
+  isCommand,
   type Answer,
   type FrontMessage,
   type FrontSettings,
   type GateMessage,
   type Question,
+  type Reply,
   type TlsTexts,
 } from '../messages.ts';
 import {patienceMs} from '../orders.ts';
+import {readAnswer, unheard} from '../read-answer.ts';
 
 /** The cache lifetime of a response in ms, for each kind of request. */
 const keptMs: Readonly<Record<Question['kind'], number>> = {
@@ -39,24 +43,32 @@ const atOnce: Readonly<Partial<Record<Question['kind'], number>>> = {
   events: 3,
   explain: 4,
 };
-/**
- * The timeout for a response from the gate process, in ms. This only matters if the gate hangs,
- * because the gate has shorter timeouts of its own.
- */
+/** The time for a whole answer, in ms, with the wait for its turn. */
 const answerMsMax = 20_000;
+/** A read fails if the daemon says nothing about it for this many ms. */
+const silenceMs = 5_000;
+const silent = err({
+  code: 'HA_DAEMON_SILENT',
+  message: `the daemon did not answer within ${silenceMs} ms`,
+});
+const goneText = 'the daemon has ended';
+const gone = err({code: 'HA_DAEMON_GONE', message: goneText});
 /** The answer to a health check is worthless after this many ms. */
 const checkMsMax = 1_000;
 /** With this many open requests, no further one may wait, except for a health check. */
 const openMax = 256;
 /** Maximum number of cached responses. */
 const keptMax = 256;
-/** Maximum size of one message from the gate process, bytes. */
+/** Maximum size of one message from the gate, bytes. */
 const lineBytesMax = 256 * 1_024 * 1_024;
 
 interface Open {
   readonly question: Question;
   readonly end: (answer: Answer) => void;
+  /** Kept as text, which takes a fraction of the memory. */
+  readonly records: string[];
   isSent: boolean;
+  silence?: NodeJS.Timeout;
 }
 
 interface Kept {
@@ -79,6 +91,7 @@ export class GateClient {
   readonly #open = new Map<number, Open>();
   readonly #kept = new Map<string, Kept>();
   #lastId = 0;
+  #isGone = false;
 
   constructor(write: (text: string) => void, listener: GateListener) {
     this.#write = write;
@@ -86,7 +99,18 @@ export class GateClient {
   }
 
   hear(bytes: Uint8Array): void {
-    for (const line of this.#splitter.push(bytes)) this.#take(JSON.parse(line) as GateMessage);
+    for (const line of this.#splitter.push(bytes)) {
+      // The gate asks by an empty line whether this process hangs.
+      if (line === '') this.#write('\n');
+      else this.#take(JSON.parse(line) as GateMessage);
+    }
+  }
+
+  /** Call this when the gate has ended. */
+  close(): void {
+    this.#isGone = true;
+    for (const open of this.#open.values()) open.end(answerOf(open, gone));
+    this.#listener.lost(goneText);
   }
 
   tell(message: FrontMessage): void {
@@ -113,6 +137,7 @@ export class GateClient {
   }
 
   #send(question: Question): Promise<Answer> {
+    if (this.#isGone) return Promise.resolve(answerOf({question, records: []}, gone));
     const isQuick = isCheck(question);
     if (!isQuick && question.kind in atOnce && this.#open.size >= openMax) {
       return Promise.resolve(
@@ -126,6 +151,7 @@ export class GateClient {
     return new Promise((resolve) => {
       const end = (answer: Answer): void => {
         clearTimeout(timer);
+        clearTimeout(this.#open.get(id)?.silence);
         this.#open.delete(id);
         // After a pause of the machine an old answer can come before the timer.
         resolve(isQuick && performance.now() - askedMs > checkMsMax ? late : answer);
@@ -133,7 +159,7 @@ export class GateClient {
       };
       const ownMs = question.kind === 'order' ? patienceMs(question.order) : 0;
       const timer = setTimeout(() => end(late), isQuick ? checkMsMax : answerMsMax + ownMs);
-      this.#open.set(id, {question, end, isSent: false});
+      this.#open.set(id, {question, end, records: [], isSent: false});
       this.#passOn(question.kind);
     });
   }
@@ -144,6 +170,8 @@ export class GateClient {
     for (const [id, open] of this.#open) {
       if (open.question.kind !== kind) continue;
       if (!open.isSent) this.tell({id, question: open.question});
+      if (!isCommand(open.question))
+        open.silence ??= setTimeout(() => open.end(answerOf(open, silent)), silenceMs);
       open.isSent = true;
       room -= 1;
       if (room === 0) return;
@@ -155,6 +183,22 @@ export class GateClient {
     else if ('tls' in message) this.#listener.renew(message.tls);
     else if ('record' in message) this.#listener.record(message.record);
     else if ('lost' in message) this.#listener.lost(message.lost);
-    else this.#open.get(message.id)?.end(message.answer);
+    else {
+      const open = this.#open.get(message.id);
+      if (open === undefined) return;
+      open.silence?.refresh();
+      if ('answer' in message) open.end(message.answer);
+      else if ('reply' in message) open.end(answerOf(open, message.reply));
+      else if ('stored' in message) open.records.push(JSON.stringify(message.stored));
+    }
+  }
+}
+
+function answerOf({question, records}: Pick<Open, 'question' | 'records'>, reply: Reply): Answer {
+  if (question.kind === 'look' || isCommand(question)) return unheard;
+  try {
+    return readAnswer(question, reply, records);
+  } catch (error) {
+    return fault(500, String(error));
   }
 }

@@ -1,120 +1,205 @@
 /**
- * The "gate": the privileged process of `ha web`, and the only one that connects to the daemon. It
- * starts the unprivileged HTTP process and answers that process's requests. The gate never reads
- * from the network directly.
+ * The "gate": the privileged side of the HTTP port, inside the daemon or `ha web`. It starts the
+ * unprivileged HTTP process, and never reads from the network. That process can only choose among a
+ * few reads, and needs a token for an order. All heavy work is left to other processes.
  */
 
-import {settled} from '../../../base/host/faults.ts';
+import {RateLimit} from '../../../base/common/rate-limit.ts';
+import {apart, settled} from '../../../base/host/faults.ts';
 import {KeptHelper} from '../../../base/host/kept-helper.ts';
-import {programUrl, type Helper} from '../../../base/host/start-helper.ts';
+import {leanFlags, programUrl, type Helper} from '../../../base/host/start-helper.ts';
+import {groupsOf} from '../../../base/host/user-numbers.ts';
+import type {WebConfig} from '../../../config/options/web.ts';
+import type {Caller} from '../../control/io/caller.ts';
 import {LineSplitter} from '../../control/line-splitter.ts';
-import {fault} from '../answers.ts';
-import {
-  isCheck,
-  readFrontMessage,
-  type Answer,
-  type FrontSettings,
-  type GateMessage,
-  type Question,
-  type TlsTexts,
-} from '../messages.ts';
-import {call} from '../../control/io/client.ts';
-import {protocolVersion} from '../../control/types.ts';
+import {protocolVersion, type Operation, type Request} from '../../control/types.ts';
+import {printable} from '../../status/text.ts';
+import {fault, json, noOrders} from '../answers.ts';
+import {isCheck, isCommand, readFrontMessage} from '../messages.ts';
+import type {Answer, Command, GateMessage, Question, Read, TlsTexts} from '../messages.ts';
+import {tokenFile} from '../tokens.ts';
+import {watchTls, type TlsPlace, type TlsPorts} from './tls-watch.ts';
+import {withToken} from './token-list.ts';
+
+export interface GatePlace extends TlsPlace {
+  readonly web: WebConfig;
+  /** The daemon's run directory. Null for a port that was opened by hand. */
+  readonly run: string | null;
+}
 
 export interface GatePorts {
-  readonly socketPath: string;
-  readonly answer: (question: Question) => Promise<Answer>;
+  readonly call: Caller;
+  readonly perform: (command: Command) => Promise<Answer>;
+  readonly makeTls: TlsPorts['make'];
   readonly say: (text: string) => void;
   /** Called with the reason when the port has closed, and with null when it has opened. */
-  readonly report: ((fault: string | null, frontPid: number | null) => void) | undefined;
+  readonly report?: (fault: string | null) => void;
 }
 
 /** Maximum length of a request from the HTTP process. */
 const lineBytesMax = 64 * 1_024;
-/**
- * Maximum number of concurrent requests. Further ones are refused, and the client can try again.
- * The others must leave some of the daemon's connections to the health checks.
- */
+/** Well above all the answers that an HTTP process asks for at a time. */
+const unreadBytesMax = 64 * 1_024 * 1_024;
+/** Maximum number of concurrent requests. Further ones are refused. */
 const openMax = {checks: 64, others: 40};
-const frontFlags = ['--max-old-space-size=128', '--max-semi-space-size=4', '--disable-sigusr1'];
+const logLinesPerMinute = 100;
+const readMs = 5_000;
 
 export class Gate {
+  readonly #place: GatePlace;
   readonly #ports: GatePorts;
   readonly #follower: Follower;
   readonly #front: KeptHelper;
-  #settings: FrontSettings;
   readonly #openCount = {checks: 0, others: 0};
+  readonly #logLines = new RateLimit(() => logLinesPerMinute);
+  #tls: TlsTexts | null = null;
+  #tlsWatch: NodeJS.Timeout | undefined;
+  /** One at a time, so that a file system that hangs takes only one thread. */
+  #tokenChecks: Promise<unknown> = Promise.resolve();
+  #isOpen = false;
 
-  constructor(settings: FrontSettings, ports: GatePorts) {
+  constructor(place: GatePlace, ports: GatePorts) {
+    this.#place = place;
     this.#ports = ports;
-    this.#settings = settings;
-    this.#follower = new Follower(ports.socketPath, (message) => {
-      this.#front.tell(lineOf(message));
-    });
+    this.#follower = new Follower(ports.call, (message) => this.#front.tell(lineOf(message)));
     this.#front = new KeptHelper({
       script: programUrl(new URL('./front-main.js', import.meta.url)),
-      flags: frontFlags,
+      flags: ['--max-old-space-size=192', ...leanFlags],
+      environment: {MALLOC_ARENA_MAX: '1'},
       argument: 'front',
       hasPulse: true,
+      unreadBytesMax,
       onStart: (front) => {
-        front.tell(lineOf({begin: this.#settings}));
+        apart('opening the HTTP port', () => this.#begin(front));
         const splitter = new LineSplitter(lineBytesMax);
         return (text) => {
           for (const line of splitter.push(Buffer.from(text, 'latin1'))) this.#take(front, line);
-          if (splitter.broken) this.#front.refuse('it sent a line that is too long');
+          if (splitter.broken) throw new Error('it sent a line that is too long');
         };
       },
       onEnd: (how, pauseMs) => {
+        this.#isOpen = false;
         this.#follower.follow(false);
-        ports.say(`the HTTP process has ended (${how}); restarting it in ${pauseMs} ms`);
-        ports.report?.(how.replace(/^exit code 1: Error: /, ''), null);
+        ports.say(printable(`the HTTP process has ended (${how}); restarting it in ${pauseMs} ms`));
+        ports.report?.(printable(how.replace(/^exit code 1: Error: /, '')));
       },
     });
   }
 
-  /**
-   * Sends a new certificate to the HTTP process, and keeps it for later restarts of that process.
-   */
-  renew(tls: TlsTexts): void {
-    this.#settings = {...this.#settings, tls};
-    this.#front.tell(lineOf({tls}));
+  get pid(): number | null {
+    return this.#front.pid;
+  }
+
+  /** Lets the HTTP process run on, but does not start it again. */
+  release(): void {
+    clearInterval(this.#tlsWatch);
+    this.#front.release();
   }
 
   close(): void {
+    this.release();
     this.#follower.follow(false);
     this.#front.close();
   }
 
+  async #begin(front: Helper): Promise<void> {
+    const {web, run} = this.#place;
+    const {listen, look, orders, names, user: name} = web;
+    const {makeTls: make, say} = this.#ports;
+    const made = web.tls !== null && this.#tls === null ? await make() : null;
+    const groups = await (process.getuid?.() === 0 ? groupsOf(name) : null);
+    if (front.pid === null || front.pid !== this.pid) return;
+    if (made?.ok === false) return this.#front.refuse(made.error);
+    if (typeof groups === 'string') return this.#front.refuse(`user = ${name}: ${groups}`);
+    if (made?.value) {
+      this.#tls = made.value;
+      const renew = (tls: TlsTexts): void => this.#front.tell(lineOf({tls: (this.#tls = tls)}));
+      this.#tlsWatch = watchTls(this.#place, made.value, {make, renew, say});
+    }
+    const user = groups && {name, groups};
+    front.tell(lineOf({begin: {listen, look, orders, names, tls: this.#tls, user, run}}));
+  }
+
+  /** An error ends the HTTP process. */
   #take(front: Helper, line: string): void {
     if (line === '') return;
     const message = readFrontMessage(line);
-    if (message === null) {
-      this.#ports.say('the HTTP process sent a message that is not valid; it was dropped');
-    } else if ('log' in message) this.#ports.say(message.log);
-    else if ('open' in message) {
-      this.#ports.say(`listens on ${message.open.join(', ')}`);
-      this.#ports.report?.(null, front.pid);
-    } else if ('follow' in message) this.#follower.follow(message.follow);
-    else void this.#answer(front, message.id, message.question);
+    if (message === null) throw new Error('it sent a message that is not valid');
+    if ('question' in message) void this.#answer(front, message.id, message.question);
+    else if ('follow' in message) this.#follower.follow(message.follow);
+    else if ('log' in message) {
+      const isWelcome = this.#logLines.admit('', performance.now()) === 'welcome';
+      if (isWelcome) this.#ports.say(printable(message.log));
+    } else if (!this.#isOpen) {
+      this.#isOpen = true;
+      this.#ports.say(printable(`listens on ${message.open.join(', ')}`));
+      this.#ports.report?.(null);
+    }
   }
 
   async #answer(front: Helper, id: number, question: Question): Promise<void> {
+    const tell = (message: GateMessage): void => front.tell(lineOf(message));
     const lane = isCheck(question) ? 'checks' : 'others';
     if (this.#openCount[lane] >= openMax[lane]) {
       const answer = fault(503, 'too many requests at the same time: try again in a moment');
-      front.tell(lineOf({id, answer}));
-      return;
+      return tell({id, answer});
     }
     this.#openCount[lane] += 1;
-    const answer = await settled(
+    await settled(
       'answering a request from the HTTP process',
-      () => this.#ports.answer(question),
-      (why) => fault(500, why),
+      async () => {
+        if (isCommand(question)) return tell({id, answer: await this.#perform(question)});
+        if (question.kind === 'look') return tell({id, answer: await this.#look(question.token)});
+        const reply = await this.#ports.call({
+          request: requestOf(operationOf(question)),
+          silenceMs: readMs,
+          onEvent: (stored) => tell({id, stored}),
+          onProgress: () => tell({id}),
+        });
+        tell({id, reply});
+      },
+      (why) => tell({id, answer: fault(500, why)}),
     );
     this.#openCount[lane] -= 1;
-    front.tell(lineOf({id, answer}));
+  }
+
+  async #perform(command: Command): Promise<Answer> {
+    const isOff = command.kind === 'order' && !this.#place.web.orders;
+    return isOff ? noOrders : this.#ports.perform(command);
+  }
+
+  #look(token: string): Promise<Answer> {
+    const path = `${this.#place.conf}/${tokenFile}`;
+    const check = (): Promise<Answer> =>
+      withToken(path, {token, role: 'look'}, () => json(200, {}));
+    const answer = this.#tokenChecks.then(check);
+    this.#tokenChecks = answer.catch(() => undefined);
+    return answer;
   }
 }
+
+/** All that the HTTP process can have the daemon do without a token. */
+function operationOf(read: Read): Operation {
+  switch (read.kind) {
+    case 'service':
+      return {op: 'view', about: read.service};
+    case 'node':
+      // No service has this name.
+      return {op: 'view', about: '-'};
+    case 'status':
+    case 'metrics':
+      return {op: 'view'};
+    case 'copies':
+      return {op: 'copy-lags', service: null};
+    case 'events': {
+      const {node, service, since: sinceSeq, limit} = read;
+      return {op: 'events', node, service, sinceSeq, limit, follow: false} as Operation;
+    }
+  }
+}
+
+const requestOf = (operation: Operation): Request =>
+  ({v: protocolVersion, id: 1, node: null, actor: 'reader', ...operation}) as Request;
 
 const lineOf = (message: GateMessage): string => `${JSON.stringify(message)}\n`;
 
@@ -125,12 +210,12 @@ const lineOf = (message: GateMessage): string => `${JSON.stringify(message)}\n`;
 const againMs = 1_000;
 
 class Follower {
-  readonly #socketPath: string;
+  readonly #call: Caller;
   readonly #tell: (message: GateMessage) => void;
   #stop: AbortController | null = null;
 
-  constructor(socketPath: string, tell: (message: GateMessage) => void) {
-    this.#socketPath = socketPath;
+  constructor(call: Caller, tell: (message: GateMessage) => void) {
+    this.#call = call;
     this.#tell = tell;
   }
 
@@ -143,19 +228,8 @@ class Follower {
 
   async #hear(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      const end = await call({
-        socketPath: this.#socketPath,
-        request: {
-          v: protocolVersion,
-          id: 1,
-          node: null,
-          actor: 'reader',
-          op: 'events',
-          service: null,
-          sinceSeq: 0,
-          limit: 0,
-          follow: true,
-        },
+      const end = await this.#call({
+        request: requestOf({op: 'events', service: null, sinceSeq: 0, limit: 0, follow: true}),
         silenceMs: null,
         signal,
         onEvent: (record) => this.#tell({record}),

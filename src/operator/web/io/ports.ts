@@ -3,10 +3,10 @@
  */
 
 import {once} from 'node:events';
-import {createServer, type IncomingMessage, type Server, type ServerResponse} from 'node:http';
-import {createServer as createTlsServer, Server as TlsServer} from 'node:https';
+import type {IncomingMessage, Server, ServerResponse} from 'node:http';
+import type {Server as TlsServer} from 'node:https';
 import {Server as TcpServer, type AddressInfo, type Socket} from 'node:net';
-import {becomeUser, groupsOf} from '../../../base/host/become-user.ts';
+import {becomeUser} from '../../../base/host/become-user.ts';
 import type {FrontSettings, TlsTexts} from '../messages.ts';
 import {mark, otherMarks} from './succession.ts';
 
@@ -45,8 +45,6 @@ export async function openPorts(
   {listen, user, tls, run}: Pick<FrontSettings, 'listen' | 'user' | 'tls' | 'run'>,
   handler: PortHandler,
 ): Promise<OpenPorts> {
-  const groups = user === null ? [] : await groupsOf(user);
-  if (typeof groups === 'string') throw new Error(`user = ${user}: ${groups}`);
   const predecessors = run === null ? [] : await otherMarks(run);
   const servers: Server[] = [];
   for (const {host, port} of listen) {
@@ -59,7 +57,7 @@ export async function openPorts(
     server.on('error', (error) => handler.log(error.message));
     servers.push(server);
   }
-  if (user !== null) becomeUser(user, groups);
+  if (user !== null) becomeUser(user.name, user.groups);
   return {
     addresses: servers.map(addressOf),
     close() {
@@ -72,9 +70,7 @@ export async function openPorts(
       }
     },
     renew(next) {
-      for (const server of servers) {
-        if (server instanceof TlsServer) server.setSecureContext({...next, ...tlsRules});
-      }
+      for (const server of servers) (server as TlsServer).setSecureContext({...next, ...tlsRules});
     },
   };
 }
@@ -104,17 +100,20 @@ async function listenBeside(
 
 function create({log, enter, leave, serve}: PortHandler, tls: TlsTexts | null): Server {
   const times = {headersTimeout: requestMs, requestTimeout: requestMs};
-  const options = {...times, connectionsCheckingInterval: 1_000, maxHeaderSize: headerBytesMax};
+  const options = {...times, connectionsCheckingInterval: 5_000, maxHeaderSize: headerBytesMax};
   const take = (request: IncomingMessage, response: ServerResponse): void => {
     void serve(request, response).catch((error: unknown) => {
       log(`a request failed: ${String(error)}`);
       response.destroy();
     });
   };
+  // An `import` would also load Node's whole client for `fetch`.
   const server =
     tls === null
-      ? createServer(options, take)
-      : createTlsServer({...options, ...tls, ...tlsRules, handshakeTimeout: requestMs}, take);
+      ? process.getBuiltinModule('node:http').createServer(options, take)
+      : process
+          .getBuiltinModule('node:https')
+          .createServer({...options, ...tls, ...tlsRules, handshakeTimeout: requestMs}, take);
   server.keepAliveTimeout = idleMs;
   server.on('connection', (socket: Socket) => {
     const from = socket.remoteAddress ?? '';

@@ -1,8 +1,8 @@
 /**
- * Lets the processes of the port outlive their parents, until new ones take their place. Each marks
- * itself with a socket in the run directory: `web.PID` for the gate, and `web.PID.PORT` for the
- * HTTP process. A socket that accepts a connection proves that the pid is still that process, also
- * if it hangs. These names and SIGUSR2 are the same in every release.
+ * Lets an HTTP process outlive its daemon, until a new one takes its place. Each marks itself with
+ * the socket `web.PID.PORT` in the run directory. `web.PID` is a gate of release 0.3, which was a
+ * process. A socket that accepts a connection proves that the pid is still that process, also if it
+ * hangs. These names and SIGUSR2 are the same in every release.
  */
 
 import {once} from 'node:events';
@@ -10,6 +10,7 @@ import {readdir, rm} from 'node:fs/promises';
 import {connect, createServer} from 'node:net';
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {ServingList} from '../../../base/common/serving.ts';
+import {socketPathCharsMax} from '../../control/paths.ts';
 
 interface Mark {
   readonly name: string;
@@ -24,11 +25,11 @@ export const retireSignal = 'SIGUSR2';
 const lastAnswersMs = 1_200;
 const lookMs = 100;
 
-export async function mark(run: string, port: number | null): Promise<void> {
-  const name = `web.${process.pid}${port === null ? '' : `.${port}`}`;
+export async function mark(run: string, port: number): Promise<void> {
+  const name = `web.${process.pid}.${port}`;
   await rm(`${run}/${name}`, {force: true});
   const server = createServer((socket) => socket.destroy()).on('error', () => undefined);
-  within(run, () => server.listen(name));
+  within(run, name, (path) => server.listen(path));
   await once(server, 'listening');
 }
 
@@ -44,9 +45,9 @@ export async function otherMarks(run: string): Promise<readonly Mark[]> {
   return marks;
 }
 
-/** Ends all but this gate and its HTTP process. Gates go first, or they would start new ones. */
-export async function retireOthers(run: string, frontPid: number | null): Promise<void> {
-  const marks = (await otherMarks(run)).filter(({pid}) => pid !== frontPid);
+/** Ends all but the present HTTP process. Gates go first, or they would start new ones. */
+export async function retireOthers(run: string, frontPid: () => number | null): Promise<void> {
+  const marks = (await otherMarks(run)).filter(({pid}) => pid !== frontPid());
   const fronts = marks.filter(({port}) => port !== null);
   const gates = marks.filter(({port}) => port === null);
   for (const one of fronts) await signal(run, one, retireSignal);
@@ -55,9 +56,8 @@ export async function retireOthers(run: string, frontPid: number | null): Promis
 }
 
 /** Resolves when a process that has lost its parent should wait no longer for a successor. */
-export async function linger(serving: () => ServingList, mostMs = Infinity): Promise<void> {
-  const lastMs = performance.now() + mostMs;
-  while (performance.now() < Math.min(lastMs, serving().closeMs)) await sleep(lookMs);
+export async function linger(serving: () => ServingList): Promise<void> {
+  while (performance.now() < serving().closeMs) await sleep(lookMs);
 }
 
 async function signal(run: string, one: Mark, name: NodeJS.Signals): Promise<void> {
@@ -70,7 +70,7 @@ async function signal(run: string, one: Mark, name: NodeJS.Signals): Promise<voi
 }
 
 async function lives(run: string, {name}: Mark): Promise<boolean> {
-  const socket = within(run, () => connect(name));
+  const socket = within(run, name, (path) => connect(path));
   try {
     await once(socket, 'connect');
     return true;
@@ -84,11 +84,14 @@ async function lives(run: string, {name}: Mark): Promise<boolean> {
 }
 
 /** The whole path could be too long for a socket. */
-function within<Value>(folder: string, work: () => Value): Value {
+function within<Value>(folder: string, name: string, work: (path: string) => Value): Value {
+  const path = `${folder}/${name}`;
+  if (Buffer.byteLength(path) <= socketPathCharsMax) return work(path);
+  const before = process.cwd();
   process.chdir(folder);
   try {
-    return work();
+    return work(name);
   } finally {
-    process.chdir('/');
+    process.chdir(before);
   }
 }

@@ -7,24 +7,30 @@ import {createHash} from 'node:crypto';
 import {access} from 'node:fs/promises';
 import {readPrivateKey} from '../../../base/host/secret-file.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
-import {readTokens, type Holder} from '../tokens.ts';
+import {fault} from '../answers.ts';
+import type {Answer} from '../messages.ts';
+import {mayAct, readTokens, type Holder, type Role} from '../tokens.ts';
 
 export function sumOf(token: string): string {
   return createHash('sha256').update(token).digest('hex');
 }
 
-/**
- * Returns the owner of the token. Null if no entry has this token, and an error if the file can not
- * be used.
- */
-export async function holderOf(
+/** Calls `answer` only if the token has the role. */
+export async function withToken(
   path: string,
-  token: string,
-): Promise<Result<Holder | null, string>> {
+  {token, role}: {readonly token: string; readonly role: Role},
+  answer: (holder: Holder) => Promise<Answer> | Answer,
+): Promise<Answer> {
   const holders = await holdersIn(path);
-  if (!holders.ok) return holders;
+  if (!holders.ok) return fault(503, holders.error);
   const sum = sumOf(token);
-  return ok(holders.value.find((one) => one.sum === sum) ?? null);
+  const holder = holders.value.find((one) => one.sum === sum);
+  if (holder === undefined) return fault(401, 'this token is not valid');
+  if (mayAct(holder, role)) return answer(holder);
+  return fault(
+    403,
+    `this request needs the role ${role}, but the token ${holder.name} has the role ${holder.role}`,
+  );
 }
 
 /** Returns the owners of all tokens. Empty if the file does not exist yet. */

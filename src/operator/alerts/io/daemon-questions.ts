@@ -3,7 +3,8 @@
  * node.
  */
 
-import {call, type CallEnd} from '../../control/io/client.ts';
+import type {Caller} from '../../control/io/caller.ts';
+import type {CallEnd} from '../../control/io/client.ts';
 import type {DaemonView} from '../../control/daemon-view.ts';
 import {protocolVersion, type Operation, type Request} from '../../control/types.ts';
 import {nodeName} from '../../../base/common/ids.ts';
@@ -19,11 +20,11 @@ const eventsShown = 20;
 
 type Question = Operation & Pick<Request, 'node'>;
 
-export class DaemonSocket {
-  readonly #path: string;
+export class DaemonQuestions {
+  readonly #call: Caller;
 
-  constructor(path: string) {
-    this.#path = path;
+  constructor(call: Caller) {
+    this.#call = call;
   }
 
   /** Returns the status of the cluster. Null if the daemon does not answer. */
@@ -67,10 +68,9 @@ export class DaemonSocket {
   }
 
   async #ask(question: Question, onEvent?: (record: unknown) => void): Promise<CallEnd | null> {
-    const end = await call({
-      socketPath: this.#path,
+    const end = await this.#call({
       request: {v: protocolVersion, id: 1, actor: 'alerts', ...question},
-      signal: AbortSignal.timeout(wholeMs),
+      ...(question.op === 'events' && {signal: AbortSignal.timeout(wholeMs)}),
       silenceMs: question.node === null ? localMs : remoteMs,
       ...(onEvent === undefined ? {} : {onEvent}),
     });
