@@ -9,6 +9,7 @@
 import type {KillTarget} from '../base/common/kill-target.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 import {Hold, lookMs, stalledMs, type HoldPorts, type Situation} from './hold.ts';
+import type {Renewal} from './renewals.ts';
 import type {FoundHold, KillTargets, GuardNews, GuardOrder, Term} from './types.ts';
 
 export interface GuardPorts extends HoldPorts {
@@ -91,6 +92,13 @@ export class Guard {
       this.#holds.get(name)?.letGo(resumed?.includes(name) === true);
       this.#forget(name);
     }
+  }
+
+  renew({order, atMs, movedMs}: Renewal): void {
+    this.order(order);
+    this.#now.absentMs = atMs + order.quietMs;
+    // To be late for a time that had moved is no stall.
+    this.#dueMs += movedMs;
   }
 
   #unnamed(terms: readonly Term[]): readonly ServiceName[] {

@@ -106,13 +106,13 @@ export class KillTargetBook {
     }
   }
 
-  /** Call it every `againMs`. */
+  get mayChange(): boolean {
+    return [...this.#entries.values()].some(isUnsettled);
+  }
+
+  /** Call it every `againMs` while something `mayChange`. */
   again(): void {
-    const entries = [...this.#entries.values()].filter(
-      ({config, killTargets, isStopping}) =>
-        !isStopping &&
-        leasedResources(config).some((one) => mayChange(one, killTargets.get(one.rid))),
-    );
+    const entries = [...this.#entries.values()].filter(isUnsettled);
     for (let count = 0; count < Math.min(againMax, entries.length); count += 1) {
       this.#turn = (this.#turn + 1) % entries.length;
       this.#measure(entries[this.#turn]!);
@@ -157,6 +157,11 @@ export function reportOf(service: ServiceName, killTargets: KillTargets): GuardR
     removed: those(({suspend, addresses = []}) => suspend === 'end' || addresses.length > 0),
     canSuspend: canSuspend(Object.values(killTargets)),
   };
+}
+
+function isUnsettled({config, killTargets, isStopping}: Entry): boolean {
+  if (isStopping) return false;
+  return leasedResources(config).some((one) => mayChange(one, killTargets.get(one.rid)));
 }
 
 function mayChange(resource: ResourceConfig, killTarget: KillTarget | undefined): boolean {

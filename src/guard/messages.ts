@@ -20,6 +20,14 @@ export type ToGuard =
 export interface Hello {
   readonly version: string;
   readonly found: readonly FoundHold[];
+  /** Missing if the guard takes renewals only as messages. */
+  readonly shared?: SharedPlace;
+}
+
+/** The descriptor of the shared memory in the guard's process, and the identity of its file. */
+export interface SharedPlace {
+  readonly fd: number;
+  readonly file: string;
 }
 
 /** The first message is `hello`. */
@@ -28,8 +36,8 @@ export type FromGuard = {readonly hello: Hello} | GuardUpdate;
 export type GuardUpdate =
   | {readonly news: GuardNews; readonly atMs: number}
   | FromLeaseWatcher
-  /** The answer to an order. */
-  | {readonly alive: true};
+  /** The answer to an order. With a ticket it may be renewed without a message: renewals.ts. */
+  | {readonly alive: true; readonly ticket?: number};
 
 /** See `Guard.keep`. */
 export interface FromLeaseWatcher {

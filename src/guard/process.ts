@@ -13,10 +13,12 @@ import type {
   FromLeaseWatcher,
   FromStopHelper,
   Parcel,
+  SharedPlace,
   ToGuard,
   ToStopHelper,
 } from './messages.ts';
-import type {GuardNews} from './types.ts';
+import {RenewalReader, type SharedMemory} from './renewals.ts';
+import type {GuardNews, GuardOrder} from './types.ts';
 
 /** Neither function is called after `kill`. */
 export interface ChildListener<From> {
@@ -32,6 +34,8 @@ export interface Child<To> {
 export interface ProcessPorts {
   readonly host: GuardHost;
   readonly version: string;
+  /** Without it each order comes as a message. */
+  readonly shared: {readonly memory: SharedMemory; readonly place: SharedPlace} | null;
   /** Runs `work`, and resets the machine if that takes longer than `ms`. */
   deadMan<Value>(ms: number, work: () => Value): Value;
   startStopHelper(listener: ChildListener<FromStopHelper>): Child<ToStopHelper>;
@@ -56,6 +60,7 @@ export class GuardProcess {
   readonly #ports: ProcessPorts;
   readonly #guard: Guard;
   readonly #stops: Stops;
+  readonly #renewals: RenewalReader | null;
   readonly #reasonsToStay = new Set<() => void>();
   readonly #connected: () => void;
   #daemon: Connection | null = null;
@@ -68,6 +73,7 @@ export class GuardProcess {
       return () => this.#inTime(check);
     };
     this.#ports = ports;
+    this.#renewals = ports.shared && new RenewalReader(ports.shared.memory);
     this.#guard = new Guard({
       stop: (service) => this.#inTime(() => this.#stops.stop(service)),
       release: (service) => this.#stops.release(service),
@@ -83,19 +89,24 @@ export class GuardProcess {
   }
 
   accept(daemon: Connection): void {
+    const {version, shared} = this.#ports;
     const former = this.#daemon;
+    this.#follow(null);
     this.#daemon = daemon;
     former?.close();
     this.#connected();
-    daemon.say({hello: {version: this.#ports.version, found: this.#guard.found()}});
+    daemon.say({
+      hello: {version, found: this.#guard.found(), ...(shared && {shared: shared.place})},
+    });
   }
 
   hear(message: ToGuard): void {
     const guard = this.#guard;
     if ('order' in message) {
+      const ticket = this.#follow(message.order);
       guard.order(message.order);
       if (guard.keptMs > this.#ports.host.nowMs()) this.#daemon?.say({keptMs: guard.keptMs});
-      this.#daemon?.say({alive: true});
+      this.#daemon?.say({alive: true, ...(ticket !== undefined && {ticket})});
     } else if ('watch' in message) {
       this.#watch(message.watch);
     } else {
@@ -108,21 +119,37 @@ export class GuardProcess {
   closed(daemon: Connection): void {
     if (this.#daemon !== daemon) return;
     this.#daemon = null;
+    this.#follow(null);
     this.#guard.daemonGone();
     this.wake();
   }
 
   hearStartupNotice(): void {
+    this.#renew();
     this.#guard.expectDaemon();
     this.wake();
   }
 
+  #renew(nowMs = this.#ports.host.nowMs()): void {
+    const renewal = this.#renewals?.read(nowMs) ?? null;
+    if (renewal !== null) this.#guard.renew(renewal);
+  }
+
+  /** Takes the last renewal of the former order. Returns the ticket for this one. */
+  #follow(order: GuardOrder | null): number | undefined {
+    this.#renew();
+    return this.#renewals?.follow(order, this.#ports.host.nowMs());
+  }
+
   #tick(): number {
-    const dueMs = this.#guard.tick(this.#ports.host.nowMs());
+    // The clock comes first: after a stall between the two, the renewal would be an old one.
+    const nowMs = this.#ports.host.nowMs();
+    this.#renew(nowMs);
+    const dueMs = this.#guard.tick(nowMs);
     this.#stops.rest();
     const isNeeded = this.#daemon !== null || this.#reasonsToStay.size > 0 || this.#stops.isBusy;
     if (!isNeeded && this.#guard.isIdle) this.#ports.exit();
-    return dueMs;
+    return Math.min(dueMs, this.#renewals?.dueMs(nowMs) ?? Infinity);
   }
 
   /** A call into a kernel that hangs must not put off the reset that is due after a deadline. */

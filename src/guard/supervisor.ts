@@ -14,6 +14,7 @@ import {Guard} from './guard.ts';
 import {resetNode, ticker, type GuardHost} from './host.ts';
 import {againMs, KillTargetBook, reportOf, type KillTargetsPorts} from './kill-target-book.ts';
 import type {GuardUpdate, Hello, Parcel, ToGuard} from './messages.ts';
+import {RenewalWriter, type SharedMemory} from './renewals.ts';
 import type {StopOrder} from './stop-helper.ts';
 import type {FoundHold, GuardNews, GuardOrder, GuardReport, KillTargets} from './types.ts';
 
@@ -22,6 +23,8 @@ export interface Line {
   readonly pid: number;
   /** Null if the guard has not greeted in time. */
   readonly hello: Hello | null;
+  /** Null if the guard shares none, or if it can not be reached. */
+  readonly memory: SharedMemory | null;
   send(message: ToGuard): void;
   kill(): void;
   /** The guard ends if it holds no deadline. */
@@ -52,7 +55,8 @@ export interface SupervisorPorts extends Pick<KillTargetsPorts, 'ask'> {
 
 /**
  * A guard hangs if it has not answered for this many polls in a row. Polls are counted, not time,
- * because a stall of the whole machine is not the guard's fault.
+ * because a stall of the whole machine is not the guard's fault. The time for which it has left the
+ * renewals unread is taken off.
  */
 const pollMs = 500;
 const silentPollsMax = 4;
@@ -67,6 +71,7 @@ export class Supervisor {
   /** The configuration of each service that the guard has for its stop helper. */
   readonly #described = new Map<ServiceName, ServiceConfig>();
   #line: Line | null = null;
+  #renewals: RenewalWriter | null = null;
   /** Guards that stay until their successor has answered its first order. */
   #former: Line[] = [];
   /** The orders that `#line` has not answered yet. */
@@ -125,16 +130,13 @@ export class Supervisor {
 
   order(order: GuardOrder): void {
     for (const name of this.#book.follow(order)) this.#described.delete(name);
-    const message = {order: shifted(order, this.#ports.offsetMs)};
-    if (this.#line !== null) this.#unanswered += 1;
-    // A former guard of another version may not understand this, but must not act on old times.
-    for (const line of this.#lines) line.send(message);
-    if (this.#unanswered === 1) this.#awaitAnswer(silentPollsMax);
+    this.#pass(shifted(order, this.#ports.offsetMs));
     const watch = order.isAlone === true ? this.#ports.watch() : null;
     if (watch !== this.#watch) this.#line?.send({watch});
     this.#watch = watch;
+    const wasIdle = this.#standIn.isIdle;
     this.#standIn.order(order);
-    this.#wakeStandIn();
+    if (order.terms.length > 0 || !wasIdle) this.#wakeStandIn();
   }
 
   step(progress: PlanProgress): void {
@@ -155,6 +157,7 @@ export class Supervisor {
       const ageMs = this.#ports.host.nowMs() + this.#ports.offsetMs - atMs;
       // A daemon that has hung gets the news from the guard itself.
       this.#ports.dropNotes();
+      this.#renewals?.allow(undefined);
       this.#standIn.settle(news, this.#ports.host.nowMs() - backupMs);
       this.#ports.report({kind: 'news', news, ...(ageMs > pollMs && {ageMs})});
     } else if ('keptMs' in message) {
@@ -162,6 +165,7 @@ export class Supervisor {
       this.#wakeStandIn();
     } else if (line === this.#line) {
       this.#unanswered -= 1;
+      if (this.#unanswered === 0) this.#renewals?.allow(message.ticket);
       this.#awaitAnswer(silentPollsMax);
       for (const former of this.#former.splice(0)) former.kill();
     }
@@ -175,14 +179,31 @@ export class Supervisor {
     return this.#line === null ? this.#former : [this.#line, ...this.#former];
   }
 
+  #pass(order: GuardOrder): void {
+    const nowMs = this.#ports.host.nowMs() + this.#ports.offsetMs;
+    if (this.#renewals?.write(order, nowMs) === true) return;
+    const silentMs = this.#renewals?.silentMs(nowMs) ?? 0;
+    this.#renewals?.sent(order);
+    if (this.#line !== null) this.#unanswered += 1;
+    // A former guard of another version may not understand this, but must not act on old times.
+    for (const line of this.#lines) line.send({order});
+    if (this.#unanswered === 1) this.#awaitAnswer(silentPollsMax - Math.floor(silentMs / pollMs));
+    this.#measureLater();
+  }
+
   #want(): void {
-    const measure = (): void => {
-      this.#cancelMeasuring = this.#ports.host.later(againMs, measure);
-      this.#book.again();
-    };
     this.#isWanted = true;
     this.#ports.prepare();
-    measure();
+  }
+
+  /** The timer runs only while a kill target may change by itself. */
+  #measureLater(): void {
+    if (!this.#isWanted) return;
+    this.#cancelMeasuring ??= this.#ports.host.later(againMs, () => {
+      this.#cancelMeasuring = undefined;
+      if (this.#book.mayChange) this.#measureLater();
+      this.#book.again();
+    });
   }
 
   #awaitAnswer(pollsLeft: number): void {
@@ -195,7 +216,7 @@ export class Supervisor {
   /** The old one is killed first: if it woke later, it would act on deadlines that have moved. */
   #replace(): void {
     const old = this.#line;
-    this.#line = null;
+    this.#line = this.#renewals = null;
     this.#unanswered = 0;
     this.#cancelWait?.();
     try {
@@ -226,6 +247,7 @@ export class Supervisor {
   #use(line: Line, found: readonly FoundHold[]): void {
     const ports = this.#ports;
     this.#line = line;
+    this.#renewals = line.memory && new RenewalWriter(line.memory);
     this.#fault = '';
     this.#described.clear();
     this.#watch = undefined;
@@ -240,6 +262,7 @@ export class Supervisor {
     const stop = isNews && {stop: this.#ports.pack({config: known.config, epoch: known.epoch})};
     this.#line?.send({service, grips: targets, ...stop});
     this.#standIn.killTarget(service, targets);
+    this.#measureLater();
     if (isMeasured) this.#ports.report(reportOf(service, targets));
   }
 }

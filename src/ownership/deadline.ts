@@ -45,9 +45,9 @@ export function addressesEndMs(engine: Engine, {config}: ServiceRuntime): number
   });
   if (!isThere || engine.config.takeover === 'manual' || config.orchestrate !== 'ha') return null;
   // The others count the silence from our last heartbeat. One that is due is sent in this turn.
-  const {nowMs, nextBeatMs} = engine;
-  const beatMs = nextBeatMs > nowMs ? nextBeatMs - engine.config.timing.beatMs : nowMs;
-  return beatMs + addressHoldMs(engine.config);
+  const {nowMs, nextBeatMs, guard} = engine;
+  const lastMs = Math.max(guard.beatMs, nextBeatMs - engine.config.timing.beatMs);
+  return (nextBeatMs > nowMs ? lastMs : nowMs) + addressHoldMs(engine.config);
 }
 
 /**

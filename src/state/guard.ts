@@ -40,6 +40,8 @@ export interface GuardRuntime {
   isStale: boolean;
   /** `Rights.stamp` at the last order about all services. */
   stamp: number;
+  /** When the last regular heartbeat was sent, which may be later than it was due. */
+  beatMs: number;
   /** Set while this node is frozen or leaves with `--keep`: when its heartbeats began to say so. */
   told: {readonly isKeep: boolean; readonly sequence: number; readonly atMs: number} | null;
   /** When the daemon wanted to exit, and began to wait for the release of its services. */
@@ -65,6 +67,7 @@ export function createGuard(): GuardRuntime {
     trustedMs: -Infinity,
     isStale: true,
     stamp: 0,
+    beatMs: -Infinity,
     told: null,
     leavesMs: null,
     last: null,

@@ -76,6 +76,20 @@ export const guard: readonly Defect[] = [
     by: {test: 'test/guard/guard.test.ts'},
   },
   {
+    name: 'a deadline that moves earlier is not told to the guard',
+    file: 'guard/renewals.ts',
+    find: 'return isAhead && leastMoveMs(order, before) > -roundingMs;',
+    replace: 'return isAhead;',
+    by: {test: 'test/guard/renewals.test.ts'},
+  },
+  {
+    name: 'a renewal in shared memory hides that the lease had lapsed',
+    file: 'guard/renewals.ts',
+    find: 'return isAhead && leastMoveMs(',
+    replace: 'return leastMoveMs(',
+    by: {test: 'test/guard/renewals.test.ts'},
+  },
+  {
     name: 'a right that has passed makes the guard hold a stopped service again',
     file: 'engine/proof/guard.ts',
     find: '(term.endMs <= spentMs || term.stopMs <= nowMs)',

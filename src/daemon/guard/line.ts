@@ -4,6 +4,7 @@ import {readdir, rm} from 'node:fs/promises';
 import {connect, type Socket} from 'node:net';
 import {join} from 'node:path';
 import {programUrl, startHelper} from '../../base/host/start-helper.ts';
+import {openShared, type OpenMemory} from '../../guard/io/shared-memory.ts';
 import {lineOf, readLines, socketPrefix, type GuardSetup} from '../../guard/io/wire.ts';
 import type {FromGuard, Hello, ToGuard} from '../../guard/messages.ts';
 import type {Line, LineListener} from '../../guard/supervisor.ts';
@@ -27,6 +28,7 @@ const flags = [
 export class GuardLine implements Line {
   readonly pid: number;
   hello: Hello | null = null;
+  memory: OpenMemory | null = null;
   readonly #path: string;
   readonly #socket: Socket;
   readonly #greeted = Promise.withResolvers<void>();
@@ -42,6 +44,7 @@ export class GuardLine implements Line {
     this.#socket.on('error', () => undefined); // `close` follows.
     this.#socket.on('close', () => {
       this.#greeted.resolve();
+      this.memory?.close();
       listener.closed(this);
     });
   }
@@ -120,7 +123,8 @@ export class GuardLine implements Line {
 
   #hear(message: FromGuard, listener: LineListener): void {
     if (!('hello' in message)) return listener.hear(this, message);
-    this.hello = message.hello;
+    const {shared} = (this.hello = message.hello);
+    if (shared !== undefined) this.memory = openShared(this.pid, shared);
     this.#greeted.resolve();
   }
 }

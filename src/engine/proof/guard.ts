@@ -69,6 +69,7 @@ export function willSuspend(engine: Engine, service: ServiceRuntime): boolean {
  */
 export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void {
   const {guard, nowMs} = engine;
+  if (beat) guard.beatMs = nowMs;
   if (guard.state === 'off') return;
   const {beatMs, stallMs} = engine.config.timing;
   const proven = new Rights(engine, 'proven');

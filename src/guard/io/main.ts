@@ -9,6 +9,7 @@ import {urgency} from '../../base/os/urgency.ts';
 import type {ToGuard} from '../messages.ts';
 import {GuardProcess, type ChildListener, type Connection} from '../process.ts';
 import {guardHost} from './last-steps.ts';
+import {createShared} from './shared-memory.ts';
 import {hearStartupNotices} from './startup-notice.ts';
 import {lineOf, machineMs, readLines, socketPrefix, type GuardSetup} from './wire.ts';
 
@@ -56,6 +57,7 @@ await urgency.hardenGuard();
 const guard = new GuardProcess({
   host: guardHost(setup.state, machineMs),
   version: setup.version,
+  shared: createShared([setup.run, '/dev/shm']),
   deadMan,
   startStopHelper(listener) {
     const helper = start(setup.stopper, [], listener);

@@ -7,6 +7,7 @@ import type {GuardHost} from '../../guard/host.ts';
 import {watchLeases, type WatchOrder} from '../../guard/lease-watcher.ts';
 import type {FromLeaseWatcher, FromStopHelper, Hello, ToStopHelper} from '../../guard/messages.ts';
 import {GuardProcess, type Child, type Connection} from '../../guard/process.ts';
+import {sharedSize, type SharedMemory} from '../../guard/renewals.ts';
 import {serveStops, type StopOrder} from '../../guard/stop-helper.ts';
 import type {Line, LineListener} from '../../guard/supervisor.ts';
 import type {SimEtcd} from '../arbiter.ts';
@@ -34,6 +35,7 @@ export class SimGuard {
   readonly process: SimProcess;
   readonly #pid: number;
   readonly #guard: GuardProcess;
+  readonly #memory = memoryOf(new Float64Array(sharedSize));
   #watcher: SimProcess | null = null;
   #daemon: Connection | null = null;
 
@@ -44,6 +46,7 @@ export class SimGuard {
     this.#guard = new GuardProcess({
       host: on.hostOf(process),
       version,
+      shared: {memory: this.#memory, place: {fd: 0, file: ''}},
       deadMan: (_ms, work) => work(),
       startStopHelper: (listener) =>
         startStopHelper(on, (message) => process.event(() => listener.hear(message))),
@@ -71,6 +74,7 @@ export class SimGuard {
     const line: Line & {hello: Hello | null} = {
       pid: this.#pid,
       hello: null,
+      memory: this.#memory,
       send: (message) => this.process.event(() => this.#guard.hear(message)),
       kill: () => this.kill(),
       close: () => this.process.event(() => this.#guard.closed(daemon)),
@@ -87,6 +91,19 @@ export class SimGuard {
     this.#watcher?.kill();
     this.#daemon?.close();
   }
+}
+
+export function memoryOf(numbers: Float64Array): SharedMemory {
+  return {
+    read(at, into) {
+      into.set(numbers.subarray(at, at + into.length));
+      return true;
+    },
+    write(at, from) {
+      numbers.set(from, at);
+      return true;
+    },
+  };
 }
 
 function startStopHelper(

@@ -5,7 +5,8 @@ import {once} from 'node:events';
 import {existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
-import {describe, expect, it, onTestFinished} from 'vitest';
+import {describe, expect, it, onTestFinished, vi} from 'vitest';
+import {GuardLine} from '../../../src/daemon/guard/line.ts';
 import {GuardSupervisor} from '../../../src/daemon/guard/supervisor.ts';
 import {ActionRecords, markName} from '../../../src/base/host/action-records.ts';
 import {readBootId} from '../../../src/base/host/boot-id.ts';
@@ -135,6 +136,23 @@ describe('the guard process', () => {
     expect(found[0]!.endMs).toBeLessThanOrEqual(performance.now() + farMs);
   });
 
+  it.runIf(process.platform === 'linux')('reads a renewal that no message has told', async () => {
+    const {daemon} = site();
+    const first = await daemon();
+    await first.holdLong();
+    const send = vi.spyOn(GuardLine.prototype, 'send');
+    onTestFinished(() => send.mockRestore());
+    let inMs = farMs;
+    await waitFor('a renewal without a message', () => {
+      send.mockClear();
+      first.hold(farMs, (inMs += farMs));
+      return send.mock.calls.length === 0;
+    });
+    await first.supervisor.close();
+    const [found] = (await daemon()).guards()[0]!.found;
+    expect(found!.endMs).toBeGreaterThan(performance.now() + inMs - farMs / 2);
+  });
+
   it('of another version stays until its successor holds the deadline', async () => {
     const {daemon, program} = site();
     const first = await daemon('1');
@@ -153,8 +171,10 @@ describe('the guard process', () => {
     const {hold, holdLong, guards, news} = await daemon();
     await holdLong();
     process.kill(guards()[0]!.pid, signal);
-    hold(farMs, farMs);
-    await waitFor('a new guard', () => guards().length === 2 && !isRunning(guards()[0]!.pid));
+    await waitFor('a new guard', () => {
+      hold(farMs, farMs); // As at each heartbeat.
+      return guards().length === 2 && !isRunning(guards()[0]!.pid);
+    });
     hold(0, farMs);
     await waitFor('the stop', () => news().includes('stopped'));
     expect(existsSync(up)).toBe(false);
