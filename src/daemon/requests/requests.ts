@@ -9,7 +9,6 @@ import type {PatchRequest} from '../../operator/control/parse-patch.ts';
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {answering, type Exchange} from '../../operator/control/io/session.ts';
 import {protocolVersion, type Request} from '../../operator/control/types.ts';
-import type {ResourceConfig} from '../../config/types.ts';
 import {concerns} from '../../drivers/service/hinted-resources.ts';
 import {unreachable} from '../../base/common/assert.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -265,12 +264,11 @@ export class Requests {
    * probing the affected services. The response lists these services.
    */
   heed(hint: Hint): {readonly exit: number; readonly text: string} {
-    const isConcerned = (resource: ResourceConfig): boolean =>
-      concerns(this.#ports.registry.driverFor(resource), resource, hint);
+    const {driverFor} = this.#ports.registry;
     const actor = `hook ${hint.source}`;
     const names = this.#ports
       .config()
-      .services.filter(({resources}) => resources.some(isConcerned))
+      .services.filter((service) => concerns(service, hint, driverFor))
       .map(({name}) => name);
     if (names.length === 0) {
       return {exit: exitCodes.done, text: 'no service on this node is affected by this event'};

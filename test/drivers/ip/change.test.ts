@@ -13,21 +13,20 @@ describe.runIf(canUnshare).concurrent('addresses without a program', {timeout: 1
       sh('ip link add m0 type veth peer name m1; ${quiet}; ip link set m0 arp off');
       sh('ip addr add 10.7.0.1 peer 10.7.0.2 dev m0; ip addr add fd07::1/64 dev m1');
       sh('ip -6 addr flush dev d0 scope link');
-      const kernel = await network.openAddresses();
-      const table = await network.addressTable();
+      const kernel = await network.addressTable();
       const sorted = (all) => all.map((one) => ({...one,
         addresses: one.addresses.toSorted((a, b) => a.address.text.localeCompare(b.address.text))}));
       const places = [['10.9.0.5', 16], ['10.9.1.5', 21, {label: 'd0:web', isCovered: true}],
         ['10.8.0.1', 31], ['127.0.0.9', 8], ['fd09::5', 64, {isAlone: true}],
       ].map(([text, prefix, more]) =>
         ({address: parseAddress(text), prefix, device: 'd0', label: null, ...more}));
-      const {index} = table.interfaces().find(({name}) => name === 'd0');
+      const {index} = kernel.interfaces().find(({name}) => name === 'd0');
       const play = (add, remove, list) => [add, remove].map((change) => {
         places.forEach(change);
         return [sh('ip -o addr; ip -4 route'), sorted(list())];
       });
       const direct = play((one) => kernel.add(index, one), (one) => kernel.delete(index, one),
-        () => table.interfaces());
+        () => kernel.interfaces());
       const typed = play((one) => sh(network.addCommand(one).join(' ')),
         (one) => sh(network.deleteCommand(one).join(' ')),
         () => network.parseList(sh('ip -j addr')));

@@ -57,7 +57,7 @@ describe.runIf(canUnshare).concurrent('the table of addresses', {timeout: 120_00
     expect(seen.lists).toBeLessThanOrEqual(4);
   });
 
-  test('tells of lost events, and of those that follow', async () => {
+  test('tells of lost events, and of those that follow, except its own', async () => {
     const heard = await inOwnNetwork(`${beginning}
       const table = await (await from('base/os/linux/address-table.ts')).addressTable();
       setInterval(() => undefined, 1000);
@@ -66,7 +66,9 @@ describe.runIf(canUnshare).concurrent('the table of addresses', {timeout: 120_00
       const lost = until((hint) => hint === null);
       flood('add');
       await lost;
-      const next = until((hint) => hint?.words[2] === '10.9.0.7');
+      const next = until((hint) => /^10.9.0.[67]$/.test(hint?.words[2]));
+      const own = {address: parseAddress('10.9.0.6'), prefix: 16, device: 'd0', label: null};
+      table.add(table.find(parseAddress('10.9.0.1')).at.index, own);
       sh('ip addr add 10.9.0.7/16 dev d0');
       return (await next).words;`);
     expect(heard).toEqual(['ADDRESS', 'd0', '10.9.0.7']);

@@ -41,10 +41,16 @@ export class AddressNetlink implements KernelAddresses {
   /** struct sockaddr_nl of the kernel. */
   readonly #kernel = Buffer.from([afNetlink, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]);
   #sequence = 0;
+  #port: number | null = null;
 
   constructor(calls: SocketCalls, fd: number) {
     this.#calls = calls;
     this.#fd = fd;
+  }
+
+  /** True if an event is the result of a request of this socket. */
+  hasCaused(event: Buffer): boolean {
+    return event.readUInt32LE(12) === this.#port;
   }
 
   /** The addresses of all interfaces, also of those that are down. Null if that is unknown. */
@@ -120,6 +126,7 @@ export class AddressNetlink implements KernelAddresses {
     let isWhole = true;
     for (const message of this.#answers()) {
       const found = message.readUInt16LE(4);
+      this.#port = message.readUInt32LE(12);
       if ((message.readUInt16LE(6) & flags.interrupted) !== 0) isWhole = false;
       if (found === types.address || found === types.link)
         bodies.push(message.subarray(sizes.header));

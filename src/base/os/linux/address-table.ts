@@ -7,7 +7,7 @@
 import type {Hint} from '../../common/hint.ts';
 import type {IpAddress} from '../../common/ip-address.ts';
 import {loadSocketCalls, type SocketCalls} from '../libc-socket.ts';
-import type {Held, Interface, InterfaceAddress} from '../parts/interfaces.ts';
+import type {Held, Interface, InterfaceAddress, KnownPlacement} from '../parts/interfaces.ts';
 import type {AddressTable} from '../parts/sockets.ts';
 import {AddressNetlink, openRouteSocket} from './address-netlink.ts';
 import {addressIn, identityOf, linkIn, masterIn, messagesIn} from './netlink-messages.ts';
@@ -95,6 +95,14 @@ class Table implements AddressTable {
     return {at: show(row), held: row.addresses.get(identity)!};
   }
 
+  add(index: number, place: KnownPlacement): string | null {
+    return this.#kernel.add(index, place);
+  }
+
+  delete(index: number, held: InterfaceAddress): string | null {
+    return this.#kernel.delete(index, held);
+  }
+
   listen(tell: (hint: Hint | null) => void): (() => void) | null {
     if (this.#unwatch === null) this.#watch();
     if (this.#unwatch === null) return null;
@@ -172,6 +180,7 @@ class Table implements AddressTable {
       if (link !== null) tell('LINK', link.name, state, ...(master === null ? [] : [master]));
     } else if (type === types.address || type === types.deleteAddress) {
       const held = this.#note(body, {isThere: type === types.address});
+      if (this.#kernel.hasCaused(message)) return;
       const index = body.readUInt32LE(4);
       const known = this.#listedMs === -Infinity ? undefined : this.#rows.get(index);
       const name = known?.link.name ?? this.#calls.nameOf(index);

@@ -40,7 +40,7 @@ export interface Network {
   openIcmp(): Promise<IcmpSocket | string | null>;
   /** The same for IPv6. Also null where only ping(8) is used for it. */
   openIcmp6(): Promise<IcmpSocket | string | null>;
-  /** Null if only programs can list, add and remove addresses. */
+  /** Null if only programs can list and remove addresses. */
   openAddresses(): Promise<KernelAddresses | null>;
   /** The same for each caller. Null if only programs can list addresses. */
   addressTable(): Promise<AddressTable | null>;

@@ -50,9 +50,6 @@ export interface KernelAddress {
 export interface KernelAddresses {
   /** Null if they are unknown. */
   list(): readonly KernelAddress[] | null;
-  /** These do what `addCommand` and `deleteCommand` do. They return null, or why they failed. */
-  add(index: number, place: KnownPlacement): string | null;
-  delete(index: number, held: InterfaceAddress): string | null;
   /** True if the kernel confirms it. */
   remove(address: KernelAddress): boolean;
   /** Afterwards no removal on this interface takes other addresses with it. */
@@ -65,7 +62,13 @@ export interface AddressTable {
   interfaces(): readonly Interface[] | null;
   /** Null if no interface has the address now. Undefined if that is unknown. */
   find(address: IpAddress): Held | null | undefined;
-  /** Tells each change, and null for lost ones. Returns how to end that, or null if it can not. */
+  /** These do what `addCommand` and `deleteCommand` do. They return null, or why they failed. */
+  add(index: number, place: KnownPlacement): string | null;
+  delete(index: number, held: InterfaceAddress): string | null;
+  /**
+   * Tells each change, except the own ones of IPv4, and null for lost ones. Returns how to end
+   * that, or null if it can not.
+   */
   listen(tell: (hint: Hint | null) => void): (() => void) | null;
 }
 

@@ -8,7 +8,7 @@ import {system} from '../../../base/os/system.ts';
 import {call} from '../../kit/call.ts';
 import {outcomeOf, refused, type Untimed} from '../../kit/outcome.ts';
 import type {Held, Interface} from '../../kit/network/interfaces.ts';
-import {kernelAddresses} from '../../kit/network/read-interfaces.ts';
+import {addressTable} from '../../kit/network/read-interfaces.ts';
 import {removalOf, type Removal} from './removal.ts';
 import type {Caller} from '../../kit/act.ts';
 
@@ -18,14 +18,14 @@ export async function addAddress(
   place: KnownPlacement,
 ): Promise<Untimed> {
   const argv = system.network.addCommand(place);
-  const kernel = await kernelAddresses();
+  const kernel = await addressTable();
   if (kernel === null || index === null) return byProgram(act, 'start', {argv});
   return byKernel(act, argv, () => kernel.add(index, place));
 }
 
 export async function removeHeld(act: Caller, found: Held): Promise<Untimed> {
   const removal = await removalOf(found, act.context.log);
-  const kernel = await kernelAddresses();
+  const kernel = await addressTable();
   const {index} = found.at;
   if (kernel === null || index === null || removal.input !== undefined) {
     return byProgram(act, 'stop', removal);

@@ -18,7 +18,7 @@ import {run} from '../../../base/host/run.ts';
 import {sharedRead} from '../shared-read.ts';
 import {findAddress, type Held, type Interface} from './interfaces.ts';
 import {system} from '../../../base/os/system.ts';
-import type {AddressTable, KernelAddresses} from '../../../base/os/parts/sockets.ts';
+import type {AddressTable} from '../../../base/os/parts/sockets.ts';
 import {netFile} from '../../../base/os/linux/network-files.ts';
 
 /** A list of interfaces, or an error message that says why it could not be read. */
@@ -30,13 +30,6 @@ const listMs = 5_000;
 export const {listCommand} = system.network;
 
 export const addressTable = (): Promise<AddressTable | null> => system.network.addressTable();
-
-let opened: Promise<KernelAddresses | null> | null = null;
-
-/** Null if only programs can change addresses. */
-export function kernelAddresses(): Promise<KernelAddresses | null> {
-  return (opened ??= system.network.openAddresses());
-}
 
 /** Lists all interfaces. */
 export const readInterfaces = sharedRead(async (): Promise<InterfacesRead> => {
