@@ -98,7 +98,7 @@ const benches: Readonly<Record<string, Bench>> = {
   carp: carpBench,
   reload: reloadBench,
   web: webBench,
-  growth: () => growthBench(values.commands?.split(',') ?? null),
+  growth: () => growthBench(values.commands?.split(',') ?? null, idleMs),
   hiccups: () => hiccupsBench(values.events?.split(',') ?? null),
 };
 

@@ -44,7 +44,7 @@ export async function startMeasured(
     const turns = await Promise.all(daemons.pids.map((pid) => askTurn(pid, `${file}.${pid}`)));
     return Math.max(...turns);
   };
-  const usedMs = (): number => daemons.pids.reduce((sum, pid) => sum + usageOf(pid), 0);
+  const usedMs = (): number => daemons.pids.reduce((sum, pid) => sum + usedMsOf(pid), 0);
   const close = (): void => {
     daemons.close();
     rmSync(directory, {recursive: true, force: true});
@@ -95,10 +95,18 @@ function read(file: string): number {
   return ms;
 }
 
-function usageOf(pid: number): number {
-  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8')
-    .replace(/^.*\) /, '')
-    .split(' ');
-  // Fields 14 and 15 of proc(5): own user and system time.
-  return (Number(fields[11]) + Number(fields[12])) * tickMs;
+/** The processor time of a process, or 0 if it is gone. Only children that have ended can count. */
+export function usedMsOf(pid: number, {withChildren = false} = {}): number {
+  try {
+    const fields = readFileSync(`/proc/${pid}/stat`, 'utf8')
+      .replace(/^.*\) /, '')
+      .split(' ');
+    // Fields 14 to 17 of proc(5).
+    return (
+      fields.slice(11, withChildren ? 15 : 13).reduce((sum, ticks) => sum + Number(ticks), 0) *
+      tickMs
+    );
+  } catch {
+    return 0;
+  }
 }

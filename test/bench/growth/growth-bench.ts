@@ -2,7 +2,7 @@
  * What each command costs at 10, 100 and 1,000 services: whether that grows faster than the number
  * of services, and whether it keeps the loop of a daemon for too long. Costs are processor times,
  * and only their ratios within one run count: other work on the machine changes the figures, and
- * hardly the verdict.
+ * hardly the verdict. `addresses.ts` adds the costs of services that have an address and a check.
  */
 
 import {createHmac, randomBytes} from 'node:crypto';
@@ -11,6 +11,7 @@ import {join} from 'node:path';
 import {commands} from '../../../src/cli/command-table/commands.ts';
 import {setupCommands} from '../../../src/cli/command-table/setup-commands.ts';
 import {figure, medianOf, row, type Row} from '../measure.ts';
+import {addressRows} from './addresses.ts';
 import {startMeasured, type Cost, type MeasuredCluster} from './cluster.ts';
 import {measuredLines, unmeasured, type MeasuredLine} from './lines.ts';
 
@@ -129,11 +130,20 @@ function unknownCommands(): readonly string[] {
     .filter((name) => !measured.has(name) && unmeasured[name] === undefined);
 }
 
-/** `only`: of the lines those; null: all. */
-export async function growthBench(only: readonly string[] | null): Promise<readonly Row[]> {
+/** `only`: the lines to measure, among which `addresses` names those of addresses.ts. Null: all. */
+export async function growthBench(
+  only: readonly string[] | null,
+  idleMs: number,
+): Promise<readonly Row[]> {
   const unknown = unknownCommands();
   if (unknown.length > 0) throw new Error(`growth/lines.ts lacks ${unknown.join(', ')}`);
+  const ofAddresses = (only?.includes('addresses') ?? true) ? await addressRows(idleMs) : [];
+  return [...ofAddresses, ...(await commandRows(only))];
+}
+
+async function commandRows(only: readonly string[] | null): Promise<readonly Row[]> {
   const lines = measuredLines.filter(({line}) => only === null || only.includes(line));
+  if (lines.length === 0) return [];
   const atMostMs = turnMsMax();
   const all: Costs[] = [];
   for (const count of counts) all.push(await costsAt(count, lines));

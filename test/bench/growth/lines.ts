@@ -72,6 +72,7 @@ export const unmeasured: Readonly<Record<string, string>> = {
   'alert': needsMore,
   'carp': needsMore,
   'hook': 'it changes the host',
+  'patch': 'it changes the host',
   'confirm-dead': 'no node is dead',
   'fence': 'no node can be fenced',
   'drill': 'it cuts the links of the cluster for minutes',
