@@ -14,10 +14,10 @@ import {
   writevSync,
   type Stats,
 } from 'node:fs';
+import {isTmpfs} from '../../base/host/tmpfs.ts';
 import type {SharedPlace} from '../messages.ts';
 import {sharedSize, type SharedMemory} from '../renewals.ts';
 
-const tmpfsType = 0x01021994;
 /** O_TMPFILE and O_RDWR. */
 const nameless = 0o20000000 | constants.O_DIRECTORY | constants.O_RDWR;
 
@@ -31,7 +31,7 @@ export function createShared(
 ): {readonly memory: SharedMemory; readonly place: SharedPlace} | null {
   for (const directory of directories) {
     try {
-      if (statfsSync(directory).type !== tmpfsType) continue;
+      if (!isTmpfs(statfsSync(directory))) continue;
       const fd = openSync(directory, nameless, 0o600);
       const memory = memoryOf(fd);
       // Later writes then need no room.

@@ -6,7 +6,7 @@
  * Callers use the times of `performance.now()`. The file has the machine's monotonic time.
  */
 
-import {constants, fstatSync, openSync, readSync} from 'node:fs';
+import {closeSync, constants, fstatSync, openSync, readSync, writeFileSync} from 'node:fs';
 import {readFile, rm, truncate, writeFile} from 'node:fs/promises';
 import {crc32} from 'node:zlib';
 import type {ServingList} from '../../../base/common/serving.ts';
@@ -20,12 +20,27 @@ const againMs = 20;
 
 const pathIn = (run: string): string => `${run}/serving`;
 
-/** If this fails, the file is emptied, so that it does not name a service that has stopped. */
-export async function writeServing(run: string, bootId: string, list: ServingList): Promise<void> {
+/**
+ * If this fails, the file is emptied, so that it does not name a service that has stopped.
+ * `isAtOnce` saves three calls in another thread, where no disk can make the write wait.
+ */
+export async function writeServing(
+  run: string,
+  bootId: string,
+  list: ServingList,
+  isAtOnce = false,
+): Promise<void> {
   const text = JSON.stringify({...shifted(list, offsetMs), bootId} satisfies Stored);
   const flag = constants.O_WRONLY | constants.O_CREAT;
   try {
-    await writeFile(pathIn(run), `${crc32(text)} ${text}\n`, {flag, mode: 0o600});
+    const line = `${crc32(text)} ${text}\n`;
+    if (!isAtOnce) return await writeFile(pathIn(run), line, {flag, mode: 0o600});
+    const file = openSync(pathIn(run), flag, 0o600);
+    try {
+      writeFileSync(file, line);
+    } finally {
+      closeSync(file);
+    }
   } catch (error) {
     await truncate(pathIn(run)).catch(() => undefined);
     throw error;
