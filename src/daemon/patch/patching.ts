@@ -29,8 +29,11 @@ interface PatchingSetup {
 
 export type PatchingPorts = RequestPorts & {engine(): Engine; changed(): void};
 
-/** The pause between two turns while a patch is under way, and otherwise. */
-const pausesMs = {open: 500, idle: 1_000};
+/**
+ * The pause between two turns while a patch is under way, and after it. That one doubles up to
+ * `most`, since a turn then only tells the end to a node that has missed it.
+ */
+const pausesMs = {open: 500, idle: 1_000, most: 16_000};
 const answerMsMax = {record: 3_000, order: 10_000};
 /** It stops the daemon in order, on FreeBSD too. There reboot(8) would skip rc.shutdown. */
 const rebootCommand = ['shutdown', '-r', 'now'];
@@ -44,6 +47,8 @@ export class Patching {
   /** True while the last run may have output that is not in the log. */
   #mayHaveOutput = true;
   #timer: NodeJS.Timeout | undefined;
+  /** The pause that is running. 0 during a turn. */
+  #restMs = 0;
   #isClosed = false;
   #lastFault = '';
 
@@ -90,13 +95,17 @@ export class Patching {
   }
 
   answer(request: PatchRequest, origin: Origin): Promise<PatchEnd> {
-    return this.#patcher.answer(request, origin);
+    return this.#patcher.answer(request, origin).finally(() => {
+      if (this.#restMs > pausesMs.idle) this.start();
+    });
   }
 
   /** Call it when the engine exists. */
   readonly start = (pauseMs = 0): void => {
     if (this.#isClosed) return;
-    this.#timer = setTimeout(() => void this.#turn().then(this.start), pauseMs);
+    clearTimeout(this.#timer);
+    this.#restMs = pauseMs;
+    this.#timer = setTimeout(() => void this.#turn(pauseMs).then(this.start), pauseMs);
     const isOpen = this.view() !== null;
     if (isOpen === this.#ports.engine().isPatching) return;
     this.#ports.give({type: 'patching', isOpen}, () => undefined);
@@ -108,13 +117,16 @@ export class Patching {
   }
 
   /** Resolves to the next pause. A fault that lasts, such as a full disk, is logged once. */
-  async #turn(): Promise<number> {
+  async #turn(restedMs: number): Promise<number> {
+    this.#restMs = 0;
     try {
       const isDue = await this.#patcher.turn();
       if (this.#mayHaveOutput) await this.#logOutput();
       this.#lastFault = '';
       if (isDue) return 0;
-      return this.view() === null ? pausesMs.idle : pausesMs.open;
+      if (this.view() !== null) return pausesMs.open;
+      if (this.#mayHaveOutput) return pausesMs.idle;
+      return Math.min(pausesMs.most, Math.max(pausesMs.idle, 2 * restedMs));
     } catch (error) {
       const fault = `ha patch can not go on: ${String(error)}`;
       if (fault !== this.#lastFault) this.#ports.log.warn(fault);
