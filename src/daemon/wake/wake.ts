@@ -34,7 +34,10 @@ export interface Wake {
   close(): Promise<void>;
 }
 
-/** The pause between two lists, ms. It grows so that they take at most a twentieth of the time. */
+/**
+ * The pause between two lists, ms. It grows so that they take at most a twentieth of the time. It
+ * is `most` while no connection begins or ends, and on a node that knows of none.
+ */
 const pauseMs = {least: 1_000, most: 5_000, factor: 20};
 const closeMsMax = 250;
 const following = 'following the connections of the clients';
@@ -44,7 +47,7 @@ export function createWake(ports: WakePorts): Wake {
   const mayRead = (node: NodeName, name: ServiceName): boolean =>
     ports.services().get(name)?.includes(node) === true;
   const readers = createReaders(lister.lists, mayRead);
-  let [isTicking, isClosed] = [false, false];
+  let isClosed = false;
   const {learned, review} = createHeir(ports, () => isClosed);
   const sources = createSources(ports.node, ports.peer, (node, change) => {
     if (!learned.has(node)) learned.set(node, new Map());
@@ -63,25 +66,24 @@ export function createWake(ports: WakePorts): Wake {
     for (const lists of learned.values()) for (const name of lists.keys()) review(name);
   }
 
-  async function tick(): Promise<void> {
-    const sinceMs = ports.nowMs();
-    isTicking = !isClosed && ports.services().size > 0;
-    apart(following, follow);
-    await looks.take('').finally(() => {
-      if (!isTicking) return;
-      const restMs = Math.min(pauseMs.factor * (ports.nowMs() - sinceMs), pauseMs.most);
-      apart(following, () => ports.sleep(Math.max(restMs, pauseMs.least)).then(tick));
-    });
-  }
+  const rouse = createPace(ports, {
+    isOver: () => isClosed || ports.services().size === 0,
+    isBusy: () => lister.isBusy() || Object.values(countsOf(learned)).some((count) => count > 0),
+    round(isSame) {
+      apart(following, follow);
+      return isSame && lister.isSteady() ? Promise.resolve() : looks.take('');
+    },
+  });
 
   return {
-    apply: () => apart(following, () => isTicking || tick()),
+    apply: rouse,
     heed(effects) {
       for (const effect of effects) {
         if (effect.type !== 'record' || effect.entry.kind !== 'transition') continue;
         const {service} = effect.entry;
         if (service === null || !ports.services().has(service)) continue;
         review(service);
+        rouse();
         const isListed = lister.lists().has(service) || ports.here(service).phase === 'leaving';
         if (isListed) apart(following, () => looks.take(''));
       }
@@ -90,13 +92,51 @@ export function createWake(ports: WakePorts): Wake {
       sources.drop(node);
       follow();
     },
-    serve: readers.add,
+    serve(node, exchange) {
+      readers.add(node, exchange);
+      rouse();
+    },
     counts: () => countsOf(learned),
     async close() {
       isClosed = true;
       if (readers.count() === 0 || lister.lists().size === 0) return;
       await Promise.race([looks.take('').then(readers.tell), ports.sleep(closeMsMax)]);
     },
+  };
+}
+
+interface Paced {
+  readonly isOver: () => boolean;
+  readonly isBusy: () => boolean;
+  /** `isSame`: no connection has begun or ended since the last list. */
+  readonly round: (isSame: boolean) => Promise<void>;
+}
+
+/** Repeats the rounds. The result has a list made with the next one, and ends a long pause. */
+function createPace(ports: WakePorts, {isOver, isBusy, round}: Paced): () => void {
+  let listed: {readonly stamp: string | null; readonly atMs: number} | null = null;
+  /** A pause is void if another round has begun. */
+  let [isTicking, roundCount] = [false, 0];
+
+  async function tick(): Promise<void> {
+    const [sinceMs, own] = [ports.nowMs(), (roundCount += 1)];
+    const stamp = ports.system.stamp?.() ?? null;
+    const isRecent = listed !== null && sinceMs + pauseMs.least / 2 < listed.atMs + pauseMs.most;
+    const isSame = stamp !== null && stamp === listed?.stamp && isRecent;
+    if (!isSame) listed = {stamp, atMs: sinceMs};
+    isTicking = true;
+    await round(isSame).finally(() => {
+      isTicking = !isOver() && (listed === null || isBusy());
+      if (isOver()) return;
+      const restMs = isTicking ? pauseMs.factor * (ports.nowMs() - sinceMs) : Infinity;
+      const pause = ports.sleep(Math.max(pauseMs.least, Math.min(restMs, pauseMs.most)));
+      apart(following, () => pause.then(() => (own === roundCount ? tick() : undefined)));
+    });
+  }
+
+  return () => {
+    listed = null;
+    if (!isTicking) apart(following, tick);
   };
 }
 
@@ -163,6 +203,10 @@ function countsOf(learned: ReadonlyMap<NodeName, Learned>): Record<string, numbe
 
 interface Lister {
   readonly lists: () => OwnLists;
+  /** False if no service is here, and none has left a list. */
+  readonly isBusy: () => boolean;
+  /** True if each list is that of a service that is up. */
+  readonly isSteady: () => boolean;
   /** Lists the connections of the services that run here, stop, or have just stopped. */
   readonly look: () => Promise<void>;
   /** Forgets the services that run on another node now, and ends their connections here. */
@@ -211,7 +255,10 @@ function createLister(ports: WakePorts): Lister {
     }
   }
 
-  return {lists: () => own, look, tidy};
+  const isHere = (name: ServiceName): boolean => ports.here(name).phase !== 'stopped';
+  const isBusy = (): boolean => own.size > 0 || [...ports.services().keys()].some(isHere);
+  const isSteady = (): boolean => [...own.keys()].every((name) => ports.here(name).phase === 'up');
+  return {lists: () => own, isBusy, isSteady, look, tidy};
 }
 
 /**

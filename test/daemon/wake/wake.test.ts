@@ -30,6 +30,7 @@ class Node {
   sockets: string[] = [];
   listeners = [anywhere];
   fault: string | null = null;
+  stamp: string | null = null;
   counts = {lists: 0, requests: 0, ends: 0};
   /** The ports of the clients, for each slice. */
   readonly slices: number[][] = [];
@@ -48,6 +49,7 @@ class Node {
       this.sockets.every(take);
       return this.fault;
     },
+    stamp: () => this.stamp,
     listeners: async (take) => (this.listeners.every(take), null),
     end: async (addresses) => ((this.counts.ends += addresses.length), null),
     send: async (_, segments) => {
@@ -312,5 +314,30 @@ describe('the lists', () => {
     const nodes = await running([1], ({all}) => all.forEach((one) => one.services.clear()));
     await nodes.pass(10_000);
     expect(nodes.a.counts).toEqual({lists: 0, requests: 0, ends: 0});
+  });
+});
+
+describe('while no connection begins or ends', () => {
+  test('a list is made every five seconds, and a new client is in the next one', async () => {
+    const nodes = await running([1], ({a}) => void (a.stamp = 'one'));
+    const {a, b} = nodes;
+    a.counts.lists = 0;
+    await nodes.pass(60_000);
+    expect(a.counts.lists).toBe(12);
+    for (const port of [2, 3, 4]) {
+      Object.assign(a, {stamp: `${port}`, sockets: [...a.sockets, from(port)]});
+      await nodes.pass(1_000);
+      expect(b.wake.counts()).toEqual({web: port});
+    }
+  });
+
+  test('a node that has rested lists its clients within a second of a start', async () => {
+    const nodes = await running([]);
+    const {b, c} = nodes;
+    await nodes.pass(10_000);
+    await nodes.takeOver();
+    b.sockets = [from(1)];
+    await nodes.pass(1_000);
+    expect(c.wake.counts()).toEqual({web: 1});
   });
 });

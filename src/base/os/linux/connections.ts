@@ -3,6 +3,7 @@
  * in a thread of the pool, and the event loop only reads the parts.
  */
 
+import {readFileSync} from 'node:fs';
 import {hexOf, ownAddress, type Connection} from '../../common/connection.ts';
 import type {IpAddress} from '../../common/ip-address.ts';
 import {loadSocketCalls, type SocketCalls} from '../libc-socket.ts';
@@ -31,9 +32,20 @@ const load = (): Promise<SocketCalls | null> => (loaded ??= loadSocketCalls());
 export const connections: Connections = {
   list: (addresses, take) => listOn(addresses, (connection) => take(connection)),
   listeners: (take) => dump(states.listening, [], (socket) => take(connectionOf(socket))),
+  stamp,
   end,
   send,
 };
+
+/** ActiveOpens, PassiveOpens, AttemptFails, EstabResets and CurrEstab, of IPv4 and IPv6 together. */
+function stamp(): string | null {
+  try {
+    const counters = readFileSync('/proc/net/snmp', 'utf8');
+    return /^Tcp:(?: -?\d+){4}((?: \d+){5})/m.exec(counters)?.[1] ?? null;
+  } catch {
+    return null;
+  }
+}
 
 /** `take` must copy a socket that it keeps. */
 async function listOn(

@@ -28,7 +28,9 @@ export interface Connections {
     addresses: readonly IpAddress[],
     take: (connection: Connection) => boolean,
   ): Promise<string | null>;
-  /** The same for listeners, on any address. */
+  /** Changes when a connection of this host begins or ends. Null if that is not known. */
+  stamp?(): string | null;
+  /** As `list`, for listeners, on any address. */
   listeners(take: (listener: Connection) => boolean): Promise<string | null>;
   /** Ends the connections on addresses that this host no longer has. Returns as `list` does. */
   end(addresses: readonly IpAddress[]): Promise<string | null>;
