@@ -1,4 +1,4 @@
-/** What wakes the active node of an idle pair with one address, apart from heartbeats that arrive. */
+/** What wakes the active node of an idle pair with one address, beside the packets. */
 
 import {readdirSync, readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';

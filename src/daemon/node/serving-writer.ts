@@ -5,7 +5,7 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import type {ClusterConfig} from '../../config/types.ts';
 import {leftServing, removeServing, writeServing} from '../../operator/control/io/serving-file.ts';
 import {apart} from '../../base/host/faults.ts';
-import {isTmpfs} from '../../base/host/tmpfs.ts';
+import {isTmpfs} from '../../base/os/tmpfs.ts';
 import type {Effect, Engine} from '../../engine/index.ts';
 import {keepEndMs, servingNow, shortestDeadMs} from '../../engine/serving.ts';
 import type {Serving} from '../../base/common/serving.ts';

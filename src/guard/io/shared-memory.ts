@@ -3,23 +3,10 @@
  * can make either of them wait, and nothing of it outlives them. Only Linux has such files.
  */
 
-import {
-  closeSync,
-  constants,
-  fstatSync,
-  openSync,
-  readvSync,
-  statfsSync,
-  statSync,
-  writevSync,
-  type Stats,
-} from 'node:fs';
-import {isTmpfs} from '../../base/host/tmpfs.ts';
+import {closeSync, readvSync, writevSync} from 'node:fs';
+import {createNameless, openOf} from '../../base/os/tmpfs.ts';
 import type {SharedPlace} from '../messages.ts';
 import {sharedSize, type SharedMemory} from '../renewals.ts';
-
-/** O_TMPFILE and O_RDWR. */
-const nameless = 0o20000000 | constants.O_DIRECTORY | constants.O_RDWR;
 
 export interface OpenMemory extends SharedMemory {
   close(): void;
@@ -30,33 +17,20 @@ export function createShared(
   directories: readonly string[],
 ): {readonly memory: SharedMemory; readonly place: SharedPlace} | null {
   for (const directory of directories) {
-    try {
-      if (!isTmpfs(statfsSync(directory))) continue;
-      const fd = openSync(directory, nameless, 0o600);
-      const memory = memoryOf(fd);
-      // Later writes then need no room.
-      const isWhole = memory.write(0, new Float64Array(sharedSize));
-      if (isWhole) return {memory, place: {fd, file: identityOf(fstatSync(fd))}};
-      memory.close();
-    } catch {
-      // The next one may serve.
-    }
+    const place = createNameless(directory);
+    if (place === null) continue;
+    const memory = memoryOf(place.fd);
+    // Later writes then need no room.
+    if (memory.write(0, new Float64Array(sharedSize))) return {memory, place};
+    memory.close();
   }
   return null;
 }
 
-/** For the daemon. Null if it can not be reached, or if /proc shows other processes than ours. */
-export function openShared(pid: number, {fd, file}: SharedPlace): OpenMemory | null {
-  const path = `/proc/${pid}/fd/${fd}`;
-  try {
-    return identityOf(statSync(path)) === file ? memoryOf(openSync(path, 'r+')) : null;
-  } catch {
-    return null;
-  }
-}
-
-function identityOf({dev, ino}: Stats): string {
-  return `${dev} ${ino}`;
+/** For the daemon. Null if it can not be reached. */
+export function openShared(pid: number, place: SharedPlace): OpenMemory | null {
+  const fd = openOf(pid, place);
+  return fd === null ? null : memoryOf(fd);
 }
 
 function memoryOf(fd: number): OpenMemory {

@@ -37,7 +37,7 @@ export const connections: Connections = {
   send,
 };
 
-/** ActiveOpens, PassiveOpens, AttemptFails, EstabResets and CurrEstab, of IPv4 and IPv6 together. */
+/** ActiveOpens, PassiveOpens, AttemptFails, EstabResets and CurrEstab. They include IPv6. */
 function stamp(): string | null {
   try {
     const counters = readFileSync('/proc/net/snmp', 'utf8');
