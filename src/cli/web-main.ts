@@ -1,7 +1,7 @@
 /** Runs the commands of the daemon's HTTP port, and makes its certificate. It starts on demand. */
 
 import {platform} from '../base/os/platform.ts';
-import type {WebJob} from '../daemon/node/web-process.ts';
+import type {WebJob} from '../daemon/beside/web-process.ts';
 import {serveErrands} from '../operator/control/io/errands.ts';
 import {tlsTexts} from '../operator/web/io/tls-source.ts';
 import {program} from './command-table/run-command.ts';
@@ -27,6 +27,6 @@ const world: World = {
   wallMs: () => Date.now(),
 };
 
-serveErrands<WebJob>((job, say) =>
+serveErrands((job: WebJob, say) =>
   'tls' in job ? tlsTexts(job.tls, say) : answererIn(world, job.paths, program).answer(job.command),
 );

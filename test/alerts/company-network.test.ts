@@ -23,7 +23,7 @@ import {afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, 
 import type {Answer} from '../../src/operator/alerts/answer.ts';
 import {deliver} from '../../src/operator/alerts/io/deliver.ts';
 import type {AlertConfig} from '../../src/config/options/alert.ts';
-import {Alerts} from '../../src/daemon/node/alerts.ts';
+import {Alerts} from '../../src/daemon/beside/alerts.ts';
 import {err} from '../../src/base/common/result.ts';
 import {initialised} from '../cli/initialised.ts';
 import {accept, twoLinks} from '../config/support.ts';

@@ -70,6 +70,15 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(scene.state, {recursive: true, force: true}));
 
+test('the daemon may look less often only while no fault lasts', async () => {
+  const watch = scene.watch();
+  await scene.play(watch, 9_000);
+  expect(watch.isCalm).toBe(true);
+  scene.view = lost();
+  await scene.play(watch, 3_000);
+  expect(watch.isCalm).toBe(false);
+});
+
 test('an alert waits over a restart until its receiver is back', async () => {
   scene.receive = async () => ({ok: false, text: 'status 500'});
   scene.view = lost();

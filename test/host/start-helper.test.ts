@@ -66,3 +66,18 @@ describe('a helper process', () => {
     expect(told).toBe(false);
   });
 });
+
+test('a helper that is not trusted is killed if it reads nothing', async () => {
+  const end = Promise.withResolvers<string>();
+  const helper = startHelper({
+    script: new URL(import.meta.url),
+    flags: ['--eval', 'setTimeout(() => {}, 30_000)'],
+    argument: '',
+    unreadBytesMax: 1_000,
+    onText: () => undefined,
+    onEnd: end.resolve,
+  });
+  // More than the buffers of the kernel take.
+  for (let count = 0; count < 8; count += 1) helper.tell('x'.repeat(1 << 20));
+  expect(await end.promise).toBe('SIGKILL');
+});

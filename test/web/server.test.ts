@@ -1,5 +1,6 @@
 /** The HTTP port that a real daemon starts. */
 
+import {readFileSync} from 'node:fs';
 import {afterAll, beforeAll, expect, test} from 'vitest';
 import {serviceName} from '../../src/base/common/ids.ts';
 import * as schema from '../../src/operator/web/schema.ts';
@@ -13,13 +14,33 @@ let web: TestWeb;
 
 beforeAll(async () => {
   site = await Site.create();
-  site.writeCluster(webSection);
+  site.writeCluster(`${webSection}[alert#1]\ncommand = /bin/true\nafter = 1h\n`);
   node1 = await site.daemon('node1').up();
   web = await TestWeb.of(node1);
 }, webHookMs);
 afterAll(async () => {
   await site.remove();
 });
+
+test(
+  'one process stays for page, metrics and alerts, and it is not root',
+  async () => {
+    const of = (pid: unknown, name: string): string =>
+      readFileSync(`/proc/${String(pid)}/${name}`, 'utf8');
+    const beside = (): readonly string[] =>
+      of(node1.pid, `task/${node1.pid}/children`)
+        .split(' ')
+        .filter(
+          (pid) => pid !== '' && /web|alerts/.test(of(pid, 'cmdline').split('/src/')[1] ?? ''),
+        );
+    await eventually(async () => {
+      for (const path of ['/', '/metrics', '/v1/status']) await (await web.get(path)).text();
+      expect(beside()).toHaveLength(1);
+    }, webHookMs);
+    expect(of(beside()[0], 'status')).not.toMatch(/^Uid:\s+0\s/m);
+  },
+  webHookMs,
+);
 
 test('the status is that of ha status --json', async () => {
   const response = await web.get('/v1/status');

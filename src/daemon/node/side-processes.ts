@@ -8,9 +8,9 @@ import type {RequestHandler} from '../../operator/control/io/session.ts';
 import type {Log} from '../log/log.ts';
 import {alertCode, webCode} from '../process/optional-code.ts';
 import type {DaemonOptions} from '../process/options.ts';
-import type {Alerts} from './alerts.ts';
+import type {Alerts} from '../beside/alerts.ts';
 import {ServingWriter} from './serving-writer.ts';
-import type {WebProcess} from './web-process.ts';
+import type {WebProcess} from '../beside/web-process.ts';
 
 interface Ports {
   readonly node: NodeName;

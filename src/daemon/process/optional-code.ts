@@ -9,8 +9,8 @@ export const diskCode = lazy(
   () => import('../../heartbeat/io/disk-client.ts'),
 );
 export const fenceCode = lazy('the code for fencing', () => import('../../drivers/fence/fence.ts'));
-export const webCode = lazy('the code for HTTP', () => import('../node/web-process.ts'));
-export const alertCode = lazy('the code for alerts', () => import('../node/alerts.ts'));
+export const webCode = lazy('the code for HTTP', () => import('../beside/web-process.ts'));
+export const alertCode = lazy('the code for alerts', () => import('../beside/alerts.ts'));
 
 /** Loads code that only a command needs. Resolves to null, or to the words of the refusal. */
 export function loadForCommand(code: Pick<Lazy<unknown>, 'load'>): Promise<string | null> {

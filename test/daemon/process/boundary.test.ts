@@ -198,6 +198,8 @@ async function isWell(): Promise<void> {
 describe('a daemon at whose ports everything throws', {timeout: 240_000}, () => {
   test('beats on, answers, and leaves the other services alone', async () => {
     const {pid} = node1;
+    site.writeCluster(`${surroundings()}[web]\nlisten = 0\n[alert#1]\ncommand = /bin/true\n`);
+    for (const node of [node1, node2]) await node.ask({op: 'reload', node: null, actor: 'test'});
     const thrown = new Set<string>();
     for (const folder of folders) {
       // What the last folder threw since it was asked is told with this answer.

@@ -12,7 +12,7 @@ export type AlertJob =
   | {readonly alert: AlertConfig; readonly message: Message; readonly sequence: number}
   | {readonly run: string; readonly peers: readonly string[]; readonly limit: number};
 
-serveErrands<AlertJob>(async (job) => {
+serveErrands(async (job: AlertJob) => {
   if ('alert' in job) {
     const {deliver} = await import('./deliver.ts');
     return deliver(job.alert, job.message, job.sequence);

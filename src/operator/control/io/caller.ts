@@ -1,4 +1,4 @@
-/** Lets a part of the daemon ask it as a client would, with the same turns, but without a socket. */
+/** Lets a part of the daemon ask it as a client would, in the same turns, but without a socket. */
 
 import {err, ok, type Result} from '../../../base/common/result.ts';
 import type {CallEnd, CallOptions} from './client.ts';

@@ -99,15 +99,15 @@ export class Errands<Job> {
 }
 
 /** The side of the process. It ends with its parent. */
-export function serveErrands<Job>(
-  work: (job: Job, say: (line: string) => void) => Promise<unknown>,
+export function serveErrands(
+  work: (job: never, say: (line: string) => void) => Promise<unknown>,
 ): void {
   const tell = (said: Said): void => void process.stdout.write(`${JSON.stringify(said)}\n`);
   const splitter = new LineSplitter(lineBytesMax);
   process.stdin.on('end', () => process.exit(0));
   process.stdin.on('data', (bytes: Buffer) => {
     for (const line of splitter.push(bytes)) {
-      const {id, job} = JSON.parse(line) as {id: number; job: Job};
+      const {id, job} = JSON.parse(line) as {id: number; job: never};
       work(job, (log) => tell({log})).then(
         (value) => tell({id, outcome: ok(value)}),
         (error: unknown) => tell({id, outcome: err(messageOf(error))}),

@@ -198,8 +198,13 @@ function operationOf(read: Read): Operation {
   }
 }
 
-const requestOf = (operation: Operation): Request =>
-  ({v: protocolVersion, id: 1, node: null, actor: 'reader', ...operation}) as Request;
+const requestOf = (operation: Operation): Request => ({
+  v: protocolVersion,
+  id: 1,
+  node: null,
+  actor: 'reader',
+  ...operation,
+});
 
 const lineOf = (message: GateMessage): string => `${JSON.stringify(message)}\n`;
 

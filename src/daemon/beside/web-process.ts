@@ -16,9 +16,8 @@ import {fault} from '../../operator/web/answers.ts';
 import {Gate, type GatePlace, type GatePorts} from '../../operator/web/io/gate.ts';
 import {retireOthers} from '../../operator/web/io/succession.ts';
 import type {Answer, Command} from '../../operator/web/messages.ts';
-import type {DaemonOptions} from '../process/options.ts';
 
-type Folders = Pick<DaemonOptions, 'conf' | 'state' | 'run'>;
+type Folders = Readonly<Record<'conf' | 'state' | 'run', string>>;
 
 export interface WebProcessPorts {
   readonly node: NodeName;
