@@ -6,10 +6,10 @@
  *   npm run bench -- [PART...] [--all] [--json FILE] [--idle SECONDS] [--runs CRASHES]
  *                    [--only keepalived,clients,engine,codec,journal,cli,daemon,starts,probes,
  *                            parallel,cluster,many,proof,guard,arrays,luns,replication,hast,carp,
- *                            reload,growth,web,ready,patroni,hiccups]
+ *                            reload,growth,soak,web,ready,patroni,hiccups]
  *                    [--commands "status,explain SVC"] [--events switch,last-path]
  *
- * `growth`, `reload` and `hiccups` take long and run only if they are named, or with `--all`.
+ * `growth`, `reload`, `soak` and `hiccups` take long and run only if named, or with `--all`.
  * `--commands` selects lines of `growth`, and `--events` those of `hiccups`. If one of their
  * targets is missed, the exit code is 1. With `PUBLISH=1` each part replaces its figures in
  * docs/figures.json.
@@ -35,6 +35,7 @@ import {hiccupsBench} from './hiccups/hiccups-bench.ts';
 import {journalBench} from './journal-bench.ts';
 import {lunsBench} from './luns-bench.ts';
 import {table, type Row} from './measure.ts';
+import {memoryBench, soakBench} from './memory-bench.ts';
 import {methodOf} from './methods.ts';
 import {parallelBench} from './parallel-bench.ts';
 import {patroniBench} from './patroni/patroni-bench.ts';
@@ -70,7 +71,7 @@ const runs = Number(values.runs ?? runsDefault);
 /** The comparison has much else to do. */
 const idleMsOf = (part: string): number => (part === 'keepalived' ? idleMs / 2 : idleMs);
 
-const long: ReadonlySet<string> = new Set(['growth', 'reload', 'hiccups']);
+const long: ReadonlySet<string> = new Set(['growth', 'reload', 'soak', 'hiccups']);
 
 type Bench = () => Promise<readonly Row[]> | readonly Row[];
 
@@ -82,7 +83,11 @@ const benches: Readonly<Record<string, Bench>> = {
   codec: codecBench,
   journal: journalBench,
   cli: () => withDaemons((daemons) => cliBench(daemons)),
-  daemon: () => withDaemons((daemons) => daemonBench(daemons, idleMs)),
+  daemon: async () => [
+    ...(await withDaemons((daemons) => daemonBench(daemons, idleMs))),
+    ...(await memoryBench(idleMs)),
+  ],
+  soak: soakBench,
   starts: startsBench,
   probes: probesBench,
   ready: readyBench,

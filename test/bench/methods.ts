@@ -27,6 +27,7 @@ const fixed: Readonly<Record<string, string>> = {
     'lost connections than on the lone machine, and at most 1 s more without an answer, or 2 s ' +
     'if network and disk were both away.',
   reload: 'Every file has changed before each reload.',
+  soak: 'Default times, two links, a disk, page, alerts, and a check each second.',
   web: 'Each request has a new connection.',
 };
 
@@ -51,7 +52,7 @@ export async function methodOf(part: string, idleMs: number): Promise<string> {
         'The mount is one of NFS 4.2, in an emulated machine, and its server has no grace period.'
       );
     case 'daemon':
-      return `Default times, two links and a disk, for ${idle}.`;
+      return `Default times, two links and a disk, for ${idle}. With page: a check each second.`;
     default:
       return fixed[part] ?? '';
   }
