@@ -56,9 +56,10 @@ export async function settled<Value>(
 
 /** Runs `work` without waiting for its result. An error in `work` does not reach the caller. */
 export function apart(place: string, work: () => unknown): void {
-  void settled(
-    place,
-    async () => work(),
-    () => undefined,
-  );
+  try {
+    const result = work();
+    if (result instanceof Promise) result.catch((error: unknown) => tellFault(place, error));
+  } catch (error) {
+    tellFault(place, error);
+  }
 }

@@ -40,6 +40,8 @@ const drainTurnsMax = 256;
  * timer in Node.js.
  */
 const sleepMsMax = 60_000;
+/** Node.js counts in whole ms, so a timer can fire almost this much too early. */
+const earlyMs = 1;
 
 export interface LoopPorts {
   /** The current time on the monotonic clock, ms. */
@@ -185,13 +187,13 @@ export class Loop {
     const nowMs = this.#ports.nowMs();
     const lateMs = nowMs - this.#ports.nextDueMs();
     if (lateMs >= 0 && input.hasMore !== true) this.#lag.add(lateMs);
-    this.#ports.submit(this.#ports.step(input, nowMs), done);
+    const effects = this.#ports.step(input, nowMs);
+    // Those who follow the engine look at it after the last heartbeat.
+    if (input.hasMore === true && effects.length === 0) done?.();
+    else this.#ports.submit(effects, done);
   }
 
-  /**
-   * Sets the timer for the engine's next deadline. If the timer is already set for an earlier time,
-   * it is kept: calling the engine too early is harmless.
-   */
+  /** Sets the timer for the engine's next deadline. An earlier one would wake us for nothing. */
   #arm(): void {
     if (!this.#running) return;
     const dueMs = this.#ports.nextDueMs();
@@ -200,10 +202,10 @@ export class Loop {
       this.#schedule();
       return;
     }
-    if (this.#timer !== null && this.#armedMs <= dueMs) return;
+    if (this.#timer !== null && this.#armedMs === dueMs) return;
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#armedMs = dueMs;
-    this.#timer = setTimeout(() => this.#onTimer(), Math.min(sleepMs, sleepMsMax));
+    this.#timer = setTimeout(() => this.#onTimer(), Math.min(sleepMs + earlyMs, sleepMsMax));
   }
 
   #onTimer(): void {

@@ -1,7 +1,7 @@
 import {createSocket} from 'node:dgram';
 import {once} from 'node:events';
 import {setTimeout as wait} from 'node:timers/promises';
-import {afterEach, describe, expect, onTestFinished, test} from 'vitest';
+import {afterEach, describe, expect, onTestFinished, test, vi} from 'vitest';
 import {LagMeter} from '../../../src/daemon/loop/lag.ts';
 import {Loop} from '../../../src/daemon/loop/loop.ts';
 import {linkId} from '../../../src/base/common/ids.ts';
@@ -55,6 +55,27 @@ describe('the loop', () => {
     const {seen} = started({beatMs: 5});
     await eventually(() => expect(seen.length).toBeGreaterThan(5));
     expect(new Set(seen)).toEqual(new Set(['tick']));
+  });
+
+  test('does not wake for a deadline that a heartbeat has moved', () => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    let dueMs = performance.now() + 100;
+    const nextDueMs = vi.fn<() => number>(() => dueMs);
+    const step = (): readonly Effect[] => {
+      dueMs += 100;
+      return [];
+    };
+    const loop = new Loop({nowMs: () => performance.now(), nextDueMs, step, submit: () => {}});
+    loop.start();
+    loop.give(packet(1));
+    vi.advanceTimersByTime(50);
+    nextDueMs.mockClear();
+    vi.advanceTimersByTime(140);
+    expect(nextDueMs).not.toHaveBeenCalled();
+    vi.advanceTimersByTime(20);
+    expect(nextDueMs).toHaveBeenCalled();
+    loop.stop();
   });
 
   test('drains inputs in their order and says when each is done', async () => {
