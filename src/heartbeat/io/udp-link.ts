@@ -3,7 +3,8 @@
  *
  * A multicast link has one receiving socket per group, and one socket on the node's own address for
  * sending. Each heartbeat is also sent to every peer by unicast, in case a switch stops forwarding
- * multicast. These unicast copies arrive on the sending socket.
+ * multicast. These unicast copies arrive on the sending socket. Of two that arrive together, only
+ * the first is passed on.
  *
  * A link with `loopback = yes` connects two daemons on one machine. It sends no unicast copies,
  * because both daemons would have to bind the same address.
@@ -34,6 +35,13 @@ export interface UdpLinkOptions {
  */
 const rejoinMs = 60_000;
 
+interface Packet {
+  readonly bytes: Uint8Array;
+  readonly from: string;
+  /** True if it came on a socket of `#listeners`. */
+  readonly isListened: boolean;
+}
+
 export class UdpLink {
   readonly #options: UdpLinkOptions;
   readonly #end: LinkEnd;
@@ -58,6 +66,8 @@ export class UdpLink {
   #watchFault: string | null;
   #fault: string | null = null;
   #closed = false;
+  /** The last packet, until its copy has come. */
+  #last: Packet | null = null;
 
   constructor(options: UdpLinkOptions) {
     this.#options = options;
@@ -96,8 +106,7 @@ export class UdpLink {
   send(bytes: Uint8Array): void {
     // Use the first open sending socket. If none could be opened, for example because another
     // process uses the port, send from a receiving socket instead.
-    const sockets = [...this.#senders, ...this.#listeners];
-    const sender = sockets.find((socket) => socket.isOpen);
+    const sender = this.#senders.find(isOpen) ?? this.#listeners.find(isOpen);
     if (sender === undefined) return;
     this.#end.sendTo.forEach((endpoint, index) => {
       sender.send(bytes, this.#scoped(endpoint), (errorCode) => this.#sent(index, errorCode));
@@ -106,7 +115,7 @@ export class UdpLink {
     if (port === undefined) return;
     for (const address of this.#peers.values()) {
       // An error is ignored here, because the other node may be down.
-      sender.send(bytes, {address, port}, () => undefined);
+      sender.send(bytes, {address, port});
     }
   }
 
@@ -138,7 +147,7 @@ export class UdpLink {
       group: isGroup ? endpoint.address : null,
       multicast: isGroup ? link : null,
       via: () => this.#via(),
-      onPacket: (bytes, from) => this.#receive(bytes, from),
+      onPacket: (bytes, from) => this.#receive({bytes, from, isListened: true}),
       onFault: (fault) => {
         this.#listenFaults[index] = fault;
         this.#tellFault();
@@ -154,7 +163,7 @@ export class UdpLink {
       group: null,
       multicast: this.#options.link,
       via: () => this.#via(),
-      onPacket: (bytes, from) => this.#receive(bytes, from),
+      onPacket: (bytes, from) => this.#receive({bytes, from, isListened: false}),
       // The link works without the copies, so a fault of this socket is none of the link.
       onFault: () => undefined,
     });
@@ -174,8 +183,10 @@ export class UdpLink {
     return [...new Set(this.#end.listen.map((endpoint) => endpoint.port))];
   }
 
-  #receive(bytes: Uint8Array, from: string): void {
-    if (!this.#closed) this.#options.onPacket(bytes, from);
+  #receive(packet: Packet): void {
+    const isKnown = this.#last !== null && isCopy(packet, this.#last);
+    this.#last = isKnown ? null : packet;
+    if (!isKnown && !this.#closed) this.#options.onPacket(packet.bytes, packet.from);
   }
 
   #sent(index: number, errorCode: string | null): void {
@@ -236,3 +247,10 @@ export class UdpLink {
     return this.#family === 4 ? '0.0.0.0' : '::';
   }
 }
+
+function isCopy(one: Packet, other: Packet): boolean {
+  if (one.isListened === other.isListened || one.from !== other.from) return false;
+  return Buffer.compare(one.bytes, other.bytes) === 0;
+}
+
+const isOpen = (socket: UdpSocket): boolean => socket.isOpen;

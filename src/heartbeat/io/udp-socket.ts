@@ -73,15 +73,20 @@ export class UdpSocket {
   /**
    * Sends a packet. `done` gets the error code, or null when the system has accepted the packet.
    */
-  send(bytes: Uint8Array, to: Endpoint, done: (errorCode: string | null) => void): void {
+  send(bytes: Uint8Array, to: Endpoint, done?: (errorCode: string | null) => void): void {
     if (this.#socket === null || !this.#open) {
-      done('ENOTCONN');
+      done?.('ENOTCONN');
       return;
     }
     try {
-      this.#socket.send(bytes, to.port, to.address, (error) => done(error && codeOf(error)));
+      this.#socket.send(
+        bytes,
+        to.port,
+        to.address,
+        done && ((error) => done(error && codeOf(error))),
+      );
     } catch (error) {
-      done(codeOf(error));
+      done?.(codeOf(error));
     }
   }
 

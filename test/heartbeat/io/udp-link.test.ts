@@ -189,6 +189,32 @@ describe('a link', () => {
     expect(new Set(one.sizes)).toEqual(new Set([0, frameBytesMax + 1]));
   });
 
+  test('passes on one of a heartbeat and its copy, and all that is no copy', async () => {
+    const [port] = await freePorts(1);
+    const group = '239.192.71.4';
+    const one = open({...multicast(group, port!), loopback: false}, node1);
+    const sender = await bound(0);
+    closers.push(() => sender.close());
+    sender.setMulticastInterface('127.0.0.1');
+    await until('the sockets are open', () => {
+      sender.send('open', port, group);
+      return one.got.length > 0;
+    });
+    const send = async (text: string, to: string): Promise<void> => {
+      const count = one.got.length;
+      sender.send(text, port, to);
+      await until(`${text} arrives`, () => one.got.slice(count).some((got) => got.endsWith(text)));
+    };
+    await send('beat 1', group);
+    sender.send('beat 1', port, '127.0.0.1');
+    await send('beat 2', '127.0.0.1');
+    sender.send('beat 2', port, group);
+    await send('beat 3', group);
+    await send('beat 3', group);
+    await send('beat 4', '127.0.0.1');
+    expect(one.got.join().match(/(?<=beat )\d/g)).toEqual(['1', '2', '3', '3', '4']);
+  });
+
   test('is silent once it is closed', async () => {
     const [port1, port2] = await freePorts(2);
     const config = unicast(port1!, port2!);
