@@ -114,13 +114,14 @@ function standingAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
     standing.set('ping', alarmOf('PING_UNANSWERED', pingText(engine, targets), remedies));
   }
   for (const service of engine.services) {
-    const key = `down/${service.config.name}`;
-    const down = downAlarm(engine, service, engine.alarms.has(key));
-    if (down !== null) standing.set(key, down);
+    const down = downAlarm(engine, service);
+    if (down !== null) standing.set(downKey(service), down);
     addOfService(standing, engine, service);
     addOfRivals(standing, engine, service);
-    for (const alarm of ofResources.flatMap((alarmsOf) => alarmsOf(engine, service))) {
-      standing.set(`${alarm.code}/${service.config.name}`, alarm);
+    for (const alarmsOf of ofResources) {
+      for (const alarm of alarmsOf(engine, service)) {
+        standing.set(`${alarm.code}/${service.config.name}`, alarm);
+      }
     }
     const older = olderAlarm(engine, service);
     if (older !== null) standing.set(`${older.code}/${service.config.name}`, older);
@@ -352,12 +353,10 @@ const patienceDeads = 6;
 
 /**
  * Returns the alarm if the service should run but is down. Must be called at every heartbeat,
- * because it also keeps track of how long the service has been down. `known` is true if the alarm
- * has already been raised.
+ * because it also keeps track of how long the service has been down.
  */
-function downAlarm(engine: Engine, service: ServiceRuntime, known: boolean): Alarm | null {
-  const states = [service.state, ...statesElsewhere(engine, service)];
-  if (!isMeant(engine, service) || states.some((state) => runs(state))) {
+function downAlarm(engine: Engine, service: ServiceRuntime): Alarm | null {
+  if (runs(service.state) || !isMeant(engine, service) || isElsewhere(engine, service, runs)) {
     service.downSinceMs = null;
     return null;
   }
@@ -365,12 +364,15 @@ function downAlarm(engine: Engine, service: ServiceRuntime, known: boolean): Ala
   const isOld = engine.nowMs - service.downSinceMs >= patienceDeads * engine.config.timing.deadMs;
   // While the service is being started, no new alarm begins. An alarm that already exists
   // continues.
-  if (!isOld || (!known && states.includes('STARTING'))) return null;
+  const starts = isStarting(service.state) || isElsewhere(engine, service, isStarting);
+  if (!isOld || (starts && !engine.alarms.has(downKey(service)))) return null;
   const {name} = service.config;
   const {detail} = whyDown(service);
   const text = `${name} is not running on any reachable node: ${detail}`;
   return {...alarmOf('DOWN', text, [`ha explain ${name}`]), service: name};
 }
+
+const downKey = ({config}: ServiceRuntime): string => `down/${config.name}`;
 
 /** Why the service does not start. */
 function whyDown(service: ServiceRuntime): Cause {
@@ -398,9 +400,15 @@ function runs(state: ServiceState): boolean {
   return state !== 'STARTING' && (activeStates.includes(state) || state === 'UNKNOWN');
 }
 
-function statesElsewhere({peers}: Engine, service: ServiceRuntime): readonly ServiceState[] {
-  return service.config.nodes.flatMap((node) => {
+const isStarting = (state: ServiceState): boolean => state === 'STARTING';
+
+function isElsewhere(
+  {peers}: Engine,
+  service: ServiceRuntime,
+  isSo: (state: ServiceState) => boolean,
+): boolean {
+  return service.config.nodes.some((node) => {
     const peer = peers.get(node);
-    return peer !== undefined && isAlive(peer) ? [claimOf(service, peer)?.state ?? 'UNKNOWN'] : [];
+    return peer !== undefined && isAlive(peer) && isSo(claimOf(service, peer)?.state ?? 'UNKNOWN');
   });
 }
