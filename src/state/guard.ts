@@ -42,6 +42,8 @@ export interface GuardRuntime {
   stamp: number;
   /** When the last regular heartbeat was sent, which may be later than it was due. */
   beatMs: number;
+  /** False while a renewal can change no term: none depends on it, and there was no news. */
+  followsRights: boolean;
   /** Set while this node is frozen or leaves with `--keep`: when its heartbeats began to say so. */
   told: {readonly isKeep: boolean; readonly sequence: number; readonly atMs: number} | null;
   /** When the daemon wanted to exit, and began to wait for the release of its services. */
@@ -68,6 +70,7 @@ export function createGuard(): GuardRuntime {
     isStale: true,
     stamp: 0,
     beatMs: -Infinity,
+    followsRights: false,
     told: null,
     leavesMs: null,
     last: null,

@@ -275,6 +275,7 @@ export function markDirty(engine: Engine, service: ServiceRuntime): void {
 }
 
 export function markAllDirty(engine: Engine): void {
+  engine.guard.followsRights = true;
   for (const service of engine.services) markDirty(engine, service);
 }
 

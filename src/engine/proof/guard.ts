@@ -64,33 +64,35 @@ export function willSuspend(engine: Engine, service: ServiceRuntime): boolean {
 }
 
 /**
- * Gives the guard its order: about all services at each beat and when a lease was renewed, else
- * about those that have changed. Called once per turn, before the heartbeats are sent.
+ * Gives the guard its order: about all services at each beat and when a right that counts was
+ * renewed, else about those that have changed. Called once per turn, before heartbeats are sent.
  */
 export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void {
   const {guard, nowMs} = engine;
   if (beat) guard.beatMs = nowMs;
   if (guard.state === 'off') return;
   const {beatMs, stallMs} = engine.config.timing;
-  const proven = new Rights(engine, 'proven');
-  const isRenewed = Math.abs(proven.stamp - guard.stamp) >= beatMs / 2;
+  let proven = guard.followsRights ? new Rights(engine, 'proven') : null;
+  const isRenewed = proven !== null && Math.abs(proven.stamp - guard.stamp) >= beatMs / 2;
   const alone = guard.state === 'holding' && isAlone(engine);
   if (alone !== guard.isAlone) guard.isStale = true;
   guard.isAlone = alone;
   const isAll = beat || isRenewed || guard.isStale || engine.leaving === 'keeping';
   if (!isAll && guard.changed.size === 0) return;
+  proven ??= new Rights(engine, 'proven');
   const rights = {presumed: reading.rights, proven};
+  if (isAll) guard.followsRights = false;
   noteTold(engine);
   const changed = () => [...guard.changed].flatMap((name) => engine.byName.get(name) ?? []);
-  const terms = new Map<string, Term & {readonly services: ServiceName[]}>();
+  const terms: (Term & {readonly services: ServiceName[]})[] = [];
   const released: ServiceName[] = [];
   for (const service of isAll ? engine.services : changed()) {
     const term = tend(engine, service, rights);
     if (term === null) released.push(service.config.name);
     else {
-      const key = JSON.stringify(term);
-      if (!terms.has(key)) terms.set(key, {services: [], ...term});
-      terms.get(key)!.services.push(service.config.name);
+      const same = terms.findLast((one) => termFields.every((key) => one[key] === term[key]));
+      if (same === undefined) terms.push({services: [service.config.name], ...term});
+      else same.services.push(service.config.name);
     }
   }
   if (isAll) forgetRemoved(engine);
@@ -106,13 +108,24 @@ export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void
       atMs: nowMs,
       quietMs: beatMs + stallMs,
       mayReset: noResetWhy(engine) === null,
-      terms: [...terms.values()],
+      terms,
       released: isAll ? 'others' : released,
       ...watched,
       ...resumed,
     },
   });
 }
+
+const termFields = Object.keys({
+  stopMs: true,
+  endMs: true,
+  scope: true,
+  isStopping: true,
+  suspendMs: true,
+  isSuspended: true,
+  isTaken: true,
+} satisfies Record<TermField, true>) as readonly TermField[];
+type TermField = Exclude<keyof Term, 'services'>;
 
 /** Updates what the engine knows of one service. Returns its term, or null if it is not held. */
 function tend(
@@ -132,6 +145,9 @@ function tend(
     service.lease.noteLost(true);
     markDirty(engine, service);
   }
+  // The term of running addresses follows from our beats alone, unless a freeze is on its way.
+  const isPlain = !isBound && service.state === 'STARTED' && guard.told === null;
+  guard.followsRights ||= !isPlain && !isDown(service.state);
   noteUnguarded(engine, service, isBound);
   if (service.lease.suspension?.endedBy === null) return suspendedTerm(engine, service);
   const term = isNeeded(engine, service) ? termOf(engine, service, {rights, isBound}) : null;

@@ -309,6 +309,7 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
     const {state, epoch, owner, handTo, unable} = claim;
     const sinceMs = known?.state === state ? known.sinceMs : engine.nowMs;
     keepClaim(peer, service, {state, epoch, owner, handTo, unable, sinceMs});
+    engine.guard.followsRights = true;
     const isNewEpoch = epoch > service.epoch;
     if (isNewEpoch) {
       cedeOwnership(service, epoch);

@@ -166,6 +166,20 @@ describe('a service of class address', () => {
     expect(termOf(one)!.endMs).toBeLessThan(3_000 + 5_000);
   });
 
+  it('costs one order for each beat, however the beats of the other node fall', () => {
+    const config = clusterConfig({serviceClass: 'address'});
+    const one = new Desk(config, {facts, guard: holding()});
+    one.runUntil(500);
+    const two = new Desk(config, {node: node2, guard: holding(), nowMs: 500});
+    one.probe('up');
+    two.probe('down');
+    run([one, two], 5_000);
+    one.take();
+    run([one, two], 10_000);
+    expect(termOf(one)?.scope).toBe('addresses');
+    expect(one.take().filter((line) => line === 'guard')).toHaveLength(10);
+  });
+
   it('has its addresses held only while another node is there', () => {
     const [one] = pair(clusterConfig({serviceClass: 'address'}));
     expect(termOf(one)?.scope).toBe('addresses');
