@@ -40,6 +40,9 @@ export interface ClusterDraft {
   readonly media: MediaDraft;
   /** The position of `[cluster]`, for findings about the whole cluster. */
   readonly place: Place;
+  readonly cluster: Section<typeof clusterKeys>;
+  /** The ids of the links that do not inherit `dead` from `[cluster]`. */
+  readonly ownDead: ReadonlySet<string>;
 }
 
 /** Reads the parts of the configuration that are needed before the services. */
@@ -107,7 +110,9 @@ export function draftCluster(files: ConfigFiles, report: Report): ClusterDraft {
   const policy = cluster.get('no_quorum');
   const quorum = readQuorum({policy, config: members, place: cluster.placeOf('no_quorum')}, report);
   const config: Omit<ClusterConfig, 'digest'> = {...members, quorum};
-  return {config: {...config, digest: clusterDigest(config)}, media, place: cluster.place};
+  const ownDead = new Set(media.links.flatMap((one) => (one.inheritsDead ? [] : one.config.id)));
+  const digest = clusterDigest(config);
+  return {config: {...config, digest}, media, place: cluster.place, cluster, ownDead};
 }
 
 /**

@@ -7,6 +7,7 @@
 import {heldAddresses} from './service/held-clients.ts';
 import {credentialPaths} from './cluster/arbitrator.ts';
 import {checkHost, checkSecret} from './check/host.ts';
+import {withTriedLimits} from './check/limit-advice.ts';
 import {checkMedia} from './check/media.ts';
 import {checkNames} from './check/names.ts';
 import {checkArrays} from './check/arrays.ts';
@@ -59,7 +60,8 @@ export function parseConfig(files: ConfigFiles): ConfigOutcome {
   const config = {...draft.config, ...folderSumsOf(files), ...aliasesOf(files)};
   // It comes last, so that a flood of these errors can not hide one that refuses the files.
   checkClaims(config, report);
-  return {config: refused ? null : deepFreeze(config), findings: list(), inequalities};
+  const findings = withTriedLimits(files, list());
+  return {config: refused ? null : deepFreeze(config), findings, inequalities};
 }
 
 function aliasesOf({facts: {nodeName, aliases}}: ConfigFiles): Pick<ClusterConfig, 'aliases'> {

@@ -6,6 +6,7 @@
 import {someOf} from '../../base/common/plural.ts';
 import {proofMeanings, proofNeeded, proofRank, type ProofClass} from '../../base/common/proof.ts';
 import type {ClusterDraft} from '../draft.ts';
+import {deadAdvice} from './dead-advice.ts';
 import type {Report} from '../findings/findings.ts';
 import {inequalityCodes, leavesByLease, type Inequality} from '../times/inequalities.ts';
 import {inequalities} from '../times/rules.ts';
@@ -21,7 +22,9 @@ import {traitsOf} from '../../drivers/traits.ts';
  */
 export function checkSafety(draft: ClusterDraft, report: Report): readonly Inequality[] {
   const {config, place} = draft;
-  const list = inequalities({...config, place});
+  const list = inequalities({...config, place}).map((one) =>
+    !one.holds && ['I1', 'I13'].includes(one.id) ? {...one, remedy: deadAdvice(draft)} : one,
+  );
   for (const inequality of list) {
     const code = inequalityCodes[inequality.id];
     if (inequality.holds || code === undefined) continue;

@@ -7,6 +7,8 @@ import type {Place} from '../findings/place.ts';
 import type {DiskConfig, LinkConfig} from '../types.ts';
 
 export interface LinkDraft {
+  /** True if its dead time is that of `[cluster]`. */
+  readonly inheritsDead?: boolean;
   readonly config: LinkConfig;
   /** For each node, the line that defines its address or the multicast group. */
   readonly places: ReadonlyMap<NodeName, Place>;

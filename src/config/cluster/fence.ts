@@ -183,7 +183,12 @@ export function tellShort(
   const {agent, timeoutMs, neededMs, place} = found;
   const needed = formatDuration(neededMs);
   const message = `${formatDuration(timeoutMs)} is too short: ${agent} might need ${needed}`;
-  report('HA_CONF_FENCE_TIMEOUT', place, `timeout ${message}`, `Write timeout = ${needed}.`);
+  const {maxMs} = fenceKeys.timeout;
+  const hint =
+    neededMs <= maxMs
+      ? `Write timeout = ${needed}.`
+      : `Shorten the times of the agent. The longest timeout is ${formatDuration(maxMs)}.`;
+  report('HA_CONF_FENCE_TIMEOUT', place, `timeout ${message}`, hint);
 }
 
 function methodOf(

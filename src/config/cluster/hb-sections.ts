@@ -122,6 +122,7 @@ function multicastLink(section: IniSection, number: number, options: HbOptions):
   const onLoopback = [...ends.values()].every((end) => isLoopback(end.iface));
   return {
     places: everyNode(options, () => values.placeOf('group')),
+    inheritsDead: values.get('dead') === null,
     config: {
       id: linkId(section.name),
       kind: 'multicast',
@@ -163,7 +164,8 @@ function unicastLink(
     ends,
     place: values.place,
   };
-  return [{config, places: everyNode(options, (node) => values.placeOf('address', node))}];
+  const places = everyNode(options, (node) => values.placeOf('address', node));
+  return [{config, places, inheritsDead: values.get('dead') === null}];
 }
 
 type Seat = Pick<LinkEnd, 'iface' | 'address'>;

@@ -105,12 +105,16 @@ function latestInterval({timing, deadMs}: PingSource): number {
 function reportSlow(
   place: PingConfig['place'],
   intervalMs: number,
-  {timing, deadMs, report}: PingSource & {readonly report: Report},
+  source: PingSource & {readonly report: Report},
 ): void {
+  const {timing, deadMs, report} = source;
   const neededMs = pingIntervalsKept * intervalMs + timing.beatMs + timing.delayMs;
   const shortestMs = Math.min(timing.deadMs, ...deadMs);
   const message =
     `the ping interval is too long: 3 x interval + beat + delay is ${formatDuration(neededMs)}, ` +
     `but must not exceed the dead time of ${formatDuration(shortestMs)}`;
-  report('HA_CONF_PING_SLOW', place, message);
+  const latestMs = latestInterval(source);
+  const hint =
+    latestMs < intervalMsMin ? undefined : `Write interval = ${formatDuration(latestMs)}.`;
+  report('HA_CONF_PING_SLOW', place, message, hint);
 }

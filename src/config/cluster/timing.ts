@@ -27,7 +27,7 @@ const clockErrorRatio = 0.0005;
  * The default heartbeat interval is chosen so that at least this many heartbeats fit into the
  * shortest dead time. This satisfies the timing rules I1 and I13.
  */
-const beatsPerDead = 5;
+export const beatsPerDead = 5;
 
 type ClusterSection = Section<typeof clusterKeys>;
 
@@ -60,9 +60,12 @@ export function defaultTtlMs(cluster: ClusterSection): number {
  * necessary so that `beatsPerDead` heartbeats fit into the shortest dead time. For example, OpenHA
  * allows a dead time of 2 s, and with that dead time an interval of 1 s would violate rule I1.
  */
-export function readTiming(cluster: ClusterSection, linkDeadMs: readonly number[]): Timing {
+export function readTiming(
+  cluster: ClusterSection,
+  linkDeadMs: readonly number[],
+  deadMs = defaultDeadMs(cluster),
+): Timing {
   const profile = profileOf(cluster);
-  const deadMs = defaultDeadMs(cluster);
   const shortestMs = Math.min(deadMs, ...linkDeadMs);
   const fittingMs = Math.max(clusterKeys.beat.minMs, Math.floor(shortestMs / beatsPerDead));
   const beatMs = cluster.get('beat') ?? Math.min(profile.beatMs, fittingMs);

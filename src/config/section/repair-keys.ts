@@ -113,7 +113,8 @@ export function checkInterval(own: CheckTimes, inherited: CheckTimes, report: Re
     const message =
       `${found} (line ${interval.place.line}) is below check_timeout = ${limit} ` +
       `(line ${timeout.place.line}), so a check could be due before the last one has ended`;
-    const hint = `Write check_interval = ${limit} or more, or a shorter check_timeout.`;
+    const least = formatDuration(Math.max(timeout.ms, intervalMsMin));
+    const hint = `Write check_interval = ${least} or more, or a shorter check_timeout.`;
     report('HA_CONF_BAD_VALUE', place, message, hint);
   } else if (own.interval !== undefined && interval.ms < intervalMsMin) {
     const hint = `Write ${formatDuration(intervalMsMin)} or more, or 0 for no checks.`;

@@ -37,6 +37,9 @@ export interface Row {
   readonly place: Place;
 }
 
+/** Where a rule is broken, check/dead-advice.ts finds the values. */
+const deadRemedy = 'Write a longer "dead" or a shorter "beat".';
+
 /**
  * Rule I1: the dead time of a link must outlast three lost heartbeats and a stall of the daemon.
  */
@@ -47,7 +50,7 @@ export function deadRows({links, timing}: TimedConfig): readonly Row[] {
     numbers: `${time(leftMs)} >= 3 x ${time(beatMs)} + ${time(delayMs)} + ${time(stallMs)}`,
     leftMs,
     rightMs: beatsTolerated * beatMs + delayMs + stallMs,
-    remedy: deadRemedy(leftMs, timing),
+    remedy: deadRemedy,
     place,
   }));
 }
@@ -64,25 +67,13 @@ export function promiseRows({links, timing}: TimedConfig): readonly Row[] {
     numbers: `${time(leftMs)} >= 3 x ${time(beatMs)} + 2 x ${time(delayMs)} + ${time(stallMs)}`,
     leftMs,
     rightMs: promiseMsMin(timing),
-    remedy: deadRemedy(leftMs, timing),
+    remedy: deadRemedy,
     place,
   }));
 }
 
-function promiseMsMin({beatMs, delayMs, stallMs}: TimedConfig['timing']): number {
+export function promiseMsMin({beatMs, delayMs, stallMs}: TimedConfig['timing']): number {
   return beatsTolerated * beatMs + 2 * delayMs + stallMs;
-}
-
-/**
- * Returns the hint for a dead time that is too short for timing rule I1 or I13. The hint suggests a
- * longer `dead` and, if possible, a shorter `beat` as an alternative. Either value satisfies both
- * rules.
- */
-function deadRemedy(deadMs: number, timing: TimedConfig['timing']): string {
-  const {delayMs, stallMs} = timing;
-  const longestBeatMs = Math.floor((deadMs - 2 * delayMs - stallMs) / beatsTolerated);
-  const lower = longestBeatMs >= 50 ? ` or beat = ${time(longestBeatMs)}` : '';
-  return `Write dead = ${time(promiseMsMin(timing))}${lower}.`;
 }
 
 /**
@@ -107,7 +98,7 @@ export function diskDeadRows({disks}: TimedConfig): readonly Row[] {
 /** I3: a lease must stay valid even if three renewals in a row time out. */
 export function leaseRows({disks}: TimedConfig): readonly Row[] {
   return disks.map(({id: subject, renewMs, ioMs, leaseMs: leftMs, place}) => {
-    const rightMs = renewMs + renewalsTolerated * 2 * ioMs;
+    const rightMs = leaseMsMin({renewMs, ioMs});
     return {
       subject,
       numbers: `${time(leftMs)} >= ${time(renewMs)} + ${2 * renewalsTolerated} x ${time(ioMs)}`,
@@ -117,6 +108,10 @@ export function leaseRows({disks}: TimedConfig): readonly Row[] {
       place,
     };
   });
+}
+
+function leaseMsMin({renewMs, ioMs}: Pick<DiskConfig, 'renewMs' | 'ioMs'>): number {
+  return renewMs + renewalsTolerated * 2 * ioMs;
 }
 
 /**
@@ -129,32 +124,40 @@ export function stopRows(config: TimedConfig): readonly Row[] {
   const slowest = slowestToStop(config);
   if (slowest === null) return [];
   const {service, stopMs} = slowest;
-  return stoppedBy(config).map(({id, ioMs, renewMs, leaseMs}) => ({
+  return stoppedBy(config).map(({id, ioMs, renewMs, leaseMs, enough}) => ({
     subject: `${id} and ${service.name}`,
     numbers: `${time(leaseMs)} - ${time(stopMs)} >= ${time(renewMs)} + 2 x ${time(ioMs)}`,
     leftMs: leaseMs - stopMs,
     rightMs: renewMs + 2 * ioMs,
     remedy:
       'The lease is too short for the stop time of the service. ' +
-      'If no peer is reachable, one slow lease renewal would make ha stop the service. Write ' +
-      `lease = ${time(2 * (renewMs + 2 * ioMs))}.`,
+      'If no peer is reachable, one slow lease renewal would make ha stop the service. ' +
+      `Write ${enough}.`,
     place: service.place,
   }));
 }
 
 /**
  * Returns the timing settings of each disk lease and of the arbiter lease. For the arbiter, `ioMs`
- * is the timeout of a request to etcd.
+ * is the timeout of a request to etcd. `enough` is the setting that satisfies rule I4 if half of the
+ * lease is reserved for the stop.
  */
 function stoppedBy({disks, arbiter}: TimedConfig): readonly {
   readonly id: string;
   readonly ioMs: number;
   readonly renewMs: number;
   readonly leaseMs: number;
+  readonly enough: string;
 }[] {
-  if (arbiter === null) return disks;
+  const onDisks = disks.map((disk) => {
+    const enoughMs = Math.max(2 * (disk.renewMs + 2 * disk.ioMs), leaseMsMin(disk));
+    return {...disk, enough: `lease = ${time(enoughMs)} in [${disk.id}]`};
+  });
+  if (arbiter === null) return onDisks;
   const {id, timeoutMs: ioMs, renewMs, ttlMs: leaseMs} = arbiter;
-  return [...disks, {id, ioMs, renewMs, leaseMs}];
+  // The renewal interval is a quarter of the TTL, and grows with it.
+  const enough = `ttl = ${time(Math.ceil((8 * ioMs) / 1_000) * 1_000)} in [${id}]`;
+  return [...onDisks, {id, ioMs, renewMs, leaseMs, enough}];
 }
 
 function slowestToStop({
@@ -285,15 +288,17 @@ export function fenceRows(config: TimedConfig): readonly Row[] {
   return nodes.map((node) => {
     const leftMs = biasMs(config, node);
     const rightMs = firstShotMs(config, node);
+    const {level, place} = config.fences.find((fence) => fence.node === node)!;
+    const section = `[fence#${node}${level === 1 ? '' : `.${level}`}]`;
     return {
       subject: `fence#${node}`,
       numbers: `${time(leftMs)} >= ${time(rightMs)}`,
       leftMs,
       rightMs,
       remedy:
-        `Two nodes could switch each other off. Write delay = ${time(rightMs)} in ` +
-        `[fence#${node}].`,
-      place: config.fences.find((fence) => fence.node === node)!.place,
+        `Two nodes could switch each other off. Remove the key "delay" from ${section}: ` +
+        `its default is ${time(rightMs)}.`,
+      place,
     };
   });
 }

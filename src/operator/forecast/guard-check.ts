@@ -1,5 +1,7 @@
 /** For `ha check`: how each service is guarded, and where that proves less than usual. */
 
+import {arbitratorKeys} from '../../config/cluster/arbitrator.ts';
+import {diskKeys} from '../../config/keys.ts';
 import type {Report} from '../../config/findings/findings.ts';
 import {holdOf, type Hold, type Way} from '../../config/times/guard-hold.ts';
 import {resetBarrier, sharesMachine} from '../../config/times/guard.ts';
@@ -93,13 +95,16 @@ function checkStop(
     ...leaseKeys(config, 2 * wantedMs),
     ...(stopBudgetMs(service) < wantedMs ? [`stop_timeout = ${time(wantedMs)}`] : []),
   ];
+  const {maxMs} = config.arbiter === null ? diskKeys.lease : arbitratorKeys.ttl;
   report(
     'HA_CONF_GUARD_SLOW_STOP',
     service.place,
     `a stop of ${service.name} took ${time(longestStopMs)} on ${node}, but only ` +
       `${time(reserveMs)} are reserved for it at the end of a lease. The guard then ` +
       lastSteps(holdOf(config, service, node, weak), service),
-    `Make the stop faster, or write ${keys.join(' and ')}. A longer lease delays every takeover.`,
+    2 * wantedMs > maxMs
+      ? 'Make the stop faster. No lease is long enough for it.'
+      : `Make the stop faster, or write ${keys.join(' and ')}. A longer lease delays every takeover.`,
   );
 }
 
