@@ -130,6 +130,21 @@ mode@node3 = off
     expect(worst({'cluster.conf': fast})['exclusive']).toBe(750 + 3_003 + 500 + 200);
   });
 
+  it.each([
+    ['', 5_050 + 1_000, 1_000],
+    ['dead = 1s', 1_050 + 200, 4 * 166],
+    ['dead = 300ms\nbeat = 50ms', 350 + 50, 4 * 50],
+  ])('adds the search for an address, with "%s"', (times, plainMs, searchMs) => {
+    const plain = webService.replace('[app#1]', 'class = address\n[app#1]');
+    const {services, takeovers} = read({
+      'cluster.conf': twoLinks.replace('name = blue', times),
+      'plain.conf': plain,
+      'site.conf': `${plain.split('[app#1]')[0]}[ip#1]\nipname = 192.0.2.10\nipdev = eth0\n`,
+    });
+    expect(services.map(({worstMs}) => worstMs)).toEqual([plainMs, plainMs + searchMs]);
+    expect(takeovers[1]!.worstMs).toBe(plainMs + searchMs);
+  });
+
   it('adds the grace where a third node could be better placed', () => {
     const three = twoLinks
       .replace('nodes = node1 node2', 'nodes = node1 node2 node3')

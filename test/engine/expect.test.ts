@@ -18,8 +18,10 @@ const address = {
 const told = ({effects}: Desk) => effects.splice(0).filter((one) => one.type === 'expect-start');
 
 /** node1 runs the service, and has done so for a while. */
-function pair(service: Partial<ServiceConfig> = {resources: [address]}): readonly [Desk, Desk] {
-  const config = clusterConfig({service});
+function pair(
+  service: Partial<ServiceConfig> = {resources: [address]},
+  config = clusterConfig({service}),
+): readonly [Desk, Desk] {
   const desks = [new Desk(config), new Desk(config, {node: node2})] as const;
   for (const ms of [5_000, 500]) {
     for (const desk of desks) desk.probe('down');
@@ -55,6 +57,22 @@ describe('a start is expected', () => {
     expect(told(two)).toEqual([]);
     two.runUntil(endMs - 700);
     expect(told(two)).toEqual([{type: 'expect-start', service: web, forMs: 2_700}]);
+  });
+
+  it('later with a short dead time, where the search takes half of it', () => {
+    const usual = clusterConfig({service: {resources: [address]}});
+    const [, two] = pair(undefined, {
+      ...usual,
+      timing: {...usual.timing, deadMs: 900, beatMs: 150},
+      links: usual.links.map((link) => ({...link, deadMs: 900})),
+      disks: [],
+    });
+    const endMs = silenceEndsMs(two);
+    told(two);
+    two.runUntil(endMs - 526);
+    expect(told(two)).toEqual([]);
+    two.runUntil(endMs - 525);
+    expect(told(two)).toHaveLength(1);
   });
 
   it('while the proof is awaited, but not for ever', () => {

@@ -5,6 +5,7 @@
 
 import {serviceName, type NodeName} from '../../base/common/ids.ts';
 import {proofNeeded as needs, proofRank, type ProofClass} from '../../base/common/proof.ts';
+import {searchMsMax} from './address-search.ts';
 import {fenceMsMax, turnSpan} from './fence-time.ts';
 import {markEveryMs, watchedWaitMs} from './inequalities.ts';
 import type {ArbiterConfig, ClusterConfig, DiskConfig, ServiceClass} from '../types.ts';
@@ -44,7 +45,8 @@ export interface Takeover {
   /** True if the takeover is automatic, without an operator. */
   readonly possible: boolean;
   /**
-   * The longest time from the death of the node to the start command. Null if there is no takeover.
+   * The longest time from the death of the node until its resources may start. Null if there is no
+   * takeover.
    */
   readonly worstMs: number | null;
   readonly parts: readonly TakeoverPart[];
@@ -81,6 +83,8 @@ export interface Among {
   readonly means?: Means;
   /** True if the service may outlive its lease. Only a watchdog then makes the lease a proof. */
   readonly unguarded?: boolean;
+  /** True if the service has an address, for which the node searches before it adds it. */
+  readonly searches?: boolean;
 }
 
 interface Question extends Required<Among> {
@@ -144,7 +148,8 @@ export function gradeOf(config: ClusterConfig, among: Among = {}): Grade {
 
 function questionOf(config: ClusterConfig, among: Among): Question {
   const {nodes = config.nodes, weak = new Set(), means = allMeans} = among;
-  return {config, nodes, weak, means, unguarded: among.unguarded === true};
+  const {unguarded = false, searches = false} = among;
+  return {config, nodes, weak, means, unguarded, searches};
 }
 
 /** The sources for which the judge finds a proof, the weakest first. Silence is always one. */
@@ -326,7 +331,11 @@ function partsOf(question: Question, source: ProofSource): readonly TakeoverPart
       ? []
       : [{what: 'give a preferred node time to start first', durationMs: timing.graceMs}];
   const turns = {what: 'decide, and save the decision to disk', durationMs: timing.stallMs};
-  return [...longest, ...grace, turns];
+  const search = {
+    what: 'search for another host with the address',
+    durationMs: searchMsMax(config),
+  };
+  return [...longest, ...grace, turns, ...(question.searches ? [search] : [])];
 }
 
 function sumOf(parts: readonly TakeoverPart[]): number {

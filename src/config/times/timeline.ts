@@ -4,6 +4,7 @@
  */
 
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import {hasAddress} from './address-search.ts';
 import {isUnguarded} from './guard-hold.ts';
 import type {Inequality} from './inequalities.ts';
 import {absentRules, inequalities, type AbsentRule} from './rules.ts';
@@ -44,7 +45,7 @@ function gradeService(
     service: service.name,
     nodes,
     grade: gradeOf(config, among),
-    ...takeoverOf(config, service.serviceClass, among),
+    ...takeoverOf(config, service.serviceClass, {...among, searches: hasAddress(service)}),
   };
 }
 
@@ -54,11 +55,12 @@ function gradeService(
  */
 export function timeline(config: ClusterConfig, weak: ReadonlySet<NodeName> = new Set()): Timeline {
   const timed = {...config, place: {file: 'cluster.conf', line: 0}};
+  const searches = config.services.some(hasAddress);
   return {
     grade: gradeOf(config, {weak}),
     services: config.services.map((service) => gradeService(config, service, weak)),
     inequalities: inequalities(timed),
     absent: absentRules(timed),
-    takeovers: serviceClasses.map((entry) => takeoverOf(config, entry, {weak})),
+    takeovers: serviceClasses.map((entry) => takeoverOf(config, entry, {weak, searches})),
   };
 }

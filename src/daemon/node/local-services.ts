@@ -5,6 +5,7 @@
 
 import type {PeerClient} from '../../operator/control/io/peer-client.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
+import {searchTimes} from '../../config/times/address-search.ts';
 import {apart} from '../../base/host/faults.ts';
 import {createRegistry, type DriverRegistry} from '../../drivers/registry.ts';
 import type {Effect, Engine, Input} from '../../engine/index.ts';
@@ -81,6 +82,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     node,
     environment,
     actions,
+    searchTimes: () => searchTimes(config()),
     findArray: (name) => config().arrays.find((one) => one.name === name) ?? null,
     hostIds: () => copies().hostIds().others,
     folders: () => copies().data(),

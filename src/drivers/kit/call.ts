@@ -7,6 +7,7 @@
 import {hideInOutput} from '../../base/common/secret-names.ts';
 import type {ArrayConfig} from '../array/config/array.ts';
 import type {RsyncResource} from '../copy/rsync/type.ts';
+import type {SearchTimes} from '../../config/times/address-search.ts';
 import type {ResourceConfig} from '../../config/types.ts';
 import type {DriverContext, StepOutcome} from '../../failover/types.ts';
 import type {StorageIds} from '../../base/common/disk-source.ts';
@@ -77,6 +78,8 @@ export interface DriverHost {
   readonly dataOn?: (node: NodeName, service: ServiceName, rid: ResourceId) => Promise<unknown>;
   /** Repeats the announcements of addresses. If absent, each start sends only its own series. */
   readonly announcer?: Announcer;
+  /** How long to search for another host with an address. Default: the longest times. */
+  readonly searchTimes?: () => SearchTimes;
   /** Asks another node for its hardware addresses. Null if it does not answer. */
   readonly hardwareOn?: (node: NodeName) => Promise<readonly string[] | null>;
   /** Called when the text that describes a resource has changed. */

@@ -3,25 +3,32 @@
  * hosts runs during a wait that is due anyway. This permits nothing and delays nothing.
  */
 
-import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
+import {hasAddress, probeCount, searchTimes} from '../../config/times/address-search.ts';
+import type {ClusterConfig} from '../../config/types.ts';
 import type {Expectation} from '../../failover/types.ts';
 import {handedBy} from '../../ownership/epoch.ts';
 import {claimsToRun} from '../../state/claims.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {isPlainAddress} from '../../drivers/traits.ts';
 
-/** The search begins so long before the dead time ends. It takes 600 ms. */
-const leadMs = 700;
-/** But it only begins when a heartbeat is missing: after so many beats. */
+/** The search only begins when a heartbeat is missing: after so many beats. */
 const lateBeats = 1.2;
 /** A start that has not come so long after the dead time or the daemon's start is not expected. */
 const patienceMs = 60_000;
 
 /** An expectation is repeated at each beat, and outlasts one that is late. */
-export function expectedMs({timing}: ClusterConfig): number {
-  return 2 * timing.beatMs + leadMs;
+export function expectedMs(config: ClusterConfig): number {
+  return 2 * config.timing.beatMs + leadMs(config);
+}
+
+const leads = new WeakMap<ClusterConfig, number>();
+
+/** The search begins so long before the dead time ends. */
+function leadMs(config: ClusterConfig): number {
+  if (!leads.has(config))
+    leads.set(config, Math.ceil((probeCount + 0.5) * searchTimes(config).gapMs));
+  return leads.get(config)!;
 }
 
 export function tendExpectation(engine: Engine, service: ServiceRuntime): void {
@@ -62,17 +69,13 @@ function expectationOf(engine: Engine, service: ServiceRuntime): Omit<Expectatio
   return nowMs >= sinceMs && nowMs < sinceMs + patienceMs ? {} : null;
 }
 
-function overdueMs({peerView}: Engine, {name}: PeerRuntime): number {
+function overdueMs({peerView, config}: Engine, {name}: PeerRuntime): number {
   let atMs = -Infinity;
   for (const track of peerView.tracksOf(name)) {
-    atMs = Math.max(atMs, track.lastMs + track.medium.deadMs - leadMs);
+    atMs = Math.max(atMs, track.lastMs + track.medium.deadMs - leadMs(config));
     atMs = Math.max(atMs, track.freshUntilMs(lateBeats));
   }
   return atMs;
-}
-
-function hasAddress({resources}: ServiceConfig): boolean {
-  return resources.some(isPlainAddress);
 }
 
 const known = new WeakMap<ClusterConfig, boolean>();

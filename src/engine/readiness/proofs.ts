@@ -3,6 +3,7 @@
  * now. Readiness and "takeover possible" both come from here. No verdict does.
  */
 
+import {hasAddress} from '../../config/times/address-search.ts';
 import {proofNeeded, proofRank} from '../../judge/types.ts';
 import {resetBarrier} from '../../config/times/guard.ts';
 import {isAcross} from '../../config/times/sites.ts';
@@ -52,16 +53,18 @@ interface Circumstances {
 /** The takeover of a service with these means. Null if there is none. */
 export function takeoverWith(
   {config}: Engine,
-  {serviceClass, nodes}: ServiceConfig,
+  service: ServiceConfig,
   {means, unguarded, unwatched = false}: Circumstances,
 ): Takeover | null {
+  const {serviceClass, nodes} = service;
+  const searches = hasAddress(service);
   // A lease might be a proof for an address too, but this node could not serve it.
   if (proofNeeded[serviceClass] === 'P1' && !means.isConnected) return null;
   const known = forecasts.get(config) ?? new Map<string, Takeover>();
-  const key = `${serviceClass} ${unguarded} ${unwatched} ${keyOf(means)} ${nodes.join(' ')}`;
+  const key = [serviceClass, unguarded, unwatched, searches, keyOf(means), ...nodes].join(' ');
   if (!known.has(key)) {
     const weak = new Set(unwatched ? nodes : []);
-    known.set(key, takeoverOf(config, serviceClass, {nodes, means, unguarded, weak}));
+    known.set(key, takeoverOf(config, serviceClass, {nodes, means, unguarded, weak, searches}));
     forecasts.set(config, known);
   }
   const takeover = known.get(key)!;

@@ -5,6 +5,7 @@
  * verdict can change.
  */
 
+import {hasAddress, searchMsMax} from '../../config/times/address-search.ts';
 import {judge} from '../../judge/judge.ts';
 import type {Verdict} from '../../judge/types.ts';
 import {shotOf} from './fencing.ts';
@@ -63,15 +64,17 @@ function spanOf({config}: Ground, fromMs: number, untilMs: number): Span & {unti
 
 /**
  * Returns the earliest and the latest time at which the contender begins to start the service, or
- * null if it does not take over. The latest time includes two delays after the verdict. First the
+ * null if it does not take over. The latest time includes the delays after the verdict. First the
  * verdict is written to the journal. Then, if the service has more than two nodes, the contender
- * waits for the acknowledgements of the other living nodes.
+ * waits for the acknowledgements of the other living nodes. Last, it searches for other hosts with
+ * an address of the service.
  */
 function startOf(ground: Ground, early: Look, late: Look): Span | null {
   if (late.verdict.decision !== 'take') return null;
   const {timing} = ground.config;
   const graceMs = mainNodes(ground.service).length > 2 ? timing.graceMs : 0;
-  return spanOf(ground, early.atMs, late.atMs + timing.stallMs + graceMs);
+  const searchMs = hasAddress(ground.service) ? searchMsMax(ground.config) : 0;
+  return spanOf(ground, early.atMs, late.atMs + timing.stallMs + graceMs + searchMs);
 }
 
 function silenceOf(ground: Ground, phase: Phase): Silence {

@@ -56,6 +56,24 @@ describe.runIf(canUnshare).concurrent('the early search', {timeout: 120_000}, ()
     });
   });
 
+  test.for([
+    ['10.9.0.5', 16],
+    ['fd09::5', 64],
+    ['fd77::5', 128],
+  ] as const)('for %s goes on until a host that has answered is gone', async ([name, prefix]) => {
+    const seen = await inOwnNetwork(`${beginning(name, prefix)}
+      monitor.expect(resource, {forMs: 100000});
+      await until(isFree);
+      return until(async () => {
+        change('owner', 'add');
+        await until(async () => !(await isFree()));
+        const again = await isFree();
+        change('owner', 'del');
+        return (await isFree()) && {again};
+      });`);
+    expect(seen).toEqual({again: false});
+  });
+
   test('spares a start its own search, and proves nothing without carrier', async () => {
     const seen = await inOwnNetwork(`${beginning('fd09::5', 64)}
       const driver = createIpDriver({node: 'node1'});

@@ -6,7 +6,7 @@ import {Tally} from '../../../src/drivers/ip/address/monitor.ts';
 const nobody = (): boolean => false;
 
 function askedAt(...timesMs: readonly number[]): Tally {
-  const tally = new Tally();
+  const tally = new Tally(200);
   for (const atMs of timesMs) tally.asked(atMs);
   return tally;
 }
@@ -38,6 +38,31 @@ describe('an early search', () => {
       {hardware: 'aa'},
       'free',
     ]);
+  });
+
+  it('with short gaps takes three of them, and outlasts a pause of several', () => {
+    const tally = new Tally(50);
+    for (const atMs of [0, 50, 100]) tally.asked(atMs);
+    const found = [149, 150, 400, 501].map((nowMs) => tally.finding(nowMs, nobody));
+    expect(found).toEqual(['early', 'free', 'free', 'unknown']);
+  });
+
+  it('does not take a pause after an answer for a search', () => {
+    const tally = new Tally(50);
+    for (const atMs of [0, 50, 100]) tally.asked(atMs);
+    tally.hear('aa', 101);
+    for (const atMs of [400, 450]) tally.asked(atMs);
+    expect(tally.finding(500, nobody)).toBe('early');
+    tally.asked(500);
+    expect(tally.finding(550, nobody)).toBe('free');
+  });
+
+  it('waits whether a host that has answered before the start answers again', () => {
+    const tally = askedAt(0, 200, 400);
+    tally.hear('aa', 401);
+    expect(tally.finding(600, nobody, 550)).toBe('early');
+    tally.hear('aa', 601);
+    expect(tally.finding(602, nobody, 550)).toEqual({hardware: 'aa'});
   });
 
   it('excuses one host, and not the other', () => {

@@ -16,7 +16,8 @@ import {arpProbe, arpQuestion, claimant, type Bytes} from '../../kit/network/nei
 import {neighboursOn} from '../../kit/network/neighbours.ts';
 import type {LinkSocket} from '../../../base/os/parts/sockets.ts';
 import {Deadline} from '../../../base/os/deadline.ts';
-import {probeCount, probeGapMs, whoAnswers} from './questions.ts';
+import {probeCount, type SearchTimes} from '../../../config/times/address-search.ts';
+import {whoAnswers} from './questions.ts';
 
 export interface ConflictQuestion {
   readonly address: IpAddress;
@@ -32,6 +33,7 @@ export interface ConflictQuestion {
    * another node that is adding the address at that moment.
    */
   readonly isLook: boolean;
+  readonly times: SearchTimes;
   readonly signal: AbortSignal;
   readonly log: (line: string) => void;
 }
@@ -93,7 +95,7 @@ async function settle(
  * no request could be sent, or only a proxy has replied.
  */
 async function askByArp(question: ConflictQuestion): Promise<Conflict | undefined> {
-  const {address, on, signal, log} = question;
+  const {address, on, times, signal, log} = question;
   const there = neighboursOn(on);
   if (address.family !== 4 || typeof there === 'string') return undefined;
   const {index, own, everybody} = there;
@@ -113,7 +115,7 @@ async function askByArp(question: ConflictQuestion): Promise<Conflict | undefine
       const fault = socket.send(packet);
       if (fault === null) sent += 1;
       else log(`arp probe not sent on ${on.name}: ${fault}`);
-      const claimed = await listen(socket, {own, address, signal});
+      const claimed = await listen(socket, {own, address, signal}, times.gapMs);
       if (claimed !== null) return await weigh(claimed, question);
     }
     // Nobody answered. This means that the address is free (null) only if at least one ARP request
@@ -156,13 +158,13 @@ interface Wanted {
 }
 
 /**
- * Waits for an answer to one ARP request, for about `probeGapMs` at most. Returns the hardware
+ * Waits for an answer to one ARP request, for `gapMs` at most. Returns the hardware
  * address of a host that claims the IP address, or null if no host does.
  */
-async function listen(socket: LinkSocket, wanted: Wanted): Promise<string | null> {
-  const endMs = performance.now() + probeGapMs;
+async function listen(socket: LinkSocket, wanted: Wanted, gapMs: number): Promise<string | null> {
+  const endMs = performance.now() + gapMs;
   while (performance.now() < endMs && !wanted.signal.aborted) {
-    await sleep(lookMs);
+    await sleep(Math.min(lookMs, Math.max(1, Math.ceil(endMs - performance.now()))));
     const claimed = claimIn(socket, wanted);
     if (claimed !== null) return claimed;
   }
@@ -179,8 +181,10 @@ function claimIn(socket: LinkSocket, {own, address}: Wanted): string | null {
   return null;
 }
 
-async function askByPing({address, signal}: ConflictQuestion): Promise<Conflict> {
+async function askByPing({address, times, signal}: ConflictQuestion): Promise<Conflict> {
   const argv = system.network.pingCommand(address, pingSeconds);
-  const result = await run({argv, deadlineMs: (pingSeconds + 1) * 1_000, signal});
+  // Not every ping takes a fraction of a second, so a shorter wait ends the program.
+  const deadlineMs = times.pingMs < pingSeconds * 1_000 ? times.pingMs : (pingSeconds + 1) * 1_000;
+  const result = await run({argv, deadlineMs, signal});
   return result.kind === 'exited' && result.code === 0 ? 'it answers ping' : null;
 }

@@ -40,7 +40,8 @@ import type {ActContext} from '../../kit/context.ts';
 import type {KnownPlacement, Placement} from '../../../base/os/parts/network.ts';
 import {system} from '../../../base/os/system.ts';
 import {proxyLine} from './conflict.ts';
-import {probeCount, whoAnswers} from './questions.ts';
+import {whoAnswers} from './questions.ts';
+import {probeCount} from '../../../config/times/address-search.ts';
 
 /** Pause between two checks of a tentative IPv6 address, or of an interface that is down, ms. */
 const lookMs = 50;
@@ -96,6 +97,7 @@ class IpDriver {
       addressOf: async ({address, name}) =>
         address ?? this.#names.recall(name, {deadline: Deadline.in(earlyNameMs), signal}),
       hardwareOf: recentReads(async (node) => host.hardwareOn?.(nodeName(node)) ?? null),
+      times: host.searchTimes,
     });
     this.#searches = new Searches((...asked) => this.#addressOf(...asked), this.#monitor);
   }
@@ -156,8 +158,9 @@ class IpDriver {
     if (resource.address === null) await this.#names.take(resource.name, address);
     const {device, label} = resource;
     const isCovered = isCoveredOn(on, {address, prefix}, this.#ofServices);
-    const isAlone =
-      resumes || (await this.#monitor.isFree(resource, address, {...context, waits: false}));
+    // The rest of an early search is shorter than the duplicate address detection of IPv6.
+    const waits = address.family === 6;
+    const isAlone = resumes || (await this.#monitor.isFree(resource, address, {...context, waits}));
     if (this.#prefixes.size < ofServicesMax) this.#prefixes.set(resource.name, prefix);
     const place = {address, prefix, device, label, isCovered, isAlone};
     return this.#add(resource, {on, place}, context);

@@ -3,7 +3,8 @@
  * answer ready. It asks as often as the search of a start does (conflict.ts), and goes on until the
  * address is here or the expectation ends. Whatever it can not prove, the start searches for.
  *
- * Only an address in a network of its interface is watched, because only there silence is a proof.
+ * Silence says nothing about hosts behind a router. So an address outside of the networks of its
+ * interface is only watched for IPv6, where this takes the place of duplicate address detection.
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -12,14 +13,16 @@ import type {Expectation} from '../../../failover/types.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import {sameAddress, type IpAddress} from '../../../base/common/ip-address.ts';
 import {apart, settled} from '../../../base/host/faults.ts';
-import {openQuestions, probeCount, probeGapMs, senderOn, whoAnswers} from './questions.ts';
+import {answerMs, probeCount, slowestSearch} from '../../../config/times/address-search.ts';
+import type {SearchTimes} from '../../../config/times/address-search.ts';
+import {openQuestions, senderOn, whoAnswers} from './questions.ts';
 import type {Questions} from './questions.ts';
 import {findAddress, type Interface} from '../../kit/network/interfaces.ts';
 import {neighboursOn} from '../../kit/network/neighbours.ts';
 import {addressTable} from '../../kit/network/read-interfaces.ts';
 import type {ActContext} from '../../kit/context.ts';
 
-const turnMs = 20;
+const turnsPerGap = 10;
 /** So many questions are sent in a turn. That is enough for `watchesMax` addresses. */
 const questionsMax = 24;
 const watchesMax = 200;
@@ -28,6 +31,7 @@ export interface AddressMonitorPorts {
   addressOf(resource: IpResource): Promise<IpAddress | string>;
   /** The hardware addresses of another node. Null if it does not tell them. */
   hardwareOf(node: NodeName): Promise<readonly string[] | null>;
+  readonly times?: (() => SearchTimes) | undefined;
 }
 
 interface Holder {
@@ -62,6 +66,10 @@ export class AddressMonitor {
     this.#ports = ports;
   }
 
+  times(): SearchTimes {
+    return this.#ports.times?.() ?? slowestSearch;
+  }
+
   expect(resource: IpResource, {forMs, holder: node}: Expectation): void {
     const known = this.#watches.get(resource.name);
     const watch = known?.resource.device === resource.device ? known : this.#begin(resource);
@@ -89,7 +97,7 @@ export class AddressMonitor {
     const endMs = performance.now() + context.deadline.leftMs / 2;
     await holder.told;
     if (holder.hardware === null) return null;
-    const found = await this.#await(watch, excuseOf(holder), {...context, endMs});
+    const found = await this.#await(watch, excuseOf(holder), {...context, sinceMs: 0, endMs});
     if (typeof found === 'string') return null;
     const on = (await addressTable())?.interfaces()?.find(({name}) => name === resource.device);
     if (on === undefined) return found.hardware;
@@ -99,8 +107,8 @@ export class AddressMonitor {
   }
 
   /**
-   * True if the search has proved that a start may add the address now. With `waits`, a search that
-   * has begun may end first.
+   * True if the search has proved that no neighbour has the address. With `waits`, a search that
+   * has begun may end first, and a host that has answered earlier may turn out to be gone.
    */
   async isFree(
     {name, device}: IpResource,
@@ -112,31 +120,38 @@ export class AddressMonitor {
     if (!sameAddress(watch.address, address)) return false;
     const {holder} = watch;
     const excuse = holder !== null && hasLetGo(holder.node, context) ? excuseOf(holder) : never;
-    const endMs = context.waits ? performance.now() + searchMs + probeGapMs : 0;
-    return (await this.#await(watch, excuse, {...context, endMs})) === 'free';
+    this.#read();
+    const sinceMs = performance.now();
+    // Twice as long as it takes, because a late question is still quicker than a new search.
+    const endMs = context.waits ? sinceMs + 2 * answerMs(watch.tally.gapMs) : 0;
+    return (await this.#await(watch, excuse, {...context, sinceMs, endMs})) === 'free';
   }
 
+  /** An answer from before `sinceMs` does not end the wait. */
   async #await(
     watch: Watch,
     excuse: Excuse,
-    {endMs, signal}: {readonly endMs: number; readonly signal: AbortSignal},
+    {sinceMs, endMs, signal}: Record<'sinceMs' | 'endMs', number> & {readonly signal: AbortSignal},
   ): Promise<Finding> {
+    const {tally} = watch;
     for (;;) {
       this.#read();
       const nowMs = performance.now();
-      const found = watch.tally.finding(nowMs, excuse);
+      const found = tally.finding(nowMs, excuse, sinceMs);
       if (found !== 'early' || nowMs >= endMs || signal.aborted) return found;
-      watch.untilMs = Math.max(watch.untilMs, nowMs + probeGapMs);
-      await sleep(Math.min(turnMs, Math.max(1, watch.tally.leftMs(nowMs))));
+      watch.untilMs = Math.max(watch.untilMs, nowMs + pauseMsMax);
+      const [leftMs, turnMs] = [tally.leftMs(nowMs), tally.gapMs / turnsPerGap];
+      await sleep(leftMs > 0 ? Math.min(turnMs, Math.ceil(leftMs)) : turnMs);
     }
   }
 
   #begin(resource: IpResource): Watch | null {
     if (this.#watches.size >= watchesMax) return null;
     const nothing = {address: null, holder: null, socket: null, untilMs: 0, dueMs: 0};
-    const watch: Watch = {resource, tally: new Tally(), ...nothing};
+    const {gapMs} = this.times();
+    const watch: Watch = {resource, tally: new Tally(gapMs), ...nothing};
     this.#watches.set(resource.name, watch);
-    this.#timer ??= setInterval(() => void this.#turn(), turnMs).unref();
+    this.#timer ??= setInterval(() => void this.#turn(), gapMs / turnsPerGap).unref();
     apart('resolving the name of an address', async () => {
       const address = await this.#ports.addressOf(resource);
       if (typeof address === 'string') return watch.tally.doubt();
@@ -166,7 +181,7 @@ export class AddressMonitor {
       .slice(0, questionsMax);
     const interfaces = due.length === 0 ? [] : (kernel?.interfaces() ?? []);
     for (const watch of due) {
-      watch.dueMs = nowMs + probeGapMs - turnMs / 2;
+      watch.dueMs = nowMs + watch.tally.gapMs * (1 - 0.5 / turnsPerGap);
       if (await this.#ask(watch, interfaces)) watch.tally.asked(performance.now());
       else watch.tally.doubt();
     }
@@ -242,55 +257,74 @@ type Finding = 'free' | 'early' | 'unknown' | {readonly hardware: string};
 /** True for an answer that a host gave before it let go of the address. */
 type Excuse = (hardware: string, atMs: number) => boolean;
 
-const searchMs = probeCount * probeGapMs;
 /** After a longer pause between two questions, the earlier ones no longer count. */
-const pauseMsMax = 2 * probeGapMs;
-/** An answer counts until a whole search has followed it. */
-const answerMs = searchMs + probeGapMs;
+const pauseMsMax = 2 * slowestSearch.gapMs;
 const hostsMax = 16;
 
 export class Tally {
-  /** The questions in a row. Null before the first attempt. */
-  #count: number | null = null;
+  readonly gapMs: number;
+  /** When the last questions in a row were asked, at most `probeCount`. Null before any attempt. */
+  #askedMs: readonly number[] | null = null;
+  /** When that row began. */
   #sinceMs = 0;
-  #askedMs = -Infinity;
   /** When each hardware address last answered. */
   readonly #heard = new Map<string, number>();
 
+  constructor(gapMs: number) {
+    this.gapMs = gapMs;
+  }
+
   asked(nowMs: number): void {
-    if (this.#count === null || nowMs - this.#askedMs > pauseMsMax) this.#count = 0;
-    if (this.#count === 0) this.#sinceMs = nowMs;
-    this.#count += 1;
-    this.#askedMs = nowMs;
+    const before = this.#rowAt(nowMs);
+    if (before.length === 0) this.#sinceMs = nowMs;
+    this.#askedMs = [...before, nowMs].slice(-probeCount);
   }
 
   /** Only the questions from now on count. */
   renew(): void {
-    this.#count = null;
+    this.#askedMs = null;
   }
 
   /** A question or an answer may have been lost. */
   doubt(): void {
-    this.#count = 0;
+    this.#askedMs = [];
   }
 
   hear(hardware: string, nowMs: number): void {
-    for (const [one, atMs] of this.#heard) if (nowMs - atMs > answerMs) this.#heard.delete(one);
+    for (const [one, atMs] of this.#heard) if (this.#isOver(atMs, nowMs)) this.#heard.delete(one);
     if (this.#heard.size < hostsMax || this.#heard.has(hardware)) this.#heard.set(hardware, nowMs);
     else this.doubt();
   }
 
-  finding(nowMs: number, isExcused: Excuse): Finding {
-    for (const [hardware, atMs] of this.#heard) {
-      if (nowMs - atMs <= answerMs && !isExcused(hardware, atMs)) return {hardware};
-    }
-    if (this.#count === null) return 'early';
-    if (this.#count === 0 || nowMs - this.#askedMs > pauseMsMax) return 'unknown';
-    return this.#count >= probeCount && this.leftMs(nowMs) <= 0 ? 'free' : 'early';
+  /** An answer from before `sinceMs` names no host, but must still be followed by a search. */
+  finding(nowMs: number, isExcused: Excuse, sinceMs = 0): Finding {
+    const answers = [...this.#heard].filter(
+      ([hardware, atMs]) => !this.#isOver(atMs, nowMs) && !isExcused(hardware, atMs),
+    );
+    const [hardware] =
+      answers.find(([, atMs]) => atMs >= sinceMs && nowMs - atMs <= answerMs(this.gapMs)) ?? [];
+    if (hardware !== undefined) return {hardware};
+    if (this.#askedMs === null) return 'early';
+    const {length} = this.#rowAt(nowMs);
+    if (length === 0) return 'unknown';
+    return length === probeCount && answers.length === 0 && this.leftMs(nowMs) <= 0
+      ? 'free'
+      : 'early';
   }
 
   /** How long the search still needs at least. */
   leftMs(nowMs: number): number {
-    return this.#count === null ? searchMs : this.#sinceMs + searchMs - nowMs;
+    return probeCount * this.gapMs - (this.#askedMs === null ? 0 : nowMs - this.#sinceMs);
+  }
+
+  #rowAt(nowMs: number): readonly number[] {
+    const row = this.#askedMs ?? [];
+    return nowMs - (row.at(-1) ?? nowMs) > pauseMsMax ? [] : row;
+  }
+
+  /** True if a whole search has followed an answer. */
+  #isOver(atMs: number, nowMs: number): boolean {
+    const firstMs = this.#askedMs?.at(-probeCount) ?? -Infinity;
+    return firstMs > atMs && nowMs - atMs > answerMs(this.gapMs);
   }
 }

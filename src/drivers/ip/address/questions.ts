@@ -8,13 +8,13 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import {sameNetwork, type IpAddress} from '../../../base/common/ip-address.ts';
 import type {LinkSocket} from '../../../base/os/parts/sockets.ts';
 import {system} from '../../../base/os/system.ts';
+import {probeCount} from '../../../config/times/address-search.ts';
 import {guessPrefix, type Interface} from '../../kit/network/interfaces.ts';
 import {arpQuestion, claimant, type Bytes} from '../../kit/network/neighbour-packets.ts';
 import {neighboursOn, type Neighbours} from '../../kit/network/neighbours.ts';
 
-/** A search asks so often, and waits so long for the answers to each question. */
-export const probeCount = 3;
-export const probeGapMs = 200;
+/** How long a round waits for its answers. */
+const roundMs = 200;
 /** So many other addresses are asked for. A proxy may leave one of them to a real host. */
 const othersMax = 8;
 /** A proxy of Linux delays its answers by up to 0.8 s. */
@@ -35,10 +35,7 @@ export async function whoAnswers(
   signal: AbortSignal,
 ): Promise<Answerers> {
   const there = neighboursOn(on);
-  const usable = on.addresses.find(
-    (one) => one.state === 'ok' && one.address.family === address.family,
-  );
-  const sender = senderOn(on, address) ?? usable?.address ?? (address.family === 4 ? nobody : null);
+  const sender = senderOn(on, address) ?? (address.family === 4 ? (anyOf(on, 4) ?? nobody) : null);
   const socket = typeof there === 'string' ? null : sender && (await openQuestions(there, sender));
   if (socket === null) return {owners: [], proxies: []};
   const others = othersNear(on, address);
@@ -52,7 +49,7 @@ export async function whoAnswers(
   try {
     for (let round = 1; round <= rounds.most && !signal.aborted; round += 1) {
       for (const bytes of [address.bytes, ...others]) socket.ask({bytes});
-      await sleep(probeGapMs);
+      await sleep(roundMs);
       for (const {bytes, hardware} of socket.read().claims) {
         heard.set(hardware, (heard.get(hardware) ?? new Set<string>()).add(bytes.join()));
       }
@@ -84,12 +81,18 @@ function othersNear(on: Interface, address: IpAddress): readonly Bytes[] {
   return left;
 }
 
-/** A host may ignore a question from outside of its network. */
+/** A host may ignore a question by ARP from outside of its network. Neighbour discovery does not. */
 export function senderOn(on: Interface, address: IpAddress): IpAddress | null {
   const near = on.addresses.find(
     (one) => one.state === 'ok' && sameNetwork(one.address, address, one.prefix),
   );
-  return near?.address ?? null;
+  return near?.address ?? (address.family === 6 ? anyOf(on, 6) : null);
+}
+
+function anyOf({addresses}: Interface, family: IpAddress['family']): IpAddress | null {
+  return (
+    addresses.find((one) => one.state === 'ok' && one.address.family === family)?.address ?? null
+  );
 }
 
 /** A host has an address, or is about to add it. */

@@ -87,8 +87,10 @@ export class Searches {
     context.log(`checking ${address.text} availability`);
     const {signal, log} = context;
     const isNear = guessPrefix(on, address) !== null;
-    const isFree = await this.#monitor.isFree(resource, address, {...context, waits: true});
-    const conflict = isFree ? null : await findConflict({address, on, isNear, isLook, signal, log});
+    const isFree =
+      isNear && (await this.#monitor.isFree(resource, address, {...context, waits: true}));
+    const question = {address, on, isNear, isLook, times: this.#monitor.times(), signal, log};
+    const conflict = isFree ? null : await findConflict(question);
     if (signal.aborted) return plainly('cancelled during the check for an address conflict');
     if (conflict === null || resource.optional) return null;
     const where = `${address.text} is already up on another host: ${conflict}`;
