@@ -11,6 +11,7 @@ import {Daemon} from './daemon.ts';
 import {readVersion} from './requests/daemon-view.ts';
 import type {BothClocks} from './saved-state/facts-format.ts';
 import {formerLines} from './files/former-files.ts';
+import type {Reader} from './files/reader.ts';
 import {LogWriter} from './log/log-writer.ts';
 import {createLog, stepLevel, type Log} from './log/log.ts';
 import {endProcess} from './process/end-process.ts';
@@ -32,7 +33,7 @@ function clocks(): BothClocks {
   return {nowMs: performance.now(), wallMs: Date.now()};
 }
 
-export async function boot(): Promise<void> {
+export async function boot(reader: Reader): Promise<void> {
   // Scripts get this umask unless their resource sets another one. The daemon sets the modes of its
   // own files itself.
   process.umask(0o022);
@@ -52,7 +53,7 @@ export async function boot(): Promise<void> {
   endOnDefects(log);
   if (urgency.takePrecedence())
     log.debug("raised the CPU priority of this daemon's scheduler autogroup");
-  const prepared = await prepare(options, clocks);
+  const prepared = await prepare(options, clocks, reader);
   if (!prepared.ok) {
     fail(prepared.error);
     return;

@@ -9,7 +9,7 @@ import {hurryProcess, takeTopPriority} from './niceness.ts';
 import {platform} from './platform.ts';
 
 interface Urgency {
-  /** `load` must start no program. */
+  /** A program that `load` starts inherits the priority. */
   hurryDaemon<Loaded>(load: () => Promise<Loaded>): Promise<Loaded>;
   /** True if the daemon's session now gets more of the CPU than others. */
   takePrecedence(): boolean;

@@ -32,6 +32,14 @@ export interface ReaderOptions {
   /** Compared with the services of this node. Default: the same. */
   readonly priority?: 'urgent' | 'background';
   readonly signal?: AbortSignal;
+  /** A child that was started earlier, with its own `before` and `priority`. */
+  readonly started?: Reader | undefined;
+}
+
+/** A child that loads its code, and then waits to be told what to read. */
+export interface Reader extends Pick<Helper, 'tell' | 'kill'> {
+  /** The reading, or why there is none. */
+  readonly answer: Promise<Reading | string>;
 }
 
 /** The child limits each of its reads. This limit is for a child that hangs all the same. */
@@ -40,31 +48,36 @@ const answerMsMax = 120_000;
 const flags = ['--max-old-space-size=768', '--disable-sigusr1'];
 const threads = '16';
 
-/** Never rejects. An error says that the child gave no answer, and nothing about the files. */
-export async function readInChild(
-  source: Source,
-  {before, priority, signal}: ReaderOptions = {},
-): Promise<Result<Reading, StartFailure>> {
-  const answer = Promise.withResolvers<Reading | string>();
+export function startReader({before, priority}: ReaderOptions): Reader {
+  const {promise: answer, resolve} = Promise.withResolvers<Reading | string>();
   const cache = getCompileCacheDir();
-  let child: Helper | undefined;
   try {
-    child = startHelper({
+    const child = startHelper({
       script: programUrl(new URL('./reader-process.js', import.meta.url)),
       flags,
       argument: priority ?? '',
       environment: {UV_THREADPOOL_SIZE: threads, NODE_COMPILE_CACHE: cache && dirname(cache)},
       ...(priority === 'urgent' && {isUrgent: true}),
-      onText: collector(before, answer.resolve),
-      onEnd: answer.resolve,
+      onText: collector(before, resolve),
+      onEnd: resolve,
     });
-    child.tell(`${serialize(source).toString('base64')}\n`);
+    return {...child, answer};
   } catch (error) {
-    answer.resolve(String(error));
+    resolve(String(error));
+    return {tell: () => undefined, kill: () => undefined, answer};
   }
+}
+
+/** Never rejects. An error says that the child gave no answer, and nothing about the files. */
+export async function readInChild(
+  source: Source,
+  options: ReaderOptions = {},
+): Promise<Result<Reading, StartFailure>> {
+  const child = options.started ?? startReader(options);
+  child.tell(`${serialize(source).toString('base64')}\n`);
   const late = `no answer within ${answerMsMax} ms`;
-  const end = await Deadline.in(answerMsMax).race(answer.promise, late, signal);
-  child?.kill();
+  const end = await Deadline.in(answerMsMax).race(child.answer, late, options.signal);
+  child.kill();
   if (typeof end !== 'string') return ok(end);
   const remedy = end.includes('Cannot find module')
     ? upgradeRemedy

@@ -30,6 +30,7 @@ import {useFormer, type StartConf, withAccepted} from '../files/former-files.ts'
 import {lockState, pidFilePath, type InstanceLock} from './instance-lock.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import {readConf, refusedUnread, isRefusal} from '../files/read-conf.ts';
+import type {Reader} from '../files/reader.ts';
 import {failure, type StartFailure} from '../process/start-failure.ts';
 import {loadCode} from '../reload/load-code.ts';
 import {foreignWriter} from '../../base/host/foreign-writer.ts';
@@ -58,6 +59,7 @@ export interface Prepared extends StartConf {
 export async function prepare(
   options: DaemonOptions,
   clocks: () => BothClocks,
+  started?: Reader,
 ): Promise<Result<Prepared, StartFailure>> {
   for (const path of [options.state, options.run]) {
     const claimed = await claimDirectory(path);
@@ -65,7 +67,7 @@ export async function prepare(
   }
   const lock = await lockState(options.state, pidFilePath(options.run));
   if (!lock.ok) return err(failure(exitCodes.failed, lock.error));
-  const conf = await confOfStart(options, clocks().wallMs);
+  const conf = await confOfStart(options, clocks().wallMs, started);
   if (!conf.ok) return conf;
   const bootId = await readBootId({state: options.state, isOwner: true});
   if (!bootId.ok) return err(failure(exitCodes.failed, bootId.error));
@@ -112,10 +114,14 @@ async function readActions(
 async function confOfStart(
   options: DaemonOptions,
   wallMs: number,
+  started: Reader | undefined,
 ): Promise<Result<StartConf, StartFailure>> {
   const fault = await finishSync(options);
-  if (fault !== null) return useFormer(options, refusedUnread(options, fault), wallMs);
-  const conf = await readConf(options, {priority: 'urgent'});
+  if (fault !== null) {
+    started?.kill();
+    return useFormer(options, refusedUnread(options, fault), wallMs);
+  }
+  const conf = await readConf(options, {priority: 'urgent', started});
   if (conf.ok) return ok({...conf.value, former: null});
   return isRefusal(conf.error) ? useFormer(options, conf.error, wallMs) : conf;
 }

@@ -8,7 +8,7 @@ import {plainPlacement} from '../../../src/config/options/placement.ts';
 import {acceptedOf, keepAccepted} from '../../../src/daemon/files/accepted-files.ts';
 import {withAccepted} from '../../../src/daemon/files/former-files.ts';
 import {readConf} from '../../../src/daemon/files/read-conf.ts';
-import {readInChild, type ReaderOptions} from '../../../src/daemon/files/reader.ts';
+import {readInChild, startReader, type ReaderOptions} from '../../../src/daemon/files/reader.ts';
 import {readSource} from '../../../src/daemon/files/reading.ts';
 import type {DaemonOptions} from '../../../src/daemon/process/options.ts';
 import {noNodeFacts} from '../../../src/state/saved-state.ts';
@@ -51,6 +51,14 @@ test('the data is what the parser gives, frozen, also if it is larger than a pip
   expect(Object.isFrozen(reading.config?.services[7]?.resources[0])).toBe(true);
   expect(reading.config?.services[7]?.placement).toBe(plainPlacement);
   expect(Object.isFrozen(reading.config?.timing)).toBe(true);
+});
+
+test('a child that was started early reads what is there when it is asked', async () => {
+  const started = startReader({});
+  childIs('exit 1');
+  site.writeConf('late.conf', service());
+  const {services} = (await read({started})).config!;
+  expect(services.map(({name}) => name)).toContain('late');
 });
 
 test('a service that has not changed stays the same object, and no other does', async () => {

@@ -22,7 +22,7 @@ const neverKilled = -1_000;
 
 /**
  * Gives this process a higher priority while it loads, and keeps its code in memory afterwards.
- * `load` must start no program. A priority that the operator has set stays as it is.
+ * A program that `load` starts inherits it. A priority that the operator has set stays as it is.
  */
 export async function hurryDaemon<Loaded>(load: () => Promise<Loaded>): Promise<Loaded> {
   // The shipped unit begins with this niceness.
