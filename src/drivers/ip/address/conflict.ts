@@ -183,8 +183,17 @@ function claimIn(socket: LinkSocket, {own, address}: Wanted): string | null {
 
 async function askByPing({address, times, signal}: ConflictQuestion): Promise<Conflict> {
   const argv = system.network.pingCommand(address, pingSeconds);
-  // Not every ping takes a fraction of a second, so a shorter wait ends the program.
-  const deadlineMs = times.pingMs < pingSeconds * 1_000 ? times.pingMs : (pingSeconds + 1) * 1_000;
-  const result = await run({argv, deadlineMs, signal});
+  // Not every ping takes a fraction of a second, so a shorter wait ends the program. That wait
+  // counts from its start, which may be late on a busy machine.
+  const enough = new AbortController();
+  const isShort = times.pingMs < pingSeconds * 1_000;
+  // After a stall the timer is due before the exit is read.
+  const end = (): void => void setImmediate(() => enough.abort());
+  const result = await run({
+    argv,
+    deadlineMs: (pingSeconds + 1) * 1_000,
+    signal: AbortSignal.any([signal, enough.signal]),
+    ...(isShort && {onSpawn: () => void setTimeout(end, times.pingMs).unref()}),
+  });
   return result.kind === 'exited' && result.code === 0 ? 'it answers ping' : null;
 }
