@@ -144,9 +144,10 @@ describe('the advised time', () => {
   });
 
   it('leads to accepted files from any times, and is never given twice', () => {
-    const property = fc.property(files(3), ({ping: _, ...start}) => {
+    const property = fc.property(files(3), (start) => {
       const given: string[] = [];
-      let sections: Sections = start;
+      // For a very short dead time no ping interval fits, so none is advised.
+      let sections: Sections = {...start, ping: undefined};
       for (let one; (one = adviceFor(sections).findLast(({isError}) => isError));) {
         expect(given).not.toContain(`${one.about} ${one.hint}`);
         expect(given.length).toBeLessThan(30);
