@@ -74,6 +74,32 @@ describe.runIf(canUnshare).concurrent('the early search', {timeout: 120_000}, ()
     expect(seen).toEqual({again: false});
   });
 
+  test('takes a start beyond its limit on, which then needs no program', async () => {
+    const seen = await inOwnNetwork(`${beginning('10.9.0.5', 16)}
+      sh('printf "#!/bin/sh\\\\ntouch /run/pinged; exit 1" >/run/ping; chmod +x /run/ping');
+      sh('mount --bind /run/ping $(realpath $(command -v ping))');
+      const driver = createIpDriver({node: 'node1'});
+      const expectAll = () => {
+        for (let last = 1; last <= 200; last += 1) {
+          driver.expect(ip('10.9.1.' + last, 16), {forMs: 100000});
+        }
+        driver.expect(resource, {forMs: 100000});
+      };
+      const start = async () => (expectAll(), (await driver.start(...on(resource))).kind);
+      change('stranger', 'add');
+      const hasPinged = () => sh('rm /run/pinged 2>/dev/null && echo yes || true') !== '';
+      const kinds = new Set();
+      await until(async () => (kinds.add(await start()), hasPinged()));
+      change('stranger', 'del');
+      await until(async () => {
+        const isDone = (await start()) === 'done';
+        await driver.stop(...on(resource));
+        return !hasPinged() && isDone;
+      });
+      return [...kinds];`);
+    expect(seen).toEqual(['failed']);
+  });
+
   test('spares a start its own search, and proves nothing without carrier', async () => {
     const seen = await inOwnNetwork(`${beginning('fd09::5', 64)}
       const driver = createIpDriver({node: 'node1'});

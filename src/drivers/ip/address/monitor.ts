@@ -17,7 +17,7 @@ import {answerMs, probeCount, slowestSearch} from '../../../config/times/address
 import type {SearchTimes} from '../../../config/times/address-search.ts';
 import {openQuestions, senderOn, whoAnswers} from './questions.ts';
 import type {Questions} from './questions.ts';
-import {findAddress, type Interface} from '../../kit/network/interfaces.ts';
+import type {Interface} from '../../kit/network/interfaces.ts';
 import {neighboursOn} from '../../kit/network/neighbours.ts';
 import {addressTable} from '../../kit/network/read-interfaces.ts';
 import type {ActContext} from '../../kit/context.ts';
@@ -59,6 +59,8 @@ export class AddressMonitor {
   /** By `ipname`. */
   readonly #watches = new Map<string, Watch>();
   readonly #sockets = new Map<string, Questions>();
+  /** Until then starts are expected whose addresses found no room. */
+  #crowdedMs = 0;
   #turning: Promise<void> | null = null;
   #timer: NodeJS.Timeout | null = null;
 
@@ -72,9 +74,12 @@ export class AddressMonitor {
 
   expect(resource: IpResource, {forMs, holder: node}: Expectation): void {
     const known = this.#watches.get(resource.name);
-    const watch = known?.resource.device === resource.device ? known : this.#begin(resource);
-    if (watch === null) return;
     const untilMs = performance.now() + forMs;
+    if (known === undefined && this.#watches.size >= watchesMax) {
+      this.#crowdedMs = untilMs;
+      return;
+    }
+    const watch = known?.resource.device === resource.device ? known : this.#begin(resource);
     watch.untilMs = Math.max(watch.untilMs, untilMs);
     if (node === undefined) return;
     if (watch.holder?.node !== node || watch.holder.untilMs < performance.now()) {
@@ -84,6 +89,15 @@ export class AddressMonitor {
       watch.holder = holder;
     }
     watch.holder.untilMs = untilMs;
+  }
+
+  /**
+   * A start whose address found no room gets a watch now. Its own search would take as long, and
+   * need a socket and a program. Few services start at a time, so the questions still suffice.
+   */
+  admit(resource: IpResource, address: IpAddress): void {
+    if (performance.now() >= this.#crowdedMs || this.#watches.has(resource.name)) return;
+    this.#begin(resource).address = address;
   }
 
   /**
@@ -145,8 +159,7 @@ export class AddressMonitor {
     }
   }
 
-  #begin(resource: IpResource): Watch | null {
-    if (this.#watches.size >= watchesMax) return null;
+  #begin(resource: IpResource): Watch {
     const nothing = {address: null, holder: null, socket: null, untilMs: 0, dueMs: 0};
     const {gapMs} = this.times();
     const watch: Watch = {resource, tally: new Tally(gapMs), ...nothing};
@@ -190,7 +203,7 @@ export class AddressMonitor {
   /** False if no question has left this host. */
   async #ask(watch: Watch, interfaces: readonly Interface[]): Promise<boolean> {
     const address = watch.address!;
-    if (findAddress(interfaces, address) !== null) {
+    if (((await addressTable())?.find(address) ?? null) !== null) {
       this.#watches.delete(watch.resource.name);
       return false;
     }

@@ -3,9 +3,9 @@
 import type {IpResource} from './type.ts';
 import type {IpAddress} from '../../../base/common/ip-address.ts';
 import {findConflict} from './conflict.ts';
-import {findAddress, guessPrefix, type Interface} from '../../kit/network/interfaces.ts';
+import {guessPrefix, type Interface} from '../../kit/network/interfaces.ts';
 import type {AddressMonitor} from './monitor.ts';
-import {readInterfaces} from '../../kit/network/read-interfaces.ts';
+import {lookUp, readInterfaces} from '../../kit/network/read-interfaces.ts';
 import type {ActContext} from '../../kit/context.ts';
 
 /**
@@ -83,7 +83,10 @@ export class Searches {
     const address = await this.#addressOf(resource, context);
     if (typeof address === 'string') return resource.optional ? null : plainly(address);
     const on = interfaces.find((one) => one.name === resource.device);
-    if (on === undefined || findAddress(interfaces, address) !== null) return null;
+    const held = await lookUp(address);
+    const isHere = held !== null && typeof held !== 'string';
+    if (on === undefined || isHere) return null;
+    if (!isLook) this.#monitor.admit(resource, address);
     context.log(`checking ${address.text} availability`);
     const {signal, log} = context;
     const isNear = guessPrefix(on, address) !== null;
