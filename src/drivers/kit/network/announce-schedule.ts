@@ -101,10 +101,11 @@ export class Schedule<Item> {
     return longest.slice(0, roundMax).map(([, {item}]) => item);
   }
 
-  /** When the next round is due. Infinity if none is. */
-  nextMs(): number {
+  /** When the next round is due, of all addresses or for one. Infinity if none is. */
+  nextMs(key?: string): number {
     let firstMs = Infinity;
-    for (const {dueMs} of this.#slots.values()) firstMs = Math.min(firstMs, dueMs);
+    const slots = key === undefined ? this.#slots.values() : [this.#slots.get(key)!];
+    for (const {dueMs} of slots) firstMs = Math.min(firstMs, dueMs);
     return Math.max(firstMs, this.#roundAtMs + roundMs);
   }
 

@@ -66,7 +66,7 @@ export class Announcer {
     this.#schedule.forget(address.text);
     this.#schedule.keep(address.text, {address, service, device: on.name, fault}, 0);
     this.#schedule.sent(address.text, performance.now());
-    this.#plan();
+    this.#plan(address.text);
     return fault;
   }
 
@@ -77,7 +77,7 @@ export class Announcer {
     // Two services may share an address, of which only one runs.
     if (known !== undefined && this.#ports.mayHold(known.service)) return;
     this.#schedule.keep(address.text, {address, service, device, fault: null}, performance.now());
-    this.#plan();
+    this.#plan(address.text);
   }
 
   /** Call this BEFORE the address is removed. A late announcement would claim it again. */
@@ -109,9 +109,10 @@ export class Announcer {
     this.#plan();
   }
 
-  #plan(): void {
+  /** With `key`, only this address has changed. The timer covers the others. */
+  #plan(key?: string): void {
     if (this.#isClosed || this.#isInRound) return;
-    const atMs = this.#schedule.nextMs();
+    const atMs = this.#schedule.nextMs(key);
     if (atMs >= (this.#timer?.atMs ?? Infinity)) return;
     clearTimeout(this.#timer?.id);
     const round = (): void => apart('announcing addresses', () => this.#round(atMs));
