@@ -4,7 +4,7 @@
  * machines differ. Run it on a machine that has nothing else to do.
  *
  *   npm run bench -- [PART...] [--all] [--json FILE] [--idle SECONDS] [--runs CRASHES]
- *                    [--only keepalived,clients,engine,codec,journal,cli,daemon,starts,probes,
+ *                    [--only keepalived,clients,engine,codec,journal,cli,daemon,starts,
  *                            parallel,cluster,many,proof,guard,arrays,luns,replication,hast,carp,
  *                            reload,growth,soak,web,ready,patroni,hiccups]
  *                    [--commands "status,explain SVC"] [--events switch,last-path]
@@ -39,7 +39,6 @@ import {memoryBench, soakBench} from './memory-bench.ts';
 import {methodOf} from './methods.ts';
 import {parallelBench} from './parallel-bench.ts';
 import {patroniBench} from './patroni/patroni-bench.ts';
-import {probesBench} from './probes-bench.ts';
 import {readyBench} from './ready-bench.ts';
 import {proofBench} from './proof-bench.ts';
 import {reloadBench} from './reload-bench.ts';
@@ -89,7 +88,6 @@ const benches: Readonly<Record<string, Bench>> = {
   ],
   soak: soakBench,
   starts: startsBench,
-  probes: probesBench,
   ready: readyBench,
   parallel: parallelBench,
   cluster: clusterBench,

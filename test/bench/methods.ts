@@ -11,7 +11,6 @@ const fixed: Readonly<Record<string, string>> = {
   journal: 'Appends to a journal in the temporary folder, each with its sync.',
   cli: 'The command and `node -e 0` by turns, beside two idle daemons.',
   starts: 'The runner and the drivers, with scripts that do next to nothing.',
-  probes: 'Processor time of the drivers. Each service has an address and a file system.',
   ready: 'Processor time of the drivers and their programs, for `ip`, `fs` and `app`.',
   many: 'Two nodes in namespaces, class `address`, one shell script for each service.',
   proof: 'Two nodes in namespaces, `profile = fast`, one service.',
