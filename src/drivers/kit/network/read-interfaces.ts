@@ -1,7 +1,7 @@
 /**
  * Finds out which addresses this node has: from the table that the kernel keeps up to date, or else
  * from `ip` or `ifconfig`. Without the table two sources save a program: Node.js lists the
- * addresses of interfaces that are up and have carrier, and Linux lists all IPv6 addresses in /proc.
+ * addresses of interfaces that are up and have carrier, and /proc has those of IPv6.
  */
 
 import {readFile} from 'node:fs/promises';
