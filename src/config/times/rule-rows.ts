@@ -139,8 +139,8 @@ export function stopRows(config: TimedConfig): readonly Row[] {
 
 /**
  * Returns the timing settings of each disk lease and of the arbiter lease. For the arbiter, `ioMs`
- * is the timeout of a request to etcd. `enough` is the setting that satisfies rule I4 if half of the
- * lease is reserved for the stop.
+ * is the timeout of a request to etcd. `enough` is the setting that satisfies rule I4 if half of
+ * the lease is reserved for the stop.
  */
 function stoppedBy({disks, arbiter}: TimedConfig): readonly {
   readonly id: string;

@@ -104,7 +104,8 @@ function checkStop(
       lastSteps(holdOf(config, service, node, weak), service),
     2 * wantedMs > maxMs
       ? 'Make the stop faster. No lease is long enough for it.'
-      : `Make the stop faster, or write ${keys.join(' and ')}. A longer lease delays every takeover.`,
+      : `Make the stop faster, or write ${keys.join(' and ')}. ` +
+          'A longer lease delays every takeover.',
   );
 }
 

@@ -81,7 +81,7 @@ function othersNear(on: Interface, address: IpAddress): readonly Bytes[] {
   return left;
 }
 
-/** A host may ignore a question by ARP from outside of its network. Neighbour discovery does not. */
+/** A host may ignore ARP from outside of its network. It always answers neighbour discovery. */
 export function senderOn(on: Interface, address: IpAddress): IpAddress | null {
   const near = on.addresses.find(
     (one) => one.state === 'ok' && sameNetwork(one.address, address, one.prefix),
