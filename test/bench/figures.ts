@@ -19,18 +19,14 @@ export interface Figure {
   readonly limit?: number;
   readonly counts?: Row['counts'];
   readonly unit: string;
-  /** null: the page from which it was taken did not say. */
-  readonly runs: number | null;
+  readonly runs: number;
 }
 
 /** The figures that one run of a part has measured, and what holds for each of them. */
 export interface Part {
   readonly method: string;
   readonly machine: string;
-  /** null: the page from which it was taken did not say. */
-  readonly date: string | null;
-  /** Only where the figures were copied into the file: from where. The next run removes it. */
-  readonly origin?: string;
+  readonly date: string;
   readonly figures: readonly Figure[];
 }
 

@@ -6,13 +6,14 @@
  *   npm run bench -- [PART...] [--all] [--json FILE] [--idle SECONDS] [--runs CRASHES]
  *                    [--only keepalived,clients,engine,codec,journal,cli,daemon,starts,
  *                            parallel,cluster,many,proof,guard,arrays,luns,replication,hast,carp,
- *                            reload,growth,soak,web,ready,patroni,hiccups]
- *                    [--commands "status,explain SVC"] [--events switch,last-path]
+ *                            reload,growth,soak,web,ready,hiccups]
+ *                    [--commands "status,explain SVC"] [--events timed,switch,last-path]
+ *                    [--products understudy,keepalived,pacemaker,lone,postgresql,patroni]
  *
  * `growth`, `reload`, `soak` and `hiccups` take long and run only if named, or with `--all`.
- * `--commands` selects lines of `growth`, and `--events` those of `hiccups`. If one of their
- * targets is missed, the exit code is 1. With `PUBLISH=1` each part replaces its figures in
- * docs/figures.json.
+ * `--commands` selects lines of `growth`, `--events` and `--products` those of `hiccups`. If one of
+ * their targets is missed, the exit code is 1. With `PUBLISH=1` a whole run of `hiccups` or
+ * `clients` replaces its figures in docs/figures.json.
  */
 
 import {writeFileSync} from 'node:fs';
@@ -38,7 +39,6 @@ import {table, type Row} from './measure.ts';
 import {memoryBench, soakBench} from './memory-bench.ts';
 import {methodOf} from './methods.ts';
 import {parallelBench} from './parallel-bench.ts';
-import {patroniBench} from './patroni/patroni-bench.ts';
 import {readyBench} from './ready-bench.ts';
 import {proofBench} from './proof-bench.ts';
 import {reloadBench} from './reload-bench.ts';
@@ -62,22 +62,21 @@ const {values, positionals} = parseArgs({
     runs: {type: 'string'},
     commands: {type: 'string'},
     events: {type: 'string'},
+    products: {type: 'string'},
   },
 });
 const idleMs = Number(values.idle ?? idleSecondsDefault) * 1_000;
 const runs = Number(values.runs ?? runsDefault);
 
-/** The comparison has much else to do. */
-const idleMsOf = (part: string): number => (part === 'keepalived' ? idleMs / 2 : idleMs);
+const [events, products] = [values.events?.split(',') ?? null, values.products?.split(',') ?? null];
 
 const long: ReadonlySet<string> = new Set(['growth', 'reload', 'soak', 'hiccups']);
 
 type Bench = () => Promise<readonly Row[]> | readonly Row[];
 
 const benches: Readonly<Record<string, Bench>> = {
-  keepalived: () => keepalivedBench(runs, idleMsOf('keepalived')),
+  keepalived: () => keepalivedBench(runs, idleMs / 2),
   clients: () => clientsBench(Math.ceil(runs / 10)),
-  patroni: () => patroniBench(Math.ceil(runs / 6)),
   engine: engineBench,
   codec: codecBench,
   journal: journalBench,
@@ -102,7 +101,7 @@ const benches: Readonly<Record<string, Bench>> = {
   reload: reloadBench,
   web: webBench,
   growth: () => growthBench(values.commands?.split(',') ?? null, idleMs),
-  hiccups: () => hiccupsBench(values.events?.split(',') ?? null),
+  hiccups: () => hiccupsBench({runs: Math.ceil(runs / 6), idleMs, events, products}),
 };
 
 async function withDaemons(
@@ -140,8 +139,9 @@ async function main(): Promise<number> {
     const found = await benches[name]!();
     isMissed ||= long.has(name) && found.some(({met}) => met === false);
     rows.push(...found);
-    if (isPublishing() && found.length > 0)
-      publish(name, await methodOf(name, idleMsOf(name)), found);
+    const isWhole = events === null && products === null;
+    const method = isPublishing() && isWhole ? await methodOf(name, idleMs) : null;
+    if (method !== null) publish(name, method, found);
   }
   console.log(table(rows));
   if (values.json !== undefined) {

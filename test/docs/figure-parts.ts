@@ -1,8 +1,8 @@
 /** The parts of the pages that are made from docs/figures.json. */
 
-import {waiting} from '../bench/address/names.ts';
 import type {Figure, Figures, Part} from '../bench/figures.ts';
-import {figure, upTo} from '../bench/measure.ts';
+import {upTo} from '../bench/measure.ts';
+import {compared, names} from '../bench/products/names.ts';
 
 /** What stands between `<!-- figures: NAME -->` and `<!-- end -->`. */
 export interface MadePart {
@@ -13,8 +13,9 @@ export interface MadePart {
 
 const columnsMax = 100;
 const recipes = 'recipes/';
-/** They have a section of their own. */
-const ownSections = ['keepalived', 'clients', 'patroni', 'hiccups'];
+const unmeasured = 'Not measured yet. `npm run bench -- hiccups` measures it.\n\n';
+const ofServer = [names.understudy, names.keepalived, names.pacemaker];
+const ofDatabase = [names.postgresql, names.patroni];
 
 function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const line = (cells: readonly string[]): string =>
@@ -27,81 +28,101 @@ function paragraph(text: string): string {
   return `${lines.join('\n')}\n\n`;
 }
 
-function sourceOf({machine, date, origin}: Part): string {
-  const measured = `Measured ${date === null ? '' : `on ${date} `}with ${machine}.`;
-  return origin === undefined ? measured : `${measured} Copied from ${origin}.`;
-}
+const sourceOf = ({machine, date}: Part): string => `Measured on ${date} with ${machine}.`;
 
-const valueOf = ({value, limit, unit}: Figure): string => `${upTo(value, limit)} ${unit}`;
+const valueOf = ({value, limit, unit}: Figure): string =>
+  value === null && limit === undefined ? 'failed' : `${upTo(value, limit)} ${unit}`;
 
 function withWorst(one: Figure): string {
   const {worst, limit, runs} = one;
-  if (runs === null || runs === 1) return valueOf(one);
-  const most = worst === undefined ? '' : `worst ${upTo(worst, limit)}, `;
+  if (runs === 1) return valueOf(one);
+  const longest = worst === null && limit === undefined ? 'failed' : upTo(worst ?? null, limit);
+  const most = worst === undefined ? '' : `worst ${longest}, `;
   return `${valueOf(one)} (${most}${runs} runs)`;
 }
 
-function sideBySide(part: Part, cell: (one: Figure) => string): string {
-  const names = [...new Set(part.figures.map(({what}) => what))];
-  const products = [...new Set(['understudy', ...part.figures.map(({at}) => at)])];
-  const rows = names.map((name) => [
-    name,
+/** A row for each thing that one of these products has a figure of. */
+function sideBySide(
+  [corner, ...products]: readonly string[],
+  figures: readonly Figure[],
+  cell: (one: Figure) => string,
+): string {
+  const own = figures.filter(({at}) => products.includes(at));
+  const rows = [...Map.groupBy(own, ({what}) => what)].map(([what, all]) => [
+    what,
     ...products.map((product) => {
-      const found = part.figures.find(({what, at}) => what === name && at === product);
+      const found = all.find(({at}) => at === product);
       return found === undefined ? '-' : cell(found);
     }),
   ]);
-  return table(['median', ...products], rows);
+  return table([corner!, ...products], rows);
 }
 
-/** Each event has two figures: ours, and that of the lone machine. */
-function hiccups({figures}: Part): string {
-  const rows = [...Map.groupBy(figures, ({what}) => what)].map(([what, pair]) => {
-    const ours = pair[0]?.counts ?? {};
-    const both = (name: string): string => pair.map(({counts}) => counts?.[name]).join(' / ');
-    const said = (name: string): string => (ours[name] === true ? 'yes' : 'no');
-    return [
-      what,
-      pair.map(({value}) => value?.toFixed(1)).join(' / '),
-      ...['lost', 'restarts'].map(both),
-      String(ours['resets']),
-      ...['takeover', 'operator'].map(said),
-      ours['met'] === true ? 'met' : '**missed**',
-    ];
+const isEvent = ({counts}: Figure): boolean => counts !== undefined;
+const has = ({counts}: Figure, name: string): boolean => Number(counts?.[name] ?? 0) > 0;
+
+function harmOf(one: Figure): string {
+  if (has(one, 'failed')) return 'failed';
+  const isMoved = has(one, 'takeover');
+  const words = {
+    'moved': isMoved,
+    'restart': !isMoved && has(one, 'restarts'),
+    'cut': !isMoved && has(one, 'lost'),
+    'reset': has(one, 'resets'),
+    'operator': has(one, 'operator'),
+    'unsafe': has(one, 'unsafe'),
+    '**missed**': one.counts?.['met'] === false,
+  };
+  const said = Object.entries(words).flatMap(([word, applies]) => (applies ? [word] : []));
+  return [one.value?.toFixed(1) ?? 'no service', ...said].join(', ');
+}
+
+/** The event in which clients had no answer for longest, beyond the time of the fault itself. */
+function worstOf(events: readonly Figure[]): string {
+  const addedOf = ({value, counts}: Figure): number =>
+    (value ?? Number.MAX_VALUE) - Number(counts?.['faultMs']) / 1_000;
+  const played = events.filter((one) => !has(one, 'failed'));
+  const [worst] = played.toSorted((one, other) => addedOf(other) - addedOf(one));
+  if (worst === undefined) return 'failed';
+  const added = worst.value === null ? 'needs an operator' : `+${addedOf(worst).toFixed(1)} s`;
+  const failed = events.length - played.length;
+  return `${added} (${worst.what})${failed === 0 ? '' : `; ${failed} failed`}`;
+}
+
+function readme(part: Part): string {
+  const rows = [...ofServer, ...ofDatabase].map((product) => {
+    const own = part.figures.filter(({at}) => at === product);
+    const cell = (name: string): string => {
+      const found = own.find(({what}) => what === name);
+      return found === undefined ? 'failed' : valueOf(found);
+    };
+    const {crash, planned, cpu, memory} = compared;
+    const worst = worstOf(own.filter(isEvent));
+    return [product, cell(crash), cell(planned), worst, cell(cpu), cell(memory)];
   });
-  const counted = ['lost connections', 'restarts', 'resets', 'takeover', 'operator', 'goal'];
-  return table(['event', 'seconds without an answer', ...counted], rows);
+  const head = ['', 'crash', 'planned switch', 'worst hiccup', 'idle processor', 'idle PSS'];
+  return table(head, rows) + paragraph(sourceOf(part));
 }
 
-function readme({keepalived, clients}: Figures): string {
-  const what = 'after a takeover: until a waiting TCP client notices';
-  const waits = clients!.figures.filter((one) => one.what === waiting.one('IPv4'));
-  const figures = [...keepalived!.figures, ...waits.map((one) => ({...one, what}))];
-  const sources = new Set([keepalived!, clients!].map(sourceOf));
-  return sideBySide({...keepalived!, figures}, valueOf) + paragraph([...sources].join(' '));
-}
-
-function parts(all: readonly (readonly [string, Part])[]): string {
-  const sources = [...new Set(all.map(([, part]) => sourceOf(part)))];
-  const figures = all.flatMap(([name, part]) =>
-    part.figures.map((one) => [
-      `\`${name}\``,
-      one.what,
-      one.at,
-      valueOf(one),
-      one.runs === null ? '' : figure(one.runs),
-    ]),
-  );
-  const methods = all.map(([name, part]) => [
-    `\`${name}\``,
-    part.method,
-    String(sources.indexOf(sourceOf(part)) + 1),
-  ]);
-  return [
-    table(['part', 'what', 'at', 'result', 'runs'], figures),
-    table(['part', 'method', 'source'], methods),
-    ...sources.map((source, index) => paragraph(`Source ${index + 1}: ${source}`)),
-  ].join('');
+function benchmarks({hiccups, clients}: Figures): Readonly<Record<string, string>> {
+  const method = (part: Part): string => paragraph(`${part.method} ${sourceOf(part)}`);
+  const waiting =
+    sideBySide(['median', names.understudy, names.keepalived], clients!.figures, withWorst) +
+    method(clients!);
+  if (hiccups === undefined) {
+    return {peers: unmeasured, hiccups: unmeasured, patroni: unmeasured, clients: waiting};
+  }
+  const events = hiccups.figures.filter(isEvent);
+  const times = hiccups.figures.filter((one) => !isEvent(one));
+  const corner = 'seconds without an answer';
+  return {
+    peers: sideBySide(['median', ...ofServer], times, withWorst) + method(hiccups),
+    hiccups: sideBySide([corner, ...ofServer, names.lone], events, harmOf),
+    patroni:
+      sideBySide(['median', ...ofDatabase], times, withWorst) +
+      sideBySide([corner, ...ofDatabase], events, harmOf),
+    clients: waiting,
+  };
 }
 
 function seconds(ms: number | null | undefined): string {
@@ -127,18 +148,11 @@ export function gapOf(figures: Figures, name: string): string {
 
 export function madeParts(figures: Figures): readonly MadePart[] {
   const page = 'docs/benchmarks.md';
-  const all = Object.entries(figures);
-  const others = all.filter(([name]) => !ownSections.includes(name) && !name.startsWith(recipes));
+  const {hiccups} = figures;
   return [
-    {page: 'README.md', name: 'keepalived', text: readme(figures)},
-    ...all
-      .filter(([name]) => ownSections.includes(name))
-      .map(([name, part]) => {
-        const rows = name === 'hiccups' ? hiccups(part) : sideBySide(part, withWorst);
-        return {page, name, text: rows + paragraph(`${part.method} ${sourceOf(part)}`)};
-      }),
-    {page, name: 'parts', text: parts(others)},
-    ...all
+    {page: 'README.md', name: 'peers', text: hiccups === undefined ? unmeasured : readme(hiccups)},
+    ...Object.entries(benchmarks(figures)).map(([name, text]) => ({page, name, text})),
+    ...Object.entries(figures)
       .filter(([name]) => name.startsWith(recipes))
       .map(([name, part]) => ({page: `docs/${name}.md`, name, text: recipe(part)})),
   ];

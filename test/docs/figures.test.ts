@@ -4,15 +4,15 @@ import {mkdtempSync, rmSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {describe, expect, onTestFinished, test} from 'vitest';
-import {clusterConf, keepalivedConf, serviceConf} from '../bench/address/files.ts';
 import {publish, readFigures} from '../bench/figures.ts';
 import {row} from '../bench/measure.ts';
-import {patroniSettings} from '../bench/patroni/files.ts';
-import {parse} from '../config/support.ts';
+import {advertMs} from '../bench/products/keepalived.ts';
+import {tokenMs} from '../bench/products/pacemaker.ts';
+import {patroniSettings} from '../bench/products/patroni.ts';
 import {lineAt, type Check} from '../tidy/files.ts';
 import {gapOf, madeParts} from './figure-parts.ts';
 import {expectPart, expectTable} from './made.ts';
-import {blocksOf, page, pages, withoutBlocks} from './pages.ts';
+import {page, pages, withoutBlocks} from './pages.ts';
 
 const figures = readFigures();
 const made = madeParts(figures);
@@ -61,17 +61,24 @@ describe('the pages', () => {
     expect(checkStrays(pages.filter(({path}) => path !== 'CHANGELOG.md'))).toEqual([]);
   });
 
-  test.each(Object.entries(patroniSettings))('show the %s of Patroni', (name, value) => {
-    expect(page('docs/benchmarks.md').text).toContain(`\`${name}: ${String(value)}\``);
+  test.each([
+    ...Object.entries(patroniSettings).map(([name, value]) => `${name}: ${String(value)}`),
+    `token: ${tokenMs}`,
+    ...Object.values(advertMs).map((ms) => `advert_int ${ms / 1_000}`),
+  ])('show that a peer runs with %s', (setting) => {
+    expect(page('docs/benchmarks.md').text).toContain(`\`${setting}\``);
   });
+});
 
-  test('show the files with which the comparison runs', () => {
-    const address = '10.50.0.100';
-    const files = [clusterConf, serviceConf(address), keepalivedConf(address, 200)];
-    expect(blocksOf(page('docs/benchmarks.md').text)).toEqual(expect.arrayContaining(files));
-    const {config} = parse({'cluster.conf': clusterConf, 'site.conf': serviceConf(address)});
-    expect(config?.services.map(({serviceClass}) => serviceClass)).toEqual(['address']);
-  });
+test.each([
+  [[{value: 21}, {value: 3, counts: {faultMs: 0}}], '| +3.0 s (event 1) |'],
+  [[{value: 50}, {value: null}], '| needs an operator (event 1) |'],
+  [[{value: 21}, {value: null, counts: {failed: true}}], '| +1.0 s (event 0); 1 failed |'],
+])('the worst of the hiccups %j is %s', (events, cell) => {
+  const common = {at: 'Pacemaker', unit: 's', runs: 1, counts: {faultMs: 20_000}};
+  const own = events.map((one, index) => ({...common, what: `event ${index}`, ...one}));
+  const [readme] = madeParts({...figures, hiccups: {...figures['clients']!, figures: own}});
+  expect(readme?.text).toContain(cell);
 });
 
 test.each([
@@ -89,14 +96,14 @@ test.each([
 describe('the file', () => {
   test.each(Object.entries(figures))('says how %s was measured', (_name, part) => {
     expect([part.method, part.machine]).not.toContain('');
-    const isWhole = part.date !== null && part.figures.every(({runs}) => runs !== null);
-    expect(isWhole || part.origin !== undefined).toBe(true);
+    expect(part.date).toMatch(/^\d{4}-\d\d-\d\d$/);
+    expect(part.figures.filter(({runs}) => !(runs >= 1))).toEqual([]);
   });
 
   function copy(): string {
     const folder = mkdtempSync(join(tmpdir(), 'ha-figures-'));
     onTestFinished(() => rmSync(folder, {recursive: true}));
-    const old = {...figures, clients: {...figures['clients'], origin: 'a page'}};
+    const old = {...figures, clients: {...figures['clients'], method: 'Otherwise.'}};
     writeFileSync(join(folder, 'figures.json'), JSON.stringify(old));
     return join(folder, 'figures.json');
   }

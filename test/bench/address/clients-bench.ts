@@ -5,8 +5,8 @@
 
 import {setTimeout as delay} from 'node:timers/promises';
 import {row, spreadOf, upTo, type Row} from '../measure.ts';
+import {waiting} from '../products/names.ts';
 import {Client, nowMs, type Waiting} from './client.ts';
-import {waiting} from './names.ts';
 import {withMounts} from './nfs.ts';
 import {beginQuery, withDatabase} from './psql.ts';
 import {addresses, canCompare, recoverAll, withSites, type Site} from './site.ts';

@@ -1,13 +1,9 @@
 /** One address under understudy and under keepalived, by turns, as a client sees it. */
 
-import {setTimeout as delay} from 'node:timers/promises';
-import {usageOf} from '../daemon-bench.ts';
 import {row, spreadOf, type Row} from '../measure.ts';
-import {compared} from './names.ts';
+import {idleRows} from '../products/idle.ts';
+import {compared} from '../products/names.ts';
 import {addresses, canCompare, recoverAll, withSites, type Site} from './site.ts';
-
-/** A daemon that has just started is not idle yet. */
-const settleMs = 5_000;
 
 interface Trial {
   readonly what: string;
@@ -30,7 +26,8 @@ export async function keepalivedBench(runs: number, idleMs: number): Promise<rea
   return withSites(addresses.IPv4, async (sites) => {
     const rows: Row[] = [];
     for (const trial of trials) rows.push(...(await byTurns(sites, trial)));
-    return [...rows, ...(await idle(sites, idleMs))];
+    const idle = sites.map(({product, active}) => idleRows(product.name, active, idleMs));
+    return [...rows, ...(await Promise.all(idle)).flat()];
   });
 }
 
@@ -49,20 +46,5 @@ async function byTurns(sites: readonly Site[], trial: Trial): Promise<readonly R
   return [...samples].map(([{product}, times]) => {
     const {p50, max} = spreadOf(times);
     return row({what, at: product.name, value: p50, worst: max, unit: 'ms', runs});
-  });
-}
-
-async function idle(sites: readonly Site[], windowMs: number): Promise<readonly Row[]> {
-  await delay(settleMs);
-  const before = sites.map((site) => usageOf(site.pids()));
-  await delay(windowMs);
-  return sites.flatMap((site, index) => {
-    const {cpuMs, rssMb} = usageOf(site.pids());
-    const percent = ((cpuMs - before[index]!.cpuMs) / windowMs) * 100;
-    const common = {at: site.product.name, runs: 1};
-    return [
-      row({...common, what: compared.cpu, value: percent, unit: '% of a core'}),
-      row({...common, what: compared.memory, value: rssMb, unit: 'MB'}),
-    ];
   });
 }

@@ -1,17 +1,17 @@
 /** Two nodes with one product, its address, and a client: what the comparison does to them. */
 
-import {readFileSync} from 'node:fs';
 import {isIPv6} from 'node:net';
 import {join} from 'node:path';
 import {setTimeout as delay} from 'node:timers/promises';
 import {startCluster, type Cluster} from '../../cluster/harness/cluster.ts';
-import {must, runCommand} from '../../cluster/harness/command.ts';
-import type {ClusterNode, NodeProcess} from '../../cluster/harness/node.ts';
+import {must} from '../../cluster/harness/command.ts';
+import type {ClusterNode} from '../../cluster/harness/node.ts';
 import {clusterObstacle} from '../../cluster/harness/obstacle.ts';
 import {waitFor} from '../../cluster/harness/wait-for.ts';
-import {childrenOf} from '../daemon-bench.ts';
+import {keepalivedForAddress} from '../products/keepalived.ts';
+import {until, type Installed, type Product} from '../products/product.ts';
+import {understudyForAddress} from '../products/understudy.ts';
 import {Client, nowMs, port, type Silence} from './client.ts';
-import {keepalived, understudy, type Product} from './products.ts';
 
 export const addresses = {IPv4: '10.50.0.100', IPv6: 'fd00:50::100'} as const;
 const names = ['node1', 'node2'];
@@ -23,13 +23,12 @@ export class Site {
   /** That of the client. */
   readonly namespace: string;
   readonly #cluster: Cluster;
-  readonly #daemons = new Map<string, NodeProcess>();
-  /** By node, the processes that it had before the product started. */
-  readonly #others = new Map<string, readonly number[]>();
+  readonly #installed: Installed;
   readonly #client: Client;
   #owner = '';
 
-  constructor(cluster: Cluster, product: Product, address: string) {
+  constructor(cluster: Cluster, product: Product, installed: Installed, address: string) {
+    this.#installed = installed;
     this.#cluster = cluster;
     this.product = product;
     this.address = address;
@@ -55,7 +54,7 @@ export class Site {
     await Promise.all(nodes.map((node) => this.#boot(node)));
     await this.#client.poll();
     const beganMs = nowMs();
-    await Promise.all(nodes.map((node) => this.#start(node)));
+    await Promise.all(nodes.map((node) => this.#installed.start(node)));
     const {node, firstMs} = await this.#client.silenceUntil(names);
     this.#owner = node;
     return firstMs - beganMs;
@@ -71,11 +70,9 @@ export class Site {
     });
   }
 
-  async switchOver(): Promise<Silence> {
-    const from = this.active;
-    const silence = await this.#move(this.product.leave);
-    this.product.admit(from);
-    return silence;
+  switchOver(): Promise<Silence> {
+    const to = this.nodes.find((node) => node !== this.active)!;
+    return this.#move((from) => this.#installed.move(from, to));
   }
 
   /** Boots the node that is off, and waits until a takeover is possible. */
@@ -83,20 +80,11 @@ export class Site {
     const {nodes} = this.#cluster;
     for (const node of nodes.filter(({isOn}) => !isOn)) {
       await this.#boot(node);
-      await this.#start(node);
+      await this.#installed.start(node);
     }
-    await Promise.all(
-      nodes.map((node) => this.product.untilReady(node, this.#daemons.get(node.name)!)),
-    );
-  }
-
-  /** All processes of the product on the active node. */
-  pids(): readonly number[] {
-    const {active} = this;
-    const others = [...this.#others.get(active.name)!, ...active.pidsOf('nsenter')];
-    const own = new Set(pidsOn(active).filter((pid) => !others.includes(pid)));
-    for (const pid of own) for (const child of childrenOf(pid)) own.add(child);
-    return [...own];
+    await until('a takeover is possible', this.#installed.active);
+    // keepalived does not say when it has heard the master. Until then its own start counts.
+    await delay(this.product.beatMs);
   }
 
   /** Adds a host beside the client, and returns its namespace. */
@@ -107,7 +95,7 @@ export class Site {
 
   /** What the daemons have printed. */
   logs(): string {
-    return [...this.#daemons].map(([name, one]) => `${name}:\n${one.output()}`).join('\n');
+    return this.nodes.flatMap((node) => node.logs().map(({text}) => text)).join('\n');
   }
 
   close(): void {
@@ -132,28 +120,12 @@ export class Site {
     const program = join(import.meta.dirname, 'server-process.ts');
     const server = await node.start(['node', program, String(port)], 'server');
     await waitFor(`the server on ${node.name}`, () => server.output().includes('listens'));
-    this.product.configure(node, this.address);
-    this.#others.set(node.name, pidsOn(node));
   }
-
-  async #start(node: ClusterNode): Promise<void> {
-    this.#daemons.set(node.name, await node.start(this.product.command, 'daemon'));
-  }
-}
-
-function pidsOn(node: ClusterNode): readonly number[] {
-  return readFileSync(node.processesFile, 'utf8').split('\n').map(Number).filter(Boolean);
 }
 
 async function addIPv6(namespace: string, number: number): Promise<void> {
   const add = (network: string): string => `address add ${network}::${number}/64 dev eth0 nodad\n`;
   await must(['ip', '-n', namespace, '-batch', '-'], {input: add('fe80') + add('fd00:50')});
-}
-
-/** As `2.2.7`. */
-export async function keepalivedVersion(): Promise<string> {
-  const {stderr} = await runCommand(['keepalived', '--version']);
-  return /v([\d.]+)/.exec(stderr)?.[1] ?? 'of an unknown version';
 }
 
 /** Says so if the comparison can not run here. */
@@ -174,12 +146,12 @@ export async function withSites<Value>(
   const clusters: Cluster[] = [];
   const sites: Site[] = [];
   try {
-    for (const product of [understudy, keepalived]) {
-      const cluster = await startCluster({disk: 'none'});
+    for (const product of [understudyForAddress(address), keepalivedForAddress(address)]) {
+      const cluster = await startCluster(product.hardware);
       clusters.push(cluster);
       await cluster.network.plug('client', clientNumber);
       if (isIPv6(address)) await addIPv6(cluster.network.namespaceOf('client'), clientNumber);
-      sites.push(new Site(cluster, product, address));
+      sites.push(new Site(cluster, product, await product.install(cluster), address));
     }
     for (const site of sites) await site.coldStart();
     await recoverAll(sites);

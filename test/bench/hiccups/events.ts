@@ -1,65 +1,65 @@
-/** Ordinary events. Each strikes the active node and the lone machine at the same moment. */
+/** Ordinary events. Each strikes the active node. */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import type {Cluster} from '../../cluster/harness/cluster.ts';
-import {bootMs, lone, script, type Machine} from './machine.ts';
+import type {ClusterNode} from '../../cluster/harness/node.ts';
+import {script} from '../products/web.ts';
+import {bootMs, type Site} from './site.ts';
 
 export interface Hiccup {
   /** For `--events`. */
   readonly name: string;
   readonly title: string;
+  /** For so long the fault itself keeps a machine from answering. */
+  readonly faultMs: number;
   /** Resolves when the fault is gone. */
-  readonly strike: (machines: readonly Machine[], cluster: Cluster) => Promise<unknown>;
+  readonly strike: (site: Site, node: ClusterNode) => Promise<unknown>;
   /** It strikes the passive node too. */
   readonly onBoth?: boolean;
   /** The passive node was shut down before. */
   readonly isAlone?: boolean;
   /** By how much the gap may be longer than that of the lone machine. Default 1 s. */
   readonly moreMsMax?: number;
-  /** The state directory can be filled. */
-  readonly smallState?: boolean;
+  /** The shared disk, or the server that echoes. */
+  readonly needs?: 'disk' | 'server';
 }
 
 /** Shorter than the dead time, and longer than the lease. */
 const [shortMs, longMs] = [4_000, 12_000];
 const networkDownMs = 2_000;
-/** `RestartSec` of the unit. */
-const restartMs = 100;
 
 const lasting = (what: string, ms: number): string => `${what}, ${ms / 1_000} s`;
-
-const onEach =
-  (strike: (machine: Machine, cluster: Cluster) => Promise<unknown>): Hiccup['strike'] =>
-  (machines, cluster) =>
-    Promise.all(machines.map((machine) => strike(machine, cluster)));
+const outage = (what: string, faultMs: number): Pick<Hiccup, 'title' | 'faultMs'> => ({
+  title: lasting(what, faultMs),
+  faultMs,
+});
 
 function pause(name: string, ms: number, onBoth: boolean): Hiccup {
-  const title = lasting(onBoth ? 'pause of both machines' : 'pause of the machine', ms);
-  const strike: Hiccup['strike'] = async (machines, {network}) => {
-    await Promise.all(machines.map(({node}) => node.freeze()));
+  const strike: Hiccup['strike'] = async ({cluster: {network}}, node) => {
+    await node.freeze();
     // The kernel of a paused machine answers nothing either.
-    for (const {node} of machines) await network.impair({from: node.name});
+    await network.impair({from: node.name});
     await sleep(ms);
     await network.heal();
-    for (const {node} of machines) node.thaw();
+    node.thaw();
   };
-  return {name, title, onBoth, strike};
+  const what = onBoth ? 'pause of both machines' : 'pause of the machine';
+  return {name, ...outage(what, ms), onBoth, strike};
 }
 
-async function losePath({node}: Machine, {disk}: Cluster): Promise<void> {
+async function losePath({cluster: {disk}}: Site, node: ClusterNode): Promise<void> {
   disk.hang(node.name);
   await sleep(longMs);
   disk.heal(node.name);
 }
 
-async function loseCarrier({node}: Machine, {network}: Cluster): Promise<void> {
+async function loseCarrier({cluster: {network}}: Site, node: ClusterNode): Promise<void> {
   await network.cut(node.name);
   await sleep(longMs);
   await network.plugIn(node.name);
 }
 
 /** As `ifdown -a; ifup -a`: only the machine's own addresses come back. */
-async function restartNetwork({node}: Machine, {network}: Cluster): Promise<void> {
+async function restartNetwork({cluster: {network}}: Site, node: ClusterNode): Promise<void> {
   const each = (lines: (link: number) => string): Promise<string> =>
     node.must(['ip', '-batch', '-'], {input: network.links.map(lines).join('')});
   await each((link) => `addr flush dev eth${link}\nlink set eth${link} down\n`);
@@ -68,22 +68,16 @@ async function restartNetwork({node}: Machine, {network}: Cluster): Promise<void
   await each((link) => `addr add ${own(link)}\nlink set eth${link} up\n`);
 }
 
-const restartDaemon = (how: 'stop' | 'kill') => async (machine: Machine) => {
-  const {node} = machine;
-  if (node.name === lone.name) return;
-  await machine.endDaemon((daemon) =>
-    how === 'kill'
-      ? daemon.signal('SIGKILL')
-      : node.must(['ha', 'daemon', 'stop', '--keep', '--yes']),
-  );
-  await sleep(restartMs);
-  await machine.start();
-};
-
-async function fillVar({node}: Machine): Promise<void> {
+async function fillVar(_site: Site, node: ClusterNode): Promise<void> {
   await node.exec(['dd', 'if=/dev/zero', 'of=/var/lib/ha/rest', 'bs=4k']);
   await sleep(longMs);
   await node.must(['rm', '/var/lib/ha/rest']);
+}
+
+async function cutPower(site: Site, node: ClusterNode): Promise<void> {
+  await site.powerOff(node);
+  await sleep(bootMs);
+  await site.boot(node);
 }
 
 const ofPair: readonly Hiccup[] = [
@@ -91,40 +85,47 @@ const ofPair: readonly Hiccup[] = [
   pause('long-pause', longMs, false),
   pause('short-pause-both', shortMs, true),
   pause('long-pause-both', longMs, true),
-  {name: 'path', title: lasting('lost path to the disk', longMs), strike: onEach(losePath)},
   {
-    name: 'switch',
-    title: lasting('reboot of the switch', longMs),
-    onBoth: true,
-    strike: onEach(loseCarrier),
+    name: 'path',
+    title: lasting('lost path to the disk', longMs),
+    faultMs: 0,
+    needs: 'disk',
+    strike: losePath,
   },
+  {name: 'switch', ...outage('reboot of the switch', longMs), onBoth: true, strike: loseCarrier},
   {
     name: 'switch-and-disk',
-    title: lasting('reboot of the switch, with the disk behind it', longMs),
+    ...outage('reboot of the switch, with the disk behind it', longMs),
     onBoth: true,
     moreMsMax: 2_000,
-    strike: onEach((...on) => Promise.all([loseCarrier(...on), losePath(...on)])),
+    needs: 'disk',
+    strike: (...on) => Promise.all([loseCarrier(...on), losePath(...on)]),
   },
-  {name: 'daemon', title: 'restart of the daemon', strike: onEach(restartDaemon('stop'))},
-  {name: 'daemon-crash', title: 'crash of the daemon', strike: onEach(restartDaemon('kill'))},
   {
-    name: 'network',
-    title: lasting('restart of the network', networkDownMs),
-    strike: onEach(restartNetwork),
+    name: 'daemon',
+    title: 'restart of the daemon',
+    faultMs: 0,
+    strike: ({installed}, node) => installed.restart(node),
   },
+  {
+    name: 'daemon-crash',
+    title: 'crash of the daemon',
+    faultMs: 0,
+    strike: ({installed}, node) => installed.crash(node),
+  },
+  {name: 'network', ...outage('restart of the network', networkDownMs), strike: restartNetwork},
   {
     name: 'application',
     title: 'restart of the application',
-    strike: onEach(({node}) => node.must([script, 'restart'])),
+    faultMs: 0,
+    needs: 'server',
+    strike: (_site, node) => node.must([script, 'restart']),
   },
-  {name: 'var', title: lasting('full /var', longMs), smallState: true, strike: onEach(fillVar)},
-  {
-    name: 'power',
-    title: lasting('power cut', bootMs),
-    strike: onEach((machine) => machine.powerOff().then(() => machine.boot())),
-  },
+  {name: 'var', title: lasting('full /var', longMs), faultMs: 0, needs: 'server', strike: fillVar},
+  {name: 'power', ...outage('power cut', bootMs), strike: cutPower},
 ];
 
+/** Those of the last node come last: a site that is alone stays so. */
 export const hiccups: readonly Hiccup[] = [
   ...ofPair,
   ...ofPair

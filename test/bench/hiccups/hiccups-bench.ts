@@ -1,68 +1,158 @@
-/** What ordinary events cost the clients of a cluster, and those of one machine without any. */
+/**
+ * understudy, its peers and a lone machine in one run: what a crash, a planned switch and ordinary
+ * events cost their clients, and what they cost when idle. All of it mostly waits, so the products
+ * run side by side. Only the idle cost and the planned switches come before the rest.
+ */
 
-import {mkdirSync, writeFileSync} from 'node:fs';
-import {join} from 'node:path';
-import {startCluster} from '../../cluster/harness/cluster.ts';
-import {projectRoot} from '../../cluster/harness/node.ts';
-import {clusterObstacle} from '../../cluster/harness/obstacle.ts';
+import {mkdirSync, rmSync} from 'node:fs';
+import {setTimeout as sleep} from 'node:timers/promises';
 import {sweepDeadRuns} from '../../cluster/harness/sweep.ts';
-import {row, type Row} from '../measure.ts';
+import {canCompare} from '../address/site.ts';
+import {row, spreadOf, type Row} from '../measure.ts';
+import {idleRows} from '../products/idle.ts';
+import {keepalived} from '../products/keepalived.ts';
+import {compared, names} from '../products/names.ts';
+import {pacemaker} from '../products/pacemaker.ts';
+import {patroni} from '../products/patroni.ts';
+import {understudy, understudyForPostgresql} from '../products/understudy.ts';
+import {loneMachine, serviceAddress} from '../products/web.ts';
+import {database, serverAt} from './clients.ts';
 import {hiccups, type Hiccup} from './events.ts';
-import {lone} from './machine.ts';
-import {play} from './play.ts';
+import {Lane, logs, say} from './lane.ts';
+import {crash, patienceMs, plannedSwitch, play} from './play.ts';
+import type {Entrant} from './site.ts';
 import {isHarmless, type Harm} from './verdict.ts';
 
-/** Clusters at a time. They mostly wait. */
-const lanes = 4;
-const logs = join(projectRoot, 'node_modules/.cache/hiccups');
-
-const say = (text: string): void => void process.stderr.write(`bench: ${text}\n`);
-
-function rowOf(what: string, at: string, {silentMs, ...counts}: Harm): Row {
-  const found = Object.entries(counts).filter(([, count]) => Number(count) > 0);
-  const beside = found.map(([name, count]) => (count === true ? name : `${name}: ${count}`));
-  return row({what, at, value: silentMs / 1_000, unit: 's', beside: beside.join(', '), counts});
+export interface Choice {
+  /** Of the crash, and of the planned switch. */
+  readonly runs: number;
+  readonly idleMs: number;
+  /** Null: all. `timed` stands for idle cost, planned switch and crash. */
+  readonly events: readonly string[] | null;
+  /** Null: all. */
+  readonly products: readonly string[] | null;
 }
 
-async function measure(hiccup: Hiccup): Promise<readonly Row[]> {
-  const {name, title, smallState = false, moreMsMax = 1_000} = hiccup;
-  const nodes = ['node1', 'node2', lone.name];
-  const cluster = await startCluster({nodes, disk: 'faulty', smallState});
-  const lines: string[] = [];
-  const note = (text: string): void => void lines.push(`${new Date().toISOString()} ${text}`);
-  try {
-    const [ours, alone] = await play(cluster, hiccup, note);
-    const met = isHarmless(ours, alone, moreMsMax);
-    say(`${name}: ${met ? 'met' : `MISSED, see ${join(logs, name)}.log`}`);
-    const target = `lone + ${moreMsMax / 1_000} s`;
-    const own = rowOf(title, 'understudy', ours);
-    const counts = {...own.counts, met};
-    return [{...own, counts, target, met}, rowOf(title, 'lone machine', alone)];
-  } finally {
-    lines.push(...cluster.nodes.flatMap((node) => node.logs().map(({text}) => text)));
-    writeFileSync(join(logs, `${name}.log`), lines.join('\n'));
-    for (const {lengthMs} of await cluster.close()) say(`${name}: we stood for ${lengthMs} ms`);
-  }
+const entrants: Readonly<Record<string, Entrant>> = {
+  understudy: {product: understudy, plug: serverAt(serviceAddress)},
+  keepalived: {product: keepalived, plug: serverAt(serviceAddress)},
+  pacemaker: {product: pacemaker, plug: serverAt(serviceAddress)},
+  lone: {product: loneMachine, plug: serverAt('10.50.0.1')},
+  postgresql: {product: understudyForPostgresql, plug: database},
+  patroni: {product: patroni, plug: database},
+};
+
+const eventsPerLane = 6;
+/** Between the starts of two lanes: building a site keeps a processor busy. */
+const staggerMs = 3_000;
+
+/** Of each event that a product has played. Null: it has failed. */
+type Harms = ReadonlyMap<Hiccup, Harm | null>;
+
+function plays({product, plug}: Entrant, {needs, isAlone = false}: Hiccup): boolean {
+  if (needs === 'disk' && product.hardware.disk === 'none') return false;
+  if (plug === database) return needs === undefined && !isAlone;
+  return product !== loneMachine || !isAlone;
 }
 
-/** `names`: only these events. Their rows are then not published, as the others would be lost. */
-export async function hiccupsBench(names: readonly string[] | null): Promise<readonly Row[]> {
-  const known = hiccups.map(({name}) => name);
-  if (names?.some((name) => !known.includes(name))) {
-    throw new Error(`expected --events of ${known.join(', ')}`);
-  }
-  const obstacle = clusterObstacle();
-  if (obstacle !== null) {
-    say(`no hiccups: ${obstacle}`);
-    return [];
-  }
-  await sweepDeadRuns();
-  mkdirSync(logs, {recursive: true});
-  const queue = hiccups.filter(({name}) => names?.includes(name) ?? true).entries();
-  const rows: (readonly Row[])[] = [];
-  const lane = async (): Promise<void> => {
-    for (const [index, hiccup] of queue) rows[index] = await measure(hiccup);
+async function playAll(entrant: Entrant, events: readonly Hiccup[], turn: number): Promise<Harms> {
+  const harms = new Map<Hiccup, Harm | null>(events.map((one) => [one, null]));
+  const queue = events.values();
+  const drain = async (index: number): Promise<void> => {
+    await sleep(staggerMs * (turn + index * Object.keys(entrants).length));
+    const lane = new Lane(entrant, {isTimed: false});
+    for (const hiccup of queue) {
+      const attempt = (): Promise<Harm | null> => lane.run(hiccup.name, (on) => play(on, hiccup));
+      // An earlier event may have left something behind. The second attempt has a new site.
+      const harm = (await attempt()) ?? (await attempt());
+      harms.set(hiccup, harm);
+      if (harm !== null && (harm.operator || harm.unsafe)) await lane.close();
+    }
+    await lane.close();
   };
-  await Promise.all(Array.from({length: lanes}, lane));
-  return rows.flat().map((one) => (names === null ? {...one, runs: 1} : one));
+  const length = Math.ceil(events.length / eventsPerLane);
+  await Promise.all(Array.from({length}, (_, index) => drain(index)));
+  return harms;
+}
+
+function eventRow(at: string, {title: what, faultMs}: Hiccup, harm: Harm | null): Row {
+  const {silentMs, ...found} = harm ?? {silentMs: Infinity, failed: true};
+  const some = Object.entries(found).filter(([, count]) => Number(count) > 0);
+  const beside = some.map(([name, count]) => (count === true ? name : `${name}: ${count}`));
+  const counts = {...Object.fromEntries(some), faultMs};
+  const [value, limit] = [silentMs / 1_000, silentMs === Infinity && {limit: patienceMs / 1_000}];
+  return row({what, at, value, ...limit, unit: 's', beside: beside.join(', '), counts, runs: 1});
+}
+
+function eventRows(all: ReadonlyMap<string, Harms>): Row[] {
+  const ofLone = new Map([...(all.get(names.lone) ?? [])].map(([{name}, harm]) => [name, harm]));
+  return [...all].flatMap(([at, harms]) =>
+    [...harms].map(([hiccup, harm]) => {
+      const {name, moreMsMax = 1_000} = hiccup;
+      const own = eventRow(at, hiccup, harm);
+      const lone = ofLone.get(name.replace('last-', ''));
+      if (at !== names.understudy || !lone) return own;
+      const met = harm !== null && isHarmless(harm, lone, moreMsMax);
+      return {...own, counts: {...own.counts, met}, target: `lone + ${moreMsMax / 1_000} s`, met};
+    }),
+  );
+}
+
+/** A run that has failed counts as the longest, and is the last: the others would wait for more. */
+async function timeRow(lane: Lane, what: string, trial: typeof crash, runs: number): Promise<Row> {
+  const times: number[] = [];
+  while (times.length < runs && !times.includes(Infinity)) {
+    times.push((await lane.run(what, trial)) ?? Infinity);
+  }
+  const {p50, max, count} = spreadOf(times);
+  return row({what, at: lane.name, value: p50, worst: max, unit: 'ms', runs: count});
+}
+
+/** What would be disturbed by other work: the idle cost, then the planned switches. */
+async function quietRows(lanes: readonly Lane[], {runs, idleMs}: Choice): Promise<Row[]> {
+  await Promise.all(lanes.map((lane) => lane.run('ready', (site) => site.moveHome())));
+  const idle = await Promise.all(
+    lanes.map((lane) =>
+      lane.run('idle', async (site) => idleRows(lane.name, await site.untilReady(), idleMs)),
+    ),
+  );
+  const switches: Row[] = [];
+  // The switch of a database keeps a processor busy. That of the server would wait for it.
+  for (const group of Map.groupBy(lanes, ({plug}) => plug === database).values()) {
+    const rows = group.map((lane) => timeRow(lane, compared.planned, plannedSwitch, runs));
+    switches.push(...(await Promise.all(rows)));
+  }
+  return [...switches, ...idle.flatMap((rows) => rows ?? [])];
+}
+
+function chosen(option: string, wanted: readonly string[] | null, known: string[]): Set<string> {
+  if (wanted?.some((name) => !known.includes(name))) {
+    throw new Error(`expected --${option} of ${known.join(', ')}`);
+  }
+  return new Set(wanted ?? known);
+}
+
+export async function hiccupsBench(choice: Choice): Promise<readonly Row[]> {
+  const events = chosen('events', choice.events, ['timed', ...hiccups.map(({name}) => name)]);
+  const products = chosen('products', choice.products, Object.keys(entrants));
+  if (!canCompare()) return [];
+  await sweepDeadRuns();
+  rmSync(logs, {recursive: true, force: true});
+  mkdirSync(logs, {recursive: true});
+  say(`the logs are in ${logs}`);
+  const field = [...products].map((name) => entrants[name]!);
+  const lanes = field
+    .filter(({product}) => events.has('timed') && product !== loneMachine)
+    .map((entrant) => new Lane(entrant, {isTimed: true}));
+  const quiet = await quietRows(lanes, choice);
+  const played = field.map(async (entrant, turn) => {
+    const own = hiccups.filter((one) => events.has(one.name) && plays(entrant, one));
+    return [entrant.product.name, await playAll(entrant, own, turn)] as const;
+  });
+  const crashes = await Promise.all(
+    lanes.map((lane) =>
+      timeRow(lane, compared.crash, crash, choice.runs).finally(() => lane.close()),
+    ),
+  );
+  return [...crashes, ...quiet, ...eventRows(new Map(await Promise.all(played)))];
 }

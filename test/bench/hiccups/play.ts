@@ -1,103 +1,120 @@
-/** One event in a cluster of its own, beside a lone machine that has the same server. */
+/** The trials of a site: a crash, a planned switch, and an event. */
 
-import {fork, type ChildProcess} from 'node:child_process';
-import {once} from 'node:events';
-import {readFileSync} from 'node:fs';
-import {join} from 'node:path';
 import {setTimeout as sleep} from 'node:timers/promises';
-import type {Cluster} from '../../cluster/harness/cluster.ts';
-import {must} from '../../cluster/harness/command.ts';
-import {waitFor} from '../../cluster/harness/wait-for.ts';
-import {makeSecret} from '../../cluster/kit/pair.ts';
-import {askStatus} from '../../cluster/kit/status.ts';
-import type {Seen} from './client-process.ts';
+import type {ClusterNode} from '../../cluster/harness/node.ts';
+import {until} from '../products/product.ts';
+import type {Client} from './clients.ts';
 import type {Hiccup} from './events.ts';
-import {filesOf, lone, Machine, port, serviceAddress, startsFile} from './machine.ts';
-import type {Harm} from './verdict.ts';
+import type {Site} from './site.ts';
+import {silenceOf, type Harm, type Silence} from './verdict.ts';
 
 /** The last node has lived alone for longer than a lease. */
 const aloneMs = 10_000;
 /** Harm may come late: longer than a lease, and than the time between two probes. */
 const watchMs = 12_000;
 /** What is not well so long after that needs an operator. */
-const patienceMs = 60_000;
+export const patienceMs = 60_000;
 
-async function startClient({network}: Cluster): Promise<ChildProcess> {
-  await network.plug('client', 9);
-  const inside = ['netns', 'exec', network.namespaceOf('client')];
-  // Else it would search for a machine once a second, and chance would add up to that second.
-  await must([
-    'ip',
-    ...inside,
-    'ip',
-    ...'ntable change name arp_cache dev eth0 retrans 100'.split(' '),
-  ]);
-  const program = join(import.meta.dirname, 'client-process.ts');
-  const words = [String(port), serviceAddress, lone.address];
-  return fork(program, words, {execPath: 'ip', execArgv: [...inside, process.execPath]});
-}
+type Look = () => Promise<Silence & {readonly waits: boolean; readonly lost: number}>;
 
-async function seenBy(client: ChildProcess): Promise<readonly [ours: Seen, lone: Seen]> {
-  client.send('look');
-  const [seen] = await once(client, 'message', {signal: AbortSignal.timeout(patienceMs)});
-  return seen as [Seen, Seen];
-}
-
-/** The status is OK. That of the last node is not, so there the service only has to be started. */
-async function isWell({node}: Machine, isAlone: boolean): Promise<boolean> {
-  const {level, summary, stateOf} = await askStatus(node);
-  if (isAlone ? stateOf('web', node.name) === 'STARTED' : level === 'OK') return true;
-  throw new Error(summary);
-}
-
-export async function play(
-  cluster: Cluster,
-  {strike, onBoth = false, isAlone = false}: Hiccup,
-  note: (text: string) => void,
-): Promise<readonly [ours: Harm, lone: Harm]> {
-  const machines = cluster.nodes.map(({name}) => new Machine(cluster, name));
-  const [active, passive, single] = machines as [Machine, Machine, Machine];
-  const files = {...filesOf(cluster), 'secret.key': makeSecret()};
-  for (const {node} of machines) node.configure(files);
-  await Promise.all(machines.map((machine) => machine.start()));
-  await waitFor('the service runs on node1', () => isWell(active, true));
-  for (const one of [active, passive]) await waitFor('the status is OK', () => isWell(one, false));
-  if (isAlone) {
-    await passive.endDaemon((daemon) => daemon.signal('SIGTERM'));
-    await passive.powerOff();
-    await sleep(aloneMs);
-  }
-  const client = await startClient(cluster);
-  const end = new AbortController();
-  const attended = Promise.allSettled(machines.map((machine) => machine.attend(end.signal)));
+/** The trial begins while the client is served, at a random moment between two heartbeats. */
+async function watched<Value>(
+  site: Site,
+  trial: (look: Look, client: Client) => Promise<Value>,
+): Promise<Value> {
+  const client = await site.connect();
   try {
-    await sleep(2_000);
-    const before = await seenBy(client);
-    if (before.some(({isServed, lost}) => !isServed || lost > 0)) throw new Error('no service');
-    note('the fault begins');
-    const struck = onBoth && !isAlone ? machines : [active, single];
-    await strike(struck, cluster);
-    note('the fault is gone');
-    await sleep(watchMs);
-    const isOver = async (): Promise<boolean> =>
-      (await seenBy(client)).every(({isServed, waits}) => isServed && !waits) &&
-      isWell(active, isAlone);
-    await waitFor('all is well', isOver, patienceMs).catch((error: Error) => note(error.message));
-    const isOk = await isWell(active, isAlone).catch(() => false);
-    const after = await seenBy(client);
-    const starts = readFileSync(startsFile(cluster), 'utf8').trim().split('\n');
-    const harmOf = (side: 0 | 1, own: readonly Machine[]): Harm => ({
-      silentMs: after[side].silentMs - before[side].silentMs,
-      lost: after[side].lost,
-      restarts: starts.filter((name) => own.some(({node}) => node.name === name)).length - 1,
-      resets: own.reduce((sum, {resets}) => sum + resets, 0),
-      takeover: side === 0 && starts.includes(passive.node.name),
-      operator: !after[side].isServed || (side === 0 && !isOk),
+    await until('the client is served', async () => {
+      const {answersMs, atMs} = await client.look();
+      return silenceOf(answersMs, answersMs.at(-1) ?? 0, atMs).isServed;
     });
-    return [harmOf(0, [active, passive]), harmOf(1, [single])];
+    await sleep(site.product.beatMs * (1 + Math.random()));
+    const fromMs = (await client.look()).answersMs.at(-1)!;
+    const look: Look = async () => {
+      const {answersMs, atMs, ...kept} = await client.look();
+      return {...silenceOf(answersMs, fromMs, atMs), ...kept};
+    };
+    return await trial(look, client);
   } finally {
-    client.kill();
-    end.abort();
-    for (const one of await attended) if (one.status === 'rejected') note(String(one.reason));
+    client.close();
   }
+}
+
+/** A time that has cost a commit is no result. */
+async function longestGap(look: Look, client: Client, active: ClusterNode): Promise<number> {
+  const {longestMs} = await until('the client is served again', async () => {
+    const seen = await look();
+    return seen.isServed && seen;
+  });
+  const faults = await client.faults(active);
+  if (faults.length > 0) throw new Error(faults.join(', '));
+  return longestMs;
+}
+
+export async function crash(site: Site): Promise<number> {
+  await site.moveHome();
+  const gapMs = await watched(site, async (look, client) => {
+    await site.powerOff(site.first);
+    await sleep(1_000);
+    return longestGap(look, client, site.otherThan(site.first));
+  });
+  await site.boot(site.first);
+  return gapMs;
+}
+
+export async function plannedSwitch(site: Site): Promise<number> {
+  const from = await site.untilReady();
+  const to = site.otherThan(from);
+  return watched(site, async (look, client) => {
+    await site.installed.move(from, to);
+    // Commits may wait once more while the former primary becomes the standby.
+    await site.untilOn(to);
+    await sleep(500);
+    return longestGap(look, client, to);
+  });
+}
+
+async function leaveAlone(site: Site): Promise<void> {
+  const passive = site.otherThan(site.first);
+  await site.installed.stop(passive);
+  await site.powerOff(passive);
+  site.isAlone = true;
+  await sleep(aloneMs);
+}
+
+export async function play(site: Site, {strike, onBoth, isAlone}: Hiccup): Promise<Harm> {
+  await site.moveHome();
+  if (isAlone === true && !site.isAlone) await leaveAlone(site);
+  return watched(site, async (look, client) => {
+    const {resets, starts} = site;
+    const struck = onBoth === true && !site.isAlone ? site.cluster.nodes : [site.first];
+    site.note('the fault begins');
+    const strikes = await Promise.allSettled(struck.map((node) => strike(site, node)));
+    site.note('the fault is gone');
+    await sleep(watchMs);
+    // A reset ends the commands on that node too. It is then the result.
+    const broken = strikes.find((one) => one.status === 'rejected');
+    if (broken !== undefined && site.resets === resets) throw broken.reason;
+    const isOver = async (): Promise<unknown> => {
+      const {isServed, waits} = await look();
+      return isServed && !waits && site.active();
+    };
+    await until('all is well', isOver, patienceMs).catch((error: Error) =>
+      site.note(error.message),
+    );
+    const {silentMs, isServed, lost} = await look();
+    const active = await site.active().catch(() => null);
+    const faults = active === null ? [] : await client.faults(active);
+    for (const fault of faults) site.note(fault);
+    return {
+      // A moment without an answer is no end of the service.
+      silentMs: isServed || silentMs < patienceMs ? silentMs : Infinity,
+      lost,
+      restarts: site.starts - starts,
+      resets: site.resets - resets,
+      takeover: active !== null && active !== site.first,
+      operator: active === null || (!isServed && silentMs >= patienceMs),
+      unsafe: faults.length > 0,
+    };
+  });
 }

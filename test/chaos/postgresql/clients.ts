@@ -65,6 +65,11 @@ export class Clients {
     await waitFor(`${by?.name ?? 'a node'} confirms a commit`, look, servedMs);
   }
 
+  /** When each commit was confirmed. */
+  answersMs(): readonly number[] {
+    return this.#read().write.map(({answeredMs}) => answeredMs);
+  }
+
   gapSince(momentMs: number): number {
     return gapOf(this.#read().write, momentMs);
   }

@@ -32,16 +32,15 @@ const noFlush = 'mount -o remount,nobarrier /run/vda';
 
 interface SetUpOptions {
   readonly pauseMs?: number;
-  readonly isMeasured?: boolean;
   readonly equip?: Equip;
 }
 
 export async function setUp(
   cluster: Cluster,
   blocks: Blocks,
-  {pauseMs = 50, isMeasured = false, equip}: SetUpOptions = {},
+  {pauseMs = 50, equip}: SetUpOptions = {},
 ): Promise<Database> {
-  const setup = isMeasured ? [] : [keepLog, noFlush];
+  const setup = [keepLog, noFlush];
   const machines = await Machine.install(cluster, {}, {setup, equip});
   // A folder that shows through from the host could not be renamed in one step.
   await machines[0]!.type(`cd ${dataFolder}/..; mv main own; mv own main`);

@@ -11,10 +11,10 @@ export function untilReady(machines: readonly Machine[], service: string): Promi
 }
 
 /** One look of `untilReady`. Fails with what is open. */
-export async function activeIfReady(
-  machines: readonly Machine[],
+export async function activeIfReady<One extends Pick<Machine, 'name' | 'node'>>(
+  machines: readonly One[],
   service: string,
-): Promise<Machine | undefined> {
+): Promise<One | undefined> {
   const views = await Promise.all(machines.map(({node}) => askStatus(node)));
   const open = views.find(({level}) => level !== 'OK');
   if (open !== undefined) throw new Error(JSON.stringify([open.summary, open.alarms]));

@@ -1,11 +1,20 @@
-/** What the comparison calls its figures. The pages find them by these names. */
+/** What the comparison calls its products and figures. The pages find them by these names. */
+
+export const names = {
+  understudy: 'understudy',
+  keepalived: 'keepalived',
+  pacemaker: 'Pacemaker',
+  lone: 'lone machine',
+  postgresql: 'understudy with PostgreSQL',
+  patroni: 'Patroni',
+} as const;
 
 export const compared = {
   crash: 'crash: the client gets no answer for',
   planned: 'planned switch: the client gets no answer for',
   cold: 'both nodes start: until the first answer',
   cpu: 'idle: processor time of the active node',
-  memory: 'idle: resident memory of the active node',
+  memory: 'idle: PSS of the active node',
 } as const;
 
 export const waiting = {
