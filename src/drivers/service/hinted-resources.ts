@@ -18,7 +18,10 @@ export function concerns({resources}: ServiceConfig, hint: Hint, driverFor: Driv
   return resources.some((resource) => {
     if (resource.disabled) return false;
     if (hint.source === 'udev') return /^(?:disk|fs)\b/.test(resource.type);
-    if (!heeds.has(resource)) heeds.set(resource, driverFor(resource).heed);
+    if (!heeds.has(resource)) {
+      const driver = driverFor(resource);
+      heeds.set(resource, driver.heed?.bind(driver));
+    }
     return heeds.get(resource)?.(resource, hint) ?? false;
   });
 }

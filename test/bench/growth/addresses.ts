@@ -58,7 +58,11 @@ export async function addressRows(idleMs: number): Promise<readonly Row[]> {
   for (const count of counts) {
     process.stderr.write(`bench: ${count} addresses ...\n`);
     const cluster = await startCluster({disk: 'none'});
-    all.push(await costsOf(cluster, count, idleMs).finally(() => cluster.close()));
+    try {
+      all.push(await costsOf(cluster, count, idleMs));
+    } finally {
+      await cluster.close();
+    }
   }
   return Object.entries(phases).map(([what, atMost]) => {
     const [few = 0, many = 0] = all.map((costs) => costs[what as keyof Costs]);
