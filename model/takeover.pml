@@ -1,7 +1,7 @@
 /*
  * Two nodes, one service of class exclusive (or data, with -DWATCHDOG), links that may fail one way,
  * and a shared disk with a lease: who runs it, and when? Searched in full by test/model; what is
- * left out, and why, is in docs/safety-evidence.md. The rules are those of src/arbitration and
+ * left out, and why, is in docs/internals/safety-evidence.md. The rules are those of src/arbitration and
  * src/ownership, and carry their names.
  *
  * Time is a tick, in which every healthy node takes exactly one turn, in either order. So two

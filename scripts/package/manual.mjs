@@ -40,7 +40,7 @@ async function ofDocument(...names) {
 }
 
 async function exitCodes() {
-  const text = await ofDocument('exit-codes.md');
+  const text = await ofDocument('reference/exit-codes.md');
   return text.replaceAll('.SH ', '.SS ').replace('.SS DESCRIPTION', '.SH EXIT STATUS');
 }
 
@@ -108,7 +108,7 @@ export async function writeManual(target, {version, documents}) {
       'reference/service-file.md',
     ]),
     'man5/ha-service.5': await file('ha-service', 'resources of a service', [
-      'resources.md',
+      'reference/resources.md',
       'reference/actions.md',
       ...types.filter((name) => name !== 'index.md').map((name) => `reference/types/${name}`),
     ]),

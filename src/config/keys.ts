@@ -275,8 +275,8 @@ export const defaultKeys = {
     default: false,
   }),
   prkey: key.word(
-    'Own key for [SCSI reservations](safety.md#reservations), up to 16 hexadecimal digits, ' +
-      'another one for each node. The computed key also contains the epoch.',
+    'Own key for [SCSI reservations](reference/rules.md#reservations), up to 16 hexadecimal ' +
+      'digits, another one for each node. The computed key also contains the epoch.',
     {otherwise: 'computed', scoped: true},
   ),
   no_preempt_abort: key.boolean(

@@ -306,7 +306,7 @@ function fault(code: PlanErrorCode, text: {readonly message: string; hint: strin
   return {code, ...text};
 }
 
-// Why an action can not be planned for a service. docs/errors.md lists these codes.
+// Why an action can not be planned for a service. docs/reference/errors.md lists these codes.
 
 const planErrors = {
   HA_PLAN_EMPTY: 'the service has no enabled resource, so there is nothing to start',

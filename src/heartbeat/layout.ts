@@ -1,7 +1,7 @@
 /**
  * The binary format of a heartbeat. Only this file defines where each field is. Numbers have a
- * fixed size, with the highest byte first. docs/wire-format.md has the same table, and a test
- * compares the two.
+ * fixed size, with the highest byte first. docs/internals/wire-format.md has the same table, and a
+ * test compares the two.
  *
  * fixed header | heard groups | claims | extensions | tag
  */
@@ -12,8 +12,8 @@ import {mediaMax, nodesMax} from '../base/common/limits.ts';
 export const frameMagic = 0x48417573;
 /**
  * The version of the format. A receiver ignores heartbeats with any other version.
- * docs/wire-format.md says how a new version is introduced. The first fields of the header, up to
- * and including the sender, are the same in all versions.
+ * docs/internals/wire-format.md says how a new version is introduced. The first fields of the
+ * header, up to and including the sender, are the same in all versions.
  */
 export const frameVersion = 1;
 /** The size of the signature: HMAC-SHA256 cut to 128 bits. */

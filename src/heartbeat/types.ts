@@ -266,7 +266,7 @@ export interface Authenticator {
   ): 'ok' | 'bad' | 'unknown-key';
 }
 
-/** Why a heartbeat was ignored. Each reason has its own counter (docs/metrics.md). */
+/** Why a heartbeat was ignored. Each reason has its own counter (docs/reference/metrics.md). */
 export const dropReasons = [
   'truncated',
   'oversized',

@@ -1,7 +1,7 @@
 /**
  * A scenario is a text that describes a cluster and what happens to it. When a scenario is played,
- * the decisions of the nodes are printed (docs/safety-evidence.md). A random run that breaks a rule
- * is printed as a scenario, which can be saved.
+ * the decisions of the nodes are printed (docs/internals/safety-evidence.md). A random run that
+ * breaks a rule is printed as a scenario, which can be saved.
  */
 
 import {parseDuration} from '../base/common/duration.ts';

@@ -22,7 +22,10 @@ export interface Schedule {
   readonly endMs: number;
 }
 
-/** Writes the schedule as a scenario that can be saved and repeated (docs/safety-evidence.md). */
+/**
+ * Writes the schedule as a scenario that can be saved and repeated
+ * (docs/internals/safety-evidence.md).
+ */
 export function formatSchedule(schedule: Schedule): string {
   const lines = [...formatShape(schedule.shape), `noise ${schedule.seed}`];
   let nowMs = 0;

@@ -295,7 +295,7 @@ export interface RecordEntry {
   readonly data: Readonly<Record<string, unknown>>;
 }
 
-/** The final response to a command. `exit` is a code in docs/exit-codes.md. */
+/** The final response to a command. `exit` is a code in docs/reference/exit-codes.md. */
 export interface Answer {
   readonly exit: number;
   readonly text: string;

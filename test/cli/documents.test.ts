@@ -1,6 +1,6 @@
 /**
- * The examples of docs/commands.md are run: what stands below a `$ ha` line is what it prints.
- * UPDATE=1 writes them again; the difference is then reviewed like any other change.
+ * The examples of docs/reference/commands.md are run: what stands below a `$ ha` line is what it
+ * prints. UPDATE=1 writes them again; the difference is then reviewed like any other change.
  */
 
 import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
@@ -200,9 +200,9 @@ async function output(line: string): Promise<string> {
 const block = /```console\n([^`]*)```/g;
 const example = /^\$ (ha .*)\n((?:(?!\$ ).*\n)*)/gm;
 
-describe('docs/commands.md', () => {
+describe('docs/reference/commands.md', () => {
   test('shows what its examples print', async () => {
-    const text = page('commands.md');
+    const text = page('reference/commands.md');
     const examples = [...text.matchAll(block)].flatMap(([, lines]) => [
       ...lines!.matchAll(example),
     ]);
@@ -214,7 +214,7 @@ describe('docs/commands.md', () => {
     const written = text.replaceAll(block, (whole) =>
       whole.replaceAll(example, (_, line: string) => `$ ${line}\n${printed.get(line)!}`),
     );
-    if (updating) writePage('docs/commands.md', written);
+    if (updating) writePage('docs/reference/commands.md', written);
     expect(examples.length).toBeGreaterThan(25);
   });
 });

@@ -243,14 +243,14 @@ const firstColumn = (text: string): readonly string[] =>
 
 describe('the documents', () => {
   test('show an example of every command, and no command that does not exist', () => {
-    const text = page('commands.md');
+    const text = page('reference/commands.md');
     for (const {name} of commands) expect(text, name).toContain(`\n$ ha ${name}`);
     const headings = [...text.matchAll(/^### ha (.+)$/gm)].map((match) => match[1]!);
     expect(headings.filter((heading) => !commands.map(usage).includes(heading))).toEqual([]);
   });
 
   test('list every exit code', () => {
-    const codes = firstColumn(page('exit-codes.md')).map(Number);
+    const codes = firstColumn(page('reference/exit-codes.md')).map(Number);
     expect(codes).toEqual(Object.values(exitCodes));
   });
 
@@ -266,9 +266,8 @@ describe('the documents', () => {
 
   test('name no option and no command that does not exist', () => {
     const known = new Set(Object.keys(options).map((name) => `--${name}`));
-    const folder = new URL('../../docs/', import.meta.url);
-    const own = ['commands.md', 'exit-codes.md', 'status.md'];
-    for (const name of readdirSync(folder).filter((file) => own.includes(file))) {
+    const references = ['commands', 'exit-codes', 'alarms', 'reasons'];
+    for (const name of ['status.md', ...references.map((one) => `reference/${one}.md`)]) {
       for (const [, line] of page(name).matchAll(/(?:^\$ |`)(ha [a-z][^`\n]*)/gm)) {
         const [, word, ...words] = line!.split(' ');
         expect(findCommand(word!) ?? ['service', 'openha'].includes(word!), line).toBeTruthy();

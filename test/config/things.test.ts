@@ -141,5 +141,5 @@ test('the manual says what each type claims', () => {
     return [[`\`${type}\``, texts.join('; '), own[0]!.neutral ? 'all' : live.join(', ')]];
   });
   const head = '| type | claims, for example | its own keys that take effect while it is up |';
-  expectTable('docs/resources.md', head, rows);
+  expectTable('docs/reference/resources.md', head, rows);
 });

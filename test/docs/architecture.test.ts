@@ -1,6 +1,7 @@
 /**
- * docs/architecture.md: the pictures are made from the projects and imports. The walk through a
- * takeover names functions; the test finds their files, and sees that a takeover calls them.
+ * docs/internals/architecture.md: the pictures are made from the projects and imports. The walk
+ * through a takeover names functions; the test finds their files, and sees that a takeover calls
+ * them.
  */
 
 import {Session} from 'node:inspector/promises';
@@ -12,7 +13,7 @@ import {importsOf} from '../tidy/imports.ts';
 import {expectPart} from './made.ts';
 import {page} from './pages.ts';
 
-const path = 'docs/architecture.md';
+const path = 'docs/internals/architecture.md';
 const {text} = page(path);
 const sources = readFiles('src').filter(isTypeScript);
 /** `src/engine/turn/peers.ts` -> `turn`; empty outside of the engine and for its own files. */
@@ -110,7 +111,7 @@ async function calledDuring(play: () => void): Promise<ReadonlySet<string>> {
   return new Set(called.map(({functionName}) => functionName));
 }
 
-describe('docs/architecture.md', () => {
+describe('docs/internals/architecture.md', () => {
   test('shows the projects and their references', () => {
     expectPart({page: path, after: '```mermaid\n', before: '```'}, pictureOf(projects()));
   });

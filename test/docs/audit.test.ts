@@ -1,4 +1,4 @@
-/** docs/architecture.md says what an auditor must read, and how much that is. */
+/** docs/internals/architecture.md says what an auditor must read, and how much that is. */
 
 import {describe, expect, it} from 'vitest';
 import {codeOnly} from '../tidy/code-only.ts';
@@ -6,7 +6,7 @@ import {isTypeScript, readFiles, type TextFile} from '../tidy/files.ts';
 import {loadedWith} from '../tidy/reach.ts';
 import {page} from './pages.ts';
 
-const {text: manual} = page('docs/architecture.md');
+const {text: manual} = page('docs/internals/architecture.md');
 const sources = readFiles('src').filter(isTypeScript);
 const pathsOf = (files: readonly TextFile[]): readonly string[] => files.map(({path}) => path);
 const numberOf = (text: string): number => Number(text.replace(',', ''));

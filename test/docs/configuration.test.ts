@@ -14,7 +14,9 @@ import {codes, hasRow, keyTable} from './key-rows.ts';
 import {expectPart, expectTable, writePage} from './made.ts';
 import {anchorsOf, page, pages} from './pages.ts';
 
-const reference = pages.filter(({path}) => path.startsWith('docs/reference/'));
+const reference = pages.filter(({path}) =>
+  /^docs\/reference\/(?:types\/|actions|array-proxy|cluster-conf|service-file)/.test(path),
+);
 
 /** Makes the links of declarations relative to the page `from`. */
 function linked(table: string, from: string): string {
@@ -105,7 +107,7 @@ It accepts the [keys of all resources](#familyn).\n\n${keyTable(keys)}`;
   test('say how they were tested, as the overview does', () => {
     const alike = Map.groupBy(types, ({text}) => /^\| (.*) \|/.exec(text.split(systems)[1]!)![1]!);
     const rows = [...alike].map(([cells, group]) => [codes(group.map(({type}) => type)), cells]);
-    expectTable('docs/resources.md', '| type | Linux | FreeBSD | illumos |', rows);
+    expectTable('docs/reference/resources.md', '| type | Linux | FreeBSD | illumos |', rows);
   });
 });
 

@@ -1,4 +1,4 @@
-/** docs/errors.md against the codes in the source, both ways. */
+/** docs/reference/errors.md against the codes in the source, both ways. */
 
 import {describe, expect, test} from 'vitest';
 import {readFiles, type TextFile} from '../tidy/files.ts';
@@ -38,7 +38,7 @@ function codesIn(files: readonly TextFile[]): ReadonlySet<string> {
 }
 
 const codes = codesIn(readFiles('src'));
-const text = page('docs/errors.md').text;
+const text = page('docs/reference/errors.md').text;
 /** Rows that begin with a code, or with two that need the same. */
 const rowPattern = /^\| (`HA_[A-Z0-9_]+`(?:, `HA_[A-Z0-9_]+`)?) \| (.+) \|$/gm;
 const rows = [...text.matchAll(rowPattern)].flatMap(([, names = '', cells = '']) =>

@@ -31,7 +31,7 @@ describe('the failures on real nodes', () => {
   });
 
   test('have each a row that links to the files of its tests', () => {
-    const {text} = page('docs/safety-evidence.md');
+    const {text} = page('docs/internals/safety-evidence.md');
     const rows = [...text.matchAll(/^\| (F\d\d) \| [^|]+ \| [^|]+ \| (.+) \|$/gm)];
     const links = rows.map(([, code = '', cell = '']) => [
       code,

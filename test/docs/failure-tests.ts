@@ -1,6 +1,6 @@
 /**
- * The tests on real nodes for each failure of docs/safety-evidence.md: a file, and the end of the
- * title of a test in it.
+ * The tests on real nodes for each failure of docs/internals/safety-evidence.md: a file, and the
+ * end of the title of a test in it.
  */
 
 export const failureTests: Readonly<Record<string, readonly (readonly [string, string])[]>> = {

@@ -1,4 +1,4 @@
-/** docs/limits.md is the table of limits, and other pages name no other numbers. */
+/** docs/reference/limits.md is the table of limits, and other pages name no other numbers. */
 
 import {expect, test} from 'vitest';
 import {limits} from '../../src/base/common/limit-table.ts';
@@ -26,7 +26,7 @@ test.each([
     shown(row),
     row.beyond.startsWith('HA_') ? `\`${row.beyond}\`` : row.beyond,
   ]);
-  expectTable('docs/limits.md', `| ${title} | limit | beyond it |`, rows);
+  expectTable('docs/reference/limits.md', `| ${title} | limit | beyond it |`, rows);
 });
 
 const {cluster, files, service} = limits;
@@ -47,7 +47,7 @@ test.each([
     `Up to ${shown(service.hastResources)} resources of \`hast.conf\``,
   ],
   ['docs/reference/types/share.nfs.md', `At most ${shown(service.nfsClients)} clients`],
-  ['docs/errors.md', `${copied[1]} files, ${copied[0]} and ${copied[2]} nested folders`],
+  ['docs/reference/errors.md', `${copied[1]} files, ${copied[0]} and ${copied[2]} nested folders`],
   [
     'docs/migration-openha.md',
     `${shown(cluster.services)} services, ${shown(cluster.heartbeats)} heartbeats`,

@@ -1,4 +1,7 @@
-/** The type that docs/development.md shows is put into a copy of the source, and used there. */
+/**
+ * The type that docs/internals/development.md shows is put into a copy of the source, and used
+ * there.
+ */
 
 import {execFileSync} from 'node:child_process';
 import {
@@ -16,7 +19,7 @@ import {dirname, join} from 'node:path';
 import {expect, onTestFinished, test} from 'vitest';
 import {projectRoot} from '../tidy/files.ts';
 
-const page = readFileSync(join(projectRoot, 'docs/development.md'), 'utf8');
+const page = readFileSync(join(projectRoot, 'docs/internals/development.md'), 'utf8');
 const example = /## Add a type of resource.*?```ts\n(.*?)```/s.exec(page)![1]!;
 
 const use = `

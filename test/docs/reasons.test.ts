@@ -1,6 +1,6 @@
 /**
- * docs/status.md: codes, sentences and commands are made from the code, the notes are written by
- * hand. Who waits for something must read here what to do.
+ * docs/reference/reasons.md: codes, sentences and commands are made from the code, the notes are
+ * written by hand. Who waits for something must read here what to do.
  */
 
 import {describe, expect, test} from 'vitest';
@@ -10,7 +10,7 @@ import {readFiles} from '../tidy/files.ts';
 import {expectTable} from './made.ts';
 import {sectionOf} from './pages.ts';
 
-const text = sectionOf('docs/status.md', 'Reasons');
+const text = sectionOf('docs/reference/reasons.md', 'Reasons');
 const rows = [...text.matchAll(/^\| `([a-z-]+)` \|.* \| ([^|]*) \|$/gm)];
 const notes = new Map(rows.map(([, code, note]) => [code!, note!]));
 const context = {service: 'SVC', node: 'NODE', peer: 'NODE'};
@@ -38,13 +38,13 @@ const calm = [
   'better-placed-peer',
 ];
 
-describe('docs/status.md', () => {
+describe('docs/reference/reasons.md', () => {
   test('has each reason with the commands that end it', () => {
     const made = Object.entries(reasons).map(([reason, sentence]) => {
       const commands = commandsOf(reason).map((command) => `\`${command}\``);
       return [`\`${reason}\``, sentence, commands.join(', '), notes.get(reason) ?? ''];
     });
-    expectTable('docs/status.md', '| code | meaning | commands | notes |', made);
+    expectTable('docs/reference/reasons.md', '| code | meaning | commands | notes |', made);
   });
 
   test('says what to do for each reason to wait', () => {

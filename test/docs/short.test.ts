@@ -4,7 +4,7 @@ import {expect, test} from 'vitest';
 import {readFiles} from '../tidy/files.ts';
 import {page} from './pages.ts';
 
-const map = page('docs/where-to-change.md').text;
+const map = page('docs/internals/where-to-change.md').text;
 
 test('the changelog has at most 1,500 words; steps of an upgrade go to docs/upgrade.md', () => {
   expect(page('CHANGELOG.md').text.trim().split(/\s+/).length).toBeLessThanOrEqual(1_500);

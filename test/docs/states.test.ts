@@ -1,4 +1,7 @@
-/** The picture of the states in docs/architecture.md is made from the machine of a service. */
+/**
+ * The picture of the states in docs/internals/architecture.md is made from the machine of a
+ * service.
+ */
 
 import {describe, expect, test} from 'vitest';
 import {serviceMachine} from '../../src/fsm/service-machine.ts';
@@ -71,10 +74,10 @@ function picture(): string {
   return `  [*] --> UNKNOWN\n${lines.join('')}`;
 }
 
-describe('docs/architecture.md', () => {
+describe('docs/internals/architecture.md', () => {
   test('shows the ordinary life of a service', () => {
     const after = '```mermaid\nstateDiagram-v2\n';
-    const part = {page: 'docs/architecture.md', after, before: '```'};
+    const part = {page: 'docs/internals/architecture.md', after, before: '```'};
     expectPart(part, picture());
     expect(picture()).not.toContain('?');
     expect(picture()).toContain('  START_READY --> STARTING: acknowledged\n');

@@ -6,7 +6,7 @@ import {levels} from '../../src/operator/status/headline.ts';
 import {peerTones} from '../../src/operator/status/links.ts';
 import {page, sectionOf} from './pages.ts';
 
-const {text} = page('docs/status.md');
+const {text} = page('docs/reference/alarms.md');
 
 /** First cells of the table rows between two headings. */
 function rowsIn(heading: string): readonly string[] {

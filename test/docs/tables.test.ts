@@ -28,24 +28,24 @@ import {expectPart, expectTable} from './made.ts';
 
 const code = (text: string): string => `\`${text}\``;
 
-test('docs/errors.md has each finding of a configuration', () => {
+test('docs/reference/errors.md has each finding of a configuration', () => {
   const rows = Object.entries(configCodes).map(([name, {severity, sentence, remedy}]) => {
     return [code(name), severity, sentence, remedy];
   });
-  expectTable('docs/errors.md', '| code | severity | meaning | what to do |', rows);
+  expectTable('docs/reference/errors.md', '| code | severity | meaning | what to do |', rows);
 });
 
-test('docs/metrics.md has each metric', () => {
+test('docs/reference/metrics.md has each metric', () => {
   const rows = metrics.map(({name, type, help}) => [code(name), type, help]);
-  expectTable('docs/metrics.md', '| name | type | meaning |', rows);
+  expectTable('docs/reference/metrics.md', '| name | type | meaning |', rows);
 });
 
-test('docs/safety.md has each rule of time', () => {
+test('docs/reference/rules.md has each rule of time', () => {
   const rows = ruleIds.map((id) => {
     const {formula, protects, duty} = safetyRules[id];
     return [id, code(formula), protects, duty === 'must' ? 'refused' : 'warned of'];
   });
-  expectTable('docs/safety.md', '| rule | formula | protects: | if broken |', rows);
+  expectTable('docs/reference/rules.md', '| rule | formula | protects: | if broken |', rows);
 });
 
 test('docs/safety.md has each excuse of the simulator', () => {
@@ -68,7 +68,7 @@ test('docs/safety.md has each case in which a hiccup may cost more', () => {
   expectTable('docs/safety.md', '| the service stays down if |', lasting);
 });
 
-test('docs/safety-evidence.md has each other exception of each rule', () => {
+test('docs/internals/safety-evidence.md has each other exception of each rule', () => {
   const elsewhere = new Set<object>(
     [excuses, fenceExcuses, resetExcuses, outageExcuses, staysDown, holds].flat(),
   );
@@ -78,7 +78,7 @@ test('docs/safety-evidence.md has each other exception of each rule', () => {
   const rows = [...Map.groupBy(all, ({excuse}) => excuse as {readonly when: string})].map(
     ([{when}, uses]) => [uses.map(({rule}) => rule).join(', '), when],
   );
-  expectTable('docs/safety-evidence.md', '| rules | exception |', rows);
+  expectTable('docs/internals/safety-evidence.md', '| rules | exception |', rows);
 });
 
 test('each exception in the source of the checks belongs to a rule, and so is printed', () => {
@@ -94,11 +94,11 @@ test('docs/status.md has all that needs an operator', () => {
   expectTable('docs/status.md', '| what lasts | why only an operator ends it |', rows);
 });
 
-test.each(groups)('docs/commands.md has each command of the group %s', (group) => {
+test.each(groups)('docs/reference/commands.md has each command of the group %s', (group) => {
   const members = commands.filter((command) => command.group === group);
   const rows = members.map((command) => `| \`ha ${usage(command)}\` | ${command.summary} |\n`);
   const after = `\n## ${group}\n\n| command | effect |\n|---|---|\n`;
-  expectPart({page: 'docs/commands.md', after}, rows.join(''));
+  expectPart({page: 'docs/reference/commands.md', after}, rows.join(''));
 });
 
 test('the manual has each code of an agent, with what a monitor says by it', () => {
@@ -116,11 +116,11 @@ test('the manual has each code of an agent, with what a monitor says by it', () 
   );
 });
 
-test('docs/wire-format.md has each field of the header', () => {
+test('docs/internals/wire-format.md has each field of the header', () => {
   const rows = layout.headerFields.map(({name, bytes, meaning}) => {
     return [`${layout.at[name]}`, `${bytes}`, code(name), meaning];
   });
-  expectTable('docs/wire-format.md', '| offset | bytes | field | meaning |', rows);
+  expectTable('docs/internals/wire-format.md', '| offset | bytes | field | meaning |', rows);
 });
 
 const generation = (all: readonly Generation[]): string =>

@@ -1,4 +1,7 @@
-/** Only the drivers, and the places that docs/development.md lists, know types by their names. */
+/**
+ * Only the drivers, and the places that docs/internals/development.md lists, know types by their
+ * names.
+ */
 
 import {expect, test} from 'vitest';
 import {kindList} from '../../src/drivers/types.ts';
@@ -21,7 +24,7 @@ const naming = new RegExp(
 );
 
 const sources = readFiles('src').filter(isTypeScript);
-const page = readFiles('docs').find(({path}) => path === 'docs/development.md')!.text;
+const page = readFiles('docs').find(({path}) => path === 'docs/internals/development.md')!.text;
 const table = page.slice(page.indexOf('| why it names types |')).split('\n\n')[0]!;
 const excepted = table.match(/(?<=`)src\/[^`]+/g) ?? [];
 const homes = sources.flatMap(

@@ -128,7 +128,9 @@ describe('the forecast of a fault', () => {
   });
 
   it('is on the page of the commands, fault by fault', () => {
-    const [, below = ''] = page('docs/commands.md').text.split('| fault | what happens |\n');
+    const [, below = ''] = page('docs/reference/commands.md').text.split(
+      '| fault | what happens |\n',
+    );
     const rows = below.slice(0, below.indexOf('\n\n')).split('\n').slice(1);
     const names = rows.map((row) => row.split('|')[1]!.trim());
     expect(names).toEqual(faultsOf(withDisk).map(({fault}) => `\`${fault}\``));

@@ -7,9 +7,12 @@ import {frameBytesMax} from '../../src/base/common/limits.ts';
 import {serviceStates} from '../../src/base/common/words.ts';
 import * as given from './cluster-of-frames.ts';
 
-const document = readFileSync(new URL('../../docs/wire-format.md', import.meta.url), 'utf8');
+const document = readFileSync(
+  new URL('../../docs/internals/wire-format.md', import.meta.url),
+  'utf8',
+);
 
-describe('docs/wire-format.md', () => {
+describe('docs/internals/wire-format.md', () => {
   test('names every reason for which a frame is dropped', () => {
     for (const reason of dropReasons) expect(document).toContain(`\`${reason}\``);
   });

@@ -1,6 +1,7 @@
 /**
  * model/ownership.pml: with the rules of ownership no state has two owners or a wrong epoch, each
- * planted change of a rule is found, and so is each limit that docs/safety-evidence.md admits.
+ * planted change of a rule is found, and so is each limit that docs/internals/safety-evidence.md
+ * admits.
  */
 
 import {beforeEach, describe, expect, test} from 'vitest';

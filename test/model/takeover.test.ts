@@ -1,7 +1,7 @@
 /**
  * model/takeover.pml: no state within the bounds has two owners (S1) or nobody who takes over in
  * time (L1), and each planted change of a rule is found. The bounds are small enough for every
- * run; docs/safety-evidence.md says how to search further.
+ * run; docs/internals/safety-evidence.md says how to search further.
  */
 
 import {beforeEach, describe, expect, test} from 'vitest';

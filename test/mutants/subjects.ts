@@ -19,7 +19,10 @@ const subjects: Readonly<Record<string, readonly string[]>> = {
 
 export const files = Object.keys(subjects);
 
-/** Of the changes of these files together the tests notice so many: docs/safety-evidence.md. */
+/**
+ * Of the changes of these files together the tests notice so many:
+ * docs/internals/safety-evidence.md.
+ */
 export const promised = {
   files: files.filter((file) => subjects[file] === judged || file.startsWith('fsm/')),
   percentMin: 97,

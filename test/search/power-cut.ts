@@ -31,9 +31,9 @@ export interface Trial {
 }
 
 /**
- * Leaves out the faults that no check can see before the power goes (docs/readiness.md): a script
- * that fails when it is run, a check that is wrong, and a fence device that depends on its node or
- * answers only sometimes.
+ * Leaves out the faults that no check can see before the power goes (docs/reference/readiness.md):
+ * a script that fails when it is run, a check that is wrong, and a fence device that depends on its
+ * node or answers only sometimes.
  */
 function isVisible({action}: TimedAction): boolean {
   if (action.verb === 'script') return action.mode === 'ok' || action.mode === 'refuse';

@@ -70,7 +70,7 @@ test('the gate runs the checks and all files, within the deadline of its suites'
 });
 
 test.each(Object.entries(commands))('the manual names the suites of %s', (command, typed) => {
-  const rows = textOf('docs/development.md').split('\n');
+  const rows = textOf('docs/internals/development.md').split('\n');
   const row = rows.find((line) => line.startsWith(`| \`${typed}\` |`)) ?? '';
   const named = [...(row.split('|')[2] ?? '').matchAll(/`(.+?)`/g)].map(([, name]) => name);
   expect(named).toEqual(suites.filter((one) => one.command === command).map(({name}) => name));

@@ -1,4 +1,4 @@
-/** Exit codes of every command (docs/exit-codes.md). */
+/** Exit codes of every command (docs/reference/exit-codes.md). */
 export const exitCodes = {
   done: 0,
   failed: 1,

@@ -1,11 +1,11 @@
 /**
- * All limits that a user can reach, and what happens if one is exceeded. docs/limits.md is made
- * from this table. test/limits tests each limit.
+ * All limits that a user can reach, and what happens if one is exceeded. docs/reference/limits.md
+ * is made from this table. test/limits tests each limit.
  */
 
 interface Limit {
   readonly most: number;
-  /** What is limited, as docs/limits.md prints it. */
+  /** What is limited, as docs/reference/limits.md prints it. */
   readonly of: string;
   readonly unit?: 'bytes';
   /** What happens if the limit is exceeded: an error code, or a short description. */
@@ -270,5 +270,5 @@ const running = table({
   },
 });
 
-/** The limits, grouped as in docs/limits.md. */
+/** The limits, grouped as in docs/reference/limits.md. */
 export const limits = {cluster, files, service, running};

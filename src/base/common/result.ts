@@ -6,7 +6,9 @@
 export type Result<Value, Failure = HaError> =
   {readonly ok: true; readonly value: Value} | {readonly ok: false; readonly error: Failure};
 
-/** An error with a code that never changes (docs/errors.md), and a remedy if there is one. */
+/**
+ * An error with a code that never changes (docs/reference/errors.md), and a remedy if there is one.
+ */
 export interface HaError {
   readonly code: string;
   /** What went wrong and where, in one sentence. */

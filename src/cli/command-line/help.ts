@@ -43,7 +43,7 @@ export function commandHelp(command: CommandSpec): string {
     `\nUsage: ha ${usage(command)}${own.length > 0 ? ' [options]' : ''}\n${aliases}`,
     own.length > 0 ? `\n${run}${own.map(optionRow).join('')}` : '',
     shared.length > 0 ? `\n${shared.map(optionRow).join('')}` : '',
-    '\nExit codes: docs/exit-codes.md\n',
+    '\nExit codes: docs/reference/exit-codes.md\n',
   ].join('');
 }
 

@@ -19,5 +19,5 @@ export interface Invocation {
   readonly world: World;
 }
 
-/** Returns the exit code (docs/exit-codes.md). */
+/** Returns the exit code (docs/reference/exit-codes.md). */
 export type Verb = (invocation: Invocation) => Promise<number>;

@@ -35,7 +35,10 @@ export const options = {
   },
   'no-wait': {takes: 'nothing', help: 'do not wait for the result; exit with code 75'},
   'dry-run': {takes: 'nothing', help: 'show what would be done, and do nothing'},
-  'force': {takes: 'nothing', help: 'override a safety check; docs/commands.md says which'},
+  'force': {
+    takes: 'nothing',
+    help: 'override a safety check; docs/reference/commands.md says which',
+  },
   'yes': {takes: 'nothing', short: 'y', help: 'do not ask for confirmation; needed in scripts'},
   'to': {takes: 'value', value: 'NODE', help: 'the node that will run the service'},
   'all': {

@@ -1,6 +1,6 @@
 /**
- * The command table. Parsing, help, completion and docs/commands.md are all made from it. The code
- * of a command is loaded only when the command is called.
+ * The command table. Parsing, help, completion and docs/reference/commands.md are all made from it.
+ * The code of a command is loaded only when the command is called.
  */
 
 import {base, commandNamed, type CommandSpec} from '../command-line/command-spec.ts';

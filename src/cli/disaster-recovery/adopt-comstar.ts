@@ -1,7 +1,7 @@
 /**
  * Reads the disks of COMSTAR, the iSCSI target of illumos and Solaris 11. COMSTAR has no
  * configuration file that ha can read. So the user writes the output of several COMSTAR commands
- * into one file (docs/resources.md).
+ * into one file (docs/reference/resources.md).
  */
 
 import {AdoptFault, type Tell, type ServedDisk} from './adopt-text.ts';

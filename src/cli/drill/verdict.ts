@@ -58,9 +58,9 @@ export function fateOf({before, after, downMs, twiceMs, flex}: Tallied): string 
 }
 
 /**
- * True if the forecast is good: no rule of docs/safety-evidence.md is broken, no service runs on
- * two nodes, and every service that ran before the fault runs on exactly one node afterwards. A
- * clone must stay between its minimum and its maximum.
+ * True if the forecast is good: no rule of docs/internals/safety-evidence.md is broken, no service
+ * runs on two nodes, and every service that ran before the fault runs on exactly one node
+ * afterwards. A clone must stay between its minimum and its maximum.
  */
 export function isWell({services, broken}: Rehearsal): boolean {
   const isKept = ({before, after, twiceMs, flex}: ServiceOutcome): boolean => {

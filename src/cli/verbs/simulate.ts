@@ -1,9 +1,10 @@
 /**
  * `ha simulate` runs clusters in memory with random faults. Each seed gives two runs: a storm of
  * short faults, and a workday of an operator amid lasting faults. Two ranges of seeds give a run of
- * hiccups or of edits instead. After every step it checks the rules of docs/safety-evidence.md. If
- * a run breaks a rule, it searches for the shortest list of faults that still breaks this rule, and
- * prints the list as a scenario. No real cluster is touched.
+ * hiccups or of edits instead. After every step it checks the rules of
+ * docs/internals/safety-evidence.md. If a run breaks a rule, it searches for the shortest list of
+ * faults that still breaks this rule, and prints the list as a scenario. No real cluster is
+ * touched.
  */
 
 import {readFile, writeFile} from 'node:fs/promises';

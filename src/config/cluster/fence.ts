@@ -49,7 +49,7 @@ export const fenceKeys = {
   }),
   delay: key.duration(
     'How long another node with fewer services waits before it fences NODE, so that two nodes ' +
-      'do not fence each other (I11). See [fencing](safety.md#fencing).',
+      'do not fence each other (I11). See [fencing](reference/rules.md#fencing).',
     {
       range: [0, '10m'],
       otherwise:
@@ -58,9 +58,9 @@ export const fenceKeys = {
     },
   ),
   test_interval: key.duration(
-    'Time between two [tests](readiness.md#proofs) of the device by each other node, also ' +
-      'after a failure. A start of the daemon tests it at once, and so does a reload if it has ' +
-      'failed or changed.',
+    'Time between two [tests](reference/readiness.md#proofs) of the device by each other node, ' +
+      'also after a failure. A start of the daemon tests it at once, and so does a reload if it ' +
+      'has failed or changed.',
     {range: ['1s', '1d'], otherwise: '5m; after a failure 1m, then longer'},
   ),
 } as const;

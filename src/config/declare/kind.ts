@@ -1,4 +1,4 @@
-/** Declares a type of resource. docs/development.md shows a whole one. */
+/** Declares a type of resource. docs/internals/development.md shows a whole one. */
 
 import type {Launch} from './run-as.ts';
 import {resourceId} from '../../base/common/ids.ts';

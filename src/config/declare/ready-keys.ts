@@ -7,15 +7,15 @@ import {key} from '../read/key.ts';
 export const readyKeys = {
   ready: key.verb(
     '`yes` calls the script with `ready` on the nodes that do not run the service. Or a ' +
-      'command. Exit code 0 [ready](readiness.md), 1 not ready, 2 behind.',
+      'command. Exit code 0 [ready](reference/readiness.md), 1 not ready, 2 behind.',
     {otherwise: 'no', scoped: true},
   ),
 };
 
 export const readyIntervalKeys = {
   ready_interval: key.duration(
-    'Interval between two [checks of readiness](readiness.md) on a node that does not run the' +
-      ' service.',
+    'Interval between two [checks of readiness](reference/readiness.md) on a node that does not ' +
+      'run the service.',
     {range: ['1s', '1d'], otherwise: '6 x `monitor`, else 1m'},
   ),
 };

@@ -97,8 +97,8 @@ export const agentCodes = {
       'When DRBD loses its peer, it keeps writing without first marking the peer as outdated. ' +
       'A takeover might lose these writes.',
     remedy:
-      'Add the fence-peer handler from docs/hooks.md to the DRBD resource on both nodes, ' +
-      'then type "drbdadm adjust all".',
+      'Add the fence-peer handler from docs/reference/hooks.md to the DRBD resource on both ' +
+      'nodes, then type "drbdadm adjust all".',
   },
   HA_CONF_DRBD_ROLES: {
     severity: 'warning',

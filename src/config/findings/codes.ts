@@ -1,7 +1,7 @@
 /**
  * The codes of all findings about the configuration. The codes never change, because scripts use
- * them. docs/errors.md is made from this table. If a finding has no hint of its own, it shows the
- * remedy of its code.
+ * them. docs/reference/errors.md is made from this table. If a finding has no hint of its own, it
+ * shows the remedy of its code.
  */
 
 import {agentCodes} from './agent-codes.ts';
@@ -374,8 +374,8 @@ const serviceCodes = {
   ),
   HA_CONF_PROGRAM_MISSING: warning(
     'A program that a resource needs is missing on this host, or can be changed by other users.',
-    'Install the program, or correct its owner and permissions. docs/resources.md lists the ' +
-      'programs that each resource type needs.',
+    'Install the program, or correct its owner and permissions. docs/reference/resources.md ' +
+      'lists the programs that each resource type needs.',
   ),
   HA_CONF_SCRIPT_NOT_EXECUTABLE: warning(
     'A script is not executable.',

@@ -12,7 +12,7 @@ export interface Place {
  */
 export interface Finding extends Place {
   readonly severity: 'error' | 'warning' | 'note';
-  /** The code `HA_CONF_...`. It never changes, and docs/errors.md lists it. */
+  /** The code `HA_CONF_...`. It never changes, and docs/reference/errors.md lists it. */
   readonly code: string;
   /** What is wrong, in one sentence. */
   readonly message: string;

@@ -42,8 +42,8 @@ export const clusterKeys = {
   ),
   no_quorum: key.choice(
     'For three nodes or more: what a node does [without a ' +
-      'majority](safety.md#three-nodes-and-more). `stop` and `self-fence` are refused together ' +
-      'with a disk heartbeat or an arbiter.',
+      'majority](reference/rules.md#three-nodes-and-more). `stop` and `self-fence` are refused ' +
+      'together with a disk heartbeat or an arbiter.',
     {
       choices: ['ignore', 'freeze', 'stop', 'self-fence'],
       default: 'ignore',
@@ -99,9 +99,9 @@ export const clusterKeys = {
     {range: [0, '1h'], default: '1m', feeds: 'timing'},
   ),
   track: key.choice(
-    'How to notice that [clients do not reach](safety.md#clients) a service. `yes`: carrier ' +
-      'and ping targets. `interface`: carrier only. `ping`: ping targets only, also for a ' +
-      'service without a known interface. Like `track_interface` of keepalived, and ' +
+    'How to notice that [clients do not reach](reference/rules.md#clients) a service. `yes`: ' +
+      'carrier and ping targets. `interface`: carrier only. `ping`: ping targets only, also for ' +
+      'a service without a known interface. Like `track_interface` of keepalived, and ' +
       '`ethmonitor` and `ping` of Pacemaker.',
     {choices: trackModes, default: 'yes', feeds: 'services'},
   ),

@@ -28,7 +28,7 @@ export const failbackKeys = {
   ),
   failback_window: key.schedule(
     "When a failback may begin, in the node's local time: `02:00-04:00 sat,sun`. A " +
-      '[schedule](schedules.md) without `@` and `~`.',
+      '[schedule](reference/schedules.md) without `@` and `~`.',
     {otherwise: 'any time'},
   ),
 } as const;

@@ -207,7 +207,8 @@ function checkRequires(entry: IniEntry, report: Report): readonly Condition[] | 
 function checkSchedule(entry: IniEntry, report: Report): Schedule | null {
   const schedule = parseSchedule(unquote(entry.raw));
   if (schedule.ok) return schedule.value;
-  const hint = 'Write it as "@10" or ["02:00-03:00 mon-fri", "! 12:00-14:00"]: docs/schedules.md.';
+  const hint =
+    'Write it as "@10" or ["02:00-03:00 mon-fri", "! 12:00-14:00"]: docs/reference/schedules.md.';
   report('HA_CONF_BAD_VALUE', entry, `${entry.key} ${schedule.error}`, hint);
   return null;
 }

@@ -54,7 +54,7 @@ const stopMsDefault = 30_000;
 const digestStopMs = 5_000;
 
 const whenKeys = {
-  schedule: key.schedule('[When it runs](schedules.md).', {
+  schedule: key.schedule('[When it runs](reference/schedules.md).', {
     default: {entries: []},
     otherwise: 'never',
     scoped: true,

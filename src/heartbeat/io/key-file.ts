@@ -1,9 +1,9 @@
 /**
  * Reads and writes `secret.key`, the cluster key, which is the same file on every node. It has one
  * or two lines `KEYID HEX64`, and mode 0600. With two keys, the first one is used to sign, and both
- * are accepted. So the key can be changed without an interruption (docs/wire-format.md). A file
- * with any error is refused, even if only its mode is wrong: other users may then have read the
- * key.
+ * are accepted. So the key can be changed without an interruption (docs/internals/wire-format.md).
+ * A file with any error is refused, even if only its mode is wrong: other users may then have read
+ * the key.
  */
 
 import {randomBytes} from 'node:crypto';
@@ -34,7 +34,8 @@ const fileBytesMax = 4_096;
 const distinctBytesMin = 12;
 
 /**
- * The error codes for the key file, with their remedies. The codes never change (docs/errors.md).
+ * The error codes for the key file, with their remedies. The codes never change
+ * (docs/reference/errors.md).
  */
 export const keyErrors = {
   HA_KEY_MISSING: 'Type "ha init" on one node and copy secret.key to the others.',

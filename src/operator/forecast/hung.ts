@@ -140,7 +140,7 @@ export function hungText({outcome, beginsMs, untilMs, remedy}: HungProgram): str
   return `${what} within ${begins}, and runs again within ${ends}`;
 }
 
-/** Notes for the services whose checks can not find a hang, unless a key says that they need not. */
+/** Notes for the services whose checks can not find a hang, unless a key accepts that. */
 export function hungFindings({services}: ClusterConfig): readonly Finding[] {
   return services.flatMap((service) =>
     [timeoutRemedy, answerRemedy].flatMap((remedy) => {

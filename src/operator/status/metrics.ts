@@ -1,7 +1,7 @@
 /**
  * Formats the status as Prometheus text (exposition format 0.0.4), for `ha metrics` and the HTTP
- * port. docs/metrics.md lists the names of the metrics, which never change. If the daemon does not
- * answer, the text has only `ha_up 0`, because old values would look current.
+ * port. docs/reference/metrics.md lists the names of the metrics, which never change. If the daemon
+ * does not answer, the text has only `ha_up 0`, because old values would look current.
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';

@@ -465,7 +465,7 @@ export const explanation = object({
 }).meta({id: 'Explanation'});
 
 export const outcome = object({
-  /** The exit code of the command, see docs/exit-codes.md. */
+  /** The exit code of the command, see docs/reference/exit-codes.md. */
   exit: z.int(),
   dryRun: z.literal(true).exactOptional(),
   /** What a start by force may lose. */

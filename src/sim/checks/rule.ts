@@ -2,7 +2,7 @@ import type {ServiceConfig} from '../../config/types.ts';
 import type {ActionPlan} from '../../failover/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 
-/** docs/safety-evidence.md describes the rules. */
+/** docs/internals/safety-evidence.md describes the rules. */
 export type RuleId =
   | 'S1'
   | 'S2'

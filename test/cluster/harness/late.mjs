@@ -1,9 +1,9 @@
 /**
- * Loaded into every program of ours on a node where HA_TEST_LATE asks for it (docs/development.md):
- * what arrives from outside, heartbeats, answers and ends of processes, comes up to so many
- * milliseconds late, and daemons start late. No product can rule that out on a busy machine: a test
- * that needs one node to know at once what another one has done fails sooner or later, and here
- * sooner.
+ * Loaded into every program of ours on a node where HA_TEST_LATE asks for it
+ * (docs/internals/development.md): what arrives from outside, heartbeats, answers and ends of
+ * processes, comes up to so many milliseconds late, and daemons start late. No product can rule
+ * that out on a busy machine: a test that needs one node to know at once what another one has done
+ * fails sooner or later, and here sooner.
  */
 
 import {ChildProcess} from 'node:child_process';

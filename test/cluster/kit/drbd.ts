@@ -20,7 +20,7 @@ import type {ClusterNode} from '../harness/node.ts';
 
 /** drbdadm ends its handlers after that. */
 const handlerMsMax = 600_000;
-/** As docs/hooks.md has it, without the PATH of a real host. */
+/** As docs/reference/hooks.md has it, without the PATH of a real host. */
 const handlers = 'fence-peer "ha hook drbd fence-peer";';
 const net = 'fencing resource-and-stonith;';
 

@@ -15,10 +15,13 @@ const keys = {
     agree: true,
     check: unitFault,
   }),
-  ready: key.command('A command that checks [readiness](readiness.md), as in `[app#N]`.', {
-    scoped: true,
-    ownOnly: true,
-  }),
+  ready: key.command(
+    'A command that checks [readiness](reference/readiness.md), as in `[app#N]`.',
+    {
+      scoped: true,
+      ownOnly: true,
+    },
+  ),
 };
 
 /** `unit` has its suffix, as in `nginx.service`. */

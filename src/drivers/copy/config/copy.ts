@@ -37,7 +37,7 @@ const scheduleDefault = '04:00-06:00@121';
 const neverMs = 1;
 
 export const copyTimeKeys = {
-  schedule: key.schedule('[When it is copied](schedules.md).', {
+  schedule: key.schedule('[When it is copied](reference/schedules.md).', {
     otherwise: '`sync_schedule`',
     scoped: true,
     ownOnly: true,

@@ -51,8 +51,8 @@ const off = {default: false, otherwise: '`[DEFAULT]`, else no'} as const;
 /** The settings of a reservation. They may be written in `[disk#1]` or in `[disk#1pr]`. */
 export const reservationKeys = {
   prkey: key.word(
-    'Own key for [SCSI reservations](safety.md#reservations), up to 16 hexadecimal digits, ' +
-      'another one for each node.',
+    'Own key for [SCSI reservations](reference/rules.md#reservations), up to 16 hexadecimal ' +
+      'digits, another one for each node.',
     {otherwise: '`[DEFAULT]`, else computed', scoped: true},
   ),
   no_preempt_abort: key.boolean(
@@ -78,7 +78,7 @@ export const reservedKeys = {
     'Yes: write-protected disks below it are made writable before its start. Only on Linux.',
     off,
   ),
-  scsireserv: key.boolean('Yes: its disks are [reserved](safety.md#reservations).', off),
+  scsireserv: key.boolean('Yes: its disks are [reserved](reference/rules.md#reservations).', off),
   ...reservationKeys,
 };
 

@@ -1,7 +1,7 @@
 /**
  * Converts the `haresources` file of Linux-HA Heartbeat. Each line becomes a service. Heartbeat
  * starts a line's resources from left to right, but understudy starts them in the order of their
- * types (docs/resources.md).
+ * types (docs/reference/resources.md).
  */
 
 import type {Place} from '../../../config/findings/place.ts';
