@@ -150,9 +150,11 @@ export async function hiccupsBench(choice: Choice): Promise<readonly Row[]> {
     return [entrant.product.name, await playAll(entrant, own, turn)] as const;
   });
   const crashes = await Promise.all(
-    lanes.map((lane) =>
-      timeRow(lane, compared.crash, crash, choice.runs).finally(() => lane.close()),
-    ),
+    lanes.map(async (lane) => {
+      const found = await timeRow(lane, compared.crash, crash, choice.runs);
+      await lane.close();
+      return found;
+    }),
   );
   return [...crashes, ...quiet, ...eventRows(new Map(await Promise.all(played)))];
 }
