@@ -58,8 +58,9 @@ async function withoutCommand(world: World): Promise<number> {
     world.stdout.write(versionText());
     return exitCodes.done;
   }
-  const {overviewHelp} = await import('./command-line/help.ts');
+  const {everydayHelp, overviewHelp} = await import('./command-line/help.ts');
+  const help = world.args.includes('--all') ? overviewHelp : everydayHelp;
   const asked = world.args.includes('--help') || world.args.includes('-h');
-  (asked ? world.stdout : world.stderr).write(overviewHelp(commands));
+  (asked ? world.stdout : world.stderr).write(help(commands));
   return asked ? exitCodes.done : exitCodes.usage;
 }

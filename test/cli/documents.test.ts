@@ -1,5 +1,5 @@
 /**
- * The examples of docs/reference/commands.md are run: what stands below a `$ ha` line is what it
+ * The examples of docs/reference/command-details.md are run: what stands below a `$ ha` line is what it
  * prints. UPDATE=1 writes them again; the difference is then reviewed like any other change.
  */
 
@@ -200,9 +200,9 @@ async function output(line: string): Promise<string> {
 const block = /```console\n([^`]*)```/g;
 const example = /^\$ (ha .*)\n((?:(?!\$ ).*\n)*)/gm;
 
-describe('docs/reference/commands.md', () => {
+describe('docs/reference/command-details.md', () => {
   test('shows what its examples print', async () => {
-    const text = page('reference/commands.md');
+    const text = page('reference/command-details.md');
     const examples = [...text.matchAll(block)].flatMap(([, lines]) => [
       ...lines!.matchAll(example),
     ]);
@@ -214,7 +214,7 @@ describe('docs/reference/commands.md', () => {
     const written = text.replaceAll(block, (whole) =>
       whole.replaceAll(example, (_, line: string) => `$ ${line}\n${printed.get(line)!}`),
     );
-    if (updating) writePage('docs/reference/commands.md', written);
+    if (updating) writePage('docs/reference/command-details.md', written);
     expect(examples.length).toBeGreaterThan(25);
   });
 });

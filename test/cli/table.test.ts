@@ -5,7 +5,13 @@ import {readFileSync, readdirSync} from 'node:fs';
 import {fileURLToPath} from 'node:url';
 import {describe, expect, test} from 'vitest';
 import {commands, findCommand} from '../../src/cli/command-table/commands.ts';
-import {commandHelp, overviewHelp, suggestion, usage} from '../../src/cli/command-line/help.ts';
+import {
+  commandHelp,
+  everydayHelp,
+  overviewHelp,
+  suggestion,
+  usage,
+} from '../../src/cli/command-line/help.ts';
 import {options} from '../../src/cli/command-line/options.ts';
 import type {OptionName} from '../../src/cli/command-line/options.ts';
 import {commandIndex, parseLine} from '../../src/cli/command-line/parse.ts';
@@ -22,16 +28,32 @@ const page = (name: string): string =>
   readFileSync(new URL(`../../docs/${name}`, import.meta.url), 'utf8');
 
 describe('help', () => {
-  test('of everything is one calm page', () => {
-    expect(overviewHelp(commands)).toMatchSnapshot();
+  test('shows a dozen commands on one screen', async () => {
+    const {stdout} = await new Place().ha(['help']);
+    expect(stdout.match(/^ {2}ha /gm)).toHaveLength(12);
+    expect(stdout.split('\n').length).toBeLessThanOrEqual(24);
+    expect((await new Place().ha(['--help'])).stdout).toBe(stdout);
+    expect((await new Place().ha([])).stderr).toBe(stdout);
+    expect(stdout).toMatchSnapshot();
+  });
+
+  test('with --all shows every command, by topic', async () => {
+    const {stdout} = await new Place().ha(['help', '--all']);
+    for (const command of commands) expect(stdout).toContain(`\n  ${usage(command)}`);
+    expect((await new Place().ha(['--help', '--all'])).stdout).toBe(stdout);
+    expect(stdout).toMatchSnapshot();
   });
 
   test('of a command begins with its examples', () => {
+    for (const one of commands) {
+      expect(commandHelp(one).startsWith(`  ${one.examples[0]![0]}`), one.name).toBe(true);
+    }
     expect(commandHelp(findCommand('freeze')!)).toMatchSnapshot();
   });
 
   test('fits 80 columns everywhere', () => {
-    for (const text of [overviewHelp(commands), ...commands.map(commandHelp)]) {
+    const lists = [everydayHelp(commands), overviewHelp(commands)];
+    for (const text of [...lists, ...commands.map(commandHelp)]) {
       for (const line of text.split('\n')) expect(line.length, line).toBeLessThanOrEqual(80);
     }
   });
@@ -58,7 +80,7 @@ describe('help', () => {
   test.each([
     [
       ['swich'],
-      'ha: no command is called "swich". Did you mean "switch"?\nAll commands: ha help\n',
+      'ha: no command is called "swich". Did you mean "switch"?\nAll commands: ha help --all\n',
     ],
     [['stop'], 'ha stop: missing operand: SVC\nExample: ha stop web\nMore: ha help stop\n'],
     [['status', '--frobnicate'], "ha status: Unknown option '--frobnicate'\n"],
@@ -242,10 +264,10 @@ const firstColumn = (text: string): readonly string[] =>
   [...text.matchAll(/^\| `([^`]+)` \|/gm)].map((match) => match[1]!);
 
 describe('the documents', () => {
-  test('show an example of every command, and no command that does not exist', () => {
-    const text = page('reference/commands.md');
-    for (const {name} of commands) expect(text, name).toContain(`\n$ ha ${name}`);
-    const headings = [...text.matchAll(/^### ha (.+)$/gm)].map((match) => match[1]!);
+  test('have details only of commands that exist', () => {
+    const text = page('reference/command-details.md');
+    const headings = [...text.matchAll(/^## ha (.+)$/gm)].map((match) => match[1]!);
+    expect(headings).toContain('apply');
     expect(headings.filter((heading) => !commands.map(usage).includes(heading))).toEqual([]);
   });
 
@@ -266,7 +288,7 @@ describe('the documents', () => {
 
   test('name no option and no command that does not exist', () => {
     const known = new Set(Object.keys(options).map((name) => `--${name}`));
-    const references = ['commands', 'exit-codes', 'alarms', 'reasons'];
+    const references = ['commands', 'command-details', 'exit-codes', 'alarms', 'reasons'];
     for (const name of ['status.md', ...references.map((one) => `reference/${one}.md`)]) {
       for (const [, line] of page(name).matchAll(/(?:^\$ |`)(ha [a-z][^`\n]*)/gm)) {
         const [, word, ...words] = line!.split(' ');

@@ -2,9 +2,6 @@
 
 import {readdirSync, readFileSync} from 'node:fs';
 import {expect, test} from 'vitest';
-import {commands} from '../../src/cli/command-table/commands.ts';
-import {groups} from '../../src/cli/command-line/command-spec.ts';
-import {usage} from '../../src/cli/command-line/help.ts';
 import {configCodes} from '../../src/config/findings/codes.ts';
 import {ruleIds} from '../../src/config/times/inequalities.ts';
 import {safetyRules} from '../../src/config/times/rules.ts';
@@ -92,13 +89,6 @@ test('each exception in the source of the checks belongs to a rule, and so is pr
 test('docs/status.md has all that needs an operator', () => {
   const rows = holds.map(({what, why}) => [what, why]);
   expectTable('docs/status.md', '| what lasts | why only an operator ends it |', rows);
-});
-
-test.each(groups)('docs/reference/commands.md has each command of the group %s', (group) => {
-  const members = commands.filter((command) => command.group === group);
-  const rows = members.map((command) => `| \`ha ${usage(command)}\` | ${command.summary} |\n`);
-  const after = `\n## ${group}\n\n| command | effect |\n|---|---|\n`;
-  expectPart({page: 'docs/reference/commands.md', after}, rows.join(''));
 });
 
 test('the manual has each code of an agent, with what a monitor says by it', () => {

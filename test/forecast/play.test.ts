@@ -128,7 +128,7 @@ describe('the forecast of a fault', () => {
   });
 
   it('is on the page of the commands, fault by fault', () => {
-    const [, below = ''] = page('docs/reference/commands.md').text.split(
+    const [, below = ''] = page('docs/reference/command-details.md').text.split(
       '| fault | what happens |\n',
     );
     const rows = below.slice(0, below.indexOf('\n\n')).split('\n').slice(1);

@@ -30,6 +30,8 @@ export type Operand =
 export interface CommandSpec extends NamedCommand {
   readonly aliases?: readonly string[];
   readonly group: (typeof groups)[number];
+  /** Set for the dozen commands that `ha help` shows without `--all`. */
+  readonly isEveryday?: true;
   /** The command's description in `ha help`: one line of at most 54 characters. */
   readonly summary: string;
   readonly operands: readonly Operand[];
@@ -51,7 +53,11 @@ export interface Program {
   run(world: World, line: readonly string[]): Promise<number>;
 }
 
-export const groups = ['Look', 'Act', 'Maintain', 'Set up'] as const;
+/** The topics of `ha help --all`. */
+export const groups = [
+  ...(['Look', 'Act', 'Maintain', 'Configure'] as const),
+  ...(['Set up', 'Test', 'Integrate', 'Get help'] as const),
+] as const;
 
 /** Options that every command takes. */
 export const base = ['conf', 'state', 'run', 'nodename', 'help'] as const;

@@ -9,24 +9,29 @@ import {globalOptions, options, type OptionName} from './options.ts';
 
 const pageWidth = 80;
 
-/** The output of `ha` without a command: all commands on one page. */
+/** The output of `ha` without a command: the commands of everyday work, on one screen. */
+export function everydayHelp(commands: readonly CommandSpec[]): string {
+  const everyday = commands.filter(({isEveryday}) => isEveryday);
+  const lists = [...Map.groupBy(everyday, ({group}) => group).values()].map((members) =>
+    members.map((command) => row(`ha ${usage(command)}`, command.summary, 24)).join(''),
+  );
+  return [
+    'Usage: ha COMMAND [options]. SVC is the name of a service.\n',
+    ...lists,
+    'A new cluster:          ha init\n' +
+      'Examples of a command:  ha help COMMAND\n' +
+      'All commands:           ha help --all\n',
+  ].join('\n');
+}
+
+/** The output of `ha help --all`: all commands, by topic. */
 export function overviewHelp(commands: readonly CommandSpec[]): string {
-  const examples = [
-    ['ha status', 'is everything in order?'],
-    ['ha explain web', 'why does web run where it does, or why is it down?'],
-    ['ha switch web', 'move web to the other node'],
-    ['ha freeze web --for 2h', 'no automatic actions for two hours'],
-  ] as const;
   const lists = groups.map((group) => {
     const members = commands.filter((command) => command.group === group);
-    const rows = members.map((command) => row(usage(command), command.summary, 24));
-    return rows.length === 0 ? '' : `\n${group}\n${rows.join('')}`;
+    return `${group}\n${members.map((one) => row(usage(one), one.summary, 24)).join('')}\n`;
   });
   const openha = row('service, hb, openha', "OpenHA's commands, with the same output", 24);
-  return (
-    `${examples.map(([line, text]) => row(line, text, 24)).join('')}${lists.join('')}\n` +
-    `As OpenHA\n${openha}\nDetails of a command: ha help COMMAND\n`
-  );
+  return `${lists.join('')}As OpenHA\n${openha}\nExamples of a command: ha help COMMAND\n`;
 }
 
 /** The help for one command. */
@@ -38,9 +43,9 @@ export function commandHelp(command: CommandSpec): string {
   const run = runHelp === undefined ? '' : row('--run COMMAND', runHelp, 22);
   const aliases = command.aliases === undefined ? '' : `Also: ${command.aliases.join(', ')}\n`;
   return [
-    `${sentence(command)}\n\n`,
     examples.join(''),
-    `\nUsage: ha ${usage(command)}${own.length > 0 ? ' [options]' : ''}\n${aliases}`,
+    `\n${sentence(command)}\n`,
+    `Usage: ha ${usage(command)}${own.length > 0 ? ' [options]' : ''}\n${aliases}`,
     own.length > 0 ? `\n${run}${own.map(optionRow).join('')}` : '',
     shared.length > 0 ? `\n${shared.map(optionRow).join('')}` : '',
     '\nExit codes: docs/reference/exit-codes.md\n',

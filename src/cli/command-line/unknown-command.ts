@@ -14,6 +14,6 @@ export function unknownCommand(
   world.stderr.write(
     `ha: no command is called "${printable(name)}"${suggestion(name, commands)}\n`,
   );
-  world.stderr.write('All commands: ha help\n');
+  world.stderr.write('All commands: ha help --all\n');
   return exitCodes.usage;
 }

@@ -28,6 +28,7 @@ export const commands: readonly CommandSpec[] = [
     name: 'status',
     aliases: ['st'],
     group: 'Look',
+    isEveryday: true,
     summary: 'show the state of the cluster or of one service',
     operands: ['SVC'],
     needed: 0,
@@ -69,11 +70,12 @@ export const commands: readonly CommandSpec[] = [
     name: 'explain',
     aliases: ['why'],
     group: 'Look',
+    isEveryday: true,
     summary: 'say why a service runs on its node, or why it is down',
     operands: ['SVC'],
     needed: 1,
     options: look,
-    examples: [['ha explain web', 'show the state of web on each node, with reason and evidence']],
+    examples: [['ha explain web', 'show the state of web on each node, and the reason for it']],
     load: async () => (await import('../verbs/explain.ts')).explain,
   },
   {
@@ -92,6 +94,7 @@ export const commands: readonly CommandSpec[] = [
   {
     name: 'history',
     group: 'Look',
+    isEveryday: true,
     summary: 'show the journal of one service',
     operands: ['SVC'],
     needed: 1,
@@ -125,6 +128,7 @@ export const commands: readonly CommandSpec[] = [
   {
     name: 'start',
     group: 'Act',
+    isEveryday: true,
     summary: 'start a service on the best node',
     operands: ['SVC'],
     needed: 1,
@@ -143,6 +147,7 @@ export const commands: readonly CommandSpec[] = [
   {
     name: 'stop',
     group: 'Act',
+    isEveryday: true,
     summary: 'stop a service, and keep it stopped',
     operands: ['SVC'],
     needed: 1,
@@ -167,6 +172,7 @@ export const commands: readonly CommandSpec[] = [
     name: 'switch',
     aliases: ['relocate'],
     group: 'Act',
+    isEveryday: true,
     summary: 'move a service to another node',
     operands: ['SVC'],
     needed: 1,
@@ -264,6 +270,7 @@ export const commands: readonly CommandSpec[] = [
   {
     name: 'freeze',
     group: 'Maintain',
+    isEveryday: true,
     summary: 'pause automatic actions for a service, node or cluster',
     operands: ['SVC'],
     needed: 0,
@@ -280,6 +287,7 @@ export const commands: readonly CommandSpec[] = [
     name: 'unfreeze',
     aliases: ['thaw'],
     group: 'Maintain',
+    isEveryday: true,
     summary: 'end a freeze',
     operands: ['SVC'],
     needed: 0,
@@ -318,6 +326,7 @@ export const commands: readonly CommandSpec[] = [
   {
     name: 'drain',
     group: 'Maintain',
+    isEveryday: true,
     summary: 'move all services away from a node',
     operands: ['NODE'],
     needed: 0,
@@ -333,6 +342,7 @@ export const commands: readonly CommandSpec[] = [
   {
     name: 'undrain',
     group: 'Maintain',
+    isEveryday: true,
     summary: 'let a node run services again',
     operands: ['NODE'],
     needed: 0,

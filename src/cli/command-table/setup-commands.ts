@@ -117,20 +117,21 @@ export const setupCommands: readonly CommandSpec[] = [
   },
   {
     name: 'check',
-    group: 'Set up',
-    summary: 'check and grade the configuration',
+    group: 'Configure',
+    isEveryday: true,
+    summary: 'check the files, and say what happens if a node fails',
     operands: [],
     needed: 0,
     options: [...base, 'json', 'all'],
     examples: [
       ['ha check', 'list each problem with its line and how to fix it'],
-      ['ha check --all', 'also show each timing rule, with its values and its safety margin'],
+      ['ha check --all', 'also show the grade, the guard and each timing rule'],
     ],
     load: async () => (await import('../verbs/check.ts')).check,
   },
   {
     name: 'array',
-    group: 'Set up',
+    group: 'Integrate',
     summary: 'test the connection to a storage array',
     operands: ['ACTION', 'ARRAY'],
     needed: 2,
@@ -145,7 +146,7 @@ export const setupCommands: readonly CommandSpec[] = [
   },
   {
     name: 'proxy',
-    group: 'Set up',
+    group: 'Integrate',
     summary: 'relay commands from hosts to storage arrays',
     operands: ['ACTION', 'FILE'],
     needed: 0,
@@ -159,7 +160,7 @@ export const setupCommands: readonly CommandSpec[] = [
   },
   {
     name: 'web',
-    group: 'Set up',
+    group: 'Integrate',
     summary: 'serve HTTP for load balancers and browsers',
     operands: ['ACTION', 'WORD', 'WORD'],
     needed: 0,
@@ -180,7 +181,7 @@ export const setupCommands: readonly CommandSpec[] = [
   },
   {
     name: 'alert',
-    group: 'Set up',
+    group: 'Integrate',
     summary: 'send test alerts, or list recent alerts',
     operands: ['ACTION', 'WORD'],
     needed: 0,
@@ -194,7 +195,7 @@ export const setupCommands: readonly CommandSpec[] = [
   },
   {
     name: 'timeline',
-    group: 'Set up',
+    group: 'Test',
     summary: 'forecast what each fault would do to the services',
     operands: ['SVC'],
     needed: 0,
@@ -208,7 +209,8 @@ export const setupCommands: readonly CommandSpec[] = [
   },
   {
     name: 'apply',
-    group: 'Set up',
+    group: 'Configure',
+    isEveryday: true,
     summary: "put this node's files in force on every node",
     operands: [],
     needed: 0,
@@ -223,7 +225,7 @@ export const setupCommands: readonly CommandSpec[] = [
   },
   {
     name: 'config',
-    group: 'Set up',
+    group: 'Configure',
     summary: 'read and change service files; show their history',
     operands: ['ACTION', 'SVC', 'KEY'],
     needed: 1,
@@ -260,7 +262,7 @@ export const setupCommands: readonly CommandSpec[] = [
   },
   {
     name: 'demo',
-    group: 'Set up',
+    group: 'Test',
     summary: 'demonstrate a two-node failover on this machine',
     operands: [],
     needed: 0,
@@ -273,7 +275,7 @@ export const setupCommands: readonly CommandSpec[] = [
   },
   {
     name: 'carp',
-    group: 'Set up',
+    group: 'Integrate',
     summary: 'show which host is master of each CARP address',
     operands: ['ACTION', 'INTERFACE'],
     needed: 2,
@@ -289,7 +291,7 @@ export const setupCommands: readonly CommandSpec[] = [
   },
   {
     name: 'hook',
-    group: 'Set up',
+    group: 'Integrate',
     summary: 'pass a devd, udev, hastd or DRBD event to the daemon',
     operands: ['SOURCE', 'EVENT', 'WORD', 'WORD', 'WORD'],
     needed: 1,
@@ -303,7 +305,7 @@ export const setupCommands: readonly CommandSpec[] = [
   },
   {
     name: 'report',
-    group: 'Set up',
+    group: 'Get help',
     summary: 'collect status, journal and configuration for support',
     operands: [],
     needed: 0,
@@ -316,7 +318,7 @@ export const setupCommands: readonly CommandSpec[] = [
   },
   {
     name: 'completion',
-    group: 'Set up',
+    group: 'Get help',
     summary: 'print a completion script for bash, zsh or fish',
     operands: ['SHELL'],
     needed: 1,
@@ -326,17 +328,20 @@ export const setupCommands: readonly CommandSpec[] = [
   },
   {
     name: 'help',
-    group: 'Set up',
+    group: 'Get help',
     summary: 'list the commands, or explain one command',
     operands: ['COMMAND'],
     needed: 0,
-    options: [...base],
-    examples: [['ha help switch', 'examples and options of ha switch']],
+    options: [...base, 'all'],
+    examples: [
+      ['ha help switch', 'show the examples and options of ha switch'],
+      ['ha help --all', 'list all commands, by topic'],
+    ],
     load: async (program) => (await import('../verbs/help.ts')).helpOf(program),
   },
   {
     name: 'simulate',
-    group: 'Set up',
+    group: 'Test',
     summary: 'simulate faults in memory',
     operands: ['FILE'],
     needed: 0,
@@ -366,7 +371,7 @@ export const setupCommands: readonly CommandSpec[] = [
   },
   {
     name: 'drill',
-    group: 'Set up',
+    group: 'Test',
     summary: 'cause a real fault, and check how the cluster reacts',
     operands: [],
     needed: 0,
@@ -388,7 +393,7 @@ export const setupCommands: readonly CommandSpec[] = [
   },
   {
     name: 'replay',
-    group: 'Set up',
+    group: 'Test',
     summary: 're-check the takeover decisions in the journal',
     operands: ['FILE'],
     needed: 0,
@@ -404,7 +409,7 @@ export const setupCommands: readonly CommandSpec[] = [
   },
   {
     name: 'version',
-    group: 'Set up',
+    group: 'Get help',
     summary: 'show the versions of the client and the daemon',
     operands: [],
     needed: 0,

@@ -42,7 +42,7 @@ export async function nodeAction(
       'a first heartbeat. Edit it, then type: ha apply';
     return instead(world, advice);
   }
-  return instead(world, 'The settings: ha config print. All commands: ha help');
+  return instead(world, 'The settings: ha config print. All commands: ha help --all');
 }
 
 /** Returns null if the first word of `om` names a service. */

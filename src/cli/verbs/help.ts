@@ -1,16 +1,16 @@
-/** `ha help [COMMAND]`. */
+/** `ha help [COMMAND] [--all]`. */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../operator/status/text.ts';
 import {commandNamed, type Program} from '../command-line/command-spec.ts';
-import {commandHelp, overviewHelp, suggestion} from '../command-line/help.ts';
+import {commandHelp, everydayHelp, overviewHelp, suggestion} from '../command-line/help.ts';
 import type {Verb} from '../command-line/invocation.ts';
 
 export function helpOf({commands}: Program): Verb {
-  return async ({world, operands}) => {
+  return async ({world, operands, flags}) => {
     const [name] = operands;
     if (name === undefined) {
-      world.stdout.write(overviewHelp(commands));
+      world.stdout.write((flags['all'] === true ? overviewHelp : everydayHelp)(commands));
       return exitCodes.done;
     }
     const command = commandNamed(commands, name);
