@@ -30,7 +30,7 @@ export interface Part {
   readonly figures: readonly Figure[];
 }
 
-/** By the name of the part. That of a recipe is `recipes/PAGE`. */
+/** By the name of the part. That of a recipe is `recipes/NAME`. */
 export type Figures = Readonly<Record<string, Part>>;
 
 const file = join(projectRoot, 'docs/figures.json');

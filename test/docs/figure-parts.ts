@@ -3,6 +3,7 @@
 import type {Figure, Figures, Part} from '../bench/figures.ts';
 import {upTo} from '../bench/measure.ts';
 import {compared, names} from '../bench/products/names.ts';
+import {placeOf} from './recipes.ts';
 
 /** What stands between `<!-- figures: NAME -->` and `<!-- end -->`. */
 export interface MadePart {
@@ -154,6 +155,10 @@ export function madeParts(figures: Figures): readonly MadePart[] {
     ...Object.entries(benchmarks(figures)).map(([name, text]) => ({page, name, text})),
     ...Object.entries(figures)
       .filter(([name]) => name.startsWith(recipes))
-      .map(([name, part]) => ({page: `docs/${name}.md`, name, text: recipe(part)})),
+      .map(([name, part]) => ({
+        page: placeOf(name.slice(recipes.length)).split('#')[0]!,
+        name,
+        text: recipe(part),
+      })),
   ];
 }

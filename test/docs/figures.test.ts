@@ -13,6 +13,7 @@ import {lineAt, type Check} from '../tidy/files.ts';
 import {gapOf, madeParts} from './figure-parts.ts';
 import {expectPart, expectTable} from './made.ts';
 import {page, pages, withoutBlocks} from './pages.ts';
+import {placeOf, recipeNames} from './recipes.ts';
 
 const figures = readFigures();
 const made = madeParts(figures);
@@ -52,9 +53,12 @@ describe('the pages', () => {
 
   test('the list of the recipes has their gaps', () => {
     const path = 'docs/recipes/index.md';
-    const rows = [...page(path).text.matchAll(/^\| (\[([\w-]+)\.md\].*) \|[^|]*\|$/gm)];
-    const cells = rows.map(([, rest = '', name = '']) => [rest, gapOf(figures, name)]);
-    expectTable(path, '| page | needs | proof | gap |', cells);
+    const rows = [...page(path).text.matchAll(/^\| (\[.*?\]\((.*?)\).*) \|[^|]*\|$/gm)];
+    const cells = recipeNames.map((name) => [
+      rows.find(([, , link = '']) => placeOf(name) === `docs/recipes/${link}`)?.[1] ?? name,
+      gapOf(figures, name),
+    ]);
+    expectTable(path, '| recipe | also needs | fencing | gap |', cells);
   });
 
   test('state no other measured figure', () => {

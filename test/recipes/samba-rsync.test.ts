@@ -10,7 +10,7 @@ import {waitFor} from '../cluster/harness/wait-for.ts';
 import {askStatus, askView} from '../cluster/kit/status.ts';
 import {makeSshFiles, startSsh} from '../cluster/kit/zfs-pair.ts';
 import {packagesOf} from './kit/bare.ts';
-import {pageBlocks} from './kit/blocks.ts';
+import {recipeBlocks} from './kit/blocks.ts';
 import {Client} from './kit/client.ts';
 import {hang, isHangTimed} from './kit/hang.ts';
 import {Machine} from './kit/machine.ts';
@@ -49,7 +49,7 @@ function untilReady(machines: readonly Machine[], active: string): Promise<unkno
 }
 
 async function story(cluster: Cluster): Promise<void> {
-  const blocks = pageBlocks('docs/recipes/samba-rsync.md');
+  const blocks = recipeBlocks('samba-rsync');
   // The test itself needs nft.
   const packages = (name: string) => [...packagesOf(blocks, name), 'openssh-server', 'nftables'];
   const machines = await Machine.install(cluster, {}, {packages});
@@ -103,7 +103,7 @@ async function story(cluster: Cluster): Promise<void> {
   expect(await client.lost()).toEqual([]);
 }
 
-describe('docs/recipes/samba-rsync.md', () => {
+describe('the recipe samba-rsync', () => {
   const options = {disk: 'none', bmcs: true} as const;
   clusterTest('leads to a share that survives a power cut, and goes back', options, story);
 });

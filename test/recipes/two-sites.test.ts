@@ -10,7 +10,7 @@ import {waitFor} from '../cluster/harness/wait-for.ts';
 import {askStatus} from '../cluster/kit/status.ts';
 import {prepareZfs} from '../cluster/kit/zfs-pair.ts';
 import {packagesOf} from './kit/bare.ts';
-import {pageBlocks, type PageBlock} from './kit/blocks.ts';
+import {recipeBlocks, type PageBlock} from './kit/blocks.ts';
 import {Client} from './kit/client.ts';
 import {hang, isHangTimed} from './kit/hang.ts';
 import {Machine} from './kit/machine.ts';
@@ -30,7 +30,7 @@ const atEither = (words: string): readonly string[] => [
 ];
 
 async function story(cluster: Cluster): Promise<void> {
-  const blocks = pageBlocks('docs/recipes/two-sites.md');
+  const blocks = recipeBlocks('two-sites');
   const machines = await Machine.install(
     cluster,
     {},
@@ -70,6 +70,6 @@ async function story(cluster: Cluster): Promise<void> {
   expect(lost.filter((number) => number <= copied)).toEqual([]);
 }
 
-describe('docs/recipes/two-sites.md', () => {
+describe('the recipe two-sites', () => {
   clusterTest('leads to a service that moves by order', {disk: 'none'}, story);
 });

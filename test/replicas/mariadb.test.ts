@@ -1,10 +1,10 @@
-/** Types docs/recipes/mariadb-replication.md: Debian's agent `mariadb` with its server. */
+/** Types the recipe for MariaDB with replication: Debian's agent `mariadb` with its server. */
 
 import {expect, vi} from 'vitest';
 import {clusterTest} from '../cluster/harness/cluster-test.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {askStatus} from '../cluster/kit/status.ts';
-import {pageBlocks} from '../recipes/kit/blocks.ts';
+import {recipeBlocks} from '../recipes/kit/blocks.ts';
 import {Client} from '../recipes/kit/client.ts';
 import {hang} from '../recipes/kit/hang.ts';
 import {Machine} from '../recipes/kit/machine.ts';
@@ -15,7 +15,7 @@ import {typeBlocks} from '../recipes/kit/type-blocks.ts';
 vi.setConfig({testTimeout: 1_500_000});
 
 /** Several takeovers follow each other. */
-const blocks = pageBlocks('docs/recipes/mariadb-replication.md').map((block) => ({
+const blocks = recipeBlocks('mariadb-replication').map((block) => ({
   ...block,
   text: block.text.replace('[cluster]\n', '$&damping = 0\n'),
 }));

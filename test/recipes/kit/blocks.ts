@@ -5,7 +5,8 @@
  */
 
 import {readFileSync} from 'node:fs';
-import {page} from '../../docs/pages.ts';
+import {anchorsOf, page} from '../../docs/pages.ts';
+import {placeOf} from '../../docs/recipes.ts';
 
 export interface PageBlock {
   /** Heading of the section that it stands in. */
@@ -22,6 +23,31 @@ const pattern = /^## (.+)$|^ *```(sh|console) (.+)\n([\s\S]*?)^ *```$/gm;
 export function pageBlocks(path: string): readonly PageBlock[] {
   return blocksIn(page(path).text);
 }
+
+/** A page, or what stands below one of its `##` headings, as in `docs/a.md#heading`. */
+function textAt(place: string): string {
+  const [path = '', anchor] = place.split('#');
+  const {text} = page(path);
+  if (anchor === undefined) return text;
+  const part = text.split(/^(?=## )/m).find((one) => [...anchorsOf(one)][0] === anchor);
+  if (part === undefined) throw new Error(`expected the heading ${place}, found none`);
+  return part.slice(part.indexOf('\n'));
+}
+
+/** In place of each link to the common page of the recipes, the section that it leads to. */
+function withCommonSteps(text: string): string {
+  return text.replaceAll(/\]\(index\.md(#[\w-]+)\)/g, (_link, anchor: string) => {
+    const steps = textAt(`docs/recipes/index.md${anchor}`).replaceAll('](#', '](index.md#');
+    return `\n${withCommonSteps(steps)}\n`;
+  });
+}
+
+/** The blocks of a page or a section. Those before its first heading count as "Set up". */
+export function partBlocks(place: string): readonly PageBlock[] {
+  return blocksIn(`## Set up\n${withCommonSteps(textAt(place)).replaceAll(/^### /gm, '## ')}`);
+}
+
+export const recipeBlocks = (name: string): readonly PageBlock[] => partBlocks(placeOf(name));
 
 /** The set-up of a recipe that the manual no longer has, and that users still run. */
 export function formerBlocks(name: string): readonly PageBlock[] {

@@ -5,7 +5,7 @@ import type {Cluster, ClusterOptions} from '../../cluster/harness/cluster.ts';
 import {clusterTest} from '../../cluster/harness/cluster-test.ts';
 import {Board} from '../../emulators/freebsd/board.ts';
 import {freebsdBoot, type Hardware} from '../../emulators/freebsd/boot.ts';
-import {pageBlocks, type PageBlock} from './blocks.ts';
+import {recipeBlocks} from './blocks.ts';
 import type {Traffic} from './client.ts';
 import {Machine, type Disks} from './machine.ts';
 import {untilReady} from './ready.ts';
@@ -57,11 +57,6 @@ export function freebsdTest(
   });
 }
 
-/** The blocks of the recipe's section "Set up". */
-function recipeBlocks(): readonly PageBlock[] {
-  return pageBlocks('docs/recipes/freebsd-hast.md').filter(({section}) => section === 'Set up');
-}
-
 /**
  * Types the recipe, and waits until its service `cache` can be taken over. `change` may rewrite
  * each block.
@@ -70,7 +65,9 @@ export async function setUpRecipe(
   machines: readonly Machine[],
   change: (text: string) => string = (text) => text,
 ): Promise<{readonly active: Machine; readonly standby: Machine}> {
-  const blocks = recipeBlocks().map((block) => ({...block, text: change(block.text)}));
+  const blocks = recipeBlocks('freebsd-hast')
+    .filter(({section}) => section === 'Set up')
+    .map((block) => ({...block, text: change(block.text)}));
   await typeBlocks(machines, blocks);
   const active = await untilReady(machines, 'cache');
   return {active, standby: machines.find((one) => one !== active)!};

@@ -1,5 +1,5 @@
 /**
- * Plays a page of docs/recipes from empty machines: its set-up, its rehearsal, and power cuts of
+ * Plays a recipe of docs/recipes from empty machines: its set-up, its rehearsal, and power cuts of
  * the active node, while a client writes. `CRASHES=20` plays twenty instead of one, without the
  * pause that the nodes make between two takeovers, and prints how long the client had to wait.
  * `LONG=1` goes on after the failover, and `BARE=1` hides the programs that the page does not
@@ -14,7 +14,7 @@ import {row} from '../../bench/measure.ts';
 import type {Cluster, ClusterOptions} from '../../cluster/harness/cluster.ts';
 import {clusterTest} from '../../cluster/harness/cluster-test.ts';
 import {packagesOf} from './bare.ts';
-import {pageBlocks, type PageBlock} from './blocks.ts';
+import {recipeBlocks, type PageBlock} from './blocks.ts';
 import {Client, type Traffic} from './client.ts';
 import {hang, isHangTimed} from './hang.ts';
 import {Machine, type Disks} from './machine.ts';
@@ -55,11 +55,9 @@ const longCrashes = (isLong ? 6 : 0) + (isHangTimed ? 1 : 0);
 const fullMs = 20_000;
 const crashMsMax = 300_000;
 
-/** The blocks of a page. For several power cuts its cluster gets `damping = 0`. */
+/** The set-up and the rehearsal. For several power cuts its cluster gets `damping = 0`. */
 function blocksOf(name: string): readonly PageBlock[] {
-  // A change from a former recipe does not begin on empty machines.
-  const all = pageBlocks(`docs/recipes/${name}.md`);
-  const blocks = all.filter(({section}) => !section.startsWith('Change from'));
+  const blocks = recipeBlocks(name).filter(({section}) => /^(?:Set up|Rehearse)/.test(section));
   if (crashes === 1 && !isLong) return blocks;
   const head = '[cluster]\n';
   expect(blocks.some(({text}) => text.includes(head))).toBe(true);
@@ -69,10 +67,10 @@ function blocksOf(name: string): readonly PageBlock[] {
   }));
 }
 
-/** `name` is that of the page. */
+/** `name` is one of test/docs/recipes.ts. */
 export function recipeTest(name: string, recipe: Recipe): void {
   vi.setConfig({testTimeout: crashMsMax * (crashes + longCrashes + 1)});
-  describe(`docs/recipes/${name}.md`, () => {
+  describe(`the recipe ${name}`, () => {
     const options = {...recipe.machines, disk: 'none'} as const;
     clusterTest('leads to a service that survives a power cut', options, (cluster) =>
       new Play(cluster, recipe).run(name),

@@ -1,4 +1,4 @@
-/** Types docs/recipes/postgresql-backup.md on the cluster of the recipe that it builds on. */
+/** Types the backup and the recovery of docs/recipes/postgresql-replication.md. */
 
 import {mkdirSync} from 'node:fs';
 import {expect} from 'vitest';
@@ -6,13 +6,10 @@ import {cutPower, dataFolder, equipment, serviceAddress} from '../../chaos/postg
 import {setUp, sql, untilWell} from '../../chaos/postgresql/database.ts';
 import {hurried, recipeSection, replaced} from '../../chaos/postgresql/set-up.ts';
 import {clusterTest} from '../../cluster/harness/cluster-test.ts';
-import {pageBlocks} from '../../recipes/kit/blocks.ts';
 import type {Machine} from '../../recipes/kit/machine.ts';
 import {typeBlocks} from '../../recipes/kit/type-blocks.ts';
 import {callsOf} from './story.ts';
 
-const section = (name: string) =>
-  pageBlocks('docs/recipes/postgresql-backup.md').filter((one) => one.section.startsWith(name));
 const notes = (machine: Machine) =>
   sql(machine, 'select string_agg(n, $$ $$ order by n) from notes');
 
@@ -26,7 +23,7 @@ clusterTest(
     mkdirSync(`${cluster.shared}/backup`, {mode: 0o755});
     const mount = `mkdir -p /srv/backup; mount --bind ${cluster.shared}/backup /srv/backup`;
     for (const machine of machines) await machine.type(mount);
-    await typeBlocks(machines, section('Set up'));
+    await typeBlocks(machines, recipeSection('Back up'));
     await sql(one, `create table notes as select 'a' n`);
 
     await cutPower(cluster, one);
@@ -44,7 +41,7 @@ clusterTest(
     expect(await clients.lost(serviceAddress)).toEqual([]);
 
     // The other node wrote last, and is further.
-    const back = replaced(section('Go back'), /(?<=--target=')[^']+/g, moment);
+    const back = replaced(recipeSection('Go back'), /(?<=--target=')[^']+/g, moment);
     await typeBlocks(machines, back);
     expect((await untilWell(database)).primary).toBe(one);
     expect([await notes(one), await notes(two)]).toEqual(['a b', 'a b']);
