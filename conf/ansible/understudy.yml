@@ -1,5 +1,5 @@
 # Installs understudy on the hosts of the group "understudy", and rolls changes out. The manual is
-# docs/ansible.md.
+# docs/install.md#ansible.
 
 - name: Install or upgrade the package, one node at a time
   hosts: understudy

@@ -228,8 +228,8 @@ export const defaultKeys = {
     agree: true,
   }),
   parents: key.instances(
-    'Services that this one [needs](order.md): it starts after them. ' +
-      '`db` on any node, `db@node1` on that node, `db@{nodename}` on its own.',
+    'Services that this one [needs](configuration.md#order-between-services): it starts ' +
+      'after them. `db` on any node, `db@node1` on that node, `db@{nodename}` on its own.',
     {agree: true},
   ),
   parents_down: key.choice(
@@ -246,7 +246,7 @@ export const defaultKeys = {
     'The service runs only on a node where all of these are up. They move together. If one of ' +
       'them stops or fails, the service stops too, and starts again beside it. A restart or a ' +
       'repair does not count. Write it in only one of two services: if both name each other, ' +
-      'neither starts. `db:standby`: only [beside a standby](primary-and-standby.md#readers) of ' +
+      'neither starts. `db:standby`: only [beside a standby](clones.md#readers) of ' +
       '`db`.',
     {agree: true, suffix: standbySuffix},
   ),

@@ -1,13 +1,14 @@
 /**
  * docs/install.md, played from its own blocks by a person at two terminals: from two machines
- * without a configuration to a cluster that takes over.
+ * without a configuration to the failover of a web server, and to the removal from both.
  */
 
+import {cpSync} from 'node:fs';
 import {describe, expect} from 'vitest';
 import {blocksOf, page} from '../docs/pages.ts';
 import {clusterTest} from './harness/cluster-test.ts';
 import type {Cluster} from './harness/cluster.ts';
-import {diskPath, type ClusterNode} from './harness/node.ts';
+import {diskPath, projectRoot, type ClusterNode} from './harness/node.ts';
 import {waitFor} from './harness/wait-for.ts';
 import {joinNodes} from './kit/dialogue.ts';
 import {Terminal} from './kit/terminal.ts';
@@ -33,14 +34,35 @@ async function play(node: ClusterNode, words: string): Promise<Terminal> {
   return terminal;
 }
 
-/** What the tutorial expects of the machines: they share a disk, and know each other's names. */
-async function prepare({nodes}: Cluster): Promise<void> {
+/** What the tutorial expects of a machine: the shared disk, the names of all nodes, and nginx. */
+async function prepare(node: ClusterNode, {nodes}: Cluster): Promise<void> {
   const hosts = nodes.map(({name, number}) => `10.50.0.${number} ${name}`).join('\n');
-  const names = '/dev/disk/by-id';
-  const disk = `mkdir -p ${names} && ln -s ${diskPath} ${names}/wwn-0x5000c500a1b2c3d4`;
-  for (const node of nodes) {
-    await node.must(['sh', '-c', `cat >>/etc/hosts && ${disk}`], {input: `${hosts}\n`});
-  }
+  const script = `cat >>/etc/hosts
+mkdir -p /dev/disk/by-id /var/lib/nginx
+ln -s ${diskPath} /dev/disk/by-id/wwn-0x5000c500a1b2c3d4
+mount -t tmpfs none /var/log/nginx
+mount -t tmpfs none /var/www/html
+touch /var/www/html/index.html`;
+  await node.must(['sh', '-ec', script], {input: `${hosts}\n`});
+  cpSync('/etc/nginx', node.path('/etc/nginx'), {recursive: true, verbatimSymlinks: true});
+}
+
+function untilAnswer(client: ClusterNode, name: string, deadlineMs?: number): Promise<boolean> {
+  const ask = ['sh', '-c', `${block('curl http').trim()} --max-time 1`];
+  const look = async (): Promise<boolean> => (await client.exec(ask)).stdout === `${name}\n`;
+  return waitFor(`the web server of ${name} answers`, look, deadlineMs);
+}
+
+/** Types a block of "Remove". In place of apt: the package's own check, and the daemon's end. */
+async function remove(node: ClusterNode, words: string): Promise<void> {
+  const source = `. ${projectRoot}/conf/packages/upgrade.sh; program=${projectRoot}`;
+  const obstacles = (): Promise<string> => node.must(['sh', '-ec', `${source}; services_here`]);
+  expect(await obstacles()).toBe('web\n');
+  const commands = block(words).replace(/^apt remove understudy\n/m, '');
+  await node.must(['sh', '-ec', commands], {deadlineMs: 60_000});
+  expect(await obstacles()).toBe('');
+  await node.must(['ha', 'daemon', 'stop', '--yes'], {deadlineMs: 60_000});
+  expect(node.pidsOf('nginx')).toEqual([]);
 }
 
 async function status(node: ClusterNode): Promise<string> {
@@ -57,7 +79,7 @@ function untilStatus(node: ClusterNode, pattern: RegExp, deadlineMs?: number): P
 }
 
 async function story(cluster: Cluster): Promise<void> {
-  await prepare(cluster);
+  for (const node of cluster.nodes) await prepare(node, cluster);
   const [node1, node2] = [cluster.node('node1'), cluster.node('node2')];
   expect((await node1.exec(['ha', 'status'])).stderr).toContain('-> ha init\n');
 
@@ -70,22 +92,26 @@ async function story(cluster: Cluster): Promise<void> {
   for (const node of [node1, node2]) await node.start(['ha', 'daemon'], 'daemon');
   await untilStatus(node1, /^cluster ha: .*2\/2 nodes, 3\/3 links/);
 
-  await node1.must(['sh', '-ec', block('launcher <<')]);
+  for (const node of [node1, node2]) await node.must(['sh', '-ec', block('index.html')]);
+  await node1.must(['sh', '-ec', block('web.conf <<')]);
   await node1.must(['sh', '-ec', block('ha apply')], {deadlineMs: 60_000});
   await untilStatus(node2, /^cluster ha: OK .*takeover possible/);
-  await waitFor('the service runs on node1', () => node1.must(['cat', '/run/web.pid']));
+  await untilAnswer(node2, 'node1');
   await node1.powerOff();
-  const pid = await waitFor(
-    'the service runs on node2',
-    async () => (await node2.exec(['cat', '/run/web.pid'])).stdout.trim() || null,
-    takeoverMs,
-  );
-  // The shell has made the process, which then becomes another program.
-  await waitFor('it is a sleep', async () => {
-    return (await node2.must(['cat', `/proc/${pid}/comm`])) === 'sleep\n';
-  });
+  await untilAnswer(node2, 'node2', takeoverMs);
+
+  await node1.powerOn();
+  await prepare(node1, cluster);
+  await node1.start(['ha', 'daemon'], 'daemon');
+  await untilStatus(node2, /^cluster ha: OK .*takeover possible/, takeoverMs);
+  await remove(node2, 'ha drain');
+  await remove(node1, 'ha stop');
 }
 
 describe('the tutorial', () => {
-  clusterTest('leads from two fresh machines to a takeover', {}, story);
+  clusterTest(
+    'leads from two fresh machines to a takeover, and to the removal from both',
+    {},
+    story,
+  );
 });

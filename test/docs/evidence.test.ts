@@ -35,7 +35,7 @@ describe('the failures on real nodes', () => {
     const rows = [...text.matchAll(/^\| (F\d\d) \| [^|]+ \| [^|]+ \| (.+) \|$/gm)];
     const links = rows.map(([, code = '', cell = '']) => [
       code,
-      [...cell.matchAll(/\]\(\.\.\/([^)]+)\)/g)].map((match) => match[1]),
+      [...cell.matchAll(/\]\(\.\.\/\.\.\/([^)]+)\)/g)].map((match) => match[1]),
     ]);
     const files = Object.entries(failureTests).map(([code, named]) => [
       code,

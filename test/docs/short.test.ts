@@ -21,3 +21,20 @@ test('the map leads to every module', () => {
   expect(modules).toContain('src/operator/status/');
   expect([...modules].filter((path) => !map.includes(`\`${path}`))).toEqual([]);
 });
+
+const specialWords = (text: string): readonly string[] => [
+  ...(text.match(/\b[PDI]\d{1,2}\b/g) ?? []),
+  ...(text.match(/\b(?:grade|epoch|verdict|incarnation)s?\b/gi) ?? []),
+];
+
+test.each(['README.md', 'docs/concepts.md', 'docs/install.md'])(
+  '%s needs no word beyond the five ideas',
+  (path) => {
+    expect(specialWords(page(path).text)).toEqual([]);
+  },
+);
+
+test('such words are found, but not as part of another', () => {
+  const text = 'P2, D23 and I7. Grade C, two epochs, a verdict. An upgrade of IPv6.';
+  expect(specialWords(text)).toEqual(['P2', 'D23', 'I7', 'Grade', 'epochs', 'verdict']);
+});

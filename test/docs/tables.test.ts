@@ -14,6 +14,7 @@ import {
   type Generation,
 } from '../../src/config/language/generations.ts';
 import {ocfCodes} from '../../src/drivers/app/ocf/codes.ts';
+import {rulesOf} from '../../src/fsm/service-machine.ts';
 import * as layout from '../../src/heartbeat/layout.ts';
 import {excusesOf} from '../../src/sim/checks/index.ts';
 import {holds} from '../../src/sim/checks/needs-operator.ts';
@@ -22,6 +23,7 @@ import {outageExcuses, staysDown} from '../../src/sim/checks/outage-excuses.ts';
 import {fenceExcuses, resetExcuses} from '../../src/sim/checks/needless-fence.ts';
 import {metrics} from '../../src/operator/status/metrics.ts';
 import {expectPart, expectTable} from './made.ts';
+import {sectionOf} from './pages.ts';
 
 const code = (text: string): string => `\`${text}\``;
 
@@ -45,6 +47,12 @@ test('docs/reference/rules.md has each rule of time', () => {
   expectTable('docs/reference/rules.md', '| rule | formula | protects: | if broken |', rows);
 });
 
+test('docs/reference/rules.md has the conditions of a start, in their order', () => {
+  const section = sectionOf('docs/reference/rules.md', 'Conditions of a start');
+  const names = [...section.matchAll(/^\| `(\w+)` \|/gm)].map(([, name]) => name);
+  expect(names).toEqual(rulesOf.service);
+});
+
 test('docs/safety.md has each excuse of the simulator', () => {
   const rows = excuses.map(({when, remedy}) => [when, remedy]);
   expectTable('docs/safety.md', '| a service may run twice if | to avoid it |', rows);
@@ -58,11 +66,11 @@ test.each([
   expectTable('docs/safety.md', `| a node that is heard may ${what} if | to avoid it |`, rows);
 });
 
-test('docs/safety.md has each case in which a hiccup may cost more', () => {
+test('docs/reference/rules.md has each case in which a hiccup may cost more', () => {
   const rows = outageExcuses.map(({when, costs}) => [when, `a ${costs}`]);
-  expectTable('docs/safety.md', '| a hiccup costs more if | at worst |', rows);
+  expectTable('docs/reference/rules.md', '| a hiccup costs more if | at worst |', rows);
   const lasting = staysDown.map(({when}) => [when]);
-  expectTable('docs/safety.md', '| the service stays down if |', lasting);
+  expectTable('docs/reference/rules.md', '| the service stays down if |', lasting);
 });
 
 test('docs/internals/safety-evidence.md has each other exception of each rule', () => {

@@ -18,7 +18,7 @@ export const arbitratorKeys = {
   type: {type: 'choice', choices: ['etcd']},
   endpoints: key.urls(
     'Client addresses of the members: `https://192.0.2.1:2379`. Name three members on three ' +
-      'machines, or a single [witness](witness.md).',
+      'machines, or a single [witness](choose-a-proof.md#a-witness).',
     {agree: true},
   ),
   prefix: key.path('Prefix of all keys. The role in etcd must permit reads and writes below it.', {

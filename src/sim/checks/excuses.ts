@@ -25,7 +25,7 @@ export const excuses: readonly RemediedExcuse<Suspect>[] = [
       isUnresolved(suspect),
   },
   {
-    when: 'A whole machine is paused for longer than its lease, and the proof is P2.',
+    when: 'A whole machine is paused for longer than its lease, and is not fenced.',
     remedy: 'Use `data`, with fencing.',
     covers: (suspect) =>
       isOutleased(suspect) &&
@@ -33,7 +33,7 @@ export const excuses: readonly RemediedExcuse<Suspect>[] = [
         suspect.circumstances.suspendedUntilMs(suspect.machine.node) + returnMs(suspect),
   },
   {
-    when: 'The daemon and the guard of a node are both dead or stopped, and the proof is P2.',
+    when: 'Daemon and guard of a node are both dead or stopped, without fencing or a watchdog.',
     remedy: 'Use `data`, with a watchdog or fencing.',
     covers: (suspect) =>
       isOutleased(suspect) &&
@@ -41,7 +41,7 @@ export const excuses: readonly RemediedExcuse<Suspect>[] = [
   },
   {
     when:
-      'The proof is P2, and the guard may not reset the node: a process survives SIGKILL with ' +
+      'The node is not fenced, and its guard may not reset it: a process survives SIGKILL with ' +
       '`guard_reset = no`, or a stop is late or fails while the nodes share one machine.',
     remedy: 'Allow the reset, and give each node its own machine.',
     covers: (suspect) =>
@@ -67,8 +67,8 @@ export const excuses: readonly RemediedExcuse<Suspect>[] = [
       sight?.reason === 'fenced' && ledger.isLiedAbout(machine.node),
   },
   {
-    when: 'A clone speaks for a node, and the machine that runs the service is not heard.',
-    remedy: 'Boot clones without a network.',
+    when: 'A duplicated machine speaks for a node, and the machine that runs the service is not heard.',
+    remedy: 'Boot duplicates without a network.',
     covers: ({sight}) => sight !== null && sight.isCloned && !sight.isHeard,
   },
   {
