@@ -1,5 +1,5 @@
 /**
- * The move from keepalived, as docs/migration-keepalived.md describes it: the address stays where
+ * The move from keepalived, as docs/migration.md#keepalived describes it: the address stays where
  * it is while the daemons take it over from the real keepalived.
  */
 

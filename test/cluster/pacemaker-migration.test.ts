@@ -1,10 +1,10 @@
 /**
- * The move from Pacemaker, as docs/migration-pacemaker.md describes it, from a real pair: a client
+ * The move from Pacemaker, as docs/migration.md#pacemaker describes it, from a real pair: a client
  * uses the service all the time, while the daemons take it over.
  */
 
 import {describe, expect, vi} from 'vitest';
-import {pageBlocks, type PageBlock} from '../recipes/kit/blocks.ts';
+import {partBlocks, type PageBlock} from '../recipes/kit/blocks.ts';
 import {Client} from '../recipes/kit/client.ts';
 import {Machine} from '../recipes/kit/machine.ts';
 import {programs} from '../recipes/kit/programs.ts';
@@ -100,7 +100,7 @@ const boot = [
   `chmod 755 ${programs.path}/systemctl`,
 ];
 
-const page = pageBlocks('docs/migration-pacemaker.md');
+const page = partBlocks('docs/migration.md#pacemaker');
 const blocksOf = (title: string): readonly PageBlock[] =>
   page.filter(({section}) => section === title);
 

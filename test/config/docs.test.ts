@@ -1,4 +1,4 @@
-/** The defaults of keys, and the configuration that the page of the migration shows. */
+/** The defaults of keys, and the configuration that the page of OpenHA shows. */
 
 import {readFileSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
@@ -13,9 +13,9 @@ import {clusterKeys} from '../../src/config/options/cluster-keys.ts';
 const read = (name: string): string =>
   readFileSync(new URL(`../../docs/${name}`, import.meta.url), 'utf8');
 
-describe('the page of the migration', () => {
+describe('the page of OpenHA', () => {
   it('shows a cluster.conf that is accepted beside the files of OpenHA', () => {
-    const blocks = [...read('migration-openha.md').matchAll(/```\n([\s\S]*?)```/g)];
+    const blocks = [...read('reference/openha.md').matchAll(/```\n([\s\S]*?)```/g)];
     expect(blocks).toHaveLength(2);
     for (const [, text] of blocks) {
       const {config, findings} = parse({

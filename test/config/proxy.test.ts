@@ -55,7 +55,7 @@ describe('array-proxy.ini', () => {
 });
 
 it('stands in the manual with each command that is ever sent for a group', () => {
-  const page = readFileSync(new URL('../../docs/arrays.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../docs/reference/arrays.md', import.meta.url), 'utf8');
   const example = /```\n(\[proxy\][^`]+)```/.exec(page)?.[1] ?? '';
   const {config, findings} = readProxyFile(example);
   expect(findings).toEqual([]);

@@ -49,7 +49,7 @@ test.each([
   ['docs/reference/types/share.nfs.md', `At most ${shown(service.nfsClients)} clients`],
   ['docs/reference/errors.md', `${copied[1]} files, ${copied[0]} and ${copied[2]} nested folders`],
   [
-    'docs/migration-openha.md',
+    'docs/migration-opensvc.md',
     `${shown(cluster.services)} services, ${shown(cluster.heartbeats)} heartbeats`,
   ],
 ])('%s says the same: %s', (path, text) => {

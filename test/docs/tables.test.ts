@@ -129,7 +129,7 @@ const section = (family: string): string => {
   return code(whole) + (type === undefined ? '' : ` with ${code(`type = ${type}`)}`);
 };
 
-test('docs/migration-opensvc.md has each other name', () => {
+test('docs/reference/opensvc.md has each other name', () => {
   const sections = oldSections.map(({old, family, type, generations}) => [
     generation(generations),
     code(`[${old}#N]`),
@@ -145,14 +145,14 @@ test('docs/migration-opensvc.md has each other name', () => {
     code(`${word} = NODE`),
     code(`${key}@NODE = ${value}`),
   ]);
-  expectTable('docs/migration-opensvc.md', '| generation | there | here |', [
+  expectTable('docs/reference/opensvc.md', '| generation | there | here |', [
     ...sections,
     ...keys,
     ...lists,
   ]);
 });
 
-test('docs/migration-opensvc.md has each key that is not supported', () => {
+test('docs/reference/opensvc.md has each key that is not supported', () => {
   const rows = unsupportedKeys.map(({family, keys, generations, hint}) => [
     generation(generations),
     section(family),
@@ -160,10 +160,10 @@ test('docs/migration-opensvc.md has each key that is not supported', () => {
     hint,
   ]);
   const head = '| generation | section | keys | what to do |';
-  expectTable('docs/migration-opensvc.md', head, rows);
+  expectTable('docs/reference/opensvc.md', head, rows);
 });
 
-test('docs/migration-opensvc.md has each key without effect', () => {
+test('docs/reference/opensvc.md has each key without effect', () => {
   const rows = leftKeys.map(({family, keys, generations, why}) => [
     generation(generations),
     section(family),
@@ -171,5 +171,5 @@ test('docs/migration-opensvc.md has each key without effect', () => {
     why,
   ]);
   const head = '| generation | section | keys | reason |';
-  expectTable('docs/migration-opensvc.md', head, rows);
+  expectTable('docs/reference/opensvc.md', head, rows);
 });

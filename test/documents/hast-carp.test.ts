@@ -7,7 +7,7 @@ import {expect} from 'vitest';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {askStatus} from '../cluster/kit/status.ts';
 import {naming} from '../naming.ts';
-import {pageBlocks} from '../recipes/kit/blocks.ts';
+import {partBlocks} from '../recipes/kit/blocks.ts';
 import {Client} from '../recipes/kit/client.ts';
 import {freebsdTest, redisTraffic, setUpRecipe} from '../recipes/kit/freebsd.ts';
 import type {Machine} from '../recipes/kit/machine.ts';
@@ -60,7 +60,7 @@ const elections = (pair: Pair): readonly string[] =>
 
 async function adopt(pair: Pair, client: Client): Promise<void> {
   const [hast1, hast2] = pair;
-  const blocks = pageBlocks('docs/migration-hast.md');
+  const blocks = partBlocks('docs/migration.md#hast-with-carp');
   const type = (title: string): Promise<void> =>
     typeBlocks(
       pair,

@@ -12,5 +12,5 @@ hb -s                    show the heartbeat links, with senders and receivers
 hb -a -n NODE -t net|unicast|disk|dio -i IFACE -d ADDR -p PORT -T TIMEOUT
 hb -r -n NODE -t TYPE -i IFACE -d ADDR -p PORT    edit the monitor file
 openha status|ps|kill|service|hb
-More: docs/migration-openha.md
+More: docs/reference/openha.md
 `;

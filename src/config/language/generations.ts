@@ -1,7 +1,7 @@
 /**
  * The names of sections and keys in OpenSVC, with the versions that have them: 1 is 1.x (`svcmgr`),
  * 2 is 2.x (`om` in Python), 3 is 3.x (`om` in Go). The reader of service files and
- * docs/migration-opensvc.md use these tables. A name is reported as unknown if it is neither in
+ * docs/reference/opensvc.md use these tables. A name is reported as unknown if it is neither in
  * these tables nor a key of ours.
  */
 

@@ -1,6 +1,6 @@
 /**
  * Reproduces the output of OpenHA's commands `service` and `hb` byte for byte, so that existing
- * scripts keep working. docs/migration-openha.md describes what is printed for states that OpenHA
+ * scripts keep working. docs/reference/openha.md describes what is printed for states that OpenHA
  * does not have.
  */
 

@@ -2,9 +2,13 @@
 
 import {expect} from 'vitest';
 import {dataFolder, untilWell} from '../../chaos/postgresql/database.ts';
-import {pageSection, recipeSection} from '../../chaos/postgresql/set-up.ts';
+import {recipeSection} from '../../chaos/postgresql/set-up.ts';
+import {partBlocks} from '../../recipes/kit/blocks.ts';
 import {callsOf, storiesOn, untilWarns} from './story.ts';
 
+const anew = partBlocks('docs/migration.md#patroni').find(
+  ({section}) => section === 'Make a standby anew',
+);
 const story = storiesOn(recipeSection('Set up'));
 const kill = `kill -KILL $(head -n 1 ${dataFolder}/postmaster.pid)`;
 const typo = '/etc/postgresql/15/main/conf.d/typo.conf';
@@ -18,7 +22,7 @@ story('a primary that is killed goes on where it is', async (scene) => {
 story('a standby is made anew as the page for users of Patroni says', async (scene) => {
   const {standby} = scene;
   const before = callsOf(standby, 'pg_basebackup');
-  await standby.type(pageSection('docs/migration-patroni.md', 'Make a standby')[0]!.text);
+  await standby.type(anew!.text);
   await untilWell(scene);
   expect(callsOf(standby, 'pg_basebackup')).toBe(before + 1);
 });

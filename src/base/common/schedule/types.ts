@@ -1,6 +1,6 @@
 /**
  * A schedule says when a task or a replication may run. The syntax is that of OpenSVC.
- * docs/reference/schedules.md explains it, and docs/migration-opensvc.md lists the differences.
+ * docs/reference/schedules.md explains it, and docs/reference/opensvc.md lists the differences.
  */
 
 /** If `entries` is empty or has only exclusions, the task never runs. */

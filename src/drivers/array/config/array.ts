@@ -15,7 +15,7 @@ export const arrayKeys = {
   type: key.word('`hp3par`. Other arrays are not used.', {otherwise: 'required'}),
   method: key.choice(
     "`ssh`; `cli`: the array's client on this host; `proxy`: [a " +
-      'proxy](arrays.md#through-a-proxy).',
+      'proxy](reference/arrays.md#through-a-proxy).',
     {choices: ['ssh', 'cli', 'proxy'], default: 'ssh'},
   ),
   manager: key.word('Name or address of the management port, or of the proxy.', {

@@ -87,7 +87,9 @@ export type CopyDecision =
   /** The arrays' state is not known well enough to decide. */
   | (CopySentence & {readonly kind: 'unknown'});
 
-/** The reason codes of decisions. docs/arrays.md explains those that need an operator's action. */
+/**
+ * The reason codes of decisions. docs/reference/arrays.md explains those that need an operator.
+ */
 export const copyReasons = {
   'array-unreadable': "this node's array did not answer, or its answer was not understood",
   'changing': 'the group is being started or stopped; its state will be checked again',
