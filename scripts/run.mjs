@@ -18,7 +18,7 @@ import {
 } from './lib/packages.mjs';
 import {prepare} from './lib/prepare.mjs';
 import {run, root, say} from './lib/process.mjs';
-import {test, testFolder, testRecipes, testUpgrade} from './lib/test.mjs';
+import {remakeDocs, test, testFolder, testRecipes, testUpgrade} from './lib/test.mjs';
 import {testVersions} from './lib/versions.mjs';
 
 const prettier = ['prettier', '--write', '--log-level=warn', '.'];
@@ -58,6 +58,7 @@ const verbs = {
   'package': async (args) => (await build()) || run(['node', 'scripts/package/main.mjs', ...args]),
   'lint': () => lint(),
   'format': () => run(prettier),
+  'docs': remakeDocs,
   'chaos': (args) => program('chaos', args),
   'bench': (args) => program('bench', args, {...machinePackages, ...benchPackages}),
   'sim': async (args) => (await build()) || run(['bin/ha', 'simulate', ...args]),

@@ -2,7 +2,7 @@
 // developer's machine only: where CI is set it is a failure.
 
 import {spawnSync} from 'node:child_process';
-import {mkdtempSync, readFileSync, rmSync} from 'node:fs';
+import {mkdtempSync, readdirSync, readFileSync, rmSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {build} from './build.mjs';
@@ -122,6 +122,19 @@ export async function test(args) {
   if (selection.length > 0) return runTests(selection);
   if (args.includes('--all')) return runTests([], {lintFailed: (await lint()) !== 0});
   return runTests([], {part: args.includes('--slow') ? 'slow' : 'fast'});
+}
+
+/**
+ * `npm run docs`: the tests that compare a page with the code write it instead. One file runs at a
+ * time, because several write to the same page.
+ */
+export function remakeDocs() {
+  const writers = readdirSync(join(root, 'test'), {recursive: true})
+    .map((name) => join('test', name))
+    .filter((path) => path.endsWith('.test.ts') && !path.startsWith('test/docs/'))
+    .filter((path) => readFileSync(join(root, path), 'utf8').includes("/docs/made.ts'"));
+  process.env.UPDATE = '1';
+  return test(['test/docs/', ...writers, '--no-file-parallelism']);
 }
 
 /** `npm run test:recipes [-- PAGE...]`: on bare machines, and past the first failover. */

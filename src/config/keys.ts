@@ -109,7 +109,7 @@ export const diskKeys = {
  */
 export const retryKeys = {
   start_retries: key.integer(
-    'Immediate [retries](status.md#retries-after-a-failed-start) of a failed start, before ' +
+    'Immediate [retries](reference/states.md#retries-after-a-failed-start) of a failed start, before ' +
       'other nodes try. Like `max_restart` of Proxmox, and `migration-threshold` - 1 of ' +
       'Pacemaker.',
     {range: [0, 100], default: retryDefaults.startRetries},

@@ -282,13 +282,13 @@ describe('the documents', () => {
   });
 
   test('list every state of the tree', () => {
-    const listed = firstColumn(sectionOf('docs/status.md', 'The tree of a service'));
+    const listed = firstColumn(sectionOf('docs/reference/states.md', 'The tree of a service'));
     for (const state of treeStates) expect(listed).toContain(state);
   });
 
   test('name no option and no command that does not exist', () => {
     const known = new Set(Object.keys(options).map((name) => `--${name}`));
-    const references = ['commands', 'command-details', 'exit-codes', 'alarms', 'reasons'];
+    const references = ['commands', 'command-details', 'exit-codes', 'alarms', 'reasons', 'states'];
     for (const name of ['status.md', ...references.map((one) => `reference/${one}.md`)]) {
       for (const [, line] of page(name).matchAll(/(?:^\$ |`)(ha [a-z][^`\n]*)/gm)) {
         const [, word, ...words] = line!.split(' ');

@@ -8,9 +8,9 @@ import {reasons, type ReasonCode} from '../../src/base/common/reasons.ts';
 import {remediesFor} from '../../src/operator/status/remedies.ts';
 import {readFiles} from '../tidy/files.ts';
 import {expectTable} from './made.ts';
-import {sectionOf} from './pages.ts';
+import {page} from './pages.ts';
 
-const text = sectionOf('docs/reference/reasons.md', 'Reasons');
+const {text} = page('docs/reference/reasons.md');
 const rows = [...text.matchAll(/^\| `([a-z-]+)` \|.* \| ([^|]*) \|$/gm)];
 const notes = new Map(rows.map(([, code, note]) => [code!, note!]));
 const context = {service: 'SVC', node: 'NODE', peer: 'NODE'};

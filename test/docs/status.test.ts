@@ -1,12 +1,19 @@
-/** docs/status.md answers for every word that a status can show. */
+/** docs/status.md and its pages of the reference answer for every word that a status can show. */
 
 import {describe, expect, test} from 'vitest';
-import {alarms} from '../../src/base/common/problem-codes.ts';
+import {alarms, meaningOf} from '../../src/base/common/problem-codes.ts';
+import {reasons} from '../../src/base/common/reasons.ts';
 import {levels} from '../../src/operator/status/headline.ts';
+import {statusJson} from '../../src/operator/status/json.ts';
 import {peerTones} from '../../src/operator/status/links.ts';
+import {healthy} from '../status/views.ts';
+import {expectTable} from './made.ts';
 import {page, sectionOf} from './pages.ts';
 
 const {text} = page('docs/reference/alarms.md');
+
+// DOWN has its row among the words of the first line.
+const codes = Object.keys(alarms).filter((code) => code !== 'DOWN');
 
 /** First cells of the table rows between two headings. */
 function rowsIn(heading: string): readonly string[] {
@@ -22,10 +29,28 @@ describe('the page of the status', () => {
   });
 
   test('has a section for every alarm', () => {
-    // DOWN has its row among the words of the first line.
-    const codes = Object.keys(alarms).filter((code) => code !== 'DOWN');
-    const headings = [...text.matchAll(/^### ([A-Z_]+)$/gm)].map((match) => match[1]!);
+    const headings = [...text.matchAll(/^## ([A-Z_]+)$/gm)].map((match) => match[1]!);
     expect(headings.toSorted()).toEqual(codes.toSorted());
+  });
+
+  test('lists each alarm with its severity and its reason', () => {
+    const rows = codes.map((code) => {
+      const {severity, reason} = meaningOf(code);
+      const recorded = reason === undefined ? '-' : `\`${reason}\`: ${reasons[reason]}`;
+      return [`[${code}](#${code.toLowerCase()})`, severity, recorded];
+    });
+    const head = '| alarm | severity | recorded in the journal as |';
+    expectTable('docs/reference/alarms.md', head, rows);
+  });
+
+  test('names each key of the JSON, of its nodes, services and instances', () => {
+    const json = statusJson(healthy(), null);
+    const services = Object.values(json.services);
+    const instances = services.flatMap((service) => Object.values(service.instances));
+    const parts = [json, json.daemon, ...Object.values(json.nodes), ...services, ...instances];
+    const named = page('docs/reference/json.md').text.matchAll(/`(\w+)[`.]/g);
+    const known = new Set([...named].map((match) => match[1]));
+    expect(parts.flatMap((part) => Object.keys(part)).filter((key) => !known.has(key))).toEqual([]);
   });
 
   test('has a row for every state of a link', () => {

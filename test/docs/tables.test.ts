@@ -94,9 +94,9 @@ test('each exception in the source of the checks belongs to a rule, and so is pr
   expect(listed).toHaveLength(written.length);
 });
 
-test('docs/status.md has all that needs an operator', () => {
-  const rows = holds.map(({what, why}) => [what, why]);
-  expectTable('docs/status.md', '| what lasts | why only an operator ends it |', rows);
+test('docs/reference/alarms.md has all that needs an operator', () => {
+  const rows = holds.map(({what, why}) => [what.replaceAll(/\]\((?!#)/g, '](../'), why]);
+  expectTable('docs/reference/alarms.md', '| what lasts | why only an operator ends it |', rows);
 });
 
 test('the manual has each code of an agent, with what a monitor says by it', () => {

@@ -47,7 +47,8 @@ test('each test file is in one project of one command', {timeout: 300_000}, asyn
 test('each script of package.json that tests is part of a suite', () => {
   const {scripts} = JSON.parse(textOf('package.json')) as {scripts: Record<string, string>};
   const verbs = Object.values(scripts).map((line) => line.replace('node scripts/run.mjs ', ''));
-  const others = ['start', 'build', 'prepare', 'package', 'format', 'test:nightly', 'test:release'];
+  const chores = ['start', 'build', 'prepare', 'package', 'format', 'docs'];
+  const others = [...chores, 'test:nightly', 'test:release'];
   expect(new Set(verbs.map(scriptOf))).toEqual(new Set([...others, ...steps.map(scriptOf)]));
 });
 

@@ -1,5 +1,5 @@
 /**
- * Every reason code that a decision can have, with its explanation. A test checks docs/status.md
+ * Every reason code that a decision can have, with its explanation. A test checks the manual
  * against this table. The codes never change, because scripts use them.
  */
 

@@ -17,7 +17,7 @@ export const alertKeys = {
       'offer TLS.',
     {otherwise: '`sendmail` of the node'},
   ),
-  starttls: key.choice('[Encryption](alerts.md#mail) on the way to `smtp`.', {
+  starttls: key.choice('[Encryption](reference/alerts.md#mail) on the way to `smtp`.', {
     choices: ['offered', 'required', 'unverified', 'never'],
     default: 'offered',
   }),
@@ -30,11 +30,11 @@ export const alertKeys = {
     choices: ['json', 'slack', 'teams', 'pagerduty'],
     default: 'json',
   }),
-  template: key.path('A file with [other JSON](alerts.md#webhooks).'),
+  template: key.path('A file with [other JSON](reference/alerts.md#webhooks).'),
   proxy: key.word('The proxy for the webhook: `http://HOST:3128`, or `https://USER@HOST`.'),
   proxy_password_file: key.path('The password of that user, mode 0600.'),
   command: key.command(
-    'A program. It gets [the variables](alerts.md#programs) that alert agents of Pacemaker get.',
+    'A program. It gets [the variables](reference/alerts.md#programs) that alert agents of Pacemaker get.',
     {pathOnly: true},
   ),
   recipient: key.text('`CRM_alert_recipient` for the program.'),

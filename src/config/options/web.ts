@@ -23,7 +23,7 @@ export const webKeys = {
     'Who may read the state of the cluster. Load balancers never need a [token](web.md#tokens).',
     {choices: ['everyone', 'token'], default: 'everyone', scoped: true},
   ),
-  orders: key.boolean('Accept [orders](web.md#orders) from holders of a token.', {
+  orders: key.boolean('Accept [orders](reference/http.md#orders) from holders of a token.', {
     default: false,
     scoped: true,
   }),

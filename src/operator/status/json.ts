@@ -1,7 +1,7 @@
 /**
  * The output of `ha status --json`. It is the stable interface for programs, while the text output
- * is for people and may change. docs/status.md lists the keys. Names of ages end in `Ms`, times are
- * in RFC 3339, and an unknown value is null, never "".
+ * is for people and may change. docs/reference/json.md lists the keys. Names of ages end in `Ms`,
+ * times are in RFC 3339, and an unknown value is null, never "".
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';

@@ -1,5 +1,5 @@
 /**
- * All that may keep the status from returning to OK when the faults are gone. docs/status.md prints
+ * All that may keep the status from returning to OK when the faults are gone. The manual prints
  * this table, so rule L1 excuses nothing that the operator is not told.
  */
 
@@ -53,7 +53,7 @@ export const holds: readonly Hold[] = [
   {
     what:
       'The freeze of class `data` after [DUAL_ACTIVE](#dual_active), and of a service with ' +
-      '[a damaged state or from OpenHA](#every-service-is-frozen-after-a-start)',
+      '[a damaged state or from OpenHA](status.md#every-service-is-frozen-after-a-start)',
     why: 'The data may have diverged, or nobody knows what was ordered.',
     covers: ({orders}) => orders.some(isOwn),
   },

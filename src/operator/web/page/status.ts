@@ -1,4 +1,4 @@
-/** The parts of `/v1/status`. docs/status.md describes the keys. */
+/** The parts of `/v1/status`. docs/reference/json.md describes the keys. */
 
 import type {StatusJson} from '../../status/json.ts';
 
