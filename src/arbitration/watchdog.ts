@@ -1,7 +1,7 @@
 /**
  * Grades a node's watchdog. If it is certain to reset the node even when the kernel hangs, an
- * expired lease proves that the node was reset (proof P3 in docs/safety.md). Otherwise an expired
- * lease only means that the node should have stopped its services (P2).
+ * expired lease proves that the node was reset (proof P3 in docs/reference/rules.md). Otherwise an
+ * expired lease only means that the node should have stopped its services (P2).
  */
 
 import {weaknessOfDriver, type DriverNature} from './watchdog-drivers.ts';

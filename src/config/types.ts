@@ -25,7 +25,7 @@ export type {Flex, ResourceConfig, WatchdogConfig};
 
 /**
  * The classes of services. The class of a service says which proof a takeover needs
- * (docs/safety.md). The class that needs the weakest proof comes first.
+ * (docs/reference/rules.md). The class that needs the weakest proof comes first.
  */
 export const serviceClasses = ['none', 'address', 'exclusive', 'data'] as const;
 export type ServiceClass = (typeof serviceClasses)[number];
@@ -189,8 +189,8 @@ export interface FenceConfig {
   readonly retries: number;
   /**
    * How long a peer waits before it uses this device to switch off `node`. The delay keeps two
-   * nodes from fencing each other: only the one with fewer services waits (docs/safety.md has the
-   * exact rule). Null if the delay is not configured; ha then computes it.
+   * nodes from fencing each other: only the one with fewer services waits (docs/reference/rules.md
+   * has the exact rule). Null if the delay is not configured; ha then computes it.
    */
   readonly delayMs: number | null;
   /** The least time between two tests of the device by one node. Nodes need not agree on it. */

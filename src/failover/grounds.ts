@@ -10,9 +10,9 @@ import type {Roles} from '../base/common/roles.ts';
 
 export interface Grounds {
   /**
-   * For a start: the proof that permits it (P0 to P4, docs/safety.md). If the proofs for several
-   * nodes differ, this is the weakest one. Absent if the start needs no proof, for example when a
-   * resource is restarted.
+   * For a start: the proof that permits it (P0 to P4, docs/reference/rules.md). If the proofs for
+   * several nodes differ, this is the weakest one. Absent if the start needs no proof, for example
+   * when a resource is restarted.
    */
   readonly proof?: ProofClass;
   /**

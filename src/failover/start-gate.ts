@@ -1,9 +1,9 @@
 import {wait, type Work} from '../base/common/work.ts';
 
 /**
- * Blocks all starts after a stall, until the daemon has read all waiting messages (docs/safety.md).
- * A start that was decided before the stall may be wrong now. So the engine checks each waiting
- * start again, and lets it continue or cancels it.
+ * Blocks all starts after a stall, until the daemon has read all waiting messages
+ * (docs/reference/rules.md). A start that was decided before the stall may be wrong now. So the
+ * engine checks each waiting start again, and lets it continue or cancels it.
  */
 export class StartGate {
   readonly #waiting: (() => void)[] = [];

@@ -37,8 +37,8 @@ const stopped = {frozen: null, failed: null, next: 'rest'} as const;
 const passes = (rules: readonly Rule[]) => ({type: 'passes', params: rules}) as const;
 
 /**
- * The conditions of a start (docs/safety.md). `first` comes last: the other nodes wait for the
- * preferred node, so that node must find its own obstacles and report them.
+ * The conditions of a start (docs/reference/rules.md). `first` comes last: the other nodes wait for
+ * the preferred node, so that node must find its own obstacles and report them.
  */
 const startRules: readonly Rule[] = [
   'allowed',

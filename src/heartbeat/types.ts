@@ -134,7 +134,10 @@ export interface LookNumber {
   readonly number: number;
 }
 
-/** The steps by which a proposed configuration goes in force, in their order (docs/safety.md). */
+/**
+ * The steps by which a proposed configuration goes in force, in their order
+ * (docs/reference/rules.md).
+ */
 export const proposalSteps = ['loaded', 'proposed', 'decided', 'ready'] as const;
 
 /** A configuration that a node has loaded, but that is not in force there yet. */
@@ -195,8 +198,8 @@ export interface Frame {
   readonly claimsTotal: number;
   /**
    * The sender's own timeouts, ms. Another node computes from them how long it must wait before a
-   * takeover (rule I5 in docs/safety.md). If the flag `keeping` is set, `leaseMs` holds the
-   * announced duration of the maintenance instead.
+   * takeover (rule I5 in docs/reference/rules.md). If the flag `keeping` is set, `leaseMs` holds
+   * the announced duration of the maintenance instead.
    */
   readonly leaseMs: number;
   readonly watchdogMs: number;

@@ -1,7 +1,7 @@
 /**
  * Decides whether this node may assume that a peer has stopped its services. This is a pure
- * function of the evidence, and implements rules D1-D26 of docs/safety.md. It asks these questions
- * in turn, and the first one that applies decides:
+ * function of the evidence, and implements rules D1-D26 of docs/reference/rules.md. It asks these
+ * questions in turn, and the first one that applies decides:
  * - Does this node have a fault itself?
  * - Does the peer show a sign of life? Any sign vetoes every proof.
  * - Did the peer shut down or announce maintenance, or did an operator confirm that it is dead?

@@ -63,14 +63,14 @@ export interface DiskEvidence {
   /**
    * How long the peer's disk heartbeat must stay unchanged to prove that the peer has stopped its
    * services or was reset. It is computed from the peer's lease time and watchdog timeout. Rule I5
-   * of docs/safety.md calls this time W.
+   * of docs/reference/rules.md calls this time W.
    */
   readonly waitMs: number;
   readonly deadMs: number;
   /**
    * The longest time that the peer's services can keep running after the peer has lost the right to
    * run them. By then, either the peer has stopped them or its watchdog has reset the node (rules
-   * I4 and I5 of docs/safety.md).
+   * I4 and I5 of docs/reference/rules.md).
    */
   readonly stopMs: number;
   /**
@@ -233,7 +233,7 @@ export interface Verdict {
   /** The time after which the verdict may change, ms. Null if it does not change with time. */
   readonly waitMs: number | null;
   readonly cause: Cause;
-  /** The rules of docs/safety.md that led to this decision, such as D4 and D7. */
+  /** The rules of docs/reference/rules.md that led to this decision, such as D4 and D7. */
   readonly clauses: readonly string[];
   readonly evidence: readonly Evidence[];
 }

@@ -1,4 +1,6 @@
-/** When a service may outlive its daemon, because all other nodes are off (docs/safety.md). */
+/**
+ * When a service may outlive its daemon, because all other nodes are off (docs/reference/rules.md).
+ */
 
 import type {PeerRuntime} from '../state/peer.ts';
 import type {Engine} from '../state/state.ts';

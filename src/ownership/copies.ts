@@ -1,7 +1,7 @@
 /**
  * The start rule of a service with copies: this node's copy is promoted without force only if the
- * newest record that can exist names it as complete (docs/safety.md). How a record comes to be is
- * in base/common/copy-record.ts.
+ * newest record that can exist names it as complete (docs/reference/rules.md). How a record comes
+ * to be is in base/common/copy-record.ts.
  */
 
 import {isComplete, isRival, type CopyRecord} from '../base/common/copy-record.ts';

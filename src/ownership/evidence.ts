@@ -221,7 +221,7 @@ function diskEvidence(engine: Engine, peer: PeerRuntime, medium: MediumRuntime):
 
 /**
  * Returns the lease and watchdog timeouts that the peer has announced. They determine how long this
- * node must wait before a takeover (rule I5 in docs/safety.md).
+ * node must wait before a takeover (rule I5 in docs/reference/rules.md).
  */
 function numbersOf(engine: Engine, {leaseMs, watchdogMs}: PeerRuntime): OwnersNumbers {
   return {leaseMs, watchdogMs, clockErrorRatio: engine.config.timing.clockErrorRatio};

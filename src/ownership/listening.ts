@@ -1,7 +1,8 @@
 /**
  * While this daemon did not run, the cluster may have got other files, which give a service to a
  * node that ours do not list for it. So a start also waits for the word of such nodes about the
- * configuration, for a bounded time (docs/safety.md). The listed nodes need a proof anyway.
+ * configuration, for a bounded time (docs/reference/rules.md). The listed nodes need a proof
+ * anyway.
  */
 
 import type {ServiceClass} from '../config/types.ts';

@@ -14,7 +14,7 @@ export const removed = no(
 );
 
 /**
- * Checks condition 1, and returns the refusal or null. The condition has four parts:
+ * Checks the condition `allowed`, and returns the refusal or null. It has four parts:
  * - The service, this node and the cluster are not frozen.
  * - This node is in the service's `nodes`.
  * - No other machine uses this node's name.

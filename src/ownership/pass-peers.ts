@@ -1,6 +1,6 @@
 /**
- * Checks conditions 2 and 3 for a start (docs/safety.md). Each other node of the service must
- * either be alive and not run the service, or be proven to have stopped it.
+ * Checks the condition `peersOut` of a start (docs/reference/rules.md). Each other node of the
+ * service must either be alive and not run the service, or be proven to have stopped it.
  */
 
 import type {Verdict} from '../judge/types.ts';
@@ -22,7 +22,7 @@ import {tooOldText} from '../base/common/too-old.ts';
 
 /**
  * Checks that each other node of the service is either alive and not running the service, or proven
- * to have stopped it (conditions 2 and 3 in docs/safety.md). On success, `over` lists the nodes for
+ * to have stopped it. On success, `over` lists the nodes for
  * which such a proof was used.
  */
 export function passPeers(
@@ -110,7 +110,7 @@ interface PeerQuestion {
 
 type PeerAnswer = Refusal | {readonly ok: true; readonly judged: Judged | null};
 
-/** Checks conditions 2 and 3 for one other node. */
+/** Checks `peersOut` for one other node. */
 export function passPeer(question: PeerQuestion): PeerAnswer {
   const {engine, service, peer, reading} = question;
   if (isAlive(peer)) return passAlive(question);

@@ -1,6 +1,7 @@
 /**
- * When a suspended service may run again (docs/safety.md). Its processes know nothing of the time
- * in between, so it is not enough that no other node runs it now: none may have run it since.
+ * When a suspended service may run again (docs/reference/rules.md). Its processes know nothing of
+ * the time in between, so it is not enough that no other node runs it now: none may have run it
+ * since.
  */
 
 import {promiseMs} from '../config/times/inequalities.ts';

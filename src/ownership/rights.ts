@@ -1,7 +1,7 @@
 /**
- * Decides how long this node may keep running its services (docs/safety.md). This only concerns
- * services that other nodes may take over after a lease has expired. This node may run them while
- * at least one of these conditions is true:
+ * Decides how long this node may keep running its services (docs/reference/rules.md). This only
+ * concerns services that other nodes may take over after a lease has expired. This node may run
+ * them while at least one of these conditions is true:
  * - It can write to the shared disk.
  * - It has a lease in the arbiter.
  * - It belongs to a majority.
@@ -136,7 +136,7 @@ export class Rights {
 
   /**
    * The time when this node must begin to stop the service, so that the stop is complete before its
-   * permission to run the service expires (rule I4 in docs/safety.md).
+   * permission to run the service expires (rule I4 in docs/reference/rules.md).
    */
   stopBeginsMs(service: ServiceRuntime): number {
     // At most half of the shortest lease can be reserved for the stop.

@@ -25,8 +25,8 @@ const suspend: FaultKind = (draw) => {
 };
 
 /**
- * F05: a node's clock runs faster or slower, within the drift that inequality I5 in docs/safety.md
- * allows. The node's wall clock also jumps.
+ * F05: a node's clock runs faster or slower, within the drift that inequality I5 in
+ * docs/reference/rules.md allows. The node's wall clock also jumps.
  */
 const clock: FaultKind = (draw) => {
   const {chance, atMs} = draw;

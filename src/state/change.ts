@@ -1,4 +1,4 @@
-/** The state of a change of the configuration (docs/safety.md). */
+/** The state of a change of the configuration (docs/reference/rules.md). */
 
 import type {OwnLink} from '../config/cluster/own-link.ts';
 import type {ClusterConfig} from '../config/types.ts';

@@ -1,5 +1,5 @@
 /**
- * The record of orders: what operators have ordered, on whichever node (docs/safety.md).
+ * The record of orders: what operators have ordered, on whichever node (docs/reference/rules.md).
  *
  * Each order has an id that no other one has, and a lift names the ids that it has seen. So merging
  * is a union, in any order and any number of times, and needs no clock. An order that was given

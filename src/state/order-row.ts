@@ -1,6 +1,6 @@
 /**
- * One row of the record of orders (docs/safety.md): an order that stands, or the trace of one that
- * was lifted. Rows are saved and sent as JSON, and this file reads both.
+ * One row of the record of orders (docs/reference/rules.md): an order that stands, or the trace of
+ * one that was lifted. Rows are saved and sent as JSON, and this file reads both.
  */
 
 import {hashName, mix32} from '../base/common/hash.ts';

@@ -61,9 +61,13 @@ test('docs/safety.md has each excuse of the simulator', () => {
 test.each([
   ['be switched off', fenceExcuses],
   ['reset itself', resetExcuses],
-] as const)('docs/safety.md has each case in which a node that is heard may %s', (what, cases) => {
+] as const)('the rules have each case in which a node that is heard may %s', (what, cases) => {
   const rows = cases.map(({when, remedy}) => [when, remedy]);
-  expectTable('docs/safety.md', `| a node that is heard may ${what} if | to avoid it |`, rows);
+  expectTable(
+    'docs/reference/rules.md',
+    `| a node that is heard may ${what} if | to avoid it |`,
+    rows,
+  );
 });
 
 test('docs/reference/rules.md has each case in which a hiccup may cost more', () => {

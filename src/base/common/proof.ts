@@ -1,4 +1,4 @@
-/** The proofs of docs/safety.md, and which proof each class of service needs. */
+/** The proofs of docs/reference/rules.md, and which proof each class of service needs. */
 
 /**
  * The proofs, from weakest to strongest. P0 means only missed heartbeats. P4 means that the other

@@ -32,7 +32,7 @@ export function checkSafety(draft: ClusterDraft, report: Report): readonly Inequ
     const message =
       `the times configured for ${subject} break safety rule ${id}: in ${formula}, ` +
       `the left side is ${leftMs} ms, but must be at least ${rightMs} ms ` +
-      '(docs/safety.md explains the rule and its symbols)';
+      '(docs/reference/rules.md explains the rule and its symbols)';
     report(code, inequality.place, message, remedy);
   }
   if (config.nodes.length > 1) {

@@ -42,7 +42,7 @@ export function defaultDeadMs(cluster: ClusterSection): number {
 
 /**
  * The longest time that one disk access is assumed to take, for a disk heartbeat that does not set
- * the key `io`. docs/safety.md calls this time D.
+ * the key `io`. docs/reference/rules.md calls this time D.
  */
 export function defaultIoMs(cluster: ClusterSection): number {
   return profileOf(cluster).ioMs;

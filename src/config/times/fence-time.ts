@@ -22,7 +22,7 @@ export function fenceMsMax({fences}: Fenced, node: NodeName): number {
 
 /**
  * When two nodes lose their connection, one may notice it later than the other. Returns the largest
- * possible difference, ms. docs/safety.md calls it T_skew.
+ * possible difference, ms. docs/reference/rules.md calls it T_skew.
  */
 export function skewMs({beatMs, delayMs, stallMs}: Timing): number {
   return beatMs + delayMs + stallMs;
@@ -34,8 +34,8 @@ export function skewMs({beatMs, delayMs, stallMs}: Timing): number {
  * - `skewMs`, because `node` may notice the loss later than the peer
  * - the longest timeout of any peer's first fence device
  *
- * Timing rule I11 (docs/safety.md) recommends that the peers wait at least this long before they
- * fence `node`, so that two nodes do not fence each other.
+ * Timing rule I11 (docs/reference/rules.md) recommends that the peers wait at least this long
+ * before they fence `node`, so that two nodes do not fence each other.
  */
 export function firstShotMs({fences, timing}: Fenced, node: NodeName): number {
   const others = fences.filter((fence) => fence.node !== node);

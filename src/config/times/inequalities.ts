@@ -1,7 +1,7 @@
 /**
- * Computes the times that appear in the timing rules of docs/safety.md (listed in rules.ts). The
- * engine uses the same functions to decide how long to wait and when to stop a service. So the
- * running daemon follows the same rules that the configuration was checked against.
+ * Computes the times that appear in the timing rules of docs/reference/rules.md (listed in
+ * rules.ts). The engine uses the same functions to decide how long to wait and when to stop a
+ * service. So the running daemon follows the same rules that the configuration was checked against.
  */
 
 import type {ConfigCode} from '../findings/codes.ts';
@@ -32,7 +32,7 @@ export interface Inequality {
   readonly id: RuleId;
   /** The link, disk or node that the numbers belong to, or `cluster`. */
   readonly subject: string;
-  /** The formula, written as in docs/safety.md: `dead >= 3h + d + S`. */
+  /** The formula, written as in docs/reference/rules.md: `dead >= 3h + d + S`. */
   readonly formula: string;
   /** The formula with the numbers of this configuration: `5s >= 3 x 1s + 50ms + 1s`. */
   readonly numbers: string;

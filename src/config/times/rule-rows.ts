@@ -1,6 +1,6 @@
 /**
- * Evaluates the timing rules of docs/safety.md. A rule gives one result (a `Row`) for each link,
- * disk, node or service that it applies to. The formulas use these letters:
+ * Evaluates the timing rules of docs/reference/rules.md. A rule gives one result (a `Row`) for each
+ * link, disk, node or service that it applies to. The formulas use these letters:
  * - h: heartbeat interval; d: network delay; S: longest stall of the daemon; G: grace period
  * - D: longest disk access; R: lease renewal interval; L: lease duration
  * - W: how long a peer waits before a takeover; T: watchdog timeout; r: clock rate error

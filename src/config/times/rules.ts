@@ -1,8 +1,8 @@
 /**
- * The table of the timing rules I1-I16 of docs/safety.md. Each row has the rule's purpose, its
- * formula, and the values for a given configuration. `ha check` prints this table, and the daemon
- * refuses a configuration that breaks a required rule. If a rule can not be computed, its row says
- * why.
+ * The table of the timing rules I1-I16 of docs/reference/rules.md. Each row has the rule's purpose,
+ * its formula, and the values for a given configuration. `ha check` prints this table, and the
+ * daemon refuses a configuration that breaks a required rule. If a rule can not be computed, its
+ * row says why.
  */
 
 import {formatDuration as time} from '../../base/common/duration.ts';
@@ -26,9 +26,9 @@ import {
 
 /** One timing rule. */
 export interface SafetyRule {
-  /** The formula of the rule, written as in docs/safety.md. */
+  /** The formula of the rule, written as in docs/reference/rules.md. */
   readonly formula: string;
-  /** What the rule ensures, for the table in docs/safety.md. */
+  /** What the rule ensures, for the table in docs/reference/rules.md. */
   readonly protects: string;
   /**
    * `must`: a configuration that violates the rule is refused. `should`: it only causes a warning.

@@ -1,6 +1,6 @@
 /**
- * Decides whether files may come into force on this node (docs/safety.md). The start of a daemon, a
- * reload, `ha apply` and the agreement of the nodes all ask here.
+ * Decides whether files may come into force on this node (docs/reference/rules.md). The start of a
+ * daemon, a reload, `ha apply` and the agreement of the nodes all ask here.
  *
  * A node ignores those that its files do not list, and would start a second instance of what they
  * run. So a node leaves the cluster or a service only with a proof, or by its own word.

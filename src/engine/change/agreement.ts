@@ -1,10 +1,9 @@
 /**
- * Says when a proposed configuration may go in force on this node (docs/safety.md). Every other
- * node must be off, or have taken each of these steps:
- * 1. `loaded`: it has the same files.
- * 2. `proposed`: the new links work for it. The old configuration still proves a takeover.
- * 3. `decided`: it has heard that of all nodes. From now on its old lease proves nothing.
- * 4. `ready`: it has heard that all nodes have decided, so it relies on no old lease of theirs.
+ * Says when a proposed configuration may go in force on this node (docs/reference/rules.md). Every
+ * other node must be off, or have taken each of these steps: 1. `loaded`: it has the same files. 2.
+ * `proposed`: the new links work for it. The old configuration still proves a takeover. 3.
+ * `decided`: it has heard that of all nodes. From now on its old lease proves nothing. 4. `ready`:
+ * it has heard that all nodes have decided, so it relies on no old lease of theirs.
  */
 
 import {overlaps, ownLinks} from '../../config/cluster/own-link.ts';

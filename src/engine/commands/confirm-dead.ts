@@ -1,6 +1,7 @@
 /**
  * Handles `ha confirm-dead`. An operator confirms that a node is off. This counts as the proof for
- * a takeover (rule D23 in docs/safety.md). The command is refused if the node shows a sign of life.
+ * a takeover (rule D23 in docs/reference/rules.md). The command is refused if the node shows a sign
+ * of life.
  */
 
 import type {Asked, Command} from '../../state/types.ts';

@@ -1,8 +1,8 @@
 /**
  * Shuts the daemon down. The daemon stops every service, verifies this with probes, and then
  * informs the other nodes. They can take over at once, because a clean shutdown is itself a proof
- * (P4 in docs/safety.md). With `keep`, the services keep running, and the other nodes are asked to
- * wait.
+ * (P4 in docs/reference/rules.md). With `keep`, the services keep running, and the other nodes are
+ * asked to wait.
  */
 
 import {longestChildrenWaitMs} from '../../config/service/order.ts';

@@ -1,5 +1,6 @@
 /**
- * Decides which requests this node sends to the arbiter (docs/safety.md). The main ones are:
+ * Decides which requests this node sends to the arbiter (docs/reference/rules.md). The main ones
+ * are:
  * - Renewing this node's lease, at regular intervals.
  * - Marking a silent peer as dead, before taking over from it. The manual calls such a mark a
  *   "takeover claim". The marked peer can not get a new lease while it runs a service (see

@@ -1,8 +1,8 @@
 /**
- * Fences other nodes, and decides what the result proves (docs/safety.md). For each node there is
- * only one attempt at a time. An attempt against a silent node looks again before each `off`, and
- * a sign of life ends it. Only a verified `off` is a proof.
- * If the node is heard after that, there are two cases:
+ * Fences other nodes, and decides what the result proves (docs/reference/rules.md). For each node
+ * there is only one attempt at a time. An attempt against a silent node looks again before each
+ * `off`, and a sign of life ends it. Only a verified `off` is a proof. If the node is heard after
+ * that, there are two cases:
  * - A new daemon sends the heartbeat. The node has started again, so the proof is not valid any
  * more.
  * - The same daemon as before sends it. The node was never off, and the fence device has given a

@@ -1,7 +1,7 @@
 /**
  * The last node takes a long lease, and so rides out an outage of the disk or of etcd, or a pause
- * (docs/safety.md). It says so in its slot and in its entry in etcd, which a node must read before
- * it takes over. So safety does not depend on whether the other nodes are really off.
+ * (docs/reference/rules.md). It says so in its slot and in its entry in etcd, which a node must
+ * read before it takes over. So safety does not depend on whether the other nodes are really off.
  *
  * The long lease counts only from a write that has said so, and ends before anything else is said.
  */

@@ -1,7 +1,7 @@
 /**
- * Decides when the watchdog is armed, fed and disarmed (docs/safety.md). It is armed before the
- * first start of a service whose takeover needs proof P3. It is only fed while this node may run
- * such services. It is only disarmed when all of them have stopped. If a service misses its
+ * Decides when the watchdog is armed, fed and disarmed (docs/reference/rules.md). It is armed
+ * before the first start of a service whose takeover needs proof P3. It is only fed while this node
+ * may run such services. It is only disarmed when all of them have stopped. If a service misses its
  * deadline for stopping, this node resets itself.
  */
 

@@ -1,7 +1,7 @@
 /**
- * Handles a service that runs on two nodes (docs/safety.md, D20). The instance with the lower epoch
- * is stopped. A service of class `data` is frozen on both nodes instead, because the copies of the
- * data may differ and only an operator can choose one.
+ * Handles a service that runs on two nodes (docs/reference/rules.md, D20). The instance with the
+ * lower epoch is stopped. A service of class `data` is frozen on both nodes instead, because the
+ * copies of the data may differ and only an operator can choose one.
  */
 
 import {announceService} from '../../state/claims.ts';

@@ -1,4 +1,7 @@
-/** Condition 4 for a start (docs/safety.md): which of the possible nodes starts the service. */
+/**
+ * The condition `first` of a start (docs/reference/rules.md): which of the possible nodes starts
+ * the service.
+ */
 
 import {isByOrder} from '../../config/options/placement.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';

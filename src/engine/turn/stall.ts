@@ -1,9 +1,9 @@
 /**
- * Handles a stall: a period in which the daemon could not run (docs/safety.md). After a stall,
- * timers fire before the queued packets are read, so healthy peers would look silent. To avoid
- * this, the daemon first reads all packets, and then gives each peer a full dead time again. This
- * node's own leases are not extended like that, because the peers' clocks kept running. But the
- * guard enforces them, so the daemon tries a renewal before it stops anything.
+ * Handles a stall: a period in which the daemon could not run (docs/reference/rules.md). After a
+ * stall, timers fire before the queued packets are read, so healthy peers would look silent. To
+ * avoid this, the daemon first reads all packets, and then gives each peer a full dead time again.
+ * This node's own leases are not extended like that, because the peers' clocks kept running. But
+ * the guard enforces them, so the daemon tries a renewal before it stops anything.
  */
 
 import {leasesOf} from '../../config/times/inequalities.ts';

@@ -53,7 +53,7 @@ function wordsOf({verdict}: Look): Pick<Moment, 'text' | 'reason'> {
   return {text: `${verdict.decision}: ${reasons[reason]}`, reason};
 }
 
-/** Widens a time span by the maximum allowed clock drift (rule I5 in docs/safety.md). */
+/** Widens a time span by the maximum allowed clock drift (rule I5 in docs/reference/rules.md). */
 function spanOf({config}: Ground, fromMs: number, untilMs: number): Span & {untilMs: number} {
   const ratio = config.timing.clockErrorRatio;
   return {

@@ -67,8 +67,8 @@ export const excuses: readonly RemediedExcuse<Suspect>[] = [
       sight?.reason === 'fenced' && ledger.isLiedAbout(machine.node),
   },
   {
-    when: 'A duplicated machine speaks for a node, and the machine that runs the service is not heard.',
-    remedy: 'Boot duplicates without a network.',
+    when: 'A duplicate speaks for a node, and the machine that runs the service is not heard.',
+    remedy: 'Boot a duplicated machine without a network.',
     covers: ({sight}) => sight !== null && sight.isCloned && !sight.isHeard,
   },
   {

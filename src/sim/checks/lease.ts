@@ -1,8 +1,8 @@
 /**
  * Checks safety rule S5: if a node takes over because a peer's lease has expired, that lease must
- * really have expired (inequality I5 in docs/safety.md). The clocks of the nodes drift apart, so
- * the check measures the lease on the peer's clock. That clock is the one that matters, because the
- * peer uses it to decide when to stop its services.
+ * really have expired (inequality I5 in docs/reference/rules.md). The clocks of the nodes drift
+ * apart, so the check measures the lease on the peer's clock. That clock is the one that matters,
+ * because the peer uses it to decide when to stop its services.
  */
 
 import {isLeased, Rights} from '../../ownership/rights.ts';

@@ -1,6 +1,6 @@
 /**
  * All cases in which a hiccup may cost more than its own length, although no other node has started
- * the service. docs/safety.md prints these tables.
+ * the service. docs/reference/rules.md prints these tables.
  */
 
 import {suspendMsDefault} from '../../config/declare/deadlines.ts';

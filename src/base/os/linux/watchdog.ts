@@ -21,8 +21,8 @@ const virtualProducts =
 /**
  * Detects whether this host is a virtual machine, from files in /proc and /sys. This matters for
  * takeovers, because pausing a virtual machine also pauses its watchdog. So on a virtual machine,
- * an armed watchdog is no proof of a reset (P3 in docs/safety.md), unless the operator has declared
- * that the machine is never paused.
+ * an armed watchdog is no proof of a reset (P3 in docs/reference/rules.md), unless the operator has
+ * declared that the machine is never paused.
  *
  * Returns whether this host is a virtual machine. Null if this is unknown.
  */
