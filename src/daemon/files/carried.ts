@@ -21,7 +21,7 @@ export interface Snapshot {
   readonly contents: Contents;
   /** Paths that no node may change or remove for another, and why. */
   readonly spared: ReadonlyMap<string, string>;
-  /** The other files in the directory that are not carried. */
+  /** The other files in the directory that are not carried, without the package's examples. */
   readonly unnamed: readonly string[];
   /** The absolute paths that the configuration names, each with `true` if it is per node. */
   readonly named: ReadonlyMap<string, boolean>;
@@ -67,9 +67,9 @@ export async function snapshotOf(
     const isNamed =
       item.size > 0 && [path, ...above].some((at) => mentions.has(`${directory}/${at}`));
     const isScript = (item.mode & 0o111) !== 0 || looksLikeScript(path);
-    if (!(isWhole || isNamed || isScript || isConfigFile(path) || kept.has(path)))
-      unnamed.push(path);
-    else if (isTooLarge(item) && !isConfigFile(path)) {
+    if (!(isWhole || isNamed || isScript || isConfigFile(path) || kept.has(path))) {
+      if (!path.endsWith('.example')) unnamed.push(path);
+    } else if (isTooLarge(item) && !isConfigFile(path)) {
       spared.set(path, `it is larger than ${fileBytesMax} bytes`);
     } else for (const one of [path, ...above]) carried.add(one);
   }

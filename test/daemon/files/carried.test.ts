@@ -85,3 +85,8 @@ test('a difference shows that a secret has changed, and never the secret', async
   ]);
   expect(JSON.stringify(changes)).not.toContain('hunter');
 });
+
+test('the examples of the package are neither carried nor listed', async () => {
+  const found = await snapshot({'cluster.conf': '', 'SERVICE.conf.example': 'a', 'notes': 'b'});
+  expect([[...found.marks.keys()], found.unnamed]).toEqual([['cluster.conf'], ['notes']]);
+});
