@@ -18,9 +18,10 @@ import {codeOf, codeRandomChars} from '../../src/operator/join/code.ts';
 import {accept} from '../../src/operator/join/io/sessions.ts';
 import {dial} from '../../src/operator/join/io/tls.ts';
 import {joinProtocol} from '../../src/operator/join/messages.ts';
-import {Place, type Circumstances, type Outcome} from '../cli/cli.ts';
+import {Place, serve, type Circumstances, type Outcome} from '../cli/cli.ts';
 import {hasSshd, prepareSshd} from '../sshd.ts';
 import {naming} from '../naming.ts';
+import {healthy} from '../status/views.ts';
 
 const here = '127.0.0.1';
 
@@ -234,6 +235,18 @@ describe('ha join', () => {
     expect(host.stderr).toEqual(naming('node2', 'ha apply'));
     expect(readFileSync(confOf(first, 'cluster.conf'), 'utf8')).toContain('node3');
     expect(statSync(confOf(first, 'cluster.conf')).mode & 0o777).toBe(0o600);
+  });
+
+  it('prints each line of the answer to its reload on a line of its own', async () => {
+    const [first, second] = [await configured('node1 node2'), new Place()];
+    const text = 'configuration reloaded\ncluster.conf:3: warning';
+    await serve(first, healthy(), (_request, exchange) => {
+      exchange.reply({kind: 'end', exit: 0, text, data: null});
+    });
+    const {host} = await meet(first, async (code, port) => [
+      await join(second, code, port, 'node2'),
+    ]);
+    expect(host.stderr).toContain(text);
   });
 
   it('says so too after a failed join, but reloads the daemon only after a good one', async () => {

@@ -172,7 +172,7 @@ async function tellDaemon(invocation: Invocation): Promise<void> {
   const {world} = invocation;
   const answer = await ask(invocation, {op: 'reload', node: null});
   const next = answer.ok
-    ? `The daemon on this machine was asked to reload. Its answer: ${printable(answer.value.text)}`
+    ? `The daemon on this machine answers: ${printableLines(answer.value.text)}`
     : `Start the daemon on both machines: ${habitsOf(world.platform).enable}`;
   world.stderr.write(`${next}\n`);
 }
