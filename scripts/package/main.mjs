@@ -56,12 +56,15 @@ async function makeAll(kinds, {version, target, fast}) {
   const work = mkdtempSync(join(target, '.work-'));
   const order = {work, target, version, date: sourceDate(), level: fast ? 0 : 6};
   try {
-    for (const kind of kinds) {
+    for (const [at, kind] of kinds.entries()) {
       const {tool, make} = makers[kind];
       if (spawnSync(tool, ['--version']).error !== undefined) {
         throw new Error(`${kind} needs the program ${tool}, which is not installed`);
       }
-      say(`${await make(order)}`);
+      say(`[${at + 1}/${kinds.length}] packing and compressing ${kind} ...`);
+      const startMs = performance.now();
+      const file = await make(order);
+      say(`${file} (${Math.round((performance.now() - startMs) / 1000)} s)`);
     }
   } finally {
     rmSync(work, {recursive: true, force: true});

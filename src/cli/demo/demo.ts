@@ -341,6 +341,6 @@ function hints(paths: DemoPaths, url: string): readonly string[] {
     '  ha daemon stop --keep',
     `The demo restarts a stopped daemon after ${reviveMs / 1_000} s.`,
     '',
-    'Press Ctrl-C here to end the demo and remove its files.',
+    'The demo now waits for you. Press Ctrl-C here to end it and remove its files.',
   ];
 }
