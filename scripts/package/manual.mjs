@@ -7,7 +7,8 @@ import {root} from '../lib/process.mjs';
 import {escaped, roffOf} from './roff.mjs';
 import {zipped} from './zipped.mjs';
 
-function page(name, {section, known, summary, body, also}) {
+function page(name, {section, known, summary, body}) {
+  const also = overviews.filter((one) => one !== `${name}(${section})`);
   const others = also.map((one) => `.BR ${one.replace('(', ' (')}`).join(' ,\n');
   return `.TH ${name.toUpperCase()} ${section} "" "understudy ${known.version}" "understudy"
 .SH NAME
@@ -19,17 +20,24 @@ The whole manual: ${escaped(known.documents)}
 `;
 }
 
+const overviews = ['ha(1)', 'ha.conf(5)', 'ha-service(5)', 'ha-concepts(7)'];
+
 const term = (left, text) => `.TP\n\\fB${escaped(left)}\\fR\n${escaped(text)}\n`;
 
 /** What man(1) calls a page of docs/. */
-const titles = {configuration: 'ha.conf(5)', resources: 'ha-service(5)'};
+const titles = {
+  configuration: 'ha.conf(5)',
+  resources: 'ha-service(5)',
+  concepts: 'ha-concepts(7)',
+};
 
 async function textOf(name) {
   const source = await readFile(join(root, 'docs', name), 'utf8');
   // A page of docs/ says first who needs it.
   return source
     .replace(/^\*\*Who needs this:\*\*.*?\.\s+/ms, '')
-    .replaceAll(/\[(configuration|resources)\.md\]\([^)]*\)/g, (_, file) => titles[file]);
+    .replaceAll(/^!\[.*\n/gm, '')
+    .replaceAll(/\[(\w+)\.md\]\([^)]*\)/g, (link, file) => titles[file] ?? link);
 }
 
 /** The first page is the description. Each further page becomes a section. */
@@ -44,22 +52,41 @@ async function exitCodes() {
   return text.replaceAll('.SH ', '.SS ').replace('.SS DESCRIPTION', '.SH EXIT STATUS');
 }
 
-function commandPage(command, known) {
+const examplesOf = (rows) => `.SH EXAMPLES\n${rows.map((row) => term(...row)).join('')}`;
+
+/** The section of a command in the details. One that only points to a page is left out. */
+async function detailsOf(heading, details) {
+  const text = details.split(`\n## ha ${heading}\n`)[1]?.split('\n## ')[0];
+  if (text === undefined || text.trim().startsWith('See ')) return '';
+  return `.SH DESCRIPTION\n${await roffOf(text)}`;
+}
+
+async function commandPage(command, known) {
   const {usage, optionUsage, options} = known;
   const list = command.options.map((name) =>
     name === 'run' && command.runHelp !== undefined
       ? term('--run COMMAND', command.runHelp)
       : term(optionUsage(name), options[name].help),
   );
-  const examples = command.examples.map(([line, text]) => term(line, text));
-  const body = `.SH SYNOPSIS
+  const body = `${examplesOf(command.examples)}.SH SYNOPSIS
 \\fBha\\fR ${escaped(usage(command))} [options]
-.SH OPTIONS
-${list.join('')}.SH EXAMPLES
-${examples.join('')}`;
-  const also = ['ha(1)', 'ha.conf(5)', 'ha-service(5)'];
+${await detailsOf(usage(command), known.details)}.SH OPTIONS
+${list.join('')}`;
   const {summary} = command;
-  return page(`ha-${command.name}`, {section: 1, known, summary, body, also});
+  return page(`ha-${command.name}`, {section: 1, known, summary, body});
+}
+
+/** The sections of the details that belong to no single command. */
+function common(details) {
+  const sections = details.split(/^(?=## )/m).slice(1);
+  return roffOf(sections.filter((text) => !text.startsWith('## ha ')).join(''));
+}
+
+/** An example file of conf/, without its comments. */
+async function exampleOf(name) {
+  const text = await readFile(join(root, 'conf', name), 'utf8');
+  const lines = text.replaceAll(/^#.*\n/gm, '').replaceAll(/\n{3,}/g, '\n\n');
+  return `.SH EXAMPLES\n.nf\n${escaped(lines.trim())}\n.fi\n`;
 }
 
 async function overviewPage(known) {
@@ -68,52 +95,64 @@ async function overviewPage(known) {
     const members = commands.filter((command) => command.group === group);
     return `.SS ${group}\n${members.map((one) => term(usage(one), one.summary)).join('')}`;
   });
-  const body = `.SH SYNOPSIS
+  const everyday = commands.filter((one) => one.isEveryday).map((one) => one.examples[0]);
+  const body = `${examplesOf(everyday)}.SH SYNOPSIS
 \\fBha\\fR COMMAND [options]
 .SH DESCRIPTION
 understudy runs a service on one node of a cluster. If that node fails, another node starts the
-service, but only with proof that the first node has stopped it.
+service, after fencing or a lease has made sure that the first node has stopped it.
 .PP
 Each command has a page of its own, such as
 .BR ha\\-status (1).
 .SH COMMANDS
-${lists.join('')}${await exitCodes()}`;
+${lists.join('')}${await common(known.details)}${await exitCodes()}`;
   const summary = 'control a failover cluster';
-  const also = ['ha.conf(5)', 'ha-service(5)'];
-  return page('ha', {section: 1, known, summary, body, also});
+  return page('ha', {section: 1, known, summary, body});
 }
 
-/** Writes man1 and man5 below `target`. `documents`: where the machine will have docs/. */
+/** Writes man1, man5 and man7 below `target`. `documents`: where the machine will have docs/. */
 export async function writeManual(target, {version, documents}) {
   const dist = join(root, 'dist/cli');
   const {commands} = await import(join(dist, 'command-table/commands.js'));
   const {groups} = await import(join(dist, 'command-line/command-spec.js'));
   const {usage, optionUsage} = await import(join(dist, 'command-line/help.js'));
   const {options} = await import(join(dist, 'command-line/options.js'));
-  const known = {commands, groups, usage, optionUsage, options, version, documents};
-  const file = async (name, summary, sources) => {
-    const also = ['ha(1)', name === 'ha.conf' ? 'ha-service(5)' : 'ha.conf(5)'];
-    return page(name, {section: 5, known, summary, body: await ofDocument(...sources), also});
+  const details = await textOf('reference/command-details.md');
+  const known = {commands, groups, usage, optionUsage, options, details, version, documents};
+  const file = async (name, summary, example, sources) => {
+    const body = `${await exampleOf(example)}${await ofDocument(...sources)}`;
+    return page(name, {section: 5, known, summary, body});
   };
+  const ofCommands = commands.map(async (one) => [
+    `man1/ha-${one.name}.1`,
+    await commandPage(one, known),
+  ]);
   const types = (await readdir(join(root, 'docs/reference/types'))).sort();
+  const typePages = types.filter((name) => name !== 'index.md').map((name) => `types/${name}`);
+  const keyPages = ['cluster-conf', 'array-proxy-ini', 'service-file'];
   const pages = {
     'man1/ha.1': await overviewPage(known),
-    ...Object.fromEntries(
-      commands.map((one) => [`man1/ha-${one.name}.1`, commandPage(one, known)]),
-    ),
-    'man5/ha.conf.5': await file('ha.conf', 'files of a failover cluster', [
+    ...Object.fromEntries(await Promise.all(ofCommands)),
+    'man5/ha.conf.5': await file('ha.conf', 'files of a failover cluster', 'cluster.conf.example', [
       'configuration.md',
-      'reference/cluster-conf.md',
-      'reference/array-proxy-ini.md',
-      'reference/service-file.md',
+      ...keyPages.map((name) => `reference/${name}.md`),
     ]),
-    'man5/ha-service.5': await file('ha-service', 'resources of a service', [
-      'reference/resources.md',
-      'reference/actions.md',
-      ...types.filter((name) => name !== 'index.md').map((name) => `reference/types/${name}`),
-    ]),
+    'man5/ha-service.5': await file(
+      'ha-service',
+      'resources of a service',
+      'SERVICE.conf.example',
+      ['resources.md', 'actions.md', ...typePages].map((name) => `reference/${name}`),
+    ),
+    'man7/ha-concepts.7': page('ha-concepts', {
+      section: 7,
+      known,
+      summary: 'service, heartbeat, lease, fencing and class',
+      body: await ofDocument('concepts.md'),
+    }),
   };
-  for (const folder of ['man1', 'man5']) await mkdir(join(target, folder), {recursive: true});
+  for (const folder of ['man1', 'man5', 'man7']) {
+    await mkdir(join(target, folder), {recursive: true});
+  }
   for (const [name, text] of Object.entries(pages)) {
     await writeFile(join(target, `${name}.gz`), zipped(text));
   }

@@ -95,6 +95,7 @@ fi
 %doc /usr/share/doc/understudy
 %doc /usr/share/man/man1/*
 %doc /usr/share/man/man5/*
+%doc /usr/share/man/man7/*
 
 %changelog
 * @DATE@ The understudy authors - @VERSION@-1
