@@ -44,7 +44,8 @@ async function textOf(name) {
 async function ofDocument(...names) {
   const [first, ...others] = await Promise.all(names.map(textOf));
   const sections = others.map((text) => text.replaceAll(/^#+ /gm, '#$&'));
-  return `.SH DESCRIPTION\n${await roffOf([first, ...sections].join('\n'))}`;
+  const text = await roffOf([first, ...sections].join('\n'));
+  return text.startsWith('.SH ') ? text : `.SH DESCRIPTION\n${text}`;
 }
 
 async function exitCodes() {

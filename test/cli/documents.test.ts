@@ -1,6 +1,6 @@
 /**
- * The examples of docs/reference/command-details.md are run: what stands below a `$ ha` line is what it
- * prints. UPDATE=1 writes them again; the difference is then reviewed like any other change.
+ * The examples of docs/reference/command-details.md are run: what stands below a `$ ha` line is
+ * what it prints. UPDATE=1 writes them again; the difference is reviewed like any other change.
  */
 
 import type {DaemonView} from '../../src/operator/control/daemon-view.ts';

@@ -34,7 +34,7 @@ test('there is a page for each command, the files and the concepts, with example
     const sections = pages.get(name)!.match(/^\.SH .*/gm)!;
     expect(sections.slice(0, 2), name).toEqual(['.SH NAME', '.SH EXAMPLES']);
   }
-  for (const [name, text] of pages) expect(text, name).not.toMatch(/Who needs this|\.svg|```/);
+  for (const [name, text] of pages) expect(text, name).not.toMatch(/\.svg|```/);
   expect(pages.get(concepts)).toContain('.SH LEASE');
   expect(pages.get('man1/ha-apply.1.gz')).toContain('.SH DESCRIPTION');
 });

@@ -2,6 +2,7 @@ import {mkdirSync, readFileSync, rmSync, statSync, writeFileSync} from 'node:fs'
 import {describe, expect, test} from 'vitest';
 import {readKeyFile} from '../../src/heartbeat/io/key-file.ts';
 import {canMount, smallDisk} from '../daemon/small-disk.ts';
+import {naming} from '../naming.ts';
 import {healthy, holding} from '../status/views.ts';
 import {initFailure} from '../../src/cli/verbs/init.ts';
 import {Place, serve} from './cli.ts';
@@ -81,13 +82,35 @@ describe('ha init where nothing may be written', () => {
 });
 
 describe('ha check', () => {
+  const jargon = /\b[IPD]\d+\b|grade|slack/;
   const advice = {code: 'HA_CONF_HANG_UNSEEN', severity: 'note'};
 
-  test('grades, names the scenario and prints the slack of each rule', async () => {
+  test('says what happens if a node fails, and prints no rule that holds', async () => {
     const place = await initialised();
     const {exit, stdout} = await place.ha(['check']);
     expect(exit).toBe(0);
+    expect(stdout).not.toMatch(jargon);
     expect(stdout).toMatchSnapshot();
+  });
+
+  test.each([
+    ['class = data', 'watchdog'],
+    ['orchestrate = no', 'orchestrate'],
+  ])('promises no takeover of a service with %s', async (line, why) => {
+    const place = await initialised();
+    const text = serviceConf.replace('\n\n', `\n${line}\n\n`);
+    writeFileSync(`${place.env['HA_CONF']!}/web.conf`, text);
+    for (const words of [['check'], ['timeline'], ['timeline', 'web']]) {
+      const {stdout} = await place.ha(words);
+      expect(stdout).toMatch(new RegExp(`stays down: [^:]*${why}`));
+      expect(stdout).not.toMatch(jargon);
+    }
+  });
+
+  test('without a service says it for each class', async () => {
+    const place = new Place();
+    await place.ha(['init', '--nodes', 'node1,node2']);
+    expect((await place.ha(['check'])).stdout).toMatchSnapshot();
   });
 
   test('warns of a stop in the journal that took longer than its reserve', async () => {
@@ -116,7 +139,7 @@ describe('ha check', () => {
     const place = await initialised();
     const {exit, stdout} = await place.ha(['check', '--all']);
     expect(exit).toBe(0);
-    expect(stdout.slice(stdout.indexOf('\nrule'))).toMatchSnapshot();
+    expect(stdout.slice(stdout.indexOf('\ngrade'))).toMatchSnapshot();
   });
 
   test('shows the rule that a refused configuration breaks, and gives no grade', async () => {
@@ -126,10 +149,11 @@ describe('ha check', () => {
     writeFileSync(path, text.replace('profile = default', 'beat = 1s\ndead = 3s'));
     const {exit, stdout} = await place.ha(['check']);
     expect(exit).toBe(78);
-    expect(stdout).toContain(
+    expect(stdout).toEqual(naming('hb#1', '4.05s', 'HA_CONF_I1_DEAD', 'dead = 4.1s', 'rules.md'));
+    expect(stdout).not.toMatch(jargon);
+    expect((await place.ha(['check', '--all'])).stdout).toContain(
       'REFUSED  I1 hb#1: the timing rule 3s >= 3 x 1s + 50ms + 1s fails by 1050 ms',
     );
-    expect(stdout).not.toContain('grade');
     const json = JSON.parse((await place.ha(['check', '--json'])).stdout) as {
       inequalities: {id: string; status: string}[];
     };

@@ -1,7 +1,7 @@
 /** The command table against everything that is made from it, and against the documents. */
 
 import {spawnSync} from 'node:child_process';
-import {readFileSync, readdirSync} from 'node:fs';
+import {readFileSync} from 'node:fs';
 import {fileURLToPath} from 'node:url';
 import {describe, expect, test} from 'vitest';
 import {commands, findCommand} from '../../src/cli/command-table/commands.ts';

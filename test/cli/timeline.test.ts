@@ -3,10 +3,16 @@ import {Place} from './cli.ts';
 import {initialised} from './initialised.ts';
 
 describe('ha timeline', () => {
-  test('prints the worst case per class and what it is made of', async () => {
+  test('says what each fault does to each service', async () => {
     const place = await initialised();
     const {stdout} = await place.ha(['timeline']);
     expect(stdout).toMatchSnapshot();
+  });
+
+  test('with --all prints the worst case per class and what it is made of', async () => {
+    const place = await initialised();
+    const {stdout} = await place.ha(['timeline', '--all']);
+    expect(stdout.split('\n\n').slice(0, 3).join('\n\n')).toMatchSnapshot();
   });
 
   test('of one service shows its class only', async () => {

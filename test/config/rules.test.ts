@@ -1,7 +1,8 @@
 /** The table of the rules of time. */
 
 import {describe, expect, it} from 'vitest';
-import {inequalityCodes, ruleIds} from '../../src/config/times/inequalities.ts';
+import {inequalityFaults} from '../../src/config/check/rule-faults.ts';
+import {ruleIds} from '../../src/config/times/inequalities.ts';
 import {absentRules, inequalities, safetyRules} from '../../src/config/times/rules.ts';
 import {accept, openhaFiles, twoLinks, withDisk} from './support.ts';
 
@@ -26,7 +27,7 @@ describe('the rules of time', () => {
     const ids = inequalities(config).map(({id}) => id);
     const musts = [...new Set(ids)].filter((id) => safetyRules[id].duty === 'must');
     // W is computed from the lease: no file can break I5.
-    expect(musts.filter((id) => inequalityCodes[id] === undefined)).toEqual(['I5']);
+    expect(musts.filter((id) => inequalityFaults[id] === undefined)).toEqual(['I5']);
   });
 
   it('let nobody start before etcd or a majority has turned the owner down', () => {

@@ -22,7 +22,7 @@ import {excuses} from '../../src/sim/checks/excuses.ts';
 import {outageExcuses, staysDown} from '../../src/sim/checks/outage-excuses.ts';
 import {fenceExcuses, resetExcuses} from '../../src/sim/checks/needless-fence.ts';
 import {metrics} from '../../src/operator/status/metrics.ts';
-import {expectPart, expectTable} from './made.ts';
+import {expectTable} from './made.ts';
 import {sectionOf} from './pages.ts';
 
 const code = (text: string): string => `\`${text}\``;

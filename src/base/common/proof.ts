@@ -24,6 +24,14 @@ export const proofNeeded = {
   data: 'P3',
 } as const satisfies Readonly<Record<string, ProofClass>>;
 
+/** What gives each class its proof after a crash, in an operator's words. */
+export const classNeeds = {
+  none: 'nothing',
+  address: 'a working network',
+  exclusive: 'fencing or a lease',
+  data: 'fencing, or a lease and a hardware watchdog',
+} as const satisfies Readonly<Record<keyof typeof proofNeeded, string>>;
+
 /** The classes of services. The class that needs the weakest proof comes first. */
 export const serviceClassNames = Object.keys(proofNeeded);
 

@@ -124,7 +124,7 @@ export const setupCommands: readonly CommandSpec[] = [
     needed: 0,
     options: [...base, 'json', 'all'],
     examples: [
-      ['ha check', 'list each problem with its line and how to fix it'],
+      ['ha check', 'list each problem with its remedy, and say what would fail over'],
       ['ha check --all', 'also show the grade, the guard and each timing rule'],
     ],
     load: async () => (await import('../verbs/check.ts')).check,

@@ -1,9 +1,10 @@
 /**
- * The output of `ha check`: the result, the worst findings, and the next commands to run. With
- * --all it also shows every timing rule.
+ * The output of `ha check`: the risks that remain, and the next commands to run. With --all it also
+ * shows the grade, the guard and every timing rule.
  */
 
 import {someOf} from '../../base/common/plural.ts';
+import {inequalityFaults} from '../../config/check/rule-faults.ts';
 import type {Inequality, RuleStatus} from '../../config/times/inequalities.ts';
 import type {AbsentRule} from '../../config/times/rules.ts';
 import type {ServiceGrade, Timeline} from '../../config/times/timeline.ts';
@@ -22,30 +23,46 @@ const gradeWords: Readonly<Record<Timeline['grade'], string>> = {
   D: 'a takeover relies only on missed heartbeats, or needs an operator',
 };
 
+/** The grade of the configuration, A to D. */
+export function gradeLines({grade}: Pick<Timeline, 'grade'>): readonly Line[] {
+  return [blank, [strong(`grade ${grade}`), `: ${gradeWords[grade]}`]];
+}
+
 /**
- * Formats the grade (A to D) that `ha check` gives the configuration. Below the grade come a
- * warning for each watchdog that is not certain to reset its node, and the worst failure scenarios.
+ * What can still go wrong, and what to improve: weak watchdogs, the worst failure scenarios, and
+ * the timing rules that are broken without being an error.
  */
-export function gradeLines(
-  {grade, scenarios}: Pick<Timeline, 'grade'> & {readonly scenarios: readonly Scenario[]},
+export function riskLines(
+  line: Pick<Timeline, 'inequalities'> & {readonly scenarios: readonly Scenario[]},
   weak: readonly WeakWatchdog[],
 ): readonly Line[] {
-  return [
-    blank,
-    [strong(`grade ${grade}`), `: ${gradeWords[grade]}`],
+  const {scenarios, inequalities} = line;
+  const improve = (text: string): readonly Line[] => labelled('improve', 'plain', text);
+  const lines = [
     ...weak.flatMap(({node, why}) =>
-      labelled(
-        'P3 is P2',
-        'warn',
-        `The watchdog of ${node} can not prove that the node was reset: ${why}.`,
-      ),
+      labelled('risk', 'warn', `The watchdog of ${node} does not count for class data: ${why}.`),
     ),
     ...scenarios.flatMap(({kind, text, remedy}, at) => {
       // If several scenarios have the same remedy, it is shown once, after the last of them.
       const isSaid = remedy === '' || scenarios[at + 1]?.remedy === remedy;
-      return labelled(kind, kind === 'split' ? 'bad' : 'warn', isSaid ? text : `${text} ${remedy}`);
+      const risk = labelled('risk', kind === 'split' ? 'bad' : 'warn', text);
+      return isSaid ? risk : [...risk, ...improve(remedy)];
     }),
+    ...inequalities
+      .filter(({id, holds}) => !holds && inequalityFaults[id] === undefined)
+      .flatMap(({subject, remedy}) => improve(`${subject}: ${remedy} See ${rulesPage}.`)),
   ];
+  return lines.length === 0 ? [] : [blank, ...lines];
+}
+
+const rulesPage = 'docs/reference/rules.md';
+
+/** Names the services for which a node may reset itself, because that ends its other work too. */
+export function resetLines(guarded: readonly Guarded[]): readonly Line[] {
+  const names = guarded.filter(({way}) => way === 'resets').map(({service}) => service);
+  if (names.length === 0) return [];
+  const text = `A node that loses its lease resets itself if it can not end ${someOf(names)}.`;
+  return [blank, ...labelled('note', 'plain', text)];
 }
 
 /** What a forecast assumes or leaves out. */
@@ -53,7 +70,7 @@ export function caveatLines(caveats: readonly string[]): readonly Line[] {
   return [blank, ...caveats.flatMap((text) => labelled('guard', 'warn', text))];
 }
 
-const labelWidth = 8;
+const labelWidth = 9;
 
 /** Formats a word in the left column, and a paragraph beside it. */
 export function labelled(label: string, tone: Tone, text: string): readonly Line[] {
@@ -62,18 +79,10 @@ export function labelled(label: string, tone: Tone, text: string): readonly Line
   return [[{text: label.padEnd(indent), tone}, ...first.slice(1)], ...others];
 }
 
-/** The maximum number of services that are shown without --all. */
-const servicesShownMax = 8;
-
-export function serviceLines(
-  services: readonly ServiceGrade[],
-  options: {readonly all: boolean},
-): readonly Line[] {
+export function serviceLines(services: readonly ServiceGrade[]): readonly Line[] {
   if (services.length === 0) return [];
-  // The worst services come first, so that a long list does not hide them.
-  const ordered = options.all ? services : [...services].sort(byGrade).slice(0, servicesShownMax);
   const header = ['service', 'class', 'grade', 'needs', 'has', 'by', 'takeover, at worst'].map(dim);
-  const rows = ordered.map((one): readonly Piece[] => [
+  const rows = services.map((one): readonly Piece[] => [
     strong(one.service),
     one.serviceClass,
     one.grade,
@@ -82,25 +91,16 @@ export function serviceLines(
     one.source,
     one.worstMs === null ? {text: 'not automatic', tone: 'warn'} : formatDuration(one.worstMs),
   ]);
-  const left = services.length - ordered.length;
-  const more = left === 0 ? [] : [[dim(`and ${left} more: ha check --all`)]];
-  return [blank, ...table([header, ...rows], {elastic: 0}), ...more];
+  return [blank, ...table([header, ...rows], {elastic: 0})];
 }
 
 /** Says how the services are guarded. Services that are guarded alike share a paragraph. */
-export function guardLines(
-  guarded: readonly Guarded[],
-  options: {readonly all: boolean},
-): readonly Line[] {
-  const alike = [...Map.groupBy(guarded, guardText)];
-  const shown = options.all ? alike : alike.slice(0, servicesShownMax);
-  const lines = shown.flatMap(([text, group]) => {
+export function guardLines(guarded: readonly Guarded[]): readonly Line[] {
+  const lines = [...Map.groupBy(guarded, guardText)].flatMap(([text, group]) => {
     const names = group.map(({service}) => service);
-    const listed = someOf(names, options.all ? Infinity : servicesShownMax);
-    return labelled('guard', 'plain', `${listed}: ${text}`);
+    return labelled('guard', 'plain', `${someOf(names, Infinity)}: ${text}`);
   });
-  const more = shown.length < alike.length ? [[dim('other services: ha check --all')]] : [];
-  return lines.length === 0 ? [] : [blank, ...lines, ...more];
+  return lines.length === 0 ? [] : [blank, ...lines];
 }
 
 function guardText({reserveMs, atDeadline, suspends}: Guarded): string {
@@ -111,52 +111,16 @@ function guardText({reserveMs, atDeadline, suspends}: Guarded): string {
         `Then the guard ${atDeadline}.`;
 }
 
-function byGrade(left: ServiceGrade, right: ServiceGrade): number {
-  return right.grade.localeCompare(left.grade);
-}
-
 const statusTones: Readonly<Record<RuleStatus, Tone>> = {
   OK: 'good',
   WARN: 'warn',
   REFUSED: 'bad',
 };
 
-/**
- * Summarizes the timing rules: how many are met, which ones are violated and how to fix them, and
- * which rule has the smallest margin.
- */
-export function ruleSummaryLines(
-  list: readonly Inequality[],
-  absent: readonly AbsentRule[],
-): readonly Line[] {
-  const count = (status: RuleStatus): Piece => {
-    const found = list.filter((one) => one.status === status).length;
-    return {text: `${found} ${status}`, tone: found === 0 ? 'plain' : statusTones[status]};
-  };
-  const doNot = absent.length === 0 ? '' : `; ${absent.length} of I1-I16 do not apply`;
-  const head = 'rules   ';
-  return [
-    blank,
-    [strong(head), count('OK'), ', ', count('WARN'), ', ', count('REFUSED'), doNot],
-    ...list.filter((one) => !one.holds).flatMap(brokenLines),
-    ...tightest(list),
-  ];
-}
-
 function brokenLines(one: Inequality): readonly Line[] {
   const {id, subject, numbers, slackMs, remedy, status} = one;
   const text = `${id} ${subject}: the timing rule ${numbers} fails by ${-slackMs} ms. ${remedy}`;
   return labelled(status, statusTones[status], text);
-}
-
-function tightest(list: readonly Inequality[]): readonly Line[] {
-  const held = list.filter((one) => one.holds);
-  if (held.length === 0) return [];
-  const {id, subject, numbers, slackMs} = held.reduce((least, one) =>
-    one.slackMs < least.slackMs ? one : least,
-  );
-  const text = `${id} ${subject}: ${numbers}, slack ${milliseconds(slackMs)}`;
-  return labelled('least', 'dim', text);
 }
 
 /**
@@ -196,6 +160,6 @@ export function nextLines(
   if (!options.valid) return [blank, [dim('correct the errors, then: ha check')]];
   const first = services[0];
   const play = first === undefined ? 'ha timeline' : `ha timeline ${first.service}`;
-  const each = options.all ? [] : [[dim('each rule in detail:   ha check --all')]];
+  const each = options.all ? [] : [[dim('all details:           ha check --all')]];
   return [blank, ...each, [dim(`each fault in detail:  ${play}`)]];
 }

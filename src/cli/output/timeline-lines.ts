@@ -93,7 +93,7 @@ function wordOf(outcome: Outcome): Piece {
 export function forecastLines(
   forecast: ServiceForecast,
   grade: ServiceGrade,
-  options: {readonly all: boolean},
+  options: {readonly all: boolean; readonly fate: string},
 ): readonly Line[] {
   const {serviceClass, proofNeeded, proof, source} = grade;
   const {service, owner, contender, faults, flex, notes = []} = forecast;
@@ -104,8 +104,10 @@ export function forecastLines(
   const by = grade.possible ? ` by ${source}` : ', which is not enough';
   const has = `class ${serviceClass} needs proof ${proofNeeded}, has ${proof}${by}`;
   const isFree = flex !== undefined && (contender === null || flex.target < flex.max);
-  const about = isFree ? `a clone of class ${serviceClass}` : `${has}; grade ${grade.grade}`;
-  const head: Line = [strong(service), `: ${about}`];
+  const single = options.all
+    ? `${has}; grade ${grade.grade}`
+    : `class ${serviceClass}; if its node fails, it ${options.fate}`;
+  const head: Line = [strong(service), `: ${isFree ? `a clone of class ${serviceClass}` : single}`];
   if (faults.length === 0) {
     const alone =
       orders.length === 0 ? 'its only node' : "the only node at the service's main site";
@@ -166,9 +168,23 @@ function faultLines({title, outcome, summary, moments}: FaultForecast): readonly
   return [
     blank,
     [wordOf(outcome), ': ', strong(title)],
-    ...moments.flatMap(({text}, at) => beside(left[at]!, text)),
+    ...moments.flatMap(({text}, at) => beside(left[at]!, plainly(text))),
     ...paragraph(summary, 2),
   ];
+}
+
+const decisionWords: Readonly<Record<string, string>> = {
+  refuse: 'does nothing',
+  hold: 'does nothing',
+  yield: 'gives way',
+  wait: 'waits',
+  fence: 'fences',
+  take: 'takes over',
+};
+
+/** The text of a decision begins with its name, as JSON has it. */
+function plainly(text: string): string {
+  return text.replace(/^\w+(?=: )/, (word) => decisionWords[word] ?? word);
 }
 
 /** Formats a paragraph to the right of the text in the left column. */

@@ -21,10 +21,12 @@ import {
   guardLines,
   labelled,
   nextLines,
+  resetLines,
+  riskLines,
   ruleLines,
-  ruleSummaryLines,
   serviceLines,
 } from '../output/check-lines.ts';
+import {failureLines} from '../output/failure-lines.ts';
 import {findingLines} from '../config/config-lines.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {daemonView, guardFacts, measuredStops} from '../config/guard-facts.ts';
@@ -69,7 +71,7 @@ export async function check(invocation: Invocation): Promise<number> {
       failing,
     };
     printJson(world, {...judged, ...line});
-  } else if (line === null || !valid) {
+  } else if (line === null || config === null || !valid) {
     printLines(world, [
       ...findingLines(paths.conf, findings),
       ...differenceLines(differences),
@@ -80,12 +82,12 @@ export async function check(invocation: Invocation): Promise<number> {
       ...findingLines(paths.conf, findings),
       ...differenceLines(differences),
       ...poolFaultLines(hostIds),
-      ...arbiterLines(config?.arbiter?.id, view),
+      ...arbiterLines(config.arbiter?.id, view),
       ...failingLines(failing),
-      ...gradeLines(line, weak),
-      ...serviceLines(line.services, {all}),
-      ...guardLines(line.guarded, {all}),
-      ...(all ? ruleLines : ruleSummaryLines)(line.inequalities, line.absent),
+      blank,
+      ...failureLines(config, line),
+      ...riskLines(line, weak),
+      ...(all ? detailLines(line) : resetLines(line.guarded)),
       ...nextLines(line.services, {all, valid: true}),
     ]);
   }
@@ -121,6 +123,15 @@ async function assess(
   return {line, findings};
 }
 
+function detailLines(line: Assessment['line']): readonly Line[] {
+  return [
+    ...gradeLines(line),
+    ...serviceLines(line.services),
+    ...guardLines(line.guarded),
+    ...ruleLines(line.inequalities, line.absent),
+  ];
+}
+
 function differenceLines(
   differences: Readonly<Record<string, readonly string[]>>,
 ): readonly Line[] {
@@ -135,7 +146,7 @@ function differenceLines(
 }
 
 /**
- * Warns if the arbiter does not answer. The grade from `ha check` assumes a working arbiter, so it
+ * Warns if the arbiter does not answer. The forecast assumes a working arbiter, so it
  * would be misleading without this warning.
  */
 function arbiterLines(id: string | undefined, view: DaemonView | null): readonly Line[] {
@@ -159,18 +170,14 @@ function failingProofs(view: DaemonView | null): readonly string[] {
 }
 
 function failingLines(failing: readonly string[]): readonly Line[] {
-  const effect = 'The grade below assumes that it works.';
+  const effect = 'The forecast below assumes that it works.';
   return failing.flatMap((text) => [blank, ...labelled('fails', 'bad', `${text}. ${effect}`)]);
 }
 
-/**
- * For a configuration with errors, shows the timing rules, and tells the user to correct the
- * errors.
- */
+/** The end of the output for a configuration with errors. */
 function refusedLines(inequalities: readonly Inequality[], all: boolean): readonly Line[] {
-  const lines = all ? ruleLines : ruleSummaryLines;
   return [
-    ...(inequalities.length === 0 ? [] : lines(inequalities, [])),
+    ...(all && inequalities.length > 0 ? ruleLines(inequalities, []) : []),
     ...nextLines([], {all, valid: false}),
   ];
 }

@@ -36,6 +36,7 @@ export async function init(invocation: Invocation): Promise<number> {
     const conf = await createFile(`${paths.conf}/cluster.conf`, text, 0o644);
     world.stdout.write(`${paths.conf}/secret.key: ${key ? 'made' : 'exists, not changed'}\n`);
     world.stdout.write(`${paths.conf}/cluster.conf: ${conf ? 'made' : 'exists, not changed'}\n`);
+    if (conf) world.stdout.write(outlook(choice));
     world.stdout.write(nextSteps);
     return exitCodes.done;
   } catch (error) {
@@ -91,6 +92,14 @@ function keyText(): string {
     '# Cluster key: the same file on every node, mode 0600. ' +
     'If there are two keys, ha signs with the first.';
   return `${head}\n1 ${randomBytes(keyBytes).toString('hex')}\n`;
+}
+
+/** Which services the new file lets fail over. */
+function outlook({nodes, disk = null}: InitialChoice): string {
+  if (nodes.length < 2) return '';
+  return disk === null
+    ? 'Most services need fencing or a lease to fail over. cluster.conf has examples.\n'
+    : 'The disk gives a lease. Class data also needs fencing or a watchdog to fail over.\n';
 }
 
 const nextSteps = `Next, on this machine: ha check

@@ -1,17 +1,19 @@
 /** `ha timeline` shows what each fault would do to the services of this configuration. */
 
-import {timeline as timelineOf} from '../../config/times/timeline.ts';
+import {timeline as timelineOf, type ServiceGrade} from '../../config/times/timeline.ts';
 import {forecastClone} from '../../operator/forecast/clone.ts';
 import {asKnown, caveatsOf} from '../../operator/forecast/guard-known.ts';
 import {forecastHung} from '../../operator/forecast/hung.ts';
 import {forecastService} from '../../operator/forecast/play.ts';
 import {weakWatchdogs} from '../../operator/forecast/weak-watchdogs.ts';
+import {blank, type Line} from '../../operator/status/lines.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {daemonView, guardFacts} from '../config/guard-facts.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printJson, printLines} from '../terminal/print.ts';
 import {caveatLines} from '../output/check-lines.ts';
+import {failureLines, fateOf} from '../output/failure-lines.ts';
 import {forecastLines, matrixLines, takeoverLines} from '../output/timeline-lines.ts';
 import {usableConfig} from '../config/usable-config.ts';
 
@@ -43,12 +45,13 @@ export async function timeline(invocation: Invocation): Promise<number> {
     printJson(world, {...line, takeovers, forecasts, ...(caveats.length > 0 && {caveats})});
     return exitCodes.done;
   }
-  if (grade === undefined) {
-    const each = all
-      ? forecasts.flatMap((one, at) => [[], ...forecastLines(one, line.services[at]!, {all})])
-      : matrixLines(forecasts);
+  const stepsOf = (at: number, own: ServiceGrade): readonly Line[] =>
+    forecastLines(forecasts[at]!, own, {all, fate: fateOf(config, own).text});
+  if (grade !== undefined) printLines(world, stepsOf(0, grade));
+  else if (all) {
+    const each = line.services.flatMap((one, at) => [blank, ...stepsOf(at, one)]);
     printLines(world, [...takeoverLines(line.takeovers), ...each]);
-  } else printLines(world, forecastLines(forecasts[0]!, grade, {all}));
+  } else printLines(world, [...failureLines(config, line), ...matrixLines(forecasts)]);
   if (caveats.length > 0) printLines(world, caveatLines(caveats));
   return exitCodes.done;
 }

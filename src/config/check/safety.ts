@@ -3,12 +3,14 @@
  * service needs.
  */
 
+import {formatDuration as time} from '../../base/common/duration.ts';
 import {someOf} from '../../base/common/plural.ts';
-import {proofMeanings, proofNeeded, proofRank, type ProofClass} from '../../base/common/proof.ts';
+import {classNeeds, proofNeeded, proofRank, type ProofClass} from '../../base/common/proof.ts';
 import type {ClusterDraft} from '../draft.ts';
 import {deadAdvice} from './dead-advice.ts';
 import type {Report} from '../findings/findings.ts';
-import {inequalityCodes, leavesByLease, type Inequality} from '../times/inequalities.ts';
+import {inequalityFaults} from './rule-faults.ts';
+import {leavesByLease, type Inequality} from '../times/inequalities.ts';
 import {inequalities} from '../times/rules.ts';
 import {mainNodes} from '../times/sites.ts';
 import {takeoverOf} from '../times/takeover.ts';
@@ -26,14 +28,13 @@ export function checkSafety(draft: ClusterDraft, report: Report): readonly Inequ
     !one.holds && ['I1', 'I13'].includes(one.id) ? {...one, remedy: deadAdvice(draft)} : one,
   );
   for (const inequality of list) {
-    const code = inequalityCodes[inequality.id];
-    if (inequality.holds || code === undefined) continue;
-    const {id, subject, formula, leftMs, rightMs, remedy} = inequality;
+    const fault = inequalityFaults[inequality.id];
+    if (inequality.holds || fault === undefined) continue;
+    const {subject, leftMs, rightMs, remedy} = inequality;
     const message =
-      `the times configured for ${subject} break safety rule ${id}: in ${formula}, ` +
-      `the left side is ${leftMs} ms, but must be at least ${rightMs} ms ` +
-      '(docs/reference/rules.md explains the rule and its symbols)';
-    report(code, inequality.place, message, remedy);
+      `${fault.what} ${subject} is ${time(leftMs)}, but must be at least ${time(rightMs)}, ` +
+      `or ${fault.danger}; see docs/reference/rules.md`;
+    report(fault.code, inequality.place, message, remedy);
   }
   if (config.nodes.length > 1) {
     checkFences(draft, report);
@@ -110,11 +111,9 @@ function checkProofs({config}: ClusterDraft, report: Report): void {
     );
     const [first] = lacking;
     if (first === undefined) continue;
-    const given = proofOf(first);
-    const expected =
-      `needs proof that ${proofMeanings[needed]} (${needed}). ` +
-      `This configuration can prove only that ${proofMeanings[given]} (${given})`;
-    const message = `a takeover of ${named(lacking)} (class ${serviceClass}) ${expected}`;
+    const message =
+      `${named(lacking)} will not fail over: ` +
+      `class ${serviceClass} needs ${classNeeds[serviceClass]}`;
     report('HA_CONF_PROOF_MISSING', first.place, message);
   }
 }

@@ -27,22 +27,22 @@ export interface InitialChoice {
 export function initialClusterConf(choice: InitialChoice): string {
   const {nodes} = choice;
   return `# Configuration of the cluster; the same file on every node.
-# Each key, its range and what it changes: docs/configuration.md. Run "ha check" after edits.
+# After an edit, type "ha check", then "ha apply". All keys: man ha.conf
 
 [cluster]
 name = ha
 ${nodeLines(choice)}
-# proven: the services of a silent node move with the proof that the class of each service
-# demands. manual: never without an operator ("ha confirm-dead NODE").
+# proven: another node takes a service over when it is sure that the failed node has stopped it.
+# manual: only after you have typed "ha confirm-dead NODE".
 takeover = proven
-# default: beat 1s, dead 5s. fast: beat 200ms, dead 1s, for quiet machines and networks.
+# A node is silent after 5s without a heartbeat. With fast after 1s: for quiet machines only.
 profile = default
-# If a service has not ended with its lease, and the guard can not end it, the guard resets the
-# node. no: it never does, and such a service is not taken over on an expired lease.
+# A node that loses its lease and can not end a service resets itself. With no it never does, and
+# such a service does not fail over on a lease.
 # guard_reset = yes
 
 ${heartbeats(choice)}
-# An etcd of three members, for three or more nodes, or if no disk is shared.
+# A lease without a shared disk: type "ha witness add NAME" on a third machine, or use your etcd.
 # [arbitrator#1]
 # type = etcd
 # endpoints = https://192.0.2.1:2379 https://192.0.2.2:2379 https://192.0.2.3:2379
@@ -51,7 +51,7 @@ ${heartbeats(choice)}
 # [watchdog]
 # mode = required
 
-# Fencing: how the other nodes switch a node off. This is the strongest proof, and needs no lease.
+# Fencing: how the other nodes switch a node off. It is enough for every class, without a lease.
 ${nodes.map(fenceOf).join('\n')}
 # Addresses outside of the cluster: a node that reaches none of them is cut off itself.
 # [ping]
@@ -66,12 +66,11 @@ function nodeLines({nodes, openha = []}: InitialChoice): string {
 }
 
 const proofs = `\
-# Proofs. Silence alone permits a takeover only for services of class address or none. The others
-# need one of the following. ha check grades this file, and ha timeline shows each fault. See
-# docs/safety.md.
+# A silent node may still run its services. So most services fail over only with a lease or with
+# fencing. Set up one of them below. "ha check" then says what happens if a node fails.
 
-# A small shared disk: a node that can no longer write to it must stop its services before the
-# other one starts them.
+# A lease on a small shared disk: a node that can no longer renew it stops its services, and then
+# the other node starts them.
 `;
 
 /** Returns the heartbeat sections: first the network heartbeats, then the disk heartbeat. */

@@ -77,7 +77,7 @@ export const safetyCodes = {
   HA_CONF_PROOF_MISSING: warning(
     'A service will not fail over automatically. Its class requires proof that the failed node ' +
       'has stopped it, and this configuration can not give that proof.',
-    'Add fencing, a disk heartbeat or an arbitrator. Without fencing, ' +
+    'Add fencing, or a lease on a shared disk or a witness. Without fencing, ' +
       'class data also needs watchdogs.',
   ),
   HA_CONF_PING_TARGETS: error(

@@ -4,7 +4,6 @@
  * service. So the running daemon follows the same rules that the configuration was checked against.
  */
 
-import type {ConfigCode} from '../findings/codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {proofNeeded} from '../../base/common/proof.ts';
 import type {Place} from '../findings/place.ts';
@@ -46,17 +45,6 @@ export interface Inequality {
   readonly remedy: string;
   readonly place: Place;
 }
-
-/** Maps a required rule to the code of the finding that is reported if the rule does not hold. */
-export const inequalityCodes: Readonly<Partial<Record<RuleId, ConfigCode>>> = {
-  I1: 'HA_CONF_I1_DEAD',
-  I2: 'HA_CONF_I2_DISK_DEAD',
-  I3: 'HA_CONF_I3_LEASE',
-  I6: 'HA_CONF_I6_WATCHDOG',
-  I7: 'HA_CONF_I7_GRACE',
-  I12: 'HA_CONF_I12_ARBITER',
-  I13: 'HA_CONF_I13_PROMISE',
-};
 
 /** How many heartbeats in a row may be lost without the link counting as down (timing rule I1). */
 export const beatsTolerated = 3;

@@ -11,6 +11,7 @@ import {hangTime} from '../../config/times/hang-time.ts';
 import {mainNodes} from '../../config/times/sites.ts';
 import {formatDuration as time} from '../../base/common/duration.ts';
 import type {NodeName} from '../../base/common/ids.ts';
+import {classNeeds} from '../../base/common/proof.ts';
 import {reasons} from '../../base/common/reasons.ts';
 import {fenceMsMax} from '../../config/times/fence-time.ts';
 import {forecastContender, type ContenderForecast} from './contender.ts';
@@ -142,7 +143,6 @@ interface Played {
 function summaryOf(ground: Ground, played: Played): string {
   const {owner, contender, service} = ground;
   const {start, verdict} = played.contender;
-  const {reason, detail} = verdict.cause;
   switch (played.outcome) {
     case 'moves':
       return (
@@ -153,7 +153,7 @@ function summaryOf(ground: Ground, played: Played): string {
       return staysText(ground, played);
     case 'down':
       return (
-        `It stays down: ${reason === 'lease-unguarded' ? reasons[reason] : detail}. ` +
+        `It stays down: ${whyDown(service, verdict.cause)}. ` +
         `Once ${owner} is off, type on ${contender}: ` +
         `ha confirm-dead ${owner} --i-have-checked`
       );
@@ -168,6 +168,16 @@ function summaryOf(ground: Ground, played: Played): string {
     case 'absent':
       return '';
   }
+}
+
+function whyDown(
+  {serviceClass}: ServiceConfig,
+  {reason, detail}: ContenderForecast['verdict']['cause'],
+): string {
+  if (reason === 'proof-too-weak' || reason === 'peer-not-proven-dead') {
+    return `class ${serviceClass} needs ${classNeeds[serviceClass]}`;
+  }
+  return reason === 'lease-unguarded' || reason === 'ping-unanswered' ? reasons[reason] : detail;
 }
 
 /** What must happen besides the fault for the service to run twice. */

@@ -1,0 +1,83 @@
+/** What happens if a node fails, in an operator's words, for `ha check` and `ha timeline`. */
+
+import {someOf} from '../../base/common/plural.ts';
+import {classNeeds} from '../../base/common/proof.ts';
+import type {Takeover} from '../../config/times/takeover.ts';
+import type {ServiceGrade} from '../../config/times/timeline.ts';
+import type {ClusterConfig} from '../../config/types.ts';
+import {dim, paragraph, strong, type Line} from '../../operator/status/lines.ts';
+import {formatWait} from '../../operator/status/model.ts';
+import {table} from '../../operator/status/table.ts';
+
+type Config = Pick<ClusterConfig, 'services' | 'takeover' | 'nodes' | 'disks' | 'arbiter'>;
+
+/** The most paragraphs, and the most names in one. */
+const shownMax = 8;
+
+interface Fate {
+  readonly text: string;
+  readonly isDown: boolean;
+}
+
+const down = (why: string): Fate => ({text: `stays down: ${why}`, isDown: true});
+
+function fateOfClass(config: Config, {serviceClass, source, worstMs}: Takeover): Fate {
+  if (config.nodes.length < 2) return down('there is no other node');
+  if (worstMs === null) {
+    if (config.takeover === 'manual') return down('takeover = manual');
+    // An unguarded service has a lease that does not count. A warning says why.
+    const isLeased = config.disks.length > 0 || config.arbiter !== null;
+    const lacks = serviceClass === 'exclusive' && isLeased;
+    return down(lacks ? 'its lease is not enough' : `needs ${classNeeds[serviceClass]}`);
+  }
+  const isUnproven = source === 'silence' || source === 'carrier on our links';
+  const by = isUnproven ? 'missed heartbeats' : source;
+  return {text: `moves within ${formatWait(worstMs)} (${by})`, isDown: false};
+}
+
+/** What becomes of a service if the node that runs it loses power. */
+export function fateOf(config: Config, grade: ServiceGrade): Fate {
+  const {flex, orchestrate} = config.services.find(({name}) => name === grade.service)!;
+  if (grade.nodes.length < 2) return down('no other node can take it over');
+  if (flex !== undefined && flex.target > 1) {
+    return {text: 'goes on with its instances on other nodes', isDown: false};
+  }
+  if (orchestrate !== 'ha') return down(`orchestrate = ${orchestrate}`);
+  if (flex !== undefined && flex.max > 1) return {text: 'starts on another node', isDown: false};
+  return fateOfClass(config, grade);
+}
+
+/** One line for each class, for a configuration that has no service yet. */
+function classLines(config: Config, takeovers: readonly Takeover[]): readonly Line[] {
+  const rows = takeovers.map((takeover) => {
+    const {text, isDown} = fateOfClass(config, takeover);
+    return [strong(takeover.serviceClass), {text, tone: isDown ? 'warn' : 'plain'} as const];
+  });
+  return table([['class', 'if the node of a service fails'].map(dim), ...rows]);
+}
+
+/** Services that fare alike share a paragraph. Those that stay down come first. */
+function fateLines(config: Config, services: readonly ServiceGrade[]): readonly Line[] {
+  const fates = services
+    .map((grade) => ({...grade, ...fateOf(config, grade)}))
+    .toSorted((left, right) => Number(right.isDown) - Number(left.isDown));
+  const alike = [...Map.groupBy(fates, (one) => `${one.serviceClass} ${one.text}`).values()];
+  const lines = alike.slice(0, shownMax).flatMap((group) => {
+    const {serviceClass, text, isDown} = group[0]!;
+    const names = someOf(
+      group.map(({service}) => service),
+      shownMax,
+    );
+    return paragraph(`${names} (class ${serviceClass}): ${text}`, 2, isDown ? 'warn' : 'plain');
+  });
+  const more = alike.length > shownMax ? [[dim('  other services: ha check --all')]] : [];
+  return [[strong('If the node of a service fails:')], ...lines, ...more];
+}
+
+/** By service, or by class while there is no service. */
+export function failureLines(
+  config: Config,
+  {services, takeovers}: {services: readonly ServiceGrade[]; takeovers: readonly Takeover[]},
+): readonly Line[] {
+  return services.length === 0 ? classLines(config, takeovers) : fateLines(config, services);
+}
