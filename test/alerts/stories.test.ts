@@ -131,14 +131,40 @@ test('a switch is not told, but the move after a failed resource is', async () =
   expect(told.filter((line) => line.includes('MOVED'))).toEqual(['event MOVED web']);
 });
 
+test.each([
+  ['of the active node', [], 'node1'],
+  ['of the passive node', [], 'node2'],
+  ['after a drain', ['ha node1 drain'], 'node1'],
+])('a planned reboot %s is not told', async (_, first, node) => {
+  const story = new Story('db resources=2 promotable=yes', 'farm class=none flex=1+2+2');
+  await story.play(1, ...first);
+  await story.play(1, `ha ${node} shutdown`);
+  expect(story.stage.view(node)).toBeNull();
+  await story.play(3, `crash ${node}`);
+  await story.play(1, `boot ${node}`);
+  await story.play(2, `ha ${node} undrain`);
+  expect(story.messages.map(({cause}) => cause.key)).toEqual([]);
+});
+
+test('a node that stays away after its shutdown, or stays drained, is told in the end', async () => {
+  const story = new Story();
+  await story.play(1, 'ha node1 drain');
+  expect(await story.play(13, 'ha node1 shutdown')).toEqual([]);
+  expect(await story.play(4)).toEqual(['problem NODE_DRAINED node1', 'problem NODE_LOST node1']);
+});
+
+test('an outage during a planned reboot is told at once', async () => {
+  const story = new Story();
+  await story.play(1, 'ha node2 shutdown');
+  const told = await story.play(1, 'script node1 web start fail', 'die node1 web');
+  expect(told).toContain('problem DOWN web');
+});
+
 test('an outage is one alert through all its reasons, tries and restarts', async () => {
   const story = new Story();
   await story.play(1, 'ha node2 drain', 'script node2 web start fail');
   expect(await story.play(2, 'crash node1')).toContain('problem DOWN web');
-  expect(await story.play(3, 'ha node2 undrain')).toEqual([
-    'clear NODE_DRAINED node2',
-    'problem START_FAILED web',
-  ]);
+  expect(await story.play(3, 'ha node2 undrain')).toEqual(['problem START_FAILED web']);
   expect(await story.play(2, ...restart('node2'))).toEqual([]);
   const told = await story.play(2, 'script node2 web start ok', 'ha node2 clear web');
   expect(told).toContain('clear DOWN web');
@@ -174,8 +200,8 @@ test('a service that a new daemon has not probed yet is not told as down', async
 test('an alert that comes late says that its fault is gone', async () => {
   const story = new Story();
   story.answer = () => ({ok: false, text: '503'});
-  await story.play(0.5, 'ha node2 drain');
-  await story.play(0.1, 'ha node2 undrain');
+  await story.play(0.5, 'ha node2 freeze --node');
+  await story.play(0.1, 'ha node2 unfreeze --node');
   story.answer = () => fine;
   await story.play(2);
   const texts = story.messages.filter(({what}) => what === 'problem').map(textOf);
@@ -222,29 +248,29 @@ test('the faults of a dead node stay open, and end even if it has lost its list'
 });
 
 test('notes that are some seconds old do not put the reminder off', async () => {
-  expect(await new Story().play(12, 'ha node2 drain')).toEqual([
-    'problem NODE_DRAINED node2',
-    'reminder NODE_DRAINED node2',
+  expect(await new Story().play(12, 'ha node2 freeze --node')).toEqual([
+    'problem NODE_FROZEN node2',
+    'reminder NODE_FROZEN node2',
   ]);
 });
 
 test('after Retry-After no node sends anything, not even after a restart', async () => {
   const story = new Story();
   story.answer = () => ({ok: false, text: '429', retryAfterMs: 1_000_000});
-  expect(await story.play(1, 'ha node2 drain')).toHaveLength(1);
+  expect(await story.play(1, 'ha node2 freeze --node')).toHaveLength(1);
   story.answer = () => fine;
   expect(await story.play(15, ...restart('node1'), 'cut hb#1 *>*')).toEqual([]);
-  expect(await story.play(3)).toEqual(['problem LINK hb#1', 'problem NODE_DRAINED node2']);
+  expect(await story.play(3)).toEqual(['problem LINK hb#1', 'problem NODE_FROZEN node2']);
 });
 
 test('each node offers a refused alert once, and again when the section has changed', async () => {
   const story = new Story();
   story.answer = () => ({ok: false, text: '400', isPermanent: true});
-  await story.play(5, 'ha node2 drain');
+  await story.play(5, 'ha node2 freeze --node');
   expect(story.messages.map(({teller}) => teller)).toEqual(nodes);
   story.answer = () => ({ok: true, text: '550', refused: ['gone@example.com']});
   story.watch('node1').apply([alert]);
-  expect(await story.play(2)).toEqual(['problem NODE_DRAINED node2']);
+  expect(await story.play(2)).toEqual(['problem NODE_FROZEN node2']);
   const tellings = {'alert#1': expect.objectContaining({said: 'problem', tries: 0, fault: '550'})};
   expect(await readBook(`${story.folder}/node1`)).toMatchObject({value: [{tellings}]});
 });

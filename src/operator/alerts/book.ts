@@ -189,7 +189,10 @@ function updated(entry: Entry, cause: Cause | undefined, {nowMs, mayLast}: Sight
   const returns = entry.returns + (entry.goneMs === null ? 0 : 1);
   const lasting = {...entry, goneMs: null, overMs: null, returns};
   if (cause !== undefined) {
-    return {...lasting, cause, hiddenMs: null, seenBy: undefined, isInherited: undefined};
+    // The time in which it was planned does not count, for example while a copy catches up.
+    const isAnew = entry.cause.isPlanned && !cause.isPlanned && !isTried(entry);
+    const sinceMs = isAnew ? nowMs : entry.sinceMs;
+    return {...lasting, cause, sinceMs, hiddenMs: null, seenBy: undefined, isInherited: undefined};
   }
   const isHidden = (isTried(entry) || ofStarts.has(entry.cause.kind)) && mayLast?.(entry) === true;
   if (!isHidden) return absent(entry, nowMs);

@@ -3,6 +3,7 @@
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {NodeView} from '../../state/view.ts';
 import {settleMs} from '../status/hidden.ts';
+import {isHeard} from '../status/history/signs.ts';
 import type {Severity} from '../../base/common/problem-codes.ts';
 import {bySeverity} from '../status/item.ts';
 import {isFailed, isFrozenInstance, isPresent, isRunning} from '../status/model.ts';
@@ -27,10 +28,15 @@ export interface Cause {
   readonly commands: readonly string[];
   /** The alert is delayed by this many ms, to give the cluster time to correct the fault. */
   readonly graceMs: number;
+  /** Set if it only follows from a node that was drained or shut down on purpose. */
+  readonly isPlanned?: true | undefined;
 }
 
 /** The worst-case takeover time in ms that is assumed if the daemon reports none. */
 const takeoverMsDefault = 60_000;
+
+/** A node that was drained or shut down on purpose is expected back within so many ms. */
+export const plannedMs = 900_000;
 
 /** After a boot or a move a node needs time to check itself, and its copy to catch up. */
 const readyGraceMs: Readonly<Record<string, number>> = {
@@ -55,7 +61,10 @@ export function causesOf(view: DaemonView): readonly Cause[] | null {
   const causes = new Map<string, Cause>();
   for (const problem of problemsOf(view)) {
     const waitMs = takeable.has(problem.service) ? takeover : 0;
-    const cause = causeOf(problem, Math.max(waitMs, unprobed.has(problem.service) ? settleMs : 0));
+    const found = causeOf(problem, Math.max(waitMs, unprobed.has(problem.service) ? settleMs : 0));
+    const cause: Cause = isPlanned(view, problem)
+      ? {...found, graceMs: plannedMs, isPlanned: true}
+      : found;
     const known = causes.get(cause.key);
     causes.set(cause.key, known === undefined ? cause : joined(known, cause));
   }
@@ -99,6 +108,28 @@ function unprobedServices({nodes, services}: DaemonView): ReadonlySet<string | n
     instances.some(({node, state, owner}) => owner && state === 'UNKNOWN' && living.has(node)),
   );
   return new Set(unprobed.map(({name}) => name));
+}
+
+/** True for a node that is away on purpose, and for the redundancy that is missing without it. */
+function isPlanned({nodes, services}: DaemonView, problem: Problem): boolean {
+  const {code, node, alarm} = problem;
+  const away = nodes.filter(
+    ({state, drained, leaving, keeping}) =>
+      state === 'left' || (isHeard(state) && (drained || leaving || keeping)),
+  );
+  if (code === 'NODE_DRAINED') return true;
+  // The alarm comes when the announced time of a maintenance is over.
+  const isKept = alarm === undefined && nodes.some(({name, keeping}) => name === node && keeping);
+  if (code === 'NODE_LOST')
+    return isKept || nodes.some((one) => one.name === node && one.state === 'left');
+  const service = services.find(({name}) => name === problem.service);
+  const missing = (service?.instances ?? []).filter(
+    (one) => !isRunning(one) && away.some(({name}) => name === one.node),
+  );
+  if (code === 'BELOW_TARGET') return service!.flex!.up + missing.length >= service!.flex!.target;
+  // A replicated resource is impaired while the node of its other copy is down.
+  const isDown = (name: string) => away.some((one) => one.name === name && !isPresent(one));
+  return code === 'IMPAIRED' && missing.some((one) => one.copy !== undefined && isDown(one.node));
 }
 
 const isLost = ({state}: NodeView): boolean => state === 'silent' || state === 'dead';
