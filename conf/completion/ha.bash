@@ -28,7 +28,7 @@ _ha() {
     status|st) flags="--conf --state --run --nodename --help --json --node --compact --check --all" words="$(ha completion services 2>/dev/null)" ;;
     monitor|mon) flags="--conf --state --run --nodename --help --node --all" words="" ;;
     hb|links) flags="--conf --state --run --nodename --help --json --node" words="" ;;
-    explain|why) flags="--conf --state --run --nodename --help --json --node" words="$(ha completion services 2>/dev/null)" ;;
+    explain|why) flags="--conf --state --run --nodename --help --json --node --all" words="$(ha completion services 2>/dev/null)" ;;
     events) flags="--conf --state --run --nodename --help --json --node --follow --limit --service" words="" ;;
     history) flags="--conf --state --run --nodename --help --json --node --limit" words="$(ha completion services 2>/dev/null)" ;;
     schedule) flags="--conf --state --run --nodename --help --json --node" words="$(ha completion services 2>/dev/null)" ;;

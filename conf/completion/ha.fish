@@ -84,6 +84,7 @@ complete -c ha -n '__fish_seen_subcommand_from explain why' -l nodename -r -d 'n
 complete -c ha -n '__fish_seen_subcommand_from explain why' -l help -s h -d 'show this help'
 complete -c ha -n '__fish_seen_subcommand_from explain why' -l json -d 'print JSON, for scripts'
 complete -c ha -n '__fish_seen_subcommand_from explain why' -l node -s n -r -d 'send the command to this node'
+complete -c ha -n '__fish_seen_subcommand_from explain why' -l all -d 'show everything. With freeze: the whole cluster. With drill: every fault'
 complete -c ha -n '__fish_seen_subcommand_from events' -l conf -r -d 'configuration directory (HA_CONF)'
 complete -c ha -n '__fish_seen_subcommand_from events' -l state -r -d 'state directory (HA_STATE)'
 complete -c ha -n '__fish_seen_subcommand_from events' -l run -r -d 'directory of the control socket (HA_RUN)'

@@ -458,7 +458,7 @@ function recordStart(engine: Engine): void {
   record(engine, {
     kind: 'daemon',
     service: null,
-    cause: cause('waiting-for-probe', `daemon started, incarnation ${engine.incarnation}`),
+    cause: cause('waiting-for-probe', 'daemon started'),
     data: {
       incarnation: engine.incarnation,
       bootId: engine.bootId,

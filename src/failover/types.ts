@@ -114,6 +114,8 @@ export interface FenceReport {
   readonly level: number | null;
   /** One message per attempt: agent, exit code, last line of output. It contains no secrets. */
   readonly detail: string;
+  /** What a device said before any `off` was sent. Absent if none was asked, or none knew. */
+  readonly before?: 'on' | 'off';
   readonly durationMs: number;
 }
 

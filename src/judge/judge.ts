@@ -143,7 +143,10 @@ function briefSilence(peer: PeerEvidence): Part | null {
 function judgeProof(question: JudgeQuestion): Part {
   const {peer} = question;
   if (peer.fence === 'confirmed' && peer.outdated !== true) {
-    return enough(question, take('P4', 'fenced', `${peer.node} was fenced and is off`, 'D10'));
+    return enough(
+      question,
+      take('P4', 'fenced', `${peer.node} is off according to its fence device`, 'D10'),
+    );
   }
   // This node computes from its own configuration how long the peer needs to stop its services. A
   // peer with a different configuration might need longer, so no waiting time is safe.
@@ -227,7 +230,7 @@ function enough(question: JudgeQuestion, part: Part): Part {
   if (proofRank(proof) < proofRank(need)) {
     const detail =
       `${question.peer.node} is silent, but class ${question.serviceClass} needs proof that ` +
-      `${proofMeanings[need]} (${need}). There is only the weaker proof ${proof} (${part.detail})`;
+      `${proofMeanings[need]}. All that is known: ${part.detail}`;
     const reason = weaknessOf(question, proof);
     return {
       ...part,

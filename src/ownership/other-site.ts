@@ -97,7 +97,7 @@ export function tooWeakAcross(
   if (serviceClass === 'none' || (isOrdered && need < proofRank('P2'))) return null;
   const what =
     `${peer.name} is silent and belongs to the other site, so a takeover needs proof that it ` +
-    'is off (P4)';
+    'is off';
   return ours(
     no(
       'proof-too-weak',

@@ -210,9 +210,7 @@ function passAlive({engine, service, peer}: PeerQuestion): PeerAnswer {
     return ours(no('peer-unheard', `${name} has not answered this daemon yet`));
   }
   if (!peer.proven) {
-    return ours(
-      no('one-way', `${name} sends heartbeats, but does not receive this node's heartbeats`),
-    );
+    return ours(no('one-way', `${name} has not acknowledged this node's recent heartbeats`));
   }
   const claim = claimOf(service, peer);
   switch (claim?.state) {

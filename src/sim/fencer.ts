@@ -40,6 +40,7 @@ interface Shot extends Order {
   isRecalled: boolean;
   /** The last device to which `off` was sent. */
   sent: FenceConfig | null;
+  before?: 'on' | 'off';
   /** Ends the wait for the engine's word. */
   wake: (isPermitted: boolean) => void;
 }
@@ -77,7 +78,8 @@ export class SimFencer {
     if (known && first !== undefined) this.#seenOn.note(first, 'on');
     const begunMs = life.nowMs();
     drive(this.#ports.life, this.#run(shot), ({off, level, detail}) => {
-      const report = {off, level, detail, durationMs: life.nowMs() - begunMs};
+      const before = off && shot.before !== undefined && {before: shot.before};
+      const report = {off, level, detail, ...before, durationMs: life.nowMs() - begunMs};
       this.#ports.onReport(node, report);
       life.event(() => this.#ports.give({type: 'fence-result', node, attempt, report}));
       const isReboot = this.#ports.fences(node).find((one) => one.level === level);
@@ -136,6 +138,7 @@ export class SimFencer {
     if (shot.looksAgain !== undefined || !this.#seenOn.knows(fence)) {
       const before = powerOf(yield* this.#ask(fence, 'status', span));
       this.#seenOn.note(fence, before);
+      if (shot.sent === null && before !== 'unknown') shot.before = before;
       const detail = `status: ${before}`;
       if (!this.#seenOn.knows(fence)) {
         const doubt =

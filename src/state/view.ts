@@ -58,6 +58,8 @@ export interface NodeView {
   readonly stateAgeMs: number;
   /** The time since the last sign of life. 0 for this node, and null if there was none. */
   readonly heardAgeMs: number | null;
+  /** Set while its links time out one after the other, before it counts as silent. */
+  readonly isOverdue?: true;
   readonly incarnation: number;
   readonly frozen: boolean;
   readonly drained: boolean;

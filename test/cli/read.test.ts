@@ -29,7 +29,7 @@ describe('ha status', () => {
     [['--run', '', 'status'], 'cluster blue: OK'],
     [['hb'], 'hb#1 multicast eth0:239.131.50.10:1234'],
     [['links', '--json'], '"label": "eth1:10.0.0.1:10000"'],
-    [['explain', 'web'], 'a takeover needs proof P2'],
+    [['explain', 'web'], 'a takeover needs fencing'],
     [['metrics'], 'ha_up 1'],
   ])('%j answers', async (line, expected) => {
     const place = new Place();

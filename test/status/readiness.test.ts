@@ -103,6 +103,13 @@ describe('the first line and the problems', () => {
     expect(headline(only(db([there])), null).text).toContain(behind.detail);
   });
 
+  test('a long reason ends with a whole clause in the first line, and is whole below', () => {
+    const detail = `the disk is missing; ${'the script says more '.repeat(12)}and ends`;
+    const view = pair([{...missing, detail}]);
+    expect(headline(view, null).text).toMatch(/: the disk is missing(?: \(\S+\))?; 2\/2 nodes/);
+    expect(abnormal(view)[0]?.sentences.join()).toContain(detail);
+  });
+
   test('one fault of many services is one problem', () => {
     const services = ['a', 'b', 'c', 'd', 'e'].map((name) =>
       service(name, {nodes: [node1, node2], instances: [own('STARTED'), checked([missing])]}),

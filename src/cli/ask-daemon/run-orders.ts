@@ -11,6 +11,7 @@ import {printable, printableLines} from '../../operator/status/text.ts';
 import {ask, explainFailure, askPart, viewOf} from './ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {limitOf, patienceOf, type Patience} from './wait-options.ts';
+import {ownNames} from '../terminal/own-names.ts';
 import {printJson} from '../terminal/print.ts';
 import {WaitLine} from './wait-line.ts';
 import {formatWait, isMoving} from '../../operator/status/model.ts';
@@ -196,8 +197,12 @@ function hintsAfter(
 }
 
 /** Prints results on stdout. Prints errors on stderr, with a suggested next command. */
-function say({world}: Invocation, step: Step, end: StepEnd & {readonly alone: boolean}): void {
-  const text = end.text === '' ? 'done' : printableLines(end.text);
+function say(invocation: Invocation, step: Step, end: StepEnd & {readonly alone: boolean}): void {
+  const {world, command} = invocation;
+  const told = end.text === '' ? 'done' : printableLines(end.text);
+  // The other commands are those of OpenHA and OpenSVC, whose users know the name of the state.
+  const isOurStop = command.name === 'stop' && ownNames.has(world.programName);
+  const text = isOurStop ? told.replaceAll(' is FROZEN_STOP', ' is stopped') : told;
   if (end.exit === exitCodes.done || end.exit === exitCodes.running) {
     world.stdout.write(end.alone && end.text !== '' ? `${text}\n` : `${step.title}: ${text}\n`);
     return;

@@ -74,7 +74,7 @@ export const commands: readonly CommandSpec[] = [
     summary: 'say why a service runs on its node, or why it is down',
     operands: ['SVC'],
     needed: 1,
-    options: look,
+    options: [...look, 'all'],
     examples: [['ha explain web', 'show the state of web on each node, and the reason for it']],
     load: async () => (await import('../verbs/explain.ts')).explain,
   },

@@ -47,7 +47,10 @@ export async function explain(invocation: Invocation): Promise<number> {
       verdicts,
       nodes: Object.fromEntries(views),
     });
-  } else printLines(invocation.world, explanation({view, service, stale, ...heard}));
+  } else {
+    const all = invocation.flags['all'] === true;
+    printLines(invocation.world, explanation({view, service, stale, all, ...heard}));
+  }
   return stale === null ? exitCodes.done : exitCodes.unreachable;
 }
 

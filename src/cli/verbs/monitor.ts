@@ -7,6 +7,7 @@
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {fold} from '../../operator/status/fold.ts';
+import {incidentsOf, outageStretches} from '../../operator/status/history/incidents.ts';
 import {laneLines, presentOf} from '../../operator/status/history/lanes.ts';
 import {stretchesOf, usefulHours} from '../../operator/status/history/stretches.ts';
 import {blank, dim, toText, type Line} from '../../operator/status/lines.ts';
@@ -128,8 +129,10 @@ async function frame(invocation: Invocation, journals: Journals): Promise<string
 function pastLines(view: DaemonView, journals: Journals, width: number): readonly Line[] {
   void journals.refresh(view);
   const {records} = journals;
-  const stretches = stretchesOf(records, presentOf(view));
-  const toMs = Date.parse(view.at);
+  const present = presentOf(view);
+  const toMs = present.atMs;
+  const outages = outageStretches(incidentsOf(records, present), toMs);
+  const stretches = [...stretchesOf(records, present), ...outages];
   const fromMs = toMs - usefulHours(records, toMs) * 3_600_000;
   const lanes = laneLines(stretches, {fromMs, toMs, width: Math.min(width, 100), rowsMax: 8});
   return lanes.length === 0 ? [] : [blank, ...lanes];

@@ -53,7 +53,7 @@ async function showService(invocation: Invocation, seen: SeenView, name: string)
   } else {
     const {servicePage} = await import('../../operator/status/service-page.ts');
     const processes = await askProcesses(invocation, seen, service);
-    printLines(world, servicePage(view, service, stale, processes));
+    printLines(world, servicePage(view, service, stale, {processes, all: flags['all'] === true}));
   }
   return exitCodes.done;
 }

@@ -69,7 +69,8 @@ export async function fenceNode(
   const said: string[] = [];
   const end = (off: boolean, level: number | null): FenceReport => {
     const detail = said.slice(-sentencesMax).join('; ') || 'no fence device is configured';
-    return {off, level, detail, durationMs: performance.now() - startedMs};
+    const before = off && trying.before !== undefined && {before: trying.before};
+    return {off, level, detail, ...before, durationMs: performance.now() - startedMs};
   };
   const recall = ports.secondLook?.recall ?? new AbortController().signal;
   const hit = (fence: FenceConfig): Fenced => ({
@@ -113,6 +114,7 @@ function hasStatus({method}: FenceConfig): boolean {
 interface TryPorts extends FencePorts {
   /** The last device to which `off` was sent. */
   sent: FenceConfig | null;
+  before?: 'on' | 'off';
 }
 
 async function tryOnce(fence: FenceConfig, ports: TryPorts): Promise<Try> {
@@ -160,13 +162,15 @@ async function tryOnce(fence: FenceConfig, ports: TryPorts): Promise<Try> {
 async function lookFirst(
   fence: FenceConfig,
   device: Device & {readonly ok: true},
-  {seenOn, secondLook}: FencePorts,
+  ports: TryPorts,
 ): Promise<Try | null> {
+  const {seenOn, secondLook} = ports;
   if (!hasStatus(fence) || (seenOn.knows(fence) && secondLook === undefined)) return null;
   const {node} = fence;
   const {result, text} = await device.call('status');
   const state = powerStateOf(result);
   seenOn.note(fence, state);
+  if (ports.sent === null && state !== 'unknown') ports.before = state;
   if (state === 'on') return null;
   if (state === 'unknown') {
     const so = seenOn.knows(fence) ? '' : `, so it might not control ${node}`;

@@ -218,7 +218,7 @@ function onFenceResult(
   const {isRecalled = false, isSent = false} = fence.secondLook ?? {};
   if ((fence.state !== 'pending' && !isRecalled) || fence.attempt !== result.attempt) return;
   fence.secondLook = null;
-  const {off, detail, level, durationMs} = result.report;
+  const {off, detail, level, durationMs, before} = result.report;
   if (isRecalled && !off) {
     const why = cause('peer-alive', `${peer.name} was not seen to go off: ${detail}`);
     if (isSent) notice(engine, 'info', null, why);
@@ -232,11 +232,18 @@ function onFenceResult(
   if (fence.state === 'confirmed' && fence.automatic) fence.autoAtMs = engine.nowMs;
   fence.detail = newLife ? `${peer.name} has since restarted; ${detail}` : detail;
   const why = newLife
-    ? cause('peer-alive', `${peer.name} was switched off, but has since restarted; ${detail}`)
+    ? cause('peer-alive', `${peer.name} was off, but has since restarted; ${detail}`)
     : off
       ? cause('fenced', `${peer.name} is off, verified: ${detail}`)
       : cause('fence-failed', `${peer.name} could not be fenced: ${detail}`);
-  const data = {over: peer.name, attempt: fence.attempt, off, level, durationMs};
+  const data = {
+    over: peer.name,
+    attempt: fence.attempt,
+    off,
+    level,
+    durationMs,
+    ...(before && {before}),
+  };
   record(engine, {kind: 'fence', service: null, cause: why, data});
   rememberFences(engine);
   notice(engine, off ? 'warning' : 'alarm', null, why);

@@ -177,7 +177,7 @@ function onArmed(engine: Engine, report: WatchdogReport & {readonly state: 'arme
     const times =
       `the watchdog timeout of ${timeoutMs} ms is too short: this daemon might stall for ` +
       `up to ${stallMs} ms, and the node could then be reset by mistake`;
-    onWatchdog(engine, {state: 'failed', detail: `${times} (timing rule I6)`});
+    onWatchdog(engine, {state: 'failed', detail: times});
     return;
   }
   watchdog.state = 'armed';

@@ -68,8 +68,8 @@ export function resolveConflict(
   if (service.plan?.aborted === true) return false;
   const why = cause(
     'higher-epoch',
-    `the service is also ${claim.state} on ${peer.name}, and that instance has priority ` +
-      `(epoch ${claim.epoch}). This node stops its own instance`,
+    `the service is also ${claim.state} on ${peer.name}, and that instance has priority. ` +
+      'This node stops its own instance',
   );
   notice(engine, 'alarm', service, why);
   cedeOwnership(service, claim.epoch);

@@ -6,7 +6,7 @@
 import {alarmOf, alarms, type Alarm} from '../../base/common/problem-codes.ts';
 import {doubleText} from '../../config/service/claims.ts';
 import {rivalriesOf} from '../../config/service/rivals.ts';
-import type {LinkHealth} from '../../heartbeat/link-track.ts';
+import {healthOf, isToBlame} from './link-losses.ts';
 import {isHeld} from '../../ownership/arbiter-right.ts';
 import {removalAlarms} from '../resources/removed-addresses.ts';
 import {healthAlarms, roleAlarms} from './health-alarms.ts';
@@ -279,8 +279,8 @@ function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRunti
   }
   // Reports lost links to a node that is still heard.
   if (peer.state !== 'degraded') return;
-  const seen = engine.media.map(({id}) => engine.peerView.health(peer.name, id, engine.nowMs));
-  if (!isLinkLost(seen)) return;
+  const seen = healthOf(engine, peer);
+  if (!seen.some((one) => isToBlame(one, seen))) return;
   const good = seen.filter(({state}) => state === 'up' || state === 'held-down').length;
   if (engine.media.length > 1 && good === 1) {
     const text = `only one of ${engine.media.length} links to ${peer.name} still works`;
@@ -320,15 +320,6 @@ function addOfTests(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): v
     const alarm = alarmOf('FENCE_UNSURE', `[${about}]: ${detail}`, remedies);
     standing.set(about, {...alarm, node: name, part: about});
   }
-}
-
-/**
- * True if a link to the peer has failed while the peer itself is alive: a heartbeat has arrived on
- * another link since the failure. If the peer had crashed, all links would be silent.
- */
-function isLinkLost(seen: readonly LinkHealth[]): boolean {
-  const newestMs = seen.reduce((most, {lastMs}) => Math.max(most, lastMs ?? -Infinity), -Infinity);
-  return seen.some(({lostMs}) => lostMs !== null && newestMs > lostMs);
 }
 
 /**

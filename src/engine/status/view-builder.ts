@@ -22,6 +22,7 @@ import {isAlive, type PeerRuntime, isTooOld} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, heardAgeMs, type Engine, type MediumRuntime} from '../../state/state.ts';
 import {copyStates} from './copy-view.ts';
+import {isInDoubt, isOverdue, isToBlame} from './link-losses.ts';
 import {readinessView} from './readiness-view.ts';
 import {takeoverView} from './takeover-view.ts';
 import type {
@@ -171,6 +172,7 @@ function peerNodeView(engine: Engine, peer: PeerRuntime): NodeView {
     addresses: Object.fromEntries(peer.addresses),
     peerPort: peer.peerPort,
     fence: fenceView(engine, peer),
+    ...(isOverdue(engine, peer) && {isOverdue: true}),
     ...(isTooOld(peer) && {takesNoOrders: true}),
     ...(peer.guard !== null && {guard: peer.guard}),
   };
@@ -196,7 +198,10 @@ function mediumView(engine: Engine, medium: MediumRuntime): MediumView {
     peers: [...engine.peers.values()].map((peer) => {
       const health = engine.peerView.health(peer.name, medium.id, nowMs);
       const {rx, tx, state, ageMs, deadMs} = health;
-      return {node: peer.name, rx, tx, state, ageMs, deadMs};
+      const link = {node: peer.name, rx, tx, state, ageMs, deadMs};
+      // Only a later heartbeat on this very link shows that its other direction works.
+      if (state !== 'degraded' || isToBlame(health, [health])) return link;
+      return {...link, tx: tx === 'down' ? 'unknown' : tx, state: 'unknown'};
     }),
   };
 }
@@ -308,7 +313,7 @@ function localView(engine: Engine, service: ServiceRuntime): LocalInstanceView {
   const untilMs = service.waiting === null ? service.reach.dueMs : service.waitUntilMs;
   return {
     cause: service.cause,
-    waiting: service.waiting ?? service.reach.waiting ?? moveWait(engine, service),
+    waiting: knownWait(engine, service) ?? service.reach.waiting ?? moveWait(engine, service),
     waitMs: untilMs === null ? null : Math.max(0, untilMs - nowMs),
     verdicts: [...service.verdicts].map(([node, {verdict, atMs}]) => ({
       node,
@@ -329,6 +334,16 @@ function localView(engine: Engine, service: ServiceRuntime): LocalInstanceView {
     planAgeMs: plan === null ? null : nowMs - plan.startedMs,
     planBudgetMs: plan?.budgetMs ?? null,
   };
+}
+
+/** A node whose acknowledgements have ended may be deaf, or dead. */
+function knownWait(engine: Engine, {waiting, config}: ServiceRuntime): Cause | null {
+  if (waiting?.reason !== 'one-way') return waiting;
+  const peer = config.nodes
+    .flatMap((node) => engine.peers.get(node) ?? [])
+    .find((one) => isAlive(one) && !one.proven);
+  if (peer === undefined || !isInDoubt(engine, peer)) return waiting;
+  return cause('peer-silent-briefly', `waiting for the next heartbeat of ${peer.name}`);
 }
 
 /** A planned move goes on waiting when the operator no longer does. */

@@ -57,7 +57,13 @@ function chat(message: Message): Json {
   const title = titleOf(message);
   const fence = '```';
   const text = `${fence}\n${forChat(textOf(message)).slice(0, 2_900).toWellFormed()}\n${fence}`;
-  const header = {type: 'plain_text', text: title.slice(0, 150).toWellFormed()};
+  const header = {
+    type: 'plain_text',
+    text: title
+      .replace(/^(?=.{151})(.{1,146}) .*$/s, '$1 ...')
+      .slice(0, 150)
+      .toWellFormed(),
+  };
   return {
     text: forChat(title),
     blocks: [{type: 'header', text: header}],

@@ -15,7 +15,9 @@ import type {FreezeInfo} from '../../state/saved-state.ts';
 
 export function nodeItems(view: DaemonView): readonly Item[] {
   const living = new Set<string>(
-    view.nodes.filter((node) => !node.local && isPresent(node)).map((node) => node.name),
+    view.nodes
+      .filter((node) => !node.local && isPresent(node) && !node.isOverdue)
+      .map((node) => node.name),
   );
   return [
     ...clusterItems(view),
@@ -134,8 +136,17 @@ function unheardSentence({services}: DaemonView, {state}: NodeView): readonly st
   ];
 }
 
+export function overdueText({name, heardAgeMs}: NodeView): string {
+  return `no heartbeat from ${name} for ${formatAge(heardAgeMs ?? 0)}`;
+}
+
 function stateItem(view: DaemonView, node: NodeView): readonly Item[] {
   if (node.local) return [];
+  if (node.isOverdue) {
+    const title = overdueText(node);
+    const sentences = [`It is not known yet whether ${node.name} has failed, or its links have.`];
+    return [{...base('NODE_LOST', node.name), variant: 'overdue', title, sentences, commands: []}];
+  }
   const heard =
     node.heardAgeMs === null
       ? unheardSentence(view, node)
@@ -252,7 +263,7 @@ function mediumItems(
       ...base('LINK', medium.id),
       variant: 'down',
       node: peer.node,
-      title: `${medium.id} to ${peer.node} is ${peer.state}: ${linkTrouble(peer)}`,
+      title: `${medium.id} to ${peer.node} is ${linkTrouble(peer)}`,
       sentences: [`${medium.kind} ${medium.label}`],
       commands: ['ha hb'],
     }));
@@ -260,5 +271,7 @@ function mediumItems(
 
 function linkTrouble(peer: MediumPeerView): string {
   const heard = peer.ageMs === null ? 'never heard' : `heard ${formatAge(peer.ageMs)} ago`;
-  return peerStateNotes[peer.state] ?? `receive ${peer.rx}, send ${peer.tx}, ${heard}`;
+  if (peer.state === 'unknown') return `not known to work: ${heard}`;
+  const note = peerStateNotes[peer.state] ?? `receive ${peer.rx}, send ${peer.tx}, ${heard}`;
+  return `${peer.state}: ${note}`;
 }

@@ -4,7 +4,14 @@ import type {DaemonView} from '../control/daemon-view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import type {Item} from './item.ts';
 import {isFailed, runningNodes} from './model.ts';
-import {checkText, remedyOn, unreadyNodes, unreadyText, type Unready} from './readiness.ts';
+import {
+  checkText,
+  firstClauses,
+  remedyOn,
+  unreadyNodes,
+  unreadyText,
+  type Unready,
+} from './readiness.ts';
 
 /** An item lists so many checks besides the weakest one. */
 const othersMax = 3;
@@ -20,6 +27,7 @@ function itemOf(unready: Unready, here: string): Item {
   const {service, instance, word, checks} = unready;
   const {node} = instance;
   const [weakest, ...others] = checks;
+  const isCut = weakest !== undefined && firstClauses(weakest.detail) !== weakest.detail;
   const ageMs = weakest?.ageMs ?? 0;
   const remedies = checks.flatMap((check) => remedyOn(check, node, here));
   const look = `ha status ${service.name}${weakest === undefined ? `  # on ${node}` : ''}`;
@@ -33,6 +41,7 @@ function itemOf(unready: Unready, here: string): Item {
     title: unreadyText(unready),
     ageMs: null,
     sentences: [
+      ...(isCut ? [`In full: ${checkText(weakest)}.`] : []),
       ...(ageMs === 0 ? [] : [`This was found ${formatAge(ageMs)} ago.`]),
       ...others.slice(0, othersMax).map((check) => `Also: ${checkText(check)}.`),
       ...consequence(unready),

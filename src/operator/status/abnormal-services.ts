@@ -14,6 +14,7 @@ import type {Item} from './item.ts';
 import type {Level} from '../../base/common/levels.ts';
 import {formatWait, isFrozenInstance, isMoving, isSuspended, runningNodes} from './model.ts';
 import {hasOrder, isDown, isPresent, isRunning, movesByItself, runsTwice} from './model.ts';
+import {isStoppedEverywhere} from './model.ts';
 import {copySentences, lacksCompleteCopy} from './copy-states.ts';
 import {progressText} from './progress.ts';
 import {unreadyNodes} from './readiness.ts';
@@ -316,6 +317,7 @@ function frozenItem(service: ServiceView): readonly Item[] {
     : isUp
       ? partlyFrozenText(service, isDownThere)
       : 'it is not running on any reachable node, and will not start where it is frozen';
+  const isStopped = isStoppedEverywhere(service);
   const target = everywhere ? '' : frozen.length === 1 ? ` --node ${where}` : '';
   return [
     {
@@ -324,13 +326,13 @@ function frozenItem(service: ServiceView): readonly Item[] {
       level: seen.length > 0 || service.frozen ? 'FROZEN' : 'DEGRADED',
       node: frozen[0]!.node,
       subject: service.name,
-      title: `${service.name} is frozen on ${where}: ${effect}`,
+      title: `${service.name} is ${isStopped ? 'stopped by order' : `frozen on ${where}: ${effect}`}`,
       ageMs: null,
       sentences:
         orders.length > 0 || freeze === null
           ? [...new Set(orders.map(orderSentence))]
           : [freezeSentence(freeze)],
-      commands: [`ha unfreeze ${service.name}${target}`],
+      commands: [`ha ${isStopped ? 'start' : 'unfreeze'} ${service.name}${target}`],
     },
   ];
 }

@@ -3,7 +3,7 @@
  * --json` prints the raw JSON records instead.
  */
 
-import {dim, type Line, type Piece, type Tone} from './lines.ts';
+import {dim, type Line, type Piece, type Span, type Tone} from './lines.ts';
 import {formatWait} from './model.ts';
 import {stateTones} from './matrix.ts';
 
@@ -25,12 +25,55 @@ export interface EventRecord {
  * `2026-11-20T22:11:05.120Z node1 web STARTING -> STARTED  start-done: ...`
  */
 export function eventLine(record: EventRecord): Line {
+  return lineOf(record, what(record));
+}
+
+/** The same for `ha history` and for alerts, which presume no knowledge of the rules. */
+export function plainEventLine(record: EventRecord): Line {
+  const {at, node, kind, data} = record;
+  // Its reason is a first guess: a node that has just died is recorded as `one-way`.
+  if (kind === 'peer' && data['to'] === 'degraded') return [dim(at), ` ${node} `, ...what(record)];
+  return lineOf(record, plainWhat(record));
+}
+
+const decisions: Readonly<Record<string, string>> = {
+  take: 'may take over from',
+  wait: 'waits before taking over from',
+  fence: 'needs the fencing of',
+  refuse: 'may not take over from',
+  hold: 'does not take over from',
+  yield: 'gives way to',
+};
+
+const frozenWords: Readonly<Record<string, string>> = {
+  FROZEN_STOP: 'STOPPED (frozen)',
+  FROZEN_START: 'STARTED (frozen)',
+};
+
+function plainWhat(record: EventRecord): readonly Piece[] {
+  const {from, to, decision, over} = record.data;
+  const plain = (state: unknown): string => frozenWords[word(state)] ?? word(state);
+  switch (record.kind) {
+    case 'transition':
+      return [`${plain(from)} -> `, {...stateWord(to), text: plain(to)}];
+    case 'verdict':
+      return [`takeover from ${word(over)}`];
+    case 'judged':
+      return [
+        `${decisions[word(decision)] ?? word(decision)} ${word(over)} (${servicesText(record)})`,
+      ];
+    default:
+      return what(record);
+  }
+}
+
+function lineOf(record: EventRecord, middle: readonly Piece[]): Line {
   const subject = record.service === null ? '' : `${record.service} `;
   const {reason, detail} = record.cause;
   return [
     dim(record.at),
     ` ${record.node} ${subject}`,
-    ...what(record),
+    ...middle,
     dim(`  ${reason}`),
     detail === '' ? '' : `: ${detail}`,
   ];
@@ -119,7 +162,7 @@ export function servicesText({service, data}: Pick<EventRecord, 'service' | 'dat
   return `${words(shown)}${rest > 0 ? ` and ${rest} more` : ''}`;
 }
 
-function stateWord(value: unknown): Piece {
+function stateWord(value: unknown): Span {
   const text = word(value);
   const tone: Tone | undefined = (stateTones as Readonly<Record<string, Tone>>)[text];
   return {text, tone: tone ?? 'plain'};

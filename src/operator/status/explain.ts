@@ -20,7 +20,16 @@ import {freezeSentence, orderSentence} from './freeze.ts';
 import {holdSentences} from './guard.ts';
 import {blank, dim, faded, pageWidth, paragraph, strong, type Line, type Piece} from './lines.ts';
 import {instanceCell, nodeTones} from './matrix.ts';
-import {formatWait, isRunning, isSuspended, runningNodes, type Stale} from './model.ts';
+import {
+  formatWait,
+  isOff,
+  isRunning,
+  isStandby,
+  isStoppedEverywhere,
+  isSuspended,
+  runningNodes,
+  type Stale,
+} from './model.ts';
 import {staleLines} from './overview.ts';
 import {skewCommands, skewSentences} from './skew.ts';
 import {progressText} from './progress.ts';
@@ -40,23 +49,22 @@ export interface Explanation {
   readonly others: ReadonlyMap<string, DaemonView>;
   /** The error message for each node whose daemon did not answer. */
   readonly silent: ReadonlyMap<string, string>;
+  /** Adds the epoch, and the numbers of proofs and rules. */
+  readonly all?: boolean;
 }
 
-/** What proof a takeover needs, for each service class. */
+/** What a takeover needs, for each service class. */
 const classNeeds: Readonly<Record<ServiceView['serviceClass'], string>> = {
-  none: 'needs no proof (P0): missing heartbeats are enough',
-  address: 'needs proof P1: working network links on the node that takes over',
-  exclusive:
-    'needs proof P2 that the other node has stopped the service: an expired lease, a majority, ' +
-    'a clean shutdown, fencing or confirm-dead',
-  data:
-    'needs proof P3 that the other node was reset or is off: a clean shutdown, fencing, ' +
-    'confirm-dead, or an expired lease together with an armed watchdog',
+  none: 'needs only missing heartbeats',
+  address: 'needs missing heartbeats, and a working network on the node that takes over',
+  exclusive: 'needs fencing, an expired lease, a clean shutdown or confirm-dead',
+  data: 'needs fencing, an expired lease with a watchdog, a clean shutdown or confirm-dead',
 };
 
 function needsText({flex, nodes, serviceClass}: ServiceView): string {
   if (flex === undefined) return `a takeover ${classNeeds[serviceClass]}`;
-  if (flex.max >= nodes.length) return 'it may run on all its nodes, so a start needs no proof';
+  if (flex.max >= nodes.length)
+    return 'it may run on all its nodes, so a start waits for no other node';
   return `a silent node counts against flex_max; to take its place ${classNeeds[serviceClass]}`;
 }
 
@@ -76,13 +84,11 @@ function orderLines({view, service}: Explanation): readonly Line[] {
 }
 
 export function explain(explanation: Explanation): readonly Line[] {
-  const {service, stale} = explanation;
+  const {service, stale, all} = explanation;
+  const epoch = all === true ? `, epoch ${service.epoch}` : '';
   const instances = instancesText(service);
   const head: readonly Line[] = [
-    [
-      strong(service.name),
-      ` ${whereItRuns(explanation)}; class ${service.serviceClass}, epoch ${service.epoch}`,
-    ],
+    [strong(service.name), ` ${whereItRuns(explanation)}; class ${service.serviceClass}${epoch}`],
     ...(instances === null ? [] : paragraph(instances, 0)),
     ...paragraph(needsText(service), 0, 'dim'),
     ...(service.placement === undefined ? [] : paragraph(service.placement, 0)),
@@ -111,8 +117,14 @@ function whereItRuns(explanation: Explanation): string {
   if (stuck.length > 0) return `may still run on ${nodes(stuck)}`;
   const suspended = instances.filter(isSuspended);
   if (suspended.length > 0) return `is suspended on ${nodes(suspended)}`;
-  const unknown = instances.filter((instance) => instance.state === 'UNKNOWN');
-  return unknown.length > 0 ? `might run on ${nodes(unknown)} (UNKNOWN there)` : 'runs nowhere';
+  const {view, service} = explanation;
+  const unknown = instances.filter(({node, state}) => state === 'UNKNOWN' && !isOff(view, node));
+  if (unknown.length > 0) return `might run on ${nodes(unknown)} (UNKNOWN there)`;
+  const starting = instances.filter(({state}) => state === 'STARTING');
+  if (starting.length > 0) return `is starting on ${nodes(starting)}`;
+  const stopping = instances.filter(({state}) => state === 'STOPPING');
+  if (stopping.length > 0) return `is stopping on ${nodes(stopping)}`;
+  return isStoppedEverywhere(service) ? 'is stopped by order' : 'runs nowhere';
 }
 
 /**
@@ -141,12 +153,15 @@ function nodeLines(explanation: Explanation, node: string): readonly Line[] {
   const title: Line = [
     strong(`${node}${here}`),
     ' ',
-    instanceCell(instance),
+    instanceCell(view, service, instance),
     dim(` for ${formatAge(instance.stateAgeMs)}`),
   ];
   const {local} = instance;
+  const all = explanation.all === true;
   const said =
-    local === null ? heardLines(explanation, node) : localLines(view, service, instance, local);
+    local === null
+      ? heardLines(explanation, node)
+      : localLines({view, all}, service, instance, local);
   // One daemon compares all copies, so that the lines agree.
   const {copy} = explanation.service.instances.find((one) => one.node === node) ?? {};
   const copyLines = field('copy', copy === undefined ? [] : [copyText(copy)]);
@@ -187,7 +202,7 @@ function heardLines(explanation: Explanation, node: string): readonly Line[] {
 }
 
 function localLines(
-  view: DaemonView,
+  {view, all}: {readonly view: DaemonView; readonly all: boolean},
   service: ServiceView,
   instance: InstanceView,
   local: LocalInstanceView,
@@ -197,11 +212,10 @@ function localLines(
   const isLeased = service.serviceClass === 'data' || service.serviceClass === 'exclusive';
   const third = isLeased ? arbiterText(view) : null;
   return [
-    ...field('why', [`${local.cause.reason}: ${reasons[local.cause.reason]}`]),
-    ...field('', local.cause.detail === '' ? [] : [local.cause.detail]),
+    ...field('why', whyTexts(instance, local)),
     ...(local.freeze === null ? [] : field('freeze', [freezeSentence(local.freeze)])),
     ...(progress === null ? [] : field('step', [progress])),
-    ...field('probe', [probeText(local)]),
+    ...field('probe', [probeText(instance, local)]),
     ...field('failed', repairSentences(local)),
     ...field('role', instance.role === undefined ? [] : roleTexts(local)),
     ...field('guard', [
@@ -212,9 +226,15 @@ function localLines(
     ...waitingLines(view, service, instance, local),
     ...failbackLines(service, instance),
     ...skewLines(view, local),
-    ...local.verdicts.flatMap(verdictLines),
+    ...local.verdicts.flatMap((entry) => verdictLines(entry, all)),
     ...field('try', remedies(view, service, instance, local).flatMap(withCondition)),
   ];
+}
+
+function whyTexts(instance: InstanceView, {cause}: LocalInstanceView): readonly string[] {
+  if (isStandby(instance)) return ['the last probe found a standby'];
+  const general = `${cause.reason}: ${reasons[cause.reason]}`;
+  return cause.detail === '' ? [general] : [general, cause.detail];
 }
 
 function failbackLines(service: ServiceView, {node}: InstanceView): readonly Line[] {
@@ -271,7 +291,7 @@ function roleTexts({probe}: LocalInstanceView): readonly string[] {
   );
 }
 
-function probeText(local: LocalInstanceView): string {
+function probeText(instance: InstanceView, local: LocalInstanceView): string {
   if (local.probe === null) return 'not probed yet';
   const age = local.probeAgeMs === null ? '' : `, ${formatAge(local.probeAgeMs)} ago`;
   if (!local.verified)
@@ -281,25 +301,35 @@ function probeText(local: LocalInstanceView): string {
     );
   const parts = local.probe.resources.map((resource) => `${resource.rid} ${resource.state}`);
   const each = parts.length === 0 ? '' : ` (${parts.join(', ')})`;
-  return `${local.probe.state}${age}${each}`;
+  return `${isStandby(instance) ? 'standby' : local.probe.state}${age}${each}`;
 }
+
+const decisions: Readonly<Record<VerdictView['verdict']['decision'], string>> = {
+  take: 'a takeover is allowed',
+  wait: 'a takeover has to wait',
+  fence: 'a takeover waits for fencing',
+  refuse: 'a takeover is not allowed',
+  hold: 'a takeover is held back',
+  yield: 'this node gives way',
+};
 
 /**
  * Formats this node's verdict about a peer, with its evidence. The verdict says whether this node
  * may take over the peer's services.
  */
-function verdictLines(entry: VerdictView): readonly Line[] {
+function verdictLines(entry: VerdictView, all: boolean): readonly Line[] {
   const {verdict} = entry;
   const clauses = verdict.clauses.length === 0 ? '' : ` by ${verdict.clauses.join(', ')}`;
   const until = verdict.waitMs === null ? '' : `, checked again in ${formatWait(verdict.waitMs)}`;
-  const summary = `${entry.node}: ${verdict.decision}, proof ${verdict.proof}${clauses}${until}`;
+  const numbers = `${verdict.decision}, proof ${verdict.proof}${clauses}`;
+  const summary = `${entry.node}: ${all ? numbers : decisions[verdict.decision]}${until}`;
   const rows = verdict.evidence.map((evidence): readonly Piece[] => [
     evidence.medium,
     evidence.says,
     evidence.ageMs === null ? '' : formatAge(evidence.ageMs),
   ]);
   return [
-    ...field('verdict', [`${summary} (${verdict.cause.reason})`]),
+    ...field(all ? 'verdict' : 'peer', [`${summary} (${verdict.cause.reason})`]),
     ...table(rows, {indent: labelWidth + 2}),
   ];
 }

@@ -9,6 +9,7 @@ import type {DaemonView} from '../control/daemon-view.ts';
 import type {ServiceView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {reasons} from '../../base/common/reasons.ts';
+import {overdueText} from './abnormal-nodes.ts';
 import {countText} from './instances.ts';
 import {worstLevel, type Level} from '../../base/common/levels.ts';
 import {
@@ -17,6 +18,7 @@ import {
   isFailed,
   isMoving,
   isPresent,
+  isStoppedEverywhere,
   isSuspended,
   runningNodes,
 } from './model.ts';
@@ -195,7 +197,9 @@ function frozen(view: DaemonView, problems: readonly Problem[]): string {
   const nodes = view.nodes
     .filter(({name}) => problems.some(({id}) => id === `NODE_FROZEN ${name}`))
     .map(({name}) => `node ${name}`);
-  const services = servicesOf(view, problems).map(({name}) => name);
+  const services = servicesOf(view, problems).map((one) =>
+    isStoppedEverywhere(one) ? `${one.name} is stopped by order` : one.name,
+  );
   const what = [...nodes, ...services];
   const others = nodes.length === 0 && services.length < view.services.length;
   const rest = others ? `; other services: ${takeoverText(view)}` : '';
@@ -205,10 +209,12 @@ function frozen(view: DaemonView, problems: readonly Problem[]): string {
 const ofInstances = ['BELOW_TARGET', 'ABOVE_MAX', 'NO_STANDBY'];
 
 /**
- * Names the first alarm that concerns a service, a missing instance, a node that is not ready, or
- * files that differ.
+ * Names missing heartbeats, the first alarm that concerns a service, a missing instance, a node
+ * that is not ready, or files that differ.
  */
 function degraded(view: DaemonView, problems: readonly Problem[]): string | null {
+  const overdue = view.nodes.find(({isOverdue}) => isOverdue);
+  if (overdue !== undefined) return `${overdueText(overdue)}; ${presence(view)}`;
   const first = view.alarms.find(({service}) => service !== undefined);
   if (first !== undefined) return `${first.code}: ${first.text}; ${presence(view)}`;
   const count = problems.find(({code}) => ofInstances.includes(code));

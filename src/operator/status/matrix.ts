@@ -5,10 +5,10 @@ import type {InstanceView, NodeState, NodeView, ServiceView} from '../../state/v
 import type {ServiceState} from '../../base/common/words.ts';
 import type {Line, Piece, Tone} from './lines.ts';
 import {blank, dim, pageWidth, paragraph, strong} from './lines.ts';
-import {isDown, isMoving, isSuspended, runsTwice} from './model.ts';
+import {isDown, isMoving, isOff, isSuspended, runsTwice} from './model.ts';
 import {isReadyThere} from './readiness.ts';
 import {table} from './table.ts';
-import {instancesText, roleWord} from './instances.ts';
+import {instancesText, roleWord, stateWords} from './instances.ts';
 
 /**
  * If there are more services than this, the table lists only those with problems, followed by a
@@ -80,7 +80,11 @@ function block(nodes: readonly NodeView[], services: readonly ServiceView[]): re
   const rows = services.map((service) => [
     service.name as string,
     ...nodes.map((node) =>
-      instanceCell(service.instances.find((instance) => instance.node === node.name)),
+      instanceCell(
+        {nodes},
+        service,
+        service.instances.find((one) => one.node === node.name),
+      ),
     ),
   ]);
   return table([header, states, ...rows], {elastic: 0, gap: 3});
@@ -94,7 +98,7 @@ function nodeCell(node: NodeView): Piece {
   const notes = [
     node.frozen ? 'frozen' : '',
     node.drained ? 'drained' : '',
-    node.leaving ? 'leaving' : '',
+    node.leaving && node.state !== 'left' ? 'leaving' : '',
     node.keeping ? 'maintenance' : '',
   ].filter((note) => note !== '');
   const text = [node.state, ...notes].join(', ');
@@ -114,13 +118,19 @@ function isUnverified(instance: InstanceView): boolean {
  * Formats a state such as `STARTED`, `STARTING 2/4` or `STOPPED, unverified`. Returns `-` if the
  * service is not configured for the node.
  */
-export function instanceCell(instance: InstanceView | undefined): Piece {
+export function instanceCell(
+  view: Pick<DaemonView, 'nodes'>,
+  {orders = []}: ServiceView,
+  instance: InstanceView | undefined,
+): Piece {
   if (instance === undefined) return dim('-');
   if (isSuspended(instance)) return {text: 'SUSPENDED', tone: 'bad'};
-  const tone = stateTones[instance.state];
+  const {node} = instance;
+  const words = stateWords(instance, {node, isOff: isOff(view, node), orders});
+  const tone = words === 'off' ? 'plain' : stateTones[instance.state];
   const progress = instance.local?.progress ?? null;
   const step = progress === null ? '' : ` ${progress.step}/${progress.steps}`;
   const doubt = isUnverified(instance) ? ', unverified' : '';
-  const role = roleWord(instance.role, instance.state);
-  return {text: `${instance.state}${step}${role === null ? doubt : `, ${role}`}`, tone};
+  const role = roleWord(instance.role, words);
+  return {text: `${words}${step}${role === null ? doubt : `, ${role}`}`, tone};
 }

@@ -13,6 +13,7 @@ import type {
   ServiceView,
 } from '../../state/view.ts';
 import {formatDuration} from '../../base/common/duration.ts';
+import {appliesTo} from './instances.ts';
 import {isPresent, isRunning, runningNodes} from './running.ts';
 
 export {isPresent, isRunning, runningNodes};
@@ -69,6 +70,11 @@ export function isSuspended({state, local}: InstanceView): boolean {
   return state === 'UNKNOWN' && local?.hold?.suspended === true;
 }
 
+/** Its state is STOPPED, because it does not serve the clients. */
+export function isStandby({state, role}: InstanceView): boolean {
+  return state === 'STOPPED' && role?.word === 'standby';
+}
+
 export function isFrozenInstance(instance: InstanceView): boolean {
   return instance.state === 'FROZEN_STOP' || instance.state === 'FROZEN_START';
 }
@@ -98,7 +104,20 @@ export function isRestingOnPurpose(service: ServiceView): boolean {
 
 /** True if a standing order about the service applies to the node. */
 export function hasOrder({orders = []}: ServiceView, {node}: InstanceView): boolean {
-  return orders.some((one) => (one.node ?? node) === node && !one.except.includes(node));
+  return orders.some((one) => appliesTo(one, node));
+}
+
+/** True if an operator has stopped the service on all its nodes, as `ha stop` does. */
+export function isStoppedEverywhere({instances, orders = []}: ServiceView): boolean {
+  const stops = orders.filter(({kind}) => kind === 'stop');
+  return instances.every(
+    ({node, state}) =>
+      (state === 'FROZEN_STOP' || state === 'UNKNOWN') && stops.some((one) => appliesTo(one, node)),
+  );
+}
+
+export function isOff({nodes}: Pick<EngineView, 'nodes'>, node: string): boolean {
+  return nodes.some(({name, state}) => name === node && state === 'dead');
 }
 
 /**

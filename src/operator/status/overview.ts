@@ -34,7 +34,7 @@ const levelTones: Readonly<Record<Level, Tone>> = {
 export interface OverviewOptions {
   /** Set if the daemon did not respond and a cached view is shown instead. Otherwise null. */
   readonly stale: Stale | null;
-  /** Shows all services, however many there are. */
+  /** Shows all services, however many there are, and the guard even if it has nothing to tell. */
   readonly all: boolean;
 }
 
@@ -58,7 +58,7 @@ export function overview(view: DaemonView, options: OverviewOptions): readonly L
     blank,
     ...linkTable(view),
     ...arbiterLines(view),
-    ...guardLines(view),
+    ...(options.all || !isQuiet(view) ? guardLines(view) : []),
     ...watchdogLines(view),
     ...abnormalLines(view),
   ];
@@ -67,6 +67,11 @@ export function overview(view: DaemonView, options: OverviewOptions): readonly L
 function arbiterLines(view: DaemonView): readonly Line[] {
   const text = arbiterText(view);
   return text === null ? [] : [blank, ...paragraph(`${view.arbiter?.id ?? ''} ${text}`, 0)];
+}
+
+/** A guard that runs and has never had to act is no news. */
+function isQuiet({guard}: DaemonView): boolean {
+  return guard?.state !== 'failed' && guard?.replacedCount === 0 && guard.last === null;
 }
 
 function guardLines(view: DaemonView): readonly Line[] {

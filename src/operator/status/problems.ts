@@ -42,13 +42,18 @@ function findProblems(view: DaemonView): Problem[] {
     ...[...serviceItems(view), ...readinessItems(view)].map((one) => problemOf(one, one.subject)),
   ];
   const alarms: Problem[] = [];
-  for (const alarm of view.alarms.filter((one) => !isChosen(view, one))) {
+  for (const alarm of view.alarms.filter((one) => !isChosen(view, one) && !isOutdated(view, one))) {
     const problem = {...ofAlarm(alarm, view.node), alarm};
     const at = found.findIndex((other) => saysMore(other, alarm));
     if (at < 0) alarms.push(problem);
     else found[at] = {alarm, ...found[at]!, level: worstLevel([found[at]!.level, problem.level])};
   }
   return [...alarms, ...found];
+}
+
+/** The daemon ends an alarm only with its next heartbeat. */
+function isOutdated({nodes}: DaemonView, {code}: AlarmView): boolean {
+  return code === 'PEER_SILENT' && nodes.every(({state}) => state !== 'silent');
 }
 
 /** True if the problem describes the same as the alarm, in more detail. */

@@ -14,7 +14,6 @@ import {
   type ReadyWord,
 } from '../../base/common/readiness.ts';
 import {isFrozenInstance, isPresent, isRunning, mainInstances, movesByItself} from './model.ts';
-import {clipMiddle} from './text.ts';
 
 export interface Unready {
   readonly service: ServiceView;
@@ -83,6 +82,13 @@ function byWord(one: {readonly word: string}, other: {readonly word: string}): n
 /** A script may print much. The list of problems and `ha status SVC` show all of it. */
 const reasonWidthMax = 200;
 
+/** As many whole sentences or clauses as fit. Empty if not even the first one does. */
+export function firstClauses(text: string): string {
+  if (text.length <= reasonWidthMax) return text;
+  const head = text.slice(0, reasonWidthMax + 2);
+  return (/^.+(?=[.;] )/s.exec(head) ?? /^.+(?=[:,] )/s.exec(head))?.[0] ?? '';
+}
+
 /** For example `db can not move to node2: its copy is 1.1 GB behind (app#1)`. */
 export function unreadyText({service, instance: {node}, word, checks}: Unready): string {
   const {name, flex} = service;
@@ -92,7 +98,8 @@ export function unreadyText({service, instance: {node}, word, checks}: Unready):
       ? `it is not known whether ${name} can ${arrive} ${node}`
       : `${name} can not ${arrive} ${node}`;
   const [check] = checks;
-  if (check !== undefined) return `${what}: ${clipMiddle(checkText(check), reasonWidthMax)}`;
+  const reason = check === undefined ? '' : firstClauses(check.detail);
+  if (reason !== '') return `${what}: ${checkText({...check!, detail: reason})}`;
   const where = `"ha status ${name}" on ${node} shows`;
   return word === 'behind'
     ? `${what}: its copy is behind, and ${where} how far`

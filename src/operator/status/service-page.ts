@@ -26,17 +26,23 @@ import {
   type Tone,
 } from './lines.ts';
 import {instanceCell, instanceLines} from './matrix.ts';
-import type {Stale} from './model.ts';
+import {isStandby, type Stale} from './model.ts';
 import {staleLines} from './overview.ts';
 import {table} from './table.ts';
 import {displayWidth, wrap} from './text.ts';
 import {tree} from './tree.ts';
 
+interface PageOptions {
+  readonly processes?: ServiceProcesses | null;
+  /** Adds the epochs. */
+  readonly all?: boolean;
+}
+
 export function servicePage(
   view: DaemonView,
   service: ServiceView,
   stale: Stale | null,
-  processes: ServiceProcesses | null = null,
+  {processes = null, all = false}: PageOptions = {},
 ): readonly Line[] {
   // The deadline in a saved status has long moved or passed.
   const sentences = stale === null ? holdSentences(view, service) : [];
@@ -54,7 +60,7 @@ export function servicePage(
     ...processLines(processes),
     ...guard,
   ];
-  const body = [...tree(view, service), blank, ...instances(service), ...below];
+  const body = [...tree(view, service), blank, ...instances(view, service, all), ...below];
   if (stale !== null) return [...staleLines(stale), blank, ...faded(body)];
   const alarms = view.alarms.filter((alarm) => alarm.service === service.name);
   const narrowed = {...view, services: [service]};
@@ -72,19 +78,27 @@ export function servicePage(
   return [...body, ...withoutRepeats(items).flatMap((item) => [blank, ...itemLines(item)])];
 }
 
-function instances(service: ServiceView): readonly Line[] {
-  const header = ['node', 'state', 'for', 'epoch', `class ${service.serviceClass}`].map(dim);
-  return [...instanceLines(service), ...table([header, ...service.instances.map(instanceRow)])];
+function instances(view: DaemonView, service: ServiceView, all: boolean): readonly Line[] {
+  const header = [
+    'node',
+    'state',
+    'for',
+    ...(all ? ['epoch'] : []),
+    `class ${service.serviceClass}`,
+  ];
+  const rows = service.instances.map((instance): readonly Piece[] => [
+    instance.local === null ? instance.node : `${instance.node} (here)`,
+    instanceCell(view, service, instance),
+    formatAge(instance.stateAgeMs),
+    ...(all ? [String(instance.epoch)] : []),
+    noteOn(instance),
+  ]);
+  return [...instanceLines(service), ...table([header.map(dim), ...rows])];
 }
 
-function instanceRow(instance: InstanceView): readonly Piece[] {
-  return [
-    instance.local === null ? instance.node : `${instance.node} (here)`,
-    instanceCell(instance),
-    formatAge(instance.stateAgeMs),
-    String(instance.epoch),
-    instance.local === null ? (instance.owner ? 'owner' : '') : instance.local.cause.reason,
-  ];
+function noteOn(instance: InstanceView): string {
+  if (instance.local === null) return instance.owner ? 'owner' : '';
+  return isStandby(instance) ? '' : instance.local.cause.reason;
 }
 
 const copyTones: Readonly<Record<CopyState['word'], Tone>> = {

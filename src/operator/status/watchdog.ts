@@ -11,7 +11,6 @@ export function watchdogText({watchdog}: DaemonView): string | null {
     proof === 'P3'
       ? 'that this node was reset'
       : 'only that this node must have stopped its services';
-  const worth =
-    state === 'armed' && proof !== null ? `; an expired lease proves ${proves} (${proof})` : '';
+  const worth = state === 'armed' && proof !== null ? `; an expired lease proves ${proves}` : '';
   return `${state}${time} (mode = ${mode})${worth}${detail === '' ? '' : `: ${detail}`}`;
 }

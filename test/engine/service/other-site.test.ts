@@ -123,7 +123,7 @@ describe('a planned move', () => {
     run([one, three], 60_000);
     one.take();
     one.command({verb: 'switch', service: web, to: node3});
-    expect(one.take().join()).toEqual(naming(/reply 1: .*node2 .*site.*\(P4\)/));
+    expect(one.take().join()).toEqual(naming(/reply 1: .*node2 .*site.*it is off/));
     expect(one.state()).toBe('STARTED');
     one.command({verb: 'confirm-dead', node: node2});
     one.command({verb: 'switch', service: web, to: node3});

@@ -97,7 +97,7 @@ test('the terminal shows the nodes in the order of time', () => {
   const lines = laneLines(stretches, range).map((line) => line.map(textOf).join(''));
   expect(lines).toMatchInlineSnapshot(`
     [
-      "last 6 h                                 = runs  ~ changes  x failed  ? unknown",
+      "last 6 h                         = runs  ~ changes  x failed  ! down  ? unknown",
       "web           ...........node1=============node2====================node1======",
       "db            ...........node1=================================================",
     ]

@@ -151,7 +151,7 @@ describe.skipIf(findChromium() === null)('in Chromium', () => {
     const dialog = page.getByRole('dialog', {name: 'web'});
     await dialog.getByText('STARTED', {exact: true}).waitFor();
     stage.view = {...frozen(), at: '2026-11-20T22:11:19.120Z'};
-    await dialog.getByText('FROZEN_START', {exact: true}).waitFor();
+    await dialog.getByText('STARTED, frozen', {exact: true}).waitFor();
     const freeze = dialog.getByText('Frozen by root@pts/1: kernel update of node2');
     expect(await freeze.textContent()).toContain(', until ');
     stage.view = {...frozen(null), at: '2026-11-20T22:11:21.120Z'};

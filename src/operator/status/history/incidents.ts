@@ -4,7 +4,7 @@ import type {EventRecord} from '../events.ts';
 import {episodesOf, plannedReasons} from './episodes.ts';
 import {momentsOf, type Moment} from './moments.ts';
 import {hasLostPower, sentenceOf} from './sentence.ts';
-import {activityOf, type Present} from './stretches.ts';
+import {activityOf, type Present, type Stretch} from './stretches.ts';
 import {whileStarted, type Absence, type Episode} from './track.ts';
 
 export interface Incident {
@@ -39,6 +39,16 @@ export function incidentsOf(
   return episodesOf(records)
     .map((episode) => incidentOf(episode, isBack))
     .sort((a, b) => a.atMs - b.atMs);
+}
+
+/** The unplanned outages that are known, for a time line. The availability counts the same. */
+export function outageStretches(incidents: readonly Incident[], nowMs: number): readonly Stretch[] {
+  return incidents
+    .flatMap(({isPlanned, outages}) => (isPlanned ? [] : outages))
+    .filter(({state}) => state === 'closed' || state === 'open')
+    .map(({service, from: node, fromMs, toMs}) => {
+      return {service, node, activity: 'down', state: 'DOWN', fromMs, toMs: toMs ?? nowMs};
+    });
 }
 
 function backIn({instances, atMs}: Present): (absence: Absence) => boolean {

@@ -19,11 +19,12 @@ const fills: Readonly<Record<Activity, {readonly fill: string; readonly tone: To
   runs: {fill: '=', tone: 'good'},
   changes: {fill: '~', tone: 'warn'},
   failed: {fill: 'x', tone: 'bad'},
+  down: {fill: '!', tone: 'bad'},
   unknown: {fill: '?', tone: 'warn'},
 };
 
 const nameWidth = 14;
-const legend = '= runs  ~ changes  x failed  ? unknown';
+const legend = '= runs  ~ changes  x failed  ! down  ? unknown';
 
 export function presentOf(view: DaemonView): Present {
   const atMs = Date.parse(view.at);
@@ -84,7 +85,7 @@ function lane(stretches: readonly Stretch[], {fromMs, toMs, columns}: Scale): re
     const first = Math.min(columns - 1, columnOf(begin));
     const last = Math.max(first + 1, Math.min(columns, columnOf(end)));
     const {fill, tone} = fills[activity];
-    const isNamed = activity !== 'changes' && last - first > node.length;
+    const isNamed = activity !== 'changes' && activity !== 'down' && last - first > node.length;
     const text = (isNamed ? node : '').padEnd(last - first, fill);
     for (let at = first; at < last; at += 1) cells[at] = {text: text[at - first]!, tone};
   }

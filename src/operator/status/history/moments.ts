@@ -139,11 +139,11 @@ function tellCommand(record: EventRecord): Told {
 
 function tellFence({node, cause, data}: EventRecord): Told {
   const over = word(data['over']);
-  if (cause.reason === 'fencing') return {tone: 'warn', title: `${node} switches ${over} off`};
+  if (cause.reason === 'fencing') return {tone: 'warn', title: `${node} fences ${over}`};
   if (data['recalled'] === true) return {tone: 'plain', title: `${node} stops fencing ${over}`};
   return data['off'] === true
     ? {tone: 'plain', title: `the fence device reports that ${over} is off`, because: ''}
-    : {tone: 'bad', title: `${node} could not switch ${over} off`};
+    : {tone: 'bad', title: `${node} could not fence ${over}`};
 }
 
 function tellStep({service, data: {action, rid, phase, durationMs}}: EventRecord): Told {
@@ -255,8 +255,10 @@ function tellTransition({node, service, data}: EventRecord): Told {
     case 'STOP_FAILED':
       return {tone: 'bad', title: `${name} failed to stop on ${node}`};
     case 'FROZEN_STOP':
-    case 'FROZEN_START':
-      return from === 'UNKNOWN' ? null : {tone: 'warn', title: `${name} is frozen on ${node}`};
+    case 'FROZEN_START': {
+      const what = to === 'FROZEN_STOP' ? 'is kept stopped' : 'is frozen';
+      return from === 'UNKNOWN' ? null : {tone: 'warn', title: `${name} ${what} on ${node}`};
+    }
     default:
       return null;
   }

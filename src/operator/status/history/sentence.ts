@@ -2,7 +2,7 @@
 
 import {formatAge} from '../../../base/common/duration.ts';
 import {reasons} from '../../../base/common/reasons.ts';
-import {word} from '../events.ts';
+import {word, type EventRecord} from '../events.ts';
 import {actorOf} from './moments.ts';
 import {whileStarted, type Absence, type Episode} from './track.ts';
 
@@ -18,9 +18,8 @@ export function sentenceOf(episode: Episode): string {
   const fence = episode.records.findLast(
     ({kind, data}) => kind === 'fence' && 'off' in data && data['found'] !== true,
   );
-  if (fence !== undefined) {
-    const whom = episode.isMutual ? word(fence.data['over']) : 'it';
-    add(fence.node, `${fence.data['off'] === true ? 'switched' : 'could not switch'} ${whom} off`);
+  if (fence !== undefined && !hasLostPower(episode)) {
+    add(fence.node, fenceDeed(fence, episode.isMutual ? word(fence.data['over']) : 'it'));
   }
   for (const to of new Set(absences.flatMap((one) => one.to ?? []))) {
     const isInPlace = to === node && whileStarted.has(why);
@@ -47,11 +46,20 @@ export function sentenceOf(episode: Episode): string {
   return rest === '' ? `${cause}.` : `${cause}. ${rest}.`;
 }
 
+/** Only a node that its device has found on is known to have been switched off. */
+function fenceDeed({data: {off, before}}: EventRecord, whom: string): string {
+  if (off !== true) return `could not fence ${whom}`;
+  return before === 'on' ? `switched ${whom} off` : `fenced ${whom}`;
+}
+
 /** True if the fence device has reported the node as off without an order to switch it off. */
 export function hasLostPower({records, node}: Episode): boolean {
-  return records.some(
-    ({kind, cause}) => kind === 'fence' && cause.detail.includes(`${node} already has no power`),
-  );
+  const fences = records.filter(({kind, data}) => kind === 'fence' && data['over'] === node);
+  if (fences.some(({data}) => data['before'] === 'on')) return false;
+  // The `off` of an attempt that has failed may have arrived.
+  const first = fences.find(({data}) => 'off' in data);
+  const isFound = ({cause}: EventRecord) => cause.detail.includes(`${node} already has no power`);
+  return first?.data['before'] === 'off' || fences.some(isFound);
 }
 
 function silenceText(episode: Episode): string {

@@ -10,9 +10,9 @@ import {whileStarted, type Absence} from './track.ts';
 
 /**
  * What a service did on a node during a period. `unknown` means that the node sent no heartbeats,
- * so the service may or may not have run there.
+ * so the service may or may not have run there. `down` is an outage that began on that node.
  */
-export type Activity = 'runs' | 'changes' | 'failed' | 'unknown';
+export type Activity = 'runs' | 'changes' | 'failed' | 'unknown' | 'down';
 
 /** A period in which the state of a service on a node did not change. */
 export interface Stretch {
@@ -75,11 +75,12 @@ export function activityOf(state: string): Activity | null {
 
 /**
  * Sorts the periods for drawing. The unknown ones come first, so that the known ones are drawn over
- * them.
+ * them. Outages come last, because they are short.
  */
 export function inDrawingOrder(stretches: readonly Stretch[]): readonly Stretch[] {
-  const isKnown = ({activity}: Stretch): number => Number(activity !== 'unknown');
-  return [...stretches].sort((a, b) => isKnown(a) - isKnown(b) || a.fromMs - b.fromMs);
+  const layer = ({activity}: Stretch): number =>
+    Number(activity === 'down') - Number(activity === 'unknown');
+  return [...stretches].sort((a, b) => layer(a) - layer(b) || a.fromMs - b.fromMs);
 }
 
 const hourMs = 3_600_000;

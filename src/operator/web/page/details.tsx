@@ -93,11 +93,12 @@ export function ServiceText({
     <section class="explain">
       {service.flex && <p>{countText(service.flex)}</p>}
       {service.nodes.map((node) => {
-        const state = nodes[node]?.services[name]?.instances[node] ?? service.instances[node];
+        const own = nodes[node]?.services[name]?.instances[node];
+        const state = own ?? service.instances[node] ?? {state: 'UNKNOWN'};
         const {guard} = nodes[node] ?? status;
-        const held = guard && state?.hold && holdText({...guard, ...state.hold}, service.class);
-        const shown = {...state, state: shownState(status, node, state?.state)};
-        return <Instance key={node} node={node} state={shown} held={held ?? null} />;
+        const held = guard && state.hold && holdText({...guard, ...state.hold}, service.class);
+        const shown = shownState(status, {service: name, node}, state);
+        return <Instance key={node} {...{node, state, shown}} held={held ?? null} />;
       })}
       {typeof told === 'string' && <p class="bad">{told}</p>}
     </section>
@@ -107,18 +108,20 @@ export function ServiceText({
 function Instance({
   node,
   state,
+  shown,
   held,
 }: {
   readonly node: string;
   readonly state: InstanceStatus;
+  readonly shown: string;
   readonly held: string | null;
 }): JSX.Element {
   const {reason, detail, waiting, freeze, readiness, copy} = state;
   return (
     <div class="instance">
       <h3>{node}</h3>
-      <State word={state.state} more={roleWord(state.role, state.state) ?? ''} />
-      {reason !== undefined && <p>{sentence(reason, detail)}</p>}
+      <State word={shown} more={roleWord(state.role, shown) ?? ''} />
+      {reason !== undefined && shown !== 'STANDBY' && <p>{sentence(reason, detail)}</p>}
       {waiting && <p>Waiting: {sentence(waiting.reason, waiting.detail)}</p>}
       {held !== null && <p>{held}</p>}
       {copy && <p>Copy: {copyText(copy)}</p>}

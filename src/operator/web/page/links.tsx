@@ -82,6 +82,6 @@ function LinkRow({
 }
 
 function wayOf({rx, tx}: PeerLink): string {
-  if (rx === 'up') return tx === 'up' ? 'up' : 'only receives';
-  return tx === 'up' ? 'only sends' : rx;
+  if (rx === 'up') return tx === 'down' ? 'only receives' : tx;
+  return rx === 'down' && tx === 'up' ? 'only sends' : rx;
 }

@@ -128,7 +128,7 @@ export function needsLook({instances, flex, avail}: ServiceStatus): boolean {
   const states = Object.values(instances).map(({state}) => state);
   return (
     Object.values(instances).some(
-      (instance) => (cellOf(instance).ready?.tone ?? 'good') !== 'good',
+      (instance) => (cellOf(instance, instance.state).ready?.tone ?? 'good') !== 'good',
     ) ||
     (flex !== undefined && avail === 'warn') ||
     !states.some((state) => lookOf(state).tone === 'good') ||
@@ -151,7 +151,7 @@ function ServiceRow({name, service, status, open}: ServiceRowProps): JSX.Element
   const columns = Object.keys(status.nodes);
   const cells = columns.map((node) => {
     const instance = service.instances[node];
-    return instance && cellOf({...instance, state: shownState(status, node, instance.state)});
+    return instance && cellOf(instance, shownState(status, {service: name, node}, instance));
   });
   const count = service.flex && {text: countText(service.flex), tone: countTone(service)};
   return useMemo(
@@ -194,12 +194,13 @@ interface Cell {
   readonly ready: {readonly tone: string; readonly text: string} | null;
 }
 
-function cellOf({state, progress, readiness, role}: InstanceStatus): Cell {
+function cellOf({state: name, progress, readiness, role}: InstanceStatus, state: string): Cell {
   const step = progress ? `${progress.step}/${progress.steps}` : '';
-  const ready = state === 'STOPPED' && readiness ? readyNotes[readiness.word] : null;
+  const ready = name === 'STOPPED' && readiness ? readyNotes[readiness.word] : null;
   const word = roleWord(role, state);
-  if (word === null) return {state, step, ready};
-  const isUp = word === 'primary' || word === 'standby';
+  const isStandby = state.startsWith('STANDBY');
+  if (word === null && !isStandby) return {state, step, ready};
+  const isUp = isStandby || word === 'primary' || word === 'standby';
   const lag = lagText(role)?.replace(/(\d) /g, '$1\u00a0');
   const text = [word, isUp && ready?.text, lag].filter(Boolean).join(', ');
   return {state, step, ready: {text, tone: isUp ? (ready?.tone ?? 'good') : 'warn'}};

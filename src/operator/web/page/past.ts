@@ -1,7 +1,7 @@
 /** What the journals and the status say about the past. */
 
 import {availabilityOf, periodMs, type Availability} from '../../status/history/availability.ts';
-import {incidentsOf, type Incident} from '../../status/history/incidents.ts';
+import {incidentsOf, outageStretches, type Incident} from '../../status/history/incidents.ts';
 import {isGone} from '../../status/history/signs.ts';
 import {stretchesOf, type Present, type Stretch} from '../../status/history/stretches.ts';
 import type {Told} from './journals.ts';
@@ -18,7 +18,9 @@ export function pastOf(told: Told, status: Status): Past {
   const all = incidentsOf(told.records, present);
   const stretches = stretchesOf(told.records, present);
   const incidents = all.filter(({atMs, isOver}) => !isOver || atMs > present.atMs - periodMs);
-  return {...told, incidents, stretches, availability: availabilityOf(all, stretches, present)};
+  const availability = availabilityOf(all, stretches, present);
+  const outages = outageStretches(all, present.atMs);
+  return {...told, incidents, stretches: [...stretches, ...outages], availability};
 }
 
 function presentOf({at, nodes, services}: Status): Present {

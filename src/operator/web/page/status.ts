@@ -1,5 +1,6 @@
 /** The parts of `/v1/status`. docs/reference/json.md describes the keys. */
 
+import {stateWords} from '../../status/instances.ts';
 import type {StatusJson} from '../../status/json.ts';
 
 export type Status = StatusJson;
@@ -7,14 +8,17 @@ export type NodeStatus = Status['nodes'][string];
 export type LinkStatus = Status['links'][number];
 export type PeerLink = LinkStatus['peers'][number];
 export type ServiceStatus = Status['services'][string];
-/** Its `state` may be that of `shownState`. */
-export type InstanceStatus = Omit<ServiceStatus['instances'][string], 'state'> & {state: string};
+export type InstanceStatus = ServiceStatus['instances'][string];
 export type Problem = Status['problems'][number];
 export type CopyStatus = Status['copies'][number];
 
-/** A node that is proved to be off reports nothing, and yet the state of its services is known. */
-export function shownState({nodes}: Status, node: string, state = 'UNKNOWN'): string {
-  return nodes[node]?.state === 'dead' ? 'off' : state;
+export function shownState(
+  {nodes, orders}: Status,
+  {service, node}: {readonly service: string; readonly node: string},
+  instance: InstanceStatus,
+): string {
+  const own = orders.filter((one) => one.service === service);
+  return stateWords(instance, {node, isOff: nodes[node]?.state === 'dead', orders: own});
 }
 
 export function runsOn({instances}: ServiceStatus, node: string): boolean {

@@ -87,7 +87,7 @@ function Lanes({stretches, recent, fromMs, toMs, nodes}: LanesProps): JSX.Elemen
           <span class="name">{service}</span>
           <div class="track">
             {inDrawingOrder(own).map((one) => (
-              <Bar key={`${one.node} ${one.fromMs}`} {...{one, place, nodes}} />
+              <Bar key={`${one.node} ${one.activity} ${one.fromMs}`} {...{one, place, nodes}} />
             ))}
             {recent
               .filter((moment) => moment.tone === 'bad')
@@ -115,7 +115,7 @@ function Legend({nodes}: Pick<LanesProps, 'nodes'>): JSX.Element {
   const entries = [
     ...nodes.map((node, index) => [`node${index % colourCount}`, `on ${node}`]),
     ['changes', 'starts or stops'],
-    ['failed', 'failed'],
+    ['down', 'down or failed'],
     ['unknown', 'not known'],
   ];
   return (
@@ -134,6 +134,7 @@ const verbs = {
   changes: 'starts or stops on',
   failed: 'failed on',
   unknown: 'may run on',
+  down: 'went down on',
 } as const;
 
 interface BarProps {
@@ -143,7 +144,7 @@ interface BarProps {
 }
 
 function Bar({one, place, nodes}: BarProps): JSX.Element {
-  const {service, node, activity, state, fromMs, toMs} = one;
+  const {service, node, activity, fromMs, toMs} = one;
   const at = `from ${clock(fromMs)} to ${clock(toMs)}`;
   const left = place(fromMs);
   const width = `calc(${place(toMs)} - ${left})`;
@@ -151,9 +152,10 @@ function Bar({one, place, nodes}: BarProps): JSX.Element {
     <span
       class={`bar ${activity} node${nodes.indexOf(node) % colourCount}`}
       style={{left, width}}
-      title={`${service} ${verbs[activity]} ${node} (${state}) ${at}, ${formatAge(toMs - fromMs)}`}
+      title={`${service} ${verbs[activity]} ${node}, ${at}, ${formatAge(toMs - fromMs)}`}
     >
       {activity === 'runs' && <span>{node}</span>}
+      {activity === 'down' && <span>down</span>}
     </span>
   );
 }
