@@ -85,7 +85,7 @@ function fileOf({module, name}: Station): string {
   return files[0]!.path;
 }
 
-/** Rows `| [module/file](../src/module/file) `function` | what it does |` below a heading. */
+/** Rows `| [module/file](../../src/module/file) `function` | what it does |` below a heading. */
 function stationsBelow(heading: string): readonly Station[] {
   const [, section = ''] = text.split(`\n## ${heading}\n`);
   const [body = ''] = section.split('\n## ');
@@ -139,7 +139,7 @@ describe('docs/internals/architecture.md', () => {
     expect(stations.length).toBeGreaterThan(5);
     const rows = stations.map((station) => {
       const file = fileOf(station);
-      const link = `[${file.slice('src/'.length)}](../${file})`;
+      const link = `[${file.slice('src/'.length)}](../../${file})`;
       return `| ${link} \`${station.name}\` | ${station.does} |\n`;
     });
     const [, section = ''] = text.split(`\n## ${heading}\n`);
