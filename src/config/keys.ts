@@ -109,8 +109,8 @@ export const diskKeys = {
  */
 export const retryKeys = {
   start_retries: key.integer(
-    'Immediate [retries](reference/states.md#retries-after-a-failed-start) of a failed start, before ' +
-      'other nodes try. Like `max_restart` of Proxmox, and `migration-threshold` - 1 of ' +
+    'Immediate [retries](reference/states.md#retries-after-a-failed-start) of a failed start, ' +
+      'before other nodes try. Like `max_restart` of Proxmox, and `migration-threshold` - 1 of ' +
       'Pacemaker.',
     {range: [0, 100], default: retryDefaults.startRetries},
   ),

@@ -34,7 +34,8 @@ export const alertKeys = {
   proxy: key.word('The proxy for the webhook: `http://HOST:3128`, or `https://USER@HOST`.'),
   proxy_password_file: key.path('The password of that user, mode 0600.'),
   command: key.command(
-    'A program. It gets [the variables](reference/alerts.md#programs) that alert agents of Pacemaker get.',
+    'A program. It gets [the variables](reference/alerts.md#programs) that alert agents of ' +
+      'Pacemaker get.',
     {pathOnly: true},
   ),
   recipient: key.text('`CRM_alert_recipient` for the program.'),
