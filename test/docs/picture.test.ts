@@ -1,5 +1,5 @@
 /**
- * The picture of the README: what the real `ha` prints while a simulated cluster loses a node.
+ * The picture of the tutorial: what the real `ha` prints while a simulated cluster loses a node.
  * `UPDATE=1` draws it again.
  */
 
@@ -54,6 +54,7 @@ test('the picture of a takeover shows what ha prints', async () => {
   expect(services).toMatch(/^.*web.*UNKNOWN.*STARTED/m);
 });
 
-test('the README shows the picture', () => {
-  expect(page('README.md').text).toContain('](docs/pictures/takeover.svg)');
+test('the tutorial shows the picture, and the README that of the web page', () => {
+  expect(page('docs/install.md').text).toContain('](pictures/takeover.svg)');
+  expect(page('README.md').text).toContain('](docs/pictures/incident.png)');
 });
