@@ -101,6 +101,19 @@ describe('the launcher', () => {
     expect(said.pid).toBe(said.spawned);
   });
 
+  test('gives a daemon with many services a larger young heap', async () => {
+    const conf = mkdtempSync(join(tmpdir(), 'ha-launcher-conf-'));
+    const youngMb = async (): Promise<number> => {
+      const {flags} = await launch(['daemon', '--conf', conf]);
+      return Number(/--max-semi-space-size=(\d+)/.exec(flags.join(' '))?.[1]);
+    };
+    const few = await youngMb();
+    for (let count = 0; count < 300; count += 1) writeFileSync(join(conf, `${count}.conf`), '');
+    const many = await youngMb();
+    rmSync(conf, {recursive: true});
+    expect(many).toBeGreaterThan(few);
+  });
+
   test.each(['service', 'hb', 'p26.opensvc.com'])(
     'tells the client that it was called as %s',
     async (name) => {
