@@ -280,18 +280,26 @@ export function wakeRelated(engine: Engine, name: ServiceName): void {
     if (rival !== undefined) markDirty(engine, rival);
   }
   const forbids = engine.byName.get(name)?.config.placement.hardAntiAffinity ?? [];
-  for (const service of engine.services) {
-    const {placement} = service.config;
-    const awaitsRoom = service.state === 'START_READY' && forbids.includes(service.config.name);
-    if (awaitsRoom) markDirty(engine, service);
-    if (placement === plainPlacement || !['STOPPED', 'STARTED'].includes(service.state)) continue;
+  for (const service of forbids.flatMap((other) => engine.byName.get(other as ServiceName) ?? [])) {
+    if (service.state === 'START_READY') markDirty(engine, service);
+  }
+  for (const {name: other, placement} of withRelations(services)) {
+    const service = engine.byName.get(other);
+    if (service === undefined || !['STOPPED', 'STARTED'].includes(service.state)) continue;
     const {policy: _policy, ...relations} = placement;
     const names = Object.values(relations).flat();
     const isNamed = names.some((text) => text === name || text.startsWith(`${name}@`));
-    if (isNamed || forbids.includes(service.config.name)) {
-      markDirty(engine, service);
-    }
+    if (isNamed || forbids.includes(other)) markDirty(engine, service);
   }
+}
+
+const related = new WeakMap<readonly ServiceConfig[], readonly ServiceConfig[]>();
+
+/** Kept, or each change of a state would pass over all services. */
+function withRelations(services: readonly ServiceConfig[]): readonly ServiceConfig[] {
+  const found = related.get(services) ?? services.filter((one) => one.placement !== plainPlacement);
+  related.set(services, found);
+  return found;
 }
 
 /** The placement policy and the resulting order of the nodes, as text. */

@@ -43,8 +43,8 @@ const fullFramesMax = 16;
 
 /** This many changes are sent without a delay. Further changes are collected first. */
 const newsAtOnceMax = 16;
-/** The time for which changes are collected, ms. */
-const newsGapMs = 5;
+/** The time for which changes are collected, ms. A frame costs more with each service. */
+const newsGapMs = ({services}: Engine): number => Math.max(5, services.length / 25);
 
 /**
  * Sends what must be sent now: a heartbeat, an additional copy, or changes. Returns true if
@@ -80,8 +80,9 @@ export function createNews(nowMs: number): NewsRuntime {
 }
 
 /** When the collected changes are sent. Infinity if there are none. */
-export function newsDueMs({announce, news}: Engine): number {
-  return announce ? news.creditMs + (1 - news.credit) * newsGapMs : Infinity;
+export function newsDueMs(engine: Engine): number {
+  const {announce, news} = engine;
+  return announce ? news.creditMs + (1 - news.credit) * newsGapMs(engine) : Infinity;
 }
 
 /**
@@ -92,7 +93,8 @@ export function newsDueMs({announce, news}: Engine): number {
 function takeNews(engine: Engine): boolean {
   const {news, nowMs} = engine;
   if (!engine.announce || nowMs < newsDueMs(engine)) return false;
-  news.credit = Math.min(newsAtOnceMax, news.credit + (nowMs - news.creditMs) / newsGapMs) - 1;
+  const earned = (nowMs - news.creditMs) / newsGapMs(engine);
+  news.credit = Math.min(newsAtOnceMax, news.credit + earned) - 1;
   news.creditMs = nowMs;
   engine.announce = false;
   return true;
