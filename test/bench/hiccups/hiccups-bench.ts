@@ -1,7 +1,7 @@
 /**
  * understudy, its peers and a lone machine in one run: what a crash, a planned switch and ordinary
  * events cost their clients, and what they cost when idle. All of it mostly waits, so the products
- * run side by side. Only the idle cost and the planned switches come before the rest.
+ * run side by side. What is timed comes first, because the events keep the processors busy.
  */
 
 import {mkdirSync, rmSync} from 'node:fs';
@@ -42,7 +42,8 @@ const entrants: Readonly<Record<string, Entrant>> = {
   patroni: {product: patroni, plug: database},
 };
 
-const eventsPerLane = 6;
+/** Each lane is a site of its own. Two cores carry about ten. */
+const eventsPerLane = 13;
 /** Between the starts of two lanes: building a site keeps a processor busy. */
 const staggerMs = 3_000;
 
@@ -108,7 +109,7 @@ async function timeRow(lane: Lane, what: string, trial: typeof crash, runs: numb
   return row({what, at: lane.name, value: p50, worst: max, unit: 'ms', runs: count});
 }
 
-/** What would be disturbed by other work: the idle cost, then the planned switches. */
+/** What would be disturbed by other work: the idle cost, the planned switches, the crashes. */
 async function quietRows(lanes: readonly Lane[], {runs, idleMs}: Choice): Promise<Row[]> {
   await Promise.all(lanes.map((lane) => lane.run('ready', (site) => site.moveHome())));
   const idle = await Promise.all(
@@ -122,7 +123,9 @@ async function quietRows(lanes: readonly Lane[], {runs, idleMs}: Choice): Promis
     const rows = group.map((lane) => timeRow(lane, compared.planned, plannedSwitch, runs));
     switches.push(...(await Promise.all(rows)));
   }
-  return [...switches, ...idle.flatMap((rows) => rows ?? [])];
+  const crashes = await Promise.all(lanes.map((one) => timeRow(one, compared.crash, crash, runs)));
+  await Promise.all(lanes.map((lane) => lane.close()));
+  return [...crashes, ...switches, ...idle.flatMap((rows) => rows ?? [])];
 }
 
 function chosen(option: string, wanted: readonly string[] | null, known: string[]): Set<string> {
@@ -149,12 +152,5 @@ export async function hiccupsBench(choice: Choice): Promise<readonly Row[]> {
     const own = hiccups.filter((one) => events.has(one.name) && plays(entrant, one));
     return [entrant.product.name, await playAll(entrant, own, turn)] as const;
   });
-  const crashes = await Promise.all(
-    lanes.map(async (lane) => {
-      const found = await timeRow(lane, compared.crash, crash, choice.runs);
-      await lane.close();
-      return found;
-    }),
-  );
-  return [...crashes, ...quiet, ...eventRows(new Map(await Promise.all(played)))];
+  return [...quiet, ...eventRows(new Map(await Promise.all(played)))];
 }
