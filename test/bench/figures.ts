@@ -7,7 +7,7 @@ import {readFileSync, renameSync, writeFileSync} from 'node:fs';
 import {arch, cpus, release, totalmem} from 'node:os';
 import {join} from 'node:path';
 import {projectRoot} from '../tidy/files.ts';
-import type {Row} from './measure.ts';
+import {row, type Row} from './measure.ts';
 
 export interface Figure {
   readonly what: string;
@@ -34,6 +34,8 @@ export interface Part {
 export type Figures = Readonly<Record<string, Part>>;
 
 const file = join(projectRoot, 'docs/figures.json');
+
+const today = (): string => new Date().toISOString().slice(0, 10);
 
 export const isPublishing = (): boolean => process.env['PUBLISH'] === '1';
 
@@ -68,9 +70,22 @@ export function publish(name: string, method: string, rows: readonly Row[], path
     return [{what, at, value: stored(value), ...more, unit, runs}];
   });
   if (figures.length === 0) return;
-  const date = new Date().toISOString().slice(0, 10);
+  const date = today();
   const all: Figures = {...readFigures(path), [name]: {method, machine: machine(), date, figures}};
   const draft = `${path}.${process.pid}.tmp`;
   writeFileSync(draft, `${JSON.stringify(all, null, 2)}\n`);
   renameSync(draft, path);
+}
+
+/** The rows of a part with those of a repeated trial in their place. All must be of one day. */
+export function withRepeated(name: string, rows: readonly Row[], path = file): readonly Row[] {
+  const part = readFigures(path)[name];
+  if (part?.date !== today() || part.machine !== machine()) {
+    throw new Error(`expected a whole run of ${name} today on this machine, found none`);
+  }
+  return part.figures.map(({value, worst, ...rest}) => {
+    const again = rows.find(({what, at}) => what === rest.what && at === rest.at);
+    const more = worst !== undefined && {worst: worst ?? Infinity};
+    return again ?? row({...rest, value: value ?? Infinity, ...more});
+  });
 }

@@ -28,7 +28,7 @@ import {clusterBench, manyBench} from './cluster-bench.ts';
 import {codecBench} from './codec-bench.ts';
 import {daemonBench} from './daemon-bench.ts';
 import {engineBench} from './engine-bench.ts';
-import {isPublishing, machine, publish} from './figures.ts';
+import {isPublishing, machine, publish, withRepeated} from './figures.ts';
 import {growthBench} from './growth/growth-bench.ts';
 import {guardBench} from './guard-bench.ts';
 import {hastBench} from './hast-bench.ts';
@@ -139,9 +139,8 @@ async function main(): Promise<number> {
     const found = await benches[name]!();
     isMissed ||= long.has(name) && found.some(({met}) => met === false);
     rows.push(...found);
-    const isWhole = events === null && products === null;
-    const method = isPublishing() && isWhole ? await methodOf(name, idleMs) : null;
-    if (method !== null) publish(name, method, found);
+    const method = isPublishing() && products === null ? await methodOf(name, idleMs) : null;
+    if (method !== null) publish(name, method, events === null ? found : withRepeated(name, found));
   }
   console.log(table(rows));
   if (values.json !== undefined) {

@@ -4,7 +4,7 @@ import {mkdtempSync, rmSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {describe, expect, onTestFinished, test} from 'vitest';
-import {publish, readFigures} from '../bench/figures.ts';
+import {publish, readFigures, withRepeated} from '../bench/figures.ts';
 import {row} from '../bench/measure.ts';
 import {advertMs} from '../bench/products/keepalived.ts';
 import {tokenMs} from '../bench/products/pacemaker.ts';
@@ -122,6 +122,14 @@ describe('the file', () => {
     const clients = {method: 'So.', machine, date, figures: [{...waits, value: null}]};
     expect(now).toEqual({...figures, clients});
     expect(madeParts(now).find(({name}) => name === 'clients')?.text).toContain('over 2,000 ms');
+  });
+
+  test('takes a repeated trial only beside a whole run of the same day', () => {
+    const path = copy();
+    const trial = (what: string, value: number) => row({what, value, unit: 'ms', runs: 1});
+    expect(() => withRepeated('new', [trial('b', 3)], path)).toThrow('whole run');
+    publish('new', 'So.', [trial('a', 1), trial('b', 2)], path);
+    expect(withRepeated('new', [trial('b', 3)], path)).toMatchObject([{value: 1}, {value: 3}]);
   });
 
   test('is not changed by a part that could not run, or that measured nothing', () => {

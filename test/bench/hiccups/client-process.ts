@@ -39,12 +39,16 @@ function keep(): () => 'well' | 'waits' | 'ended' {
   };
 }
 
-const kept = Array.from({length: keptCount}, keep);
+/** They begin after the first answer: a server that has just moved may not listen yet. */
+let kept: readonly ReturnType<typeof keep>[] = [];
 const answersMs: number[] = [];
 setInterval(() => {
   const socket = open().end('?');
   setTimeout(() => socket.destroy(), giveUpMs);
-  socket.on('data', () => answersMs.push(nowMs()));
+  socket.on('data', () => {
+    answersMs.push(nowMs());
+    if (kept.length === 0) kept = Array.from({length: keptCount}, keep);
+  });
 }, Number(everyMs));
 
 process.on('message', () => {
