@@ -17,7 +17,7 @@ export interface Figure {
   readonly worst?: number | null;
   /** Where the measurement gives up. */
   readonly limit?: number;
-  readonly counts?: Row['counts'];
+  readonly counts?: NonNullable<Row['counts']>;
   readonly unit: string;
   readonly runs: number;
 }
