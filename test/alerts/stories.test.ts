@@ -146,7 +146,7 @@ test.each([
   expect(story.messages.map(({cause}) => cause.key)).toEqual([]);
 });
 
-test('a node that stays away after its shutdown, or stays drained, is told in the end', async () => {
+test('a node that stays away or drained is told in the end', async () => {
   const story = new Story();
   await story.play(1, 'ha node1 drain');
   expect(await story.play(13, 'ha node1 shutdown')).toEqual([]);

@@ -19,6 +19,7 @@ import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {reasons} from '../../src/base/common/reasons.ts';
 import type {ReasonCode} from '../../src/base/common/reasons.ts';
 import {serviceStates} from '../../src/base/common/words.ts';
+import {stateWords} from '../../src/operator/status/instances.ts';
 import {treeStates} from '../../src/operator/status/merge.ts';
 import {remediesFor} from '../../src/operator/status/remedies.ts';
 import {sectionOf} from '../docs/pages.ts';
@@ -277,8 +278,12 @@ describe('the documents', () => {
   });
 
   test('list every state', () => {
-    const listed = firstColumn(sectionOf('docs/status.md', 'States of a service'));
-    expect(listed).toEqual([...serviceStates]);
+    const section = sectionOf('docs/status.md', 'States of a service');
+    const there = {node: 'node1', isOff: false, orders: []};
+    const shown = serviceStates.map((state) => stateWords({state}, there));
+    const more = ['STANDBY', 'off', 'STOPPED by order'];
+    expect(firstColumn(section).toSorted()).toEqual([...shown, ...more].toSorted());
+    for (const state of serviceStates) expect(section).toContain(`\`${state}\``);
   });
 
   test('list every state of the tree', () => {

@@ -104,9 +104,9 @@ describe('the first line and the problems', () => {
   });
 
   test('a long reason ends with a whole clause in the first line, and is whole below', () => {
-    const detail = `the disk is missing; ${'the script says more '.repeat(12)}and ends`;
+    const detail = `no disk; ${'the script says more '.repeat(12)}and ends`;
     const view = pair([{...missing, detail}]);
-    expect(headline(view, null).text).toMatch(/: the disk is missing(?: \(\S+\))?; 2\/2 nodes/);
+    expect(headline(view, null).text).toMatch(/: no disk(?: \(\S+\))?; 2\/2 nodes/);
     expect(abnormal(view)[0]?.sentences.join()).toContain(detail);
   });
 

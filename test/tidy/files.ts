@@ -41,7 +41,7 @@ function walk(place: string): readonly string[] {
   const full = join(projectRoot, place);
   try {
     return readdirSync(full, {withFileTypes: true})
-      .filter((entry) => !skipped.has(entry.name) && !entry.name.endsWith('.tmp'))
+      .filter((entry) => !skipped.has(entry.name) && !/\.(?:tmp|png)$/.test(entry.name))
       .sort((left, right) => (left.name < right.name ? -1 : 1))
       .flatMap((entry) => {
         const path = place === '.' ? entry.name : `${place}/${entry.name}`;

@@ -318,6 +318,7 @@ function frozenItem(service: ServiceView): readonly Item[] {
       ? partlyFrozenText(service, isDownThere)
       : 'it is not running on any reachable node, and will not start where it is frozen';
   const isStopped = isStoppedEverywhere(service);
+  const what = isStopped ? 'stopped by order' : `frozen on ${where}: ${effect}`;
   const target = everywhere ? '' : frozen.length === 1 ? ` --node ${where}` : '';
   return [
     {
@@ -326,7 +327,7 @@ function frozenItem(service: ServiceView): readonly Item[] {
       level: seen.length > 0 || service.frozen ? 'FROZEN' : 'DEGRADED',
       node: frozen[0]!.node,
       subject: service.name,
-      title: `${service.name} is ${isStopped ? 'stopped by order' : `frozen on ${where}: ${effect}`}`,
+      title: `${service.name} is ${what}`,
       ageMs: null,
       sentences:
         orders.length > 0 || freeze === null

@@ -208,7 +208,7 @@ describe('the question of DRBD whether a node is out', () => {
     const {one} = running(false);
     expect(ask(one)).toMatch(/^reply 106: node2 was heard/);
     one.runUntil(one.nowMs + 10_000);
-    expect(ask(one)).toEqual(naming(/^reply 106: /, 'node2', 'class data', 'reset or is off'));
+    expect(ask(one)).toEqual(naming(/^reply 106: /, 'node2', 'class data', 'reset'));
     one.command({verb: 'confirm-dead', node: node2});
     expect(ask(one)).toMatch(/^reply 0: .* confirmed that node2 is dead/);
   });
