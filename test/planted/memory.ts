@@ -28,8 +28,8 @@ export const memory: readonly Defect[] = [
   {
     name: 'the start comes before its record',
     file: 'engine/service/plans.ts',
-    find: '  persistChanged(engine, service);\n  runPlan(engine',
-    replace: "  engine.out.push({type: 'run-plan', plan});\n  runPlan(engine",
+    find: '  persistChanged(engine, service);\n  const optional',
+    replace: "  engine.out.push({type: 'run-plan', plan});\n  const optional",
     by: {scenario: 'clean-leave'},
     fast: true,
   },
