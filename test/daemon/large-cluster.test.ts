@@ -51,7 +51,7 @@ test('1,024 services are seen and given orders', async () => {
   expect((await ha('metrics')).stdout).toContain('ha_up 1');
   expect((await ha('completion', 'services')).stdout.trim().split('\n')).toHaveLength(servicesMax);
   expect((await ha('freeze', 'app7', '--node', 'node1')).stdout).toContain('app7 is frozen');
-  expect((await ha('status', 'app7')).stdout).toContain(', frozen');
+  expect((await ha('status', 'app7')).stdout).toContain('ha unfreeze app7');
   expect((await ha('unfreeze', 'app7', '--node', 'node1')).exit).toBe(0);
   expect((await ha('stop', 'app1023', '--node', 'node1')).stdout).toContain('is stopped');
 }, 120_000);
