@@ -280,7 +280,7 @@ export function wakeRelated(engine: Engine, name: ServiceName): void {
     if (rival !== undefined) markDirty(engine, rival);
   }
   const forbids = engine.byName.get(name)?.config.placement.hardAntiAffinity ?? [];
-  for (const service of forbids.flatMap((other) => engine.byName.get(other as ServiceName) ?? [])) {
+  for (const service of forbids.flatMap((other) => engine.byName.get(other) ?? [])) {
     if (service.state === 'START_READY') markDirty(engine, service);
   }
   for (const {name: other, placement} of withRelations(services)) {
