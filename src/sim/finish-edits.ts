@@ -3,6 +3,7 @@
 import type {NodeName} from '../base/common/ids.ts';
 import {view} from '../engine/index.ts';
 import type {DaemonView} from '../operator/control/daemon-view.ts';
+import {isStoppedEverywhere} from '../operator/status/model.ts';
 import {problemsOf} from '../operator/status/problems.ts';
 import {isAlive} from '../state/peer.ts';
 import type {Action} from './actions.ts';
@@ -47,6 +48,13 @@ export function stepsLeft(nodes: readonly SimNode[], files: Files): readonly Act
 
 function adviceOf(node: SimNode, files: Files): readonly string[] {
   const daemon = node.daemon!;
-  const problems = problemsOf(view(daemon.engine, daemon.nowMs()) as DaemonView);
-  return [...(node.refusal(files) ?? []), ...problems.flatMap((one) => one.commands)];
+  const seen = view(daemon.engine, daemon.nowMs()) as DaemonView;
+  // The command `ha start` begins by lifting the order to stop. The engine's `start` does not.
+  const lifts = new Map(
+    seen.services
+      .filter(isStoppedEverywhere)
+      .map(({name}) => [`ha start ${name}`, `ha unfreeze ${name}`]),
+  );
+  const advised = problemsOf(seen).flatMap((one) => one.commands);
+  return [...(node.refusal(files) ?? []), ...advised.map((one) => lifts.get(one) ?? one)];
 }
