@@ -7,6 +7,7 @@
 import type {Command} from '../../state/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
+import {withoutRepeatedTries} from '../../operator/status/fencing.ts';
 import {printable, printableLines} from '../../operator/status/text.ts';
 import {ask, explainFailure, askPart, viewOf} from './ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
@@ -51,6 +52,8 @@ export interface Step {
   readonly orHere?: boolean;
   /** What a start by force may lose, for `--json`. */
   readonly loss?: readonly string[];
+  /** Sentences that say what follows if the service can not be stopped. */
+  readonly ifStuck?: readonly string[];
 }
 
 interface StepEnd {
@@ -208,7 +211,9 @@ function say(invocation: Invocation, step: Step, end: StepEnd & {readonly alone:
     return;
   }
   const warning = counts(step) ? '' : 'warning: ';
-  world.stderr.write(`ha: ${warning}${step.title}: ${text}\n`);
+  world.stderr.write(`ha: ${warning}${step.title}: ${withoutRepeatedTries(text)}\n`);
+  const follows = text.includes(' could not be stopped here') ? (step.ifStuck ?? []) : [];
+  for (const sentence of follows) world.stderr.write(`   ${sentence}\n`);
   for (const hint of end.hints ?? []) world.stderr.write(`   -> ${hint}\n`);
 }
 

@@ -6,6 +6,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import type {Selection} from '../../base/common/selection.ts';
 import {isFailed, isFrozenInstance, isPresent, runningNodes} from '../../operator/status/model.ts';
 import {copyOn, newestNode} from '../../operator/status/copy-states.ts';
+import {fencingSentences} from '../../operator/status/fencing.ts';
 import {askView, nodeFlag} from '../ask-daemon/ask.ts';
 import {confirm} from '../ask-daemon/confirm.ts';
 import {changesSite, confirmLoss, copyLoss, type Consent} from '../ask-daemon/confirm-loss.ts';
@@ -267,6 +268,7 @@ export async function switchOver(invocation: Invocation): Promise<number> {
       },
       title: `switch ${service.name} from ${node}${toNode === null ? '' : ` to ${toNode}`}`,
       duty: 'needed',
+      ifStuck: fencingSentences(view, service, node),
     },
   ]);
 }

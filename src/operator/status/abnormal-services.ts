@@ -8,6 +8,7 @@ import type {Cause} from '../../base/common/words.ts';
 import {countItems, standbyItems} from './abnormal-instances.ts';
 import {failbackItems} from './failback.ts';
 import {isInTheWay, whatFollows} from './failed-start.ts';
+import {fencingSentences} from './fencing.ts';
 import {freezeSentence, orderSentence} from './freeze.ts';
 import {suspensionText, unguardedInstance} from './guard.ts';
 import type {Item} from './item.ts';
@@ -69,6 +70,8 @@ function failedItems(view: DaemonView, service: ServiceView): readonly Item[] {
     const known = failed.find(({local}) => local !== null)?.local ?? null;
     const passes = isInTheWay(known);
     const follows = whatFollows(view, name, known);
+    const fencing = isStop ? failed.flatMap(({node}) => fencingSentences(view, service, node)) : [];
+    const until = fencing.length === 0 ? 'this is resolved' : `it has stopped or ${where} is off`;
     const [blocks, arrive] =
       service.flex === undefined
         ? ['no other node starts it', 'fail over to']
@@ -87,7 +90,7 @@ function failedItems(view: DaemonView, service: ServiceView): readonly Item[] {
           ...follows,
           ...(runs ? [] : [whereaboutsText(view, service) ?? []].flat().map((text) => `${text}.`)),
           ...(isStop
-            ? [`${name} may still run there, so ${blocks} until this is resolved.`]
+            ? [`${name} may still run there, so ${blocks} until ${until}.`, ...fencing]
             : runs && follows.length === 0
               ? [`${name} can not ${arrive} ${where} until the failure is cleared or expires.`]
               : []),

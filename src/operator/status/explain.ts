@@ -16,6 +16,7 @@ import {readinessTexts} from './checks.ts';
 import {conditionOf} from './condition.ts';
 import {copyText} from './copy-states.ts';
 import {failbackItems} from './failback.ts';
+import {fencingSentences} from './fencing.ts';
 import {freezeSentence, orderSentence} from './freeze.ts';
 import {holdSentences} from './guard.ts';
 import {blank, dim, faded, pageWidth, paragraph, strong, type Line, type Piece} from './lines.ts';
@@ -266,6 +267,9 @@ function waitingLines(
   if (local.waiting === null) return [];
   const peer = peerOf(local, local.waiting, view);
   const about = peer === null || peer === instance.node ? '' : ` (${peer})`;
+  const fencing = service.instances
+    .filter(({state}) => state === 'STOP_FAILED' && local.waiting?.reason === 'peer-stop-failed')
+    .flatMap(({node}) => fencingSentences(view, service, node));
   const next =
     local.waitMs === null
       ? 'The wait has no time limit; an operator may have to act.'
@@ -275,7 +279,8 @@ function waitingLines(
   return [
     ...field('waits', [`${local.waiting.reason}${about}: ${reasons[local.waiting.reason]}`]),
     ...field('', local.waiting.detail === '' ? [] : causeSentence(local.waiting)),
-    ...field('', resting && local.waitMs === null ? [] : [next]),
+    ...field('', fencing),
+    ...field('', (resting || fencing.length > 0) && local.waitMs === null ? [] : [next]),
   ];
 }
 

@@ -10,6 +10,7 @@ import type {ServiceView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {reasons} from '../../base/common/reasons.ts';
 import {overdueText} from './abnormal-nodes.ts';
+import {withoutRepeatedTries} from './fencing.ts';
 import {countText} from './instances.ts';
 import {worstLevel, type Level} from '../../base/common/levels.ts';
 import {
@@ -174,7 +175,7 @@ function downReason(view: DaemonView, service: ServiceView): string {
 function criticalAlarm(view: DaemonView, problems: readonly Problem[]): string {
   const twice = problems.find(({code}) => code === 'STOP_FAILED');
   const {alarm, title} = problems[0]!;
-  const first = alarm === undefined ? title : `${alarm.code}: ${alarm.text}`;
+  const first = alarm === undefined ? title : `${alarm.code}: ${withoutRepeatedTries(alarm.text)}`;
   return `${twice?.title ?? first}; ${presence(view)}`;
 }
 

@@ -9,6 +9,8 @@ import type {AlarmView} from '../../state/view.ts';
 import {nodeItems} from './abnormal-nodes.ts';
 import {readinessItems} from './abnormal-readiness.ts';
 import {serviceItems} from './abnormal-services.ts';
+import {withoutRepeatedTries} from './fencing.ts';
+import {nodeSentences} from './freeze.ts';
 import {bySeverity, type Graded, type Item} from './item.ts';
 import {worstLevel, type Level} from '../../base/common/levels.ts';
 import {isChosen} from './whereabouts.ts';
@@ -43,7 +45,7 @@ function findProblems(view: DaemonView): Problem[] {
   ];
   const alarms: Problem[] = [];
   for (const alarm of view.alarms.filter((one) => !isChosen(view, one) && !isOutdated(view, one))) {
-    const problem = {...ofAlarm(alarm, view.node), alarm};
+    const problem = {...ofAlarm(alarm, view.node), ...afterConfirmation(view, alarm), alarm};
     const at = found.findIndex((other) => saysMore(other, alarm));
     if (at < 0) alarms.push(problem);
     else found[at] = {alarm, ...found[at]!, level: worstLevel([found[at]!.level, problem.level])};
@@ -56,6 +58,18 @@ function isOutdated({nodes}: DaemonView, {code}: AlarmView): boolean {
   return code === 'PEER_SILENT' && nodes.every(({state}) => state !== 'silent');
 }
 
+/** A node that an operator has confirmed dead needs no fencing, but its device needs repair. */
+function afterConfirmation(
+  view: DaemonView,
+  {code, node}: AlarmView,
+): Pick<Item, 'sentences' | 'commands'> | null {
+  const dead = view.nodes.find(({name, state}) => name === node && state === 'dead');
+  if (code !== 'FENCE_FAILED' || dead === undefined) return null;
+  if (nodeSentences(view, 'confirm-dead', dead.name).length === 0) return null;
+  const sentence = `${dead.name} is confirmed dead and needs no fencing. Repair its fence device.`;
+  return {sentences: [sentence], commands: ['ha check']};
+}
+
 /** True if the problem describes the same as the alarm, in more detail. */
 function saysMore({code, variant, service, node}: Problem, alarm: AlarmView): boolean {
   const [other, only = variant] = meaningOf(alarm.code).toldBy ?? [alarm.code];
@@ -66,7 +80,7 @@ function saysMore({code, variant, service, node}: Problem, alarm: AlarmView): bo
 
 export function alarmItem({code, severity, text, ageMs, remedies, service}: AlarmView): Graded {
   const {level = severity === 'critical' ? 'ALARM' : 'DEGRADED'} = meaningOf(code);
-  const said = {title: `${code}: ${text}`, sentences: [], commands: remedies};
+  const said = {title: `${code}: ${withoutRepeatedTries(text)}`, sentences: [], commands: remedies};
   return {code, severity, level, subject: service ?? '', ageMs, ...said};
 }
 

@@ -86,7 +86,18 @@ const reasonWidthMax = 200;
 export function firstClauses(text: string): string {
   if (text.length <= reasonWidthMax) return text;
   const head = text.slice(0, reasonWidthMax + 2);
-  return (/^.+(?=[.;] )/s.exec(head) ?? /^.+(?=[:,] )/s.exec(head))?.[0] ?? '';
+  const clauses = (/^.+(?=[.;] )/s.exec(head) ?? /^.+(?=[:,] )/s.exec(head))?.[0] ?? '';
+  return beforeOpenBracket(clauses);
+}
+
+/** A remark in brackets is shown whole or not at all. */
+function beforeOpenBracket(text: string): string {
+  const open: number[] = [];
+  for (const {0: bracket, index} of text.matchAll(/[()]/g)) {
+    if (bracket === '(') open.push(index);
+    else open.pop();
+  }
+  return text.slice(0, open[0]).trimEnd();
 }
 
 /** For example `db can not move to node2: its copy is 1.1 GB behind (app#1)`. */

@@ -40,7 +40,12 @@ const remedies: Partial<Readonly<Record<ReasonCode, Remedy>>> = {
   'lease-unguarded': confirmDead,
   'disk-unreadable': (context) => ['ha hb', ...confirmDead(context)],
   'peer-unheard': confirmDead,
-  'fence-failed': ({peer}) => ['ha check', ...(peer === null ? [] : [`ha fence ${peer} --yes`])],
+  'fence-failed': ({peer}) => [
+    'ha check',
+    ...(peer === null
+      ? []
+      : [`ha fence ${peer} --yes`, `ha confirm-dead ${peer} --i-have-checked`]),
+  ],
   'fenced-recently': ({peer}) => (peer === null ? [] : [`ha fence ${peer} --yes`]),
   'fence-lied': checkConfig,
   'fence-unsure': checkConfig,
