@@ -83,9 +83,14 @@ describe.skipIf(!hasNspawn)('the guard of the shipped unit', {timeout: 2 * deadl
   test('leaves the HTTP port open after --keep, and the next start replaces it', async () => {
     const ask = 'curl --noproxy "*" -s -m 9 -w "%{http_code}" 127.0.0.1:7780/service/web || true';
     const healthy = async (): Promise<void> => expect(await inside(ask)).toBe('STARTED\n200');
-    const gates = 'pgrep -f "[w]eb-main.*/run/ha"';
-    const replaced = async (): Promise<void> =>
-      expect(await inside(gates)).toBe(await inside(`${gates} -P ${await mainPid()}`));
+    const ports = 'pgrep -f "[f]ront-main"';
+    const other = await inside('systemctl show --property=MainPID --value other');
+    // No port is left that has outlived its daemon.
+    const replaced = async (): Promise<void> => {
+      const own = await inside(`${ports} -P ${await mainPid()}`);
+      const expected = [own, await inside(`${ports} -P ${other}`)];
+      expect(new Set((await inside(ports)).split('\n'))).toEqual(new Set(expected));
+    };
     await eventually(replaced, deadlineMs);
     await eventually(healthy, deadlineMs);
     await inside(`${program} daemon stop --keep --yes`);
