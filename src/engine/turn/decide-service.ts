@@ -66,7 +66,10 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
   tendRole(engine, service);
   if (tendRecord(engine, service) && service.plan === null) lookAgain(engine, service);
   tendBid(engine, service);
-  if (tendSuspension(engine, service, reading)) return settleOrders(engine, service);
+  if (tendSuspension(engine, service, reading)) {
+    tendFailback(engine, service);
+    return settleOrders(engine, service);
+  }
   tendRestoring(engine, service);
   if (resolveConflict(engine, service, reading)) return tendFailback(engine, service);
 
