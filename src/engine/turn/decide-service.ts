@@ -66,10 +66,7 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
   tendRole(engine, service);
   if (tendRecord(engine, service) && service.plan === null) lookAgain(engine, service);
   tendBid(engine, service);
-  if (tendSuspension(engine, service, reading)) {
-    tendFailback(engine, service);
-    return settleOrders(engine, service);
-  }
+  if (tendSuspension(engine, service, reading)) return lookAtSuspended(engine, service);
   tendRestoring(engine, service);
   if (resolveConflict(engine, service, reading)) return tendFailback(engine, service);
 
@@ -122,6 +119,12 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
   awaitChildren(engine, service, {leaseLost, reading});
   tendFailback(engine, service);
   if (service.state !== 'UNKNOWN') probeDue(engine, service);
+  settleOrders(engine, service);
+}
+
+function lookAtSuspended(engine: Engine, service: ServiceRuntime): void {
+  // This ends the timer of a failback, which would wake the engine again and again.
+  tendFailback(engine, service);
   settleOrders(engine, service);
 }
 
