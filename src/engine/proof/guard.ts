@@ -338,7 +338,9 @@ function onNews(engine: Engine, report: GuardReport & {readonly kind: 'news'}): 
   }
   const atMs = date === undefined ? engine.nowMs - ageMs : Date.parse(date) - engine.wallOffsetMs;
   const isNow = date === undefined && ageMs === 0;
-  const when = isNow ? '' : ` (at ${date ?? dateOf(engine, atMs)}, while no daemon answered)`;
+  // A reset is told after the boot, whether a daemon ran or not.
+  const alone = kind === 'reset' ? '' : ', while no daemon answered';
+  const when = isNow ? '' : ` (at ${date ?? dateOf(engine, atMs)}${alone})`;
   const {reason, detail} = causeOf(news);
   const why = cause(reason, `${detail}${when}`);
   guard.last = {news, atMs};

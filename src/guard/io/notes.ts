@@ -16,13 +16,20 @@ export function dropNotes(state: string): void {
   rm(join(state, notesName), {force: true}).catch(() => undefined);
 }
 
-/** Returns null if there is no file. A line that a reset has torn is left out. */
+/**
+ * Returns null if there is no file. A line that a reset has torn is left out. So is a second
+ * note of the same reset: the guard and the daemon, which stands in for it, may both leave one.
+ */
 export async function readNotes(state: string): Promise<readonly GuardNote[] | null> {
   const notes: GuardNote[] = [];
+  const lastKinds = new Map<string, string>();
   const take = ({date, news}: {readonly date?: unknown; readonly news?: GuardNews}): void => {
     if (typeof date !== 'string' || Number.isNaN(Date.parse(date))) return;
     if (typeof news?.service !== 'string' || !Array.isArray(news.remains)) return;
-    if (newsKinds.includes(news.kind)) notes.push({news, date});
+    const isRepeat = news.kind === 'reset' && lastKinds.get(news.service) === 'reset';
+    if (isRepeat || !newsKinds.includes(news.kind)) return;
+    lastKinds.set(news.service, news.kind);
+    notes.push({news, date});
   };
   const file = await open(join(state, notesName), 'r').catch(() => null);
   if (file === null) return null;

@@ -196,4 +196,14 @@ describe('the guard process', () => {
     writeFileSync(join(folder, 'guard-notes'), `{"date":1}\n\0\0\n${line}\n${line.slice(0, 30)}`);
     expect((await daemon()).news()).toEqual(['reset']);
   });
+
+  it('tells once of a reset that it has noted at the same time as the daemon', async () => {
+    const {daemon, folder} = site();
+    const lines = [web, 'db', web].map((service, ms) => {
+      const news = {service, kind: 'reset', remains: ['app#1'], lateMs: ms};
+      return `${JSON.stringify({date: new Date(ms).toISOString(), news})}\n`;
+    });
+    writeFileSync(join(folder, 'guard-notes'), lines.join(''));
+    expect((await daemon()).news()).toEqual(['reset', 'reset']);
+  });
 });
