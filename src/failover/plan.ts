@@ -144,12 +144,11 @@ function chosenOf(
   const left = kind === 'start' || force ? listed : listed.filter(({standby}) => !standby);
   if (left.length > 0 || selection === null) return ok(left);
   const names = listed.map(({rid}) => rid).join(' ');
-  return err(
-    fault('HA_PLAN_SELECTION', {
-      message: `standby resources run on every node, so a normal stop skips them: ${names}`,
-      hint: 'To stop them anyway, add --force.',
-    }),
-  );
+  return err({
+    code: 'HA_PLAN_SELECTION',
+    message: `standby resources run on every node, so a normal stop skips them: ${names}`,
+    hint: 'To stop them anyway, add --force.',
+  });
 }
 
 /**
@@ -266,22 +265,25 @@ function faultOf(
 ): HaError | null {
   const where = `${service.place.file}:${service.place.line}: service ${service.name}`;
   if (enabled.length === 0 && kind === 'start') {
-    return fault('HA_PLAN_EMPTY', {
+    return {
+      code: 'HA_PLAN_EMPTY',
       message: `${where} has no enabled resource to start`,
       hint: 'add a script or an [app#1] section, or remove "disable" from a resource',
-    });
+    };
   }
   if (enabled.filter((one) => one.older === undefined).length > planStepsMax) {
-    return fault('HA_PLAN_STEPS', {
+    return {
+      code: 'HA_PLAN_STEPS',
       message: `${where} has ${enabled.length} resources, but at most ${planStepsMax} are allowed`,
       hint: 'split it into several services',
-    });
+    };
   }
   if (new Set(enabled.map((resource) => resource.rid)).size !== enabled.length) {
-    return fault('HA_PLAN_DUPLICATE', {
+    return {
+      code: 'HA_PLAN_DUPLICATE',
       message: `${where} has two resources with the same id`,
       hint: 'rename one of the sections',
-    });
+    };
   }
   return deadlineFault(enabled);
 }
@@ -293,27 +295,12 @@ function deadlineFault(enabled: readonly ResourceConfig[]): HaError | null {
       if (Number.isFinite(valueMs) && valueMs >= 1 && valueMs <= deadlineMsMax) continue;
       const where = `${resource.place.file}:${resource.place.line}: [${resource.rid}]`;
       const what = `${key.slice(0, -2)} time-out`;
-      return fault('HA_PLAN_DEADLINE', {
+      return {
+        code: 'HA_PLAN_DEADLINE',
         message: `${where}: the ${what} is ${valueMs} ms, but must be between 1ms and 24h`,
         hint: 'write a duration such as "30s"',
-      });
+      };
     }
   }
   return null;
 }
-
-function fault(code: PlanErrorCode, text: {readonly message: string; hint: string}): HaError {
-  return {code, ...text};
-}
-
-// Why an action can not be planned for a service. docs/reference/errors.md lists these codes.
-
-const planErrors = {
-  HA_PLAN_EMPTY: 'the service has no enabled resource, so there is nothing to start',
-  HA_PLAN_STEPS: 'the service has too many enabled resources',
-  HA_PLAN_DEADLINE: "a resource's timeout is not between 1 ms and 24 h",
-  HA_PLAN_SELECTION: "the options select none of the service's resources",
-  HA_PLAN_DUPLICATE: 'two resources of the service have the same id',
-} as const;
-
-type PlanErrorCode = keyof typeof planErrors;

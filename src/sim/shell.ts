@@ -189,7 +189,10 @@ export class SimShell {
         else this.#refuse(effect.plan);
         return;
       case 'reply': {
-        const error = {code: 'HA_STORAGE_IO', message: 'can not write to the state directory'};
+        const error = {
+          code: 'HA_STORAGE_IO',
+          message: 'can not write to the state directory',
+        } as const;
         this.#ports.onReply(effect.id, unrecordedAnswer(effect, error));
         return;
       }

@@ -147,7 +147,7 @@ test.each(['NODE_EXTRA_CA_CERTS', 'SSL_CERT_FILE'])(
     appendFileSync(file, section);
     mkdirSync(run, {recursive: true});
     vi.stubEnv(variable, caFile);
-    const call = async () => err({code: 'HA_DAEMON_GONE', message: ''});
+    const call = async () => err({code: 'HA_DAEMON_GONE', message: ''} as const);
     const alerts = new Alerts({node: 'node1', options: {run, state}, call, say: () => undefined});
     onTestFinished(() => alerts.close());
     alerts.apply(accept({'cluster.conf': twoLinks + section}).alerts!);

@@ -137,8 +137,8 @@ test.each([
 });
 
 test('a failure to start has its code behind what went wrong', () => {
-  const error = {code: 'HA_X', message: 'expected a, found b'};
-  expect(failure(1, error)).toEqual({exit: 1, lines: ['expected a, found b (HA_X)']});
+  const error = {code: 'HA_SOCKET', message: 'expected a, found b'} as const;
+  expect(failure(1, error)).toEqual({exit: 1, lines: ['expected a, found b (HA_SOCKET)']});
   expect(failure(1, {...error, hint: 'Write a.'}).lines[1]).toBe('Write a.');
 });
 

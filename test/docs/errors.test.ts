@@ -1,8 +1,24 @@
-/** docs/reference/errors.md against the codes in the source, both ways. */
+/** The tables of docs/reference/errors.md are made from the source. `UPDATE=1` writes them. */
 
-import {describe, expect, test} from 'vitest';
-import {readFiles, type TextFile} from '../tidy/files.ts';
-import {page, pages} from './pages.ts';
+import {readFileSync} from 'node:fs';
+import {join} from 'node:path';
+import {expect, test} from 'vitest';
+import {
+  applyErrors,
+  keyErrorMeanings,
+  planErrors,
+  requestErrors,
+  startErrors,
+  storageErrors,
+  type ApplyCode,
+  type KeyErrorCode,
+} from '../../src/base/common/error-codes.ts';
+import {refusal} from '../../src/daemon/files/ports.ts';
+import {keyErrors} from '../../src/heartbeat/io/key-file.ts';
+import {projectRoot, readFiles, type TextFile} from '../tidy/files.ts';
+import {loadedWith} from '../tidy/reach.ts';
+import {expectTable} from './made.ts';
+import {pages, sectionOf} from './pages.ts';
 
 /** Names of the environment, which look like codes. */
 const environment = new Set([
@@ -37,30 +53,57 @@ function codesIn(files: readonly TextFile[]): ReadonlySet<string> {
   return new Set(found.filter((code) => !environment.has(code)));
 }
 
-const codes = codesIn(readFiles('src'));
-const text = page('docs/reference/errors.md').text;
-/** Rows that begin with a code, or with two that need the same. */
-const rowPattern = /^\| (`HA_[A-Z0-9_]+`(?:, `HA_[A-Z0-9_]+`)?) \| (.+) \|$/gm;
-const rows = [...text.matchAll(rowPattern)].flatMap(([, names = '', cells = '']) =>
-  [...names.matchAll(/HA_[A-Z0-9_]+/g)].map(([code]) => ({code, cells: cells.split(' | ')})),
-);
+const sources = readFiles('src');
+const isTable = ({path}: TextFile): boolean => path === 'src/base/common/error-codes.ts';
+const codes = codesIn(sources);
+const errorsPage = 'docs/reference/errors.md';
+const head = '| code | meaning | what to do |';
 
-describe('the page of the error codes', () => {
-  test('has a row for every code in the source', () => {
-    const documented = rows.map(({code}) => code);
-    expect([...codes].filter((code) => !documented.includes(code))).toEqual([]);
-  });
+test.each([
+  ['Start of the daemon', startErrors],
+  ['State directory and journal', storageErrors],
+  ['Requests to the daemon', requestErrors],
+  ['Plans', planErrors],
+])('the page has each code of: %s', (title, errors) => {
+  const rows = Object.entries(errors).map(([code, one]) => [
+    `\`${code}\``,
+    one.meaning,
+    one.remedy,
+  ]);
+  expectTable(errorsPage, head, rows, `## ${title}\n`);
+});
 
-  test('has no code that the source does not have, and none twice', () => {
-    const documented = rows.map(({code}) => code);
-    expect(documented.filter((code) => !codes.has(code))).toEqual([]);
-    expect(documented.filter((code, at) => documented.indexOf(code) !== at)).toEqual([]);
+test('the page has each code of the key, with the remedy of its message', () => {
+  const rows = Object.entries(keyErrorMeanings).map(([code, meaning]) => {
+    return [`\`${code}\``, meaning, keyErrors[code as KeyErrorCode].replaceAll('"', '`')];
   });
+  expectTable(errorsPage, head, rows, '## secret.key\n');
+});
 
-  test('says for each code what it means and what to do', () => {
-    const short = rows.filter(({cells}) => cells.length < 2 || cells.some((cell) => cell === ''));
-    expect(short).toEqual([]);
+test('the page has each code of ha apply, with its exit code', () => {
+  const rows = Object.entries(applyErrors).map(([code, {meaning, remedy}]) => {
+    return [`\`${code}\``, `${refusal(code as ApplyCode).exit}`, meaning, remedy];
   });
+  expectTable(errorsPage, '| code | exit code | meaning | what to do |', rows);
+});
+
+test('each declared code is given somewhere, and the texts are loaded nowhere', () => {
+  const [table, others] = [sources.filter(isTable), sources.filter((file) => !isTable(file))];
+  const given = codesIn(others);
+  expect(codesIn(table)).toContain('HA_SOCKET');
+  expect([...codesIn(table)].filter((code) => !given.has(code))).toEqual([]);
+  const loaded = loadedWith(
+    sources,
+    others.map(({path}) => path),
+  );
+  expect([...loaded].filter(isTable)).toEqual([]);
+});
+
+test('each message of an upgrade that the page quotes is one of the package', () => {
+  const script = readFileSync(join(projectRoot, 'conf/packages/upgrade.sh'), 'utf8');
+  const rows = [...sectionOf(errorsPage, 'Upgrade of the package').matchAll(/^\| `(.+?)` \|/gm)];
+  expect(rows).not.toEqual([]);
+  expect(rows.map(([, words]) => words!).filter((words) => !script.includes(words))).toEqual([]);
 });
 
 test('no page names a code that does not exist', () => {

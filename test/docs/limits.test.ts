@@ -30,7 +30,6 @@ test.each([
 });
 
 const {cluster, files, service} = limits;
-const copied = [files.copiedBytes, files.copiedFiles, files.copiedDepth].map(shown);
 const words: Readonly<Record<number, string>> = {8: 'eight'};
 const inWords = ({most}: Row): string => words[most] ?? String(most);
 
@@ -47,7 +46,6 @@ test.each([
     `Up to ${shown(service.hastResources)} resources of \`hast.conf\``,
   ],
   ['docs/reference/types/share.nfs.md', `At most ${shown(service.nfsClients)} clients`],
-  ['docs/reference/errors.md', `${copied[1]} files, ${copied[0]} and ${copied[2]} nested folders`],
   [
     'docs/migration-opensvc.md',
     `${shown(cluster.services)} services, ${shown(cluster.heartbeats)} heartbeats`,

@@ -10,6 +10,8 @@ import {projectRoot} from '../tidy/files.ts';
 
 interface Part {
   readonly page: string;
+  /** The heading below which `after` is searched, if the page has that text more than once. */
+  readonly below?: string;
   /** The text right before the part: the head of a table, or the begin of a block. */
   readonly after: string;
   /** What follows the part. Default: an empty line, which ends a table. */
@@ -24,11 +26,13 @@ export function writePage(page: string, text: string): void {
 }
 
 /** The part is `made`, which ends with a line break. */
-export function expectPart({page, after, before = '\n'}: Part, made: string): void {
+export function expectPart({page, below = '', after, before = '\n'}: Part, made: string): void {
   const path = join(projectRoot, page);
   const text = readFileSync(path, 'utf8');
-  const from = text.indexOf(after) + after.length;
-  if (from < after.length) throw new Error(`expected in ${page}: ${after}`);
+  const from = text.indexOf(after, text.indexOf(below)) + after.length;
+  if (!text.includes(below) || from < after.length) {
+    throw new Error(`expected in ${page}: ${below}${after}`);
+  }
   const end = text.indexOf(`\n${before}`, from - 1);
   const until = end === -1 ? text.length : end + 1;
   if (process.env['UPDATE'] === '1') {
@@ -36,13 +40,15 @@ export function expectPart({page, after, before = '\n'}: Part, made: string): vo
   } else expect(text.slice(from, until)).toBe(made);
 }
 
+type Rows = readonly (readonly string[])[];
+
+const headOf = (head: string): string => `${head}\n${head.replaceAll(/[^|]+/g, '---')}\n`;
+const bodyOf = (rows: Rows): string =>
+  rows.map((cells) => `| ${cells.join(' | ')} |\n`.replaceAll('|  |', '| |')).join('');
+
+export const tableOf = (head: string, rows: Rows): string => headOf(head) + bodyOf(rows);
+
 /** Rows of a table below its head, `| code | meaning |`. */
-export function expectTable(
-  page: string,
-  head: string,
-  rows: readonly (readonly string[])[],
-): void {
-  const line = head.replaceAll(/[^|]+/g, '---');
-  const made = rows.map((cells) => `| ${cells.join(' | ')} |\n`.replaceAll('|  |', '| |'));
-  expectPart({page, after: `\n${head}\n${line}\n`}, made.join(''));
+export function expectTable(page: string, head: string, rows: Rows, below = ''): void {
+  expectPart({page, below, after: `\n${headOf(head)}`}, bodyOf(rows));
 }

@@ -3,14 +3,14 @@
  * (see assert.ts).
  */
 
+import type {ErrorCode} from './error-codes.ts';
+
 export type Result<Value, Failure = HaError> =
   {readonly ok: true; readonly value: Value} | {readonly ok: false; readonly error: Failure};
 
-/**
- * An error with a code that never changes (docs/reference/errors.md), and a remedy if there is one.
- */
+/** An error with a code that never changes, and a remedy if there is one. */
 export interface HaError {
-  readonly code: string;
+  readonly code: ErrorCode;
   /** What went wrong and where, in one sentence. */
   readonly message: string;
   /** What to type or change. */

@@ -128,10 +128,7 @@ function faultOf(path: KeyPath, value: string): Result<never> | null {
   return null;
 }
 
-function refusal(
-  code: ConfigCode,
-  message: string,
-): {readonly ok: false; readonly error: {code: string; message: string}} {
+function refusal(code: ConfigCode, message: string): Result<never> {
   return err({code, message});
 }
 

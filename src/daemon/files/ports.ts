@@ -2,7 +2,7 @@
 
 import type {ClusterConfig} from '../../config/types.ts';
 import type {Admission} from '../../engine/index.ts';
-import type {ApplyCode} from '../../operator/control/apply-types.ts';
+import type {ApplyCode} from '../../base/common/error-codes.ts';
 import type {PeerClient} from '../../operator/control/io/peer-client.ts';
 import type {NodeState} from '../../state/view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';

@@ -127,7 +127,7 @@ async function corrupt(
   for (const path of paths) kept.push(await copyAside(path, wallMs));
   const [path = ''] = paths;
   const message = `${path} is damaged: ${why} (${kept.join('; ')}). Every service starts frozen`;
-  const error = {code: 'HA_STATE_CORRUPT', message, hint: unfreezeHint};
+  const error = {code: 'HA_STATE_CORRUPT', message, hint: unfreezeHint} as const;
   return {kind: 'corrupt', error, generation};
 }
 

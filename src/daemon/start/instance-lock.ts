@@ -2,7 +2,7 @@
 
 import {readFile, rename, unlink, writeFile} from 'node:fs/promises';
 import {join} from 'node:path';
-import {err, ok, type Result} from '../../base/common/result.ts';
+import {err, ok, type HaError, type Result} from '../../base/common/result.ts';
 import {storageError} from '../../journal/io/storage-error.ts';
 import type {Lock as InstanceLock} from '../../base/os/parts/machine.ts';
 import {system} from '../../base/os/system.ts';
@@ -22,7 +22,7 @@ export async function lockState(directory: string, pidFile: string): Promise<Res
 export async function alreadyRunning(
   directory: string,
   pidFile: string,
-): Promise<{readonly code: string; readonly message: string; readonly hint: string}> {
+): Promise<Required<HaError>> {
   const pid = await readPid(pidFile);
   return {
     code: 'HA_ALREADY_RUNNING',

@@ -9,6 +9,7 @@
 import {randomBytes} from 'node:crypto';
 import {constants} from 'node:fs';
 import {open, type FileHandle} from 'node:fs/promises';
+import type {KeyErrorCode} from '../../base/common/error-codes.ts';
 import {err, messageOf, ok, type HaError, type Result} from '../../base/common/result.ts';
 import {foreignWriter} from '../../base/host/foreign-writer.ts';
 import {remedyOf, writerMessage} from '../../base/common/foreign-writer.ts';
@@ -33,22 +34,19 @@ const fileBytesMax = 4_096;
  */
 const distinctBytesMin = 12;
 
-/**
- * The error codes for the key file, with their remedies. The codes never change
- * (docs/reference/errors.md).
- */
-export const keyErrors = {
+/** The remedy of each error. docs/reference/errors.md prints them too. */
+export const keyErrors: Readonly<Record<KeyErrorCode, string>> = {
   HA_KEY_MISSING: 'Type "ha init" on one node and copy secret.key to the others.',
-  HA_KEY_UNREADABLE: 'Make secret.key a regular file that the daemon can read.',
+  HA_KEY_UNREADABLE: 'Check the owner and the mode of secret.key, and its file system.',
   HA_KEY_KIND: 'Make secret.key a regular file. Links, directories and pipes are not allowed.',
   HA_KEY_MODE: 'Type "chmod 600 secret.key". If other users may have read the key, make a new one.',
   HA_KEY_OWNER:
     'Allow only root to change secret.key. If other users may have read the key, make a new one.',
   HA_KEY_FORMAT:
-    'Write one or two lines, each with a key id and 64 hexadecimal digits, as "ha init" does.',
+    'Copy secret.key again from another node. Or write one or two lines, each with a key id and ' +
+    '64 hexadecimal digits, as "ha init" does.',
   HA_KEY_WEAK: 'Move secret.key away, type "ha init", and copy the new file to the other nodes.',
-} as const;
-export type KeyErrorCode = keyof typeof keyErrors;
+};
 
 /** A new random key. */
 export function generateKey(id: number): ClusterKey {

@@ -4,9 +4,10 @@
  * them.
  */
 
+import type {ErrorCode} from '../../base/common/error-codes.ts';
 import {messageOf, type HaError} from '../../base/common/result.ts';
 
-const hints: Readonly<Record<string, readonly [code: string, hint: string]>> = {
+const hints: Readonly<Record<string, readonly [code: ErrorCode, hint: string]>> = {
   ENOSPC: ['HA_STORAGE_FULL', 'Free some space; then the daemon continues automatically.'],
   EDQUOT: ['HA_STORAGE_FULL', 'Raise the quota; then the daemon continues automatically.'],
   EROFS: [

@@ -1,5 +1,6 @@
 /** The requests and answers of `ha apply`, and of `ha config history`, `diff` and `rollback`. */
 
+import type {ApplyCode} from '../../base/common/error-codes.ts';
 import {choice, count, flag, orNull, text, texts, type OneOf} from '../../base/common/fields.ts';
 
 const applySteps = ['lock', 'stage', 'install', 'await', 'release'] as const;
@@ -105,16 +106,6 @@ export interface NodeOutcome {
   readonly code?: ApplyCode;
   readonly lines: readonly string[];
 }
-
-export type ApplyCode =
-  | 'HA_APPLY_BUSY'
-  | 'HA_APPLY_CHANGED'
-  | 'HA_APPLY_INVALID'
-  | 'HA_APPLY_NOT_IN_FORCE'
-  | 'HA_APPLY_OLD_NODE'
-  | 'HA_APPLY_SILENT'
-  | 'HA_APPLY_STORAGE'
-  | 'HA_APPLY_UNSAFE';
 
 export interface ApplyReport {
   readonly result: 'applied' | 'unchanged' | 'dry-run' | 'unconfirmed' | 'refused' | 'incomplete';

@@ -10,7 +10,7 @@ import {eventually} from '../../eventually.ts';
 
 const web = serviceName('web');
 const cause = {reason: 'operator-order', detail: 'why'} as const;
-const full = {code: 'HA_STORAGE_FULL', message: 'no space'};
+const full = {code: 'HA_STORAGE_FULL', message: 'no space'} as const;
 const plan = (kind: 'start' | 'stop'): OutwardEffect => ({
   type: 'run-plan',
   plan: {

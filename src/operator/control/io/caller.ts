@@ -1,5 +1,6 @@
 /** Lets a part of the daemon ask it as a client would, in the same turns, but without a socket. */
 
+import type {ErrorCode} from '../../../base/common/error-codes.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
 import type {CallEnd, CallOptions} from './client.ts';
 import type {RequestHandler} from './session.ts';
@@ -17,7 +18,7 @@ export function callerOf(handler: RequestHandler): Caller {
         signal?.removeEventListener('abort', detach);
         resolve(result);
       };
-      const leave = (code: string, message: string): void => {
+      const leave = (code: ErrorCode, message: string): void => {
         finish(err({code, message}));
         for (const listener of listeners) listener();
       };

@@ -4,6 +4,7 @@
  */
 
 import {connect} from 'node:net';
+import type {ErrorCode} from '../../../base/common/error-codes.ts';
 import {messageOf, type Result} from '../../../base/common/result.ts';
 import {LineSplitter} from '../line-splitter.ts';
 import {lineBytesMax, type ReplyLine, type Request} from '../types.ts';
@@ -48,7 +49,7 @@ export function call(options: CallOptions): Promise<Result<CallEnd>> {
       socket.destroy();
       resolve(result);
     };
-    const fail = (code: string, message: string): void => {
+    const fail = (code: ErrorCode, message: string): void => {
       finish({ok: false, error: {code, message}});
     };
     let sent = false;
@@ -116,7 +117,7 @@ function endOf({exit, text, data, parts: count}: End, parts: readonly string[]):
   }
 }
 
-function codeOf(error: NodeJS.ErrnoException): string {
+function codeOf(error: NodeJS.ErrnoException): ErrorCode {
   if (error.code === 'EACCES' || error.code === 'EPERM') return 'HA_DAEMON_DENIED';
   return error.code === 'ENOENT' || error.code === 'ECONNREFUSED'
     ? 'HA_DAEMON_UNREACHABLE'

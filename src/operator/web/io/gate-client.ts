@@ -47,12 +47,12 @@ const atOnce: Readonly<Partial<Record<Question['kind'], number>>> = {
 const answerMsMax = 20_000;
 /** A read fails if the daemon says nothing about it for this many ms. */
 const silenceMs = 5_000;
-const silent = err({
+const silent: Reply = err({
   code: 'HA_DAEMON_SILENT',
   message: `the daemon did not answer within ${silenceMs} ms`,
 });
 const goneText = 'the daemon has ended';
-const gone = err({code: 'HA_DAEMON_GONE', message: goneText});
+const gone: Reply = err({code: 'HA_DAEMON_GONE', message: goneText});
 /** The answer to a health check is worthless after this many ms. */
 const checkMsMax = 1_000;
 /** With this many open requests, no further one may wait, except for a health check. */
