@@ -4,9 +4,7 @@ import {describe, expect, test} from 'vitest';
 import {alarms, meaningOf} from '../../src/base/common/problem-codes.ts';
 import {reasons} from '../../src/base/common/reasons.ts';
 import {levels} from '../../src/operator/status/headline.ts';
-import {statusJson} from '../../src/operator/status/json.ts';
 import {peerTones} from '../../src/operator/status/links.ts';
-import {healthy} from '../status/views.ts';
 import {expectTable} from './made.ts';
 import {page, sectionOf} from './pages.ts';
 
@@ -41,16 +39,6 @@ describe('the page of the status', () => {
     });
     const head = '| alarm | severity | recorded in the journal as |';
     expectTable('docs/reference/alarms.md', head, rows);
-  });
-
-  test('names each key of the JSON, of its nodes, services and instances', () => {
-    const json = statusJson(healthy(), null);
-    const services = Object.values(json.services);
-    const instances = services.flatMap((service) => Object.values(service.instances));
-    const parts = [json, json.daemon, ...Object.values(json.nodes), ...services, ...instances];
-    const named = page('docs/reference/json.md').text.matchAll(/`(\w+)[`.]/g);
-    const known = new Set([...named].map((match) => match[1]));
-    expect(parts.flatMap((part) => Object.keys(part)).filter((key) => !known.has(key))).toEqual([]);
   });
 
   test('has a row for every state of a link', () => {

@@ -4,7 +4,7 @@ import {describe, expect, test} from 'vitest';
 import {allOf} from '../../src/base/common/copy-record.ts';
 import {newestNode} from '../../src/operator/status/copy-states.ts';
 import {statusJson} from '../../src/operator/status/json.ts';
-import {status} from '../../src/operator/web/schema.ts';
+import {status} from '../../src/operator/web/status-schema/status.ts';
 import {Place, serve} from '../cli/cli.ts';
 import {naming} from '../naming.ts';
 import {aged, at, copiesOf, n1, n2, n3, viewOf, type Scene} from './copy-scenes.ts';

@@ -15,7 +15,7 @@ import {metricsText} from '../../src/operator/status/metrics.ts';
 import {check} from '../../src/operator/status/nagios.ts';
 import {problemsOf} from '../../src/operator/status/problems.ts';
 import {serviceAnswer} from '../../src/operator/web/answers.ts';
-import {status} from '../../src/operator/web/schema.ts';
+import {status} from '../../src/operator/web/status-schema/status.ts';
 import {Stage} from '../sim/stage.ts';
 import {healthy} from './views.ts';
 

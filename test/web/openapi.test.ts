@@ -5,7 +5,8 @@ import {expect, test} from 'vitest';
 import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import {statusJson} from '../../src/operator/status/json.ts';
 import {openapi} from '../../src/operator/web/openapi.ts';
-import {event, status} from '../../src/operator/web/schema.ts';
+import {event} from '../../src/operator/web/schema.ts';
+import {status} from '../../src/operator/web/status-schema/status.ts';
 import * as views from '../status/views.ts';
 
 const file = new URL('../../conf/openapi.json', import.meta.url);

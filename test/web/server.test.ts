@@ -4,6 +4,7 @@ import {readFileSync} from 'node:fs';
 import {afterAll, beforeAll, expect, test} from 'vitest';
 import {serviceName} from '../../src/base/common/ids.ts';
 import * as schema from '../../src/operator/web/schema.ts';
+import {status as statusSchema} from '../../src/operator/web/status-schema/status.ts';
 import {Site, type TestDaemon} from '../daemon/harness.ts';
 import {eventually} from '../eventually.ts';
 import {TestWeb, webHookMs, webSection} from './harness.ts';
@@ -47,7 +48,7 @@ test('the status is that of ha status --json', async () => {
   expect(response.status).toBe(200);
   expect(response.headers.get('cache-control')).toBe('no-store');
   const json = await response.json();
-  schema.status.parse(json);
+  statusSchema.parse(json);
   expect(json).toMatchObject({
     cluster: 'blue',
     node: 'node1',

@@ -1,6 +1,6 @@
 /**
  * The output of `ha status --json`. It is the stable interface for programs, while the text output
- * is for people and may change. docs/reference/json.md lists the keys. Names of ages end in `Ms`,
+ * is for people and may change. web/status-schema/ describes the keys. Names of ages end in `Ms`,
  * times are in RFC 3339, and an unknown value is null, never "".
  */
 

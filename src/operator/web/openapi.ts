@@ -3,7 +3,8 @@
 import {z} from 'zod';
 import {orderBody} from './order-shape.ts';
 import {verbs, type Order} from './orders.ts';
-import {event, explanation, outcome, problem, status, trace} from './schema.ts';
+import {event, explanation, outcome, problem, trace} from './schema.ts';
+import {status} from './status-schema/status.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 
