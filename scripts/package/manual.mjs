@@ -2,7 +2,7 @@
 // the help and these pages say the same.
 
 import {mkdir, readdir, readFile, writeFile} from 'node:fs/promises';
-import {join} from 'node:path';
+import {join, posix} from 'node:path';
 import {root} from '../lib/process.mjs';
 import {escaped, roffOf} from './roff.mjs';
 import {zipped} from './zipped.mjs';
@@ -10,13 +10,18 @@ import {zipped} from './zipped.mjs';
 function page(name, {section, known, summary, body}) {
   const also = overviews.filter((one) => one !== `${name}(${section})`);
   const others = also.map((one) => `.BR ${one.replace('(', ' (')}`).join(' ,\n');
-  return `.TH ${name.toUpperCase()} ${section} "" "understudy ${known.version}" "understudy"
+  // No hyphens at the end of a line: they would cut commands and keys. Versions of groff differ.
+  return `.nr HY 0
+.ds AD l
+.TH ${name.toUpperCase()} ${section} "" "understudy ${known.version}" "understudy"
+.nh
+.ad l
 .SH NAME
 ${escaped(name)} \\- ${escaped(summary)}
 ${body}.SH SEE ALSO
 ${others}
 .PP
-The whole manual: ${escaped(known.documents)}
+The whole manual, with the files *.md that this page names: ${escaped(known.documents)}
 `;
 }
 
@@ -24,20 +29,40 @@ const overviews = ['ha(1)', 'ha.conf(5)', 'ha-service(5)', 'ha-concepts(7)'];
 
 const term = (left, text) => `.TP\n\\fB${escaped(left)}\\fR\n${escaped(text)}\n`;
 
-/** What man(1) calls a page of docs/. */
-const titles = {
-  configuration: 'ha.conf(5)',
-  resources: 'ha-service(5)',
-  concepts: 'ha-concepts(7)',
+const reference = (...names) => names.map((name) => `reference/${name}.md`);
+const types = (await readdir(join(root, 'docs/reference/types')))
+  .filter((name) => name !== 'index.md')
+  .map((name) => `reference/types/${name}`);
+
+/** The pages of docs/ that make up a manual page. */
+const sources = {
+  'ha.conf(5)': ['configuration.md', ...reference('cluster-conf', 'array-proxy-ini')],
+  'ha-service(5)': [...reference('resources', 'service-file', 'actions'), ...types.sort()],
+  'ha-concepts(7)': ['concepts.md'],
 };
+const titleOf = (name) => Object.keys(sources).find((title) => sources[title].includes(name));
+
+/** Its words, in which code may have brackets, and its file without the heading. */
+const link = /\[((?:`[^`\n]*`|[^[\]`])+)\]\(([^)#]*)[^)]*\)/g;
+
+/** A link can not be followed here, so it says where it leads: to a manual page, or to a file. */
+function spelled(words, target, from) {
+  if (/^\w+:/.test(target)) return `${words} (${target})`;
+  const name = target === '' ? from : posix.join(posix.dirname(from), target);
+  const place = titleOf(name) ?? name;
+  if (/^[\w/-]+\.md$/.test(words)) return place;
+  return place === (titleOf(from) ?? from) ? words : `${words} (see ${place})`;
+}
 
 async function textOf(name) {
   const source = await readFile(join(root, 'docs', name), 'utf8');
+  const type = types.includes(name) ? `\`${posix.basename(name, '.md')}\`: ` : '';
   // A page of docs/ says first who needs it.
   return source
+    .replace(/^# /, `# ${type}`)
     .replace(/^\*\*Who needs this:\*\*.*?\.\s+/ms, '')
     .replaceAll(/^!\[.*\n/gm, '')
-    .replaceAll(/\[(\w+)\.md\]\([^)]*\)/g, (link, file) => titles[file] ?? link);
+    .replaceAll(link, (_, words, target) => spelled(words, target, name));
 }
 
 /** The first page is the description. Each further page becomes a section. */
@@ -55,16 +80,18 @@ async function exitCodes() {
 
 const examplesOf = (rows) => `.SH EXAMPLES\n${rows.map((row) => term(...row)).join('')}`;
 
-/** The section of a command in the details. One that only points to a page is left out. */
+/** The section of a command in the details. */
 async function detailsOf(heading, details) {
   const text = details.split(`\n## ha ${heading}\n`)[1]?.split('\n## ')[0];
-  if (text === undefined || text.trim().startsWith('See ')) return '';
+  if (text === undefined) return '';
   return `.SH DESCRIPTION\n${await roffOf(text)}`;
 }
 
 async function commandPage(command, known) {
-  const {usage, optionUsage, options} = known;
-  const list = command.options.map((name) =>
+  const {usage, optionUsage, options, globalOptions} = known;
+  const isGlobal = (name) => Number(globalOptions.includes(name));
+  const ownFirst = command.options.toSorted((one, other) => isGlobal(one) - isGlobal(other));
+  const list = ownFirst.map((name) =>
     name === 'run' && command.runHelp !== undefined
       ? term('--run COMMAND', command.runHelp)
       : term(optionUsage(name), options[name].help),
@@ -87,7 +114,8 @@ function common(details) {
 async function exampleOf(name) {
   const text = await readFile(join(root, 'conf', name), 'utf8');
   const lines = text.replaceAll(/^#.*\n/gm, '').replaceAll(/\n{3,}/g, '\n\n');
-  return `.SH EXAMPLES\n.nf\n${escaped(lines.trim())}\n.fi\n`;
+  const title = `\\fB${name.replace('.example', '')}\\fR:`;
+  return `.SH EXAMPLES\n${title}\n.PP\n.RS 4\n.nf\n${escaped(lines.trim())}\n.fi\n.RE\n`;
 }
 
 async function overviewPage(known) {
@@ -117,38 +145,32 @@ export async function writeManual(target, {version, documents}) {
   const {commands} = await import(join(dist, 'command-table/commands.js'));
   const {groups} = await import(join(dist, 'command-line/command-spec.js'));
   const {usage, optionUsage} = await import(join(dist, 'command-line/help.js'));
-  const {options} = await import(join(dist, 'command-line/options.js'));
+  const {options, globalOptions} = await import(join(dist, 'command-line/options.js'));
   const details = await textOf('reference/command-details.md');
-  const known = {commands, groups, usage, optionUsage, options, details, version, documents};
-  const file = async (name, summary, example, sources) => {
-    const body = `${await exampleOf(example)}${await ofDocument(...sources)}`;
+  const table = {commands, groups, usage, optionUsage, options, globalOptions};
+  const known = {...table, details, version, documents};
+  const file = async (name, summary, example) => {
+    const body = `${await exampleOf(example)}${await ofDocument(...sources[`${name}(5)`])}`;
     return page(name, {section: 5, known, summary, body});
   };
   const ofCommands = commands.map(async (one) => [
     `man1/ha-${one.name}.1`,
     await commandPage(one, known),
   ]);
-  const types = (await readdir(join(root, 'docs/reference/types'))).sort();
-  const typePages = types.filter((name) => name !== 'index.md').map((name) => `types/${name}`);
-  const keyPages = ['cluster-conf', 'array-proxy-ini', 'service-file'];
   const pages = {
     'man1/ha.1': await overviewPage(known),
     ...Object.fromEntries(await Promise.all(ofCommands)),
-    'man5/ha.conf.5': await file('ha.conf', 'files of a failover cluster', 'cluster.conf.example', [
-      'configuration.md',
-      ...keyPages.map((name) => `reference/${name}.md`),
-    ]),
+    'man5/ha.conf.5': await file('ha.conf', 'files of a failover cluster', 'cluster.conf.example'),
     'man5/ha-service.5': await file(
       'ha-service',
-      'resources of a service',
+      'a service and its resources',
       'SERVICE.conf.example',
-      ['resources.md', 'actions.md', ...typePages].map((name) => `reference/${name}`),
     ),
     'man7/ha-concepts.7': page('ha-concepts', {
       section: 7,
       known,
       summary: 'service, heartbeat, lease, fencing and class',
-      body: await ofDocument('concepts.md'),
+      body: await ofDocument(...sources['ha-concepts(7)']),
     }),
   };
   for (const folder of ['man1', 'man5', 'man7']) {

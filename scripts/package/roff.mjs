@@ -24,8 +24,6 @@ function inlineOne(token) {
       return `\\fI${inline(token.tokens)}\\fR`;
     case 'codespan':
       return `\\fB${escaped(unescaped(token.text))}\\fR`;
-    case 'link':
-      return inline(token.tokens);
     case 'br':
       return '\n.br\n';
     default:
@@ -56,11 +54,25 @@ function item({tokens}) {
   return `.IP \\(bu 2\n${text}${below.length > 0 ? `.RS 2\n${below.join('')}.RE\n` : ''}`;
 }
 
+/** The first column has no label in the rows, so its head stands above them. */
+function table({header, rows}) {
+  const title = inline(header[0].tokens);
+  const head = title === '' || title === 'key' ? '' : `.PP\n\\fI${title}:\\fR\n`;
+  return head + rows.map((cells) => row(cells, header)).join('');
+}
+
+/** What one types keeps its case. */
+const capitals = (text) =>
+  text.replace(
+    /`([^`]*)`|(\S+\.(?:conf|ini))|\S+/g,
+    (word, code, file) => code ?? file ?? word.toUpperCase(),
+  );
+
 function block(token) {
   switch (token?.type) {
     case 'heading':
       return token.depth === 2
-        ? `.SH ${escaped(token.text.replaceAll('`', '').toUpperCase())}\n`
+        ? `.SH ${escaped(capitals(token.text))}\n`
         : `.SS ${inline(token.tokens)}\n`;
     case 'paragraph':
     case 'text':
@@ -68,7 +80,7 @@ function block(token) {
     case 'code':
       return `.PP\n.RS 4\n.nf\n${escaped(token.text)}\n.fi\n.RE\n`;
     case 'table':
-      return token.rows.map((cells) => row(cells, token.header)).join('');
+      return table(token);
     case 'list':
       return token.items.map(item).join('');
     default:

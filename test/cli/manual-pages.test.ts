@@ -34,7 +34,12 @@ test('there is a page for each command, the files and the concepts, with example
     const sections = pages.get(name)!.match(/^\.SH .*/gm)!;
     expect(sections.slice(0, 2), name).toEqual(['.SH NAME', '.SH EXAMPLES']);
   }
-  for (const [name, text] of pages) expect(text, name).not.toMatch(/\.svg|```/);
+  for (const [name, text] of pages) expect(text, name).not.toMatch(/\.svg|```|\]\(/);
   expect(pages.get(concepts)).toContain('.SH LEASE');
+  // A link names its end, a type heads its section, and a command's own options come first.
+  expect(pages.get(concepts)).toContain('(see safety.md)');
+  expect(pages.get('man5/ha.conf.5.gz')).toContain('(see ha\\-service(5))');
+  expect(pages.get('man5/ha-service.5.gz')).toMatch(/^\.SH app\.simple: /m);
+  expect(pages.get('man1/ha-switch.1.gz')).toMatch(/^\.SH OPTIONS.*\\-to NODE.*\\-conf DIR/ms);
   expect(pages.get('man1/ha-apply.1.gz')).toContain('.SH DESCRIPTION');
 });

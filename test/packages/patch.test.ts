@@ -1,6 +1,6 @@
 /**
  * `ha patch` upgrades the package and reboots two machines with a real systemd, while a client
- * outside of both writes all the time (issue 35).
+ * outside of both writes all the time.
  */
 
 import {execFileSync, spawn} from 'node:child_process';
