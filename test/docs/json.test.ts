@@ -51,7 +51,8 @@ function rowsOf(schema: Schema, path = ''): readonly (readonly string[])[] {
 
 function section([name, schema]: readonly [string, Schema]): string {
   const words = schema.description === undefined ? '' : `${schema.description}\n\n`;
-  return `## ${name}\n\n${words.replaceAll('. ', '.\n')}${tableOf('| key | value | meaning |', rowsOf(schema))}`;
+  const table = tableOf('| key | value | meaning |', rowsOf(schema));
+  return `## ${name}\n\n${words.replaceAll('. ', '.\n')}${table}`;
 }
 
 test('docs/reference/json.md has each key of the status', () => {

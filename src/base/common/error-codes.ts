@@ -32,7 +32,7 @@ export const startErrors = {
   },
   HA_BOOT_ID: {
     meaning: 'The kernel does not report a boot id.',
-    remedy: 'Mount `/proc`. On FreeBSD check `sysctl kern.boottime`.',
+    remedy: 'On Linux mount the proc file system. On FreeBSD check `sysctl kern.boottime`.',
   },
   HA_STATE_FOREIGN: {
     meaning: 'The state directory belongs to another node or cluster (exit code 78).',

@@ -139,7 +139,7 @@ export const guard = of<GuardView>()(
             'reset',
             'left',
           ]),
-          '`unplugged`: it has removed the addresses. `left`: something remains, and it can not reset.',
+          '`unplugged`: it removed the addresses. `left`: it could neither end all nor reset.',
         ],
         remains: [texts, 'With `reset` and `left`: what it could not end.'],
         lateMs: [ms, 'How long after its due time it began.'],

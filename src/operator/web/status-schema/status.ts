@@ -66,7 +66,8 @@ const trouble = withKeysOf<StatusJson['problems'][number]>()(
   keys({
     id: [
       text,
-      'Such as `DOWN web`. The same on all nodes, whatever the reason. Parts of one problem share it.',
+      'Such as `DOWN web`. The same on all nodes, whatever the reason. ' +
+        'Parts of one problem share it.',
     ],
     ids: [texts, 'All problems that the entry stands for.'],
     kind: [text, 'The first word of `id`.'],
