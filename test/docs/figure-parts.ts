@@ -101,7 +101,7 @@ function readme(part: Part): string {
     const worst = worstOf(own.filter(isEvent));
     return [product, cell(crash), cell(planned), worst, cell(cpu), cell(memory)];
   });
-  const head = ['', 'crash', 'planned switch', 'worst hiccup', 'idle processor', 'idle PSS'];
+  const head = ['', 'crash', 'planned switch', 'worst hiccup', 'idle processor', 'idle memory'];
   return table(head, rows) + paragraph(sourceOf(part));
 }
 
