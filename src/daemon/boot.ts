@@ -70,7 +70,7 @@ export async function boot(reader: Reader): Promise<void> {
   const {incarnation} = prepared.value.facts;
   const version = readVersion();
   log.info(
-    `understudy ${version}, incarnation ${incarnation}, cluster ${prepared.value.config.name}`,
+    `understudy ${version}, start number ${incarnation}, cluster ${prepared.value.config.name}`,
   );
   const {former, config, before, proposed} = prepared.value;
   if ((before ?? proposed) !== undefined) {

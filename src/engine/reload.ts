@@ -27,7 +27,7 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {saveConfirmations, awaitJoin} from '../ownership/endings.ts';
 import {noteInForce} from './change/change.ts';
 import {cedeOwnership} from '../ownership/epoch.ts';
-import {activeStates} from '../base/common/words.ts';
+import {activeStates, plainStates} from '../base/common/words.ts';
 import {refreshHolds} from './inventory/holds.ts';
 import {followFile, presumeHolds} from './inventory/new-files.ts';
 
@@ -157,7 +157,7 @@ function reloadServices(engine: Engine, old: ClusterConfig): void {
       persistChanged(engine, service);
       if (!activeStates.includes(service.state)) continue;
       const detail =
-        `the service is no longer configured, but is still ${service.state}: ` +
+        `the service is no longer configured, but is still ${plainStates(service.state)}: ` +
         'it runs until you stop it';
       notice(engine, 'alarm', service, cause('operator-order', detail));
     }
@@ -204,7 +204,7 @@ function tellIfUnlisted(engine: Engine, service: ServiceRuntime): void {
   const {state, listed, config} = service;
   if (listed.includes(engine.node) || !activeStates.includes(state)) return;
   const detail =
-    `${engine.node} was removed from the service's nodes, but the service is still ${state} ` +
+    `${engine.node} was removed from the service's nodes, but it is still ${plainStates(state)} ` +
     `here and keeps running until it is moved or stopped. To move it: ha switch ${config.name}`;
   notice(engine, 'alarm', service, cause('operator-order', detail));
 }

@@ -179,7 +179,7 @@ function budgetOf(resources: readonly ResourceConfig[], steps: readonly PlanStep
 /** Describes the steps as text: first a summary, then one line per step. */
 export function describePlan(plan: ActionPlan): readonly string[] {
   const most = `at most ${formatDuration(plan.budgetMs)}`;
-  const head = `${plan.kind} ${plan.service}: epoch ${plan.epoch}, ${stepCount(plan)}, ${most}`;
+  const head = `${plan.kind} ${plan.service}: ${stepCount(plan)}, ${most}`;
   const lines = plan.steps.map((step, index) => {
     const within = `within ${formatDuration(step.deadlineMs)}`;
     const probe = `probed within ${formatDuration(step.probeMs)}`;

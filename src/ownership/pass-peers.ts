@@ -227,7 +227,7 @@ function passAlive({engine, service, peer}: PeerQuestion): PeerAnswer {
     case 'STOP_FAILED':
       return no('peer-stop-failed', `STOP_FAILED on ${name}: the service may still run there`);
     case 'FROZEN_START':
-      return no('peer-frozen', `FROZEN_START on ${name}`);
+      return no('peer-frozen', `STARTED (frozen) on ${name}`);
     case 'START_READY':
     case 'STOPPED':
     case 'START_FAILED':

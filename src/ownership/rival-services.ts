@@ -3,7 +3,7 @@
  * second owner: a start treats the rival as another instance of its own service.
  */
 
-import {activeStates, type ServiceState} from '../base/common/words.ts';
+import {activeStates, plainStates, type ServiceState} from '../base/common/words.ts';
 import {isClusterWide, rivalriesOf, type Rivalry} from '../config/service/rivals.ts';
 import {proofNeeded, proofRank} from '../judge/types.ts';
 import {hasHeard, isDown} from '../state/claims.ts';
@@ -38,7 +38,9 @@ export function unrivalled(question: Question): Refusal | null {
     const {other} = rival;
     if (other.config.nodes.includes(engine.node)) {
       const isFree = isDown(other.state) || other.state === 'START_READY';
-      const here = isFree ? owedLook(other) : held(`is ${other.state} on ${engine.node}`);
+      const here = isFree
+        ? owedLook(other)
+        : held(`is ${plainStates(other.state)} on ${engine.node}`);
       if (here !== null) return isClusterWide(rival) ? here : ours(here);
     }
     const there = rival.peers.map((peer) => unproved(question, other, peer)).find(Boolean);
@@ -117,7 +119,8 @@ function firstOf(
 function unproved(question: Question, other: ServiceRuntime, peer: PeerRuntime): Refusal | null {
   const {engine, service} = question;
   const state = claimOf(other, peer)?.state ?? 'UNKNOWN';
-  if (isAlive(peer) && activeStates.includes(state)) return held(`is ${state} on ${peer.name}`);
+  if (isAlive(peer) && activeStates.includes(state))
+    return held(`is ${plainStates(state)} on ${peer.name}`);
   const passed = passPeer({...question, service: other, peer});
   if (!passed.ok) return passed;
   const proof = passed.judged?.verdict.proof ?? 'P4';

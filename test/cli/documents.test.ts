@@ -91,7 +91,7 @@ const events = [
     at: '2026-11-20T22:11:04.310Z',
     kind: 'verdict',
     cause: {reason: 'clean-leave', detail: 'node2 left with every service stopped'},
-    data: {decision: 'take', proof: 'P4'},
+    data: {decision: 'take', proof: 'P4', over: 'node2'},
   },
   {
     at: '2026-11-20T22:11:05.120Z',

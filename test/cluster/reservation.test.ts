@@ -111,7 +111,7 @@ describe('the driver', () => {
     await two.start(8);
     const late = await one.start(7);
     expect(late).toMatchObject({kind: 'failed', untouched: true});
-    expect(late.detail).toEqual(naming('node2', '(epoch 8)'));
+    expect(late.detail).toEqual(naming('node2', '(start 8)'));
     expect(await two.write('ours')).toEqual([0, 0]);
     expect(await one.write('stale')).toEqual([conflict, conflict]);
   });

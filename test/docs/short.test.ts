@@ -2,6 +2,7 @@
 
 import {expect, test} from 'vitest';
 import {readFiles} from '../tidy/files.ts';
+import {specialWords} from '../tidy/special-words.ts';
 import {page, pages} from './pages.ts';
 
 const map = page('docs/internals/where-to-change.md').text;
@@ -30,12 +31,9 @@ test('the map leads to every module', () => {
   expect([...modules].filter((path) => !map.includes(`\`${path}`))).toEqual([]);
 });
 
-const specialWords = (text: string): readonly string[] => [
-  ...(text.match(/\b[PDI]\d{1,2}\b/g) ?? []),
-  ...(text.match(/\b(?:grade|epoch|verdict|incarnation)s?\b/gi) ?? []),
-];
+const recipes = pages.map(({path}) => path).filter((path) => path.startsWith('docs/recipes/'));
 
-test.each(['README.md', 'docs/concepts.md', 'docs/install.md'])(
+test.each(['README.md', 'docs/concepts.md', 'docs/install.md', ...recipes])(
   '%s needs no word beyond the five ideas',
   (path) => {
     expect(specialWords(page(path).text)).toEqual([]);

@@ -61,7 +61,7 @@ describe('hands off', () => {
     [
       'a start with a later epoch',
       seen([later]),
-      /node1 has registered its key for a newer start of the service \(epoch 9\)/,
+      /node1 has registered its key for a newer start of the service \(start 9\)/,
     ],
     ['another type of reservation', seen([peer], peer, 3), /type 3/],
     ['all registrants together', seen([peer], '0x0', 7), /type 7/],
@@ -101,7 +101,7 @@ describe('a look', () => {
 
   test('says on how many paths, and who else could write', () => {
     expect(judgeLun(seen([own], own), monitor, 2).says).toContain('only 1 of 2 paths');
-    expect(judgeLun(seen([own, own, peer], own), monitor, 2).says).toContain('node1 in epoch 7');
-    expect(judgeLun(seen([peer], peer), monitor, 2).says).toContain('held by node1 in epoch 7');
+    expect(judgeLun(seen([own, own, peer], own), monitor, 2).says).toContain('node1 (start 7');
+    expect(judgeLun(seen([peer], peer), monitor, 2).says).toContain('held by node1 (start 7');
   });
 });

@@ -2,7 +2,9 @@
 
 import {expect, test} from 'vitest';
 import {incidentsOf} from '../../src/operator/status/history/incidents.ts';
+import {naming} from '../naming.ts';
 import {Stage} from '../sim/stage.ts';
+import {specialWords} from '../tidy/special-words.ts';
 import {Console} from './console.ts';
 
 const pairs = {
@@ -11,7 +13,6 @@ const pairs = {
   replicated: 'cluster disks=0 fence=off\nservice web class=data resources=2 promotable=yes',
 };
 const ofOneWay = /one direction|one-way|acknowledged this node|only one of \d links/;
-const jargon = /\b[PDI]\d+\b|epoch|\bgrade|verdict|incarnation|FROZEN_ST/;
 
 const started = (pair: string): Stage => new Stage(`${pair}\nboot node1\nboot node2\nrun 60s`);
 
@@ -37,7 +38,10 @@ test.each(Object.entries(pairs))('no link is blamed for a power cut: %s', async 
   expect(screens).toContain('web runs on node2');
   expect(screens).not.toMatch(ofOneWay);
   expect(screens).not.toMatch(/hb#\d to node1/);
-  expect(screens).not.toMatch(jargon);
+  expect(specialWords(screens)).toEqual([]);
+  const events = (await (await Console.open(stage, 'node2')).ha(['events'])).stdout;
+  expect(events).toContain('takeover from node1');
+  expect(specialWords(events)).toEqual([]);
 });
 
 test('a link that fails in one direction is named, and its node is not', async () => {
@@ -60,10 +64,10 @@ test('a standby reads as one, and a stop by order as a stop', async () => {
   const stage = started(pairs.replicated);
   const desk = await Console.open(stage, 'node2');
   expect((await desk.ha(['status'])).stdout).toMatch(/^web +STARTED, primary +STANDBY$/m);
-  expect((await desk.ha(['stop', 'web'])).stdout).not.toMatch(jargon);
+  expect(specialWords((await desk.ha(['stop', 'web'])).stdout)).toEqual([]);
   const screens = await watch(stage, 1);
   expect(screens).toContain('web is stopped by order');
-  expect(screens).not.toMatch(jargon);
+  expect(specialWords(screens)).toEqual([]);
   expect((await desk.ha(['status', '-c'])).stdout).toContain('node1=FROZEN_STOP');
   for (const verb of ['status', 'explain']) {
     expect((await desk.ha([verb, 'web', '--all'])).stdout).toContain('epoch');
@@ -80,4 +84,28 @@ test.each([
   const {sentence} = incidentsOf(stage.events)[0]!;
   expect(sentence.includes('switched it off')).toBe(isSaid);
   expect(sentence.includes('lost its power')).toBe(!isSaid);
+});
+
+test('a freeze is said in plain words, whichever command meets it', async () => {
+  const desk = await Console.open(started(pairs.disk), 'node1');
+  const said: string[] = [];
+  const lines = ['freeze-start web', 'switch web', 'drain', 'unfreeze web', 'freeze-stop web'];
+  for (const line of [...lines, 'explain web', 'events']) {
+    const {stdout, stderr} = await desk.ha(line.split(' '));
+    said.push(stdout + stderr);
+  }
+  expect(said[2]).toContain('it is STARTED (frozen)');
+  expect(said[4]).toContain('web is STOPPED (frozen)');
+  expect(specialWords(said.join(''))).toEqual([]);
+});
+
+test('on the last node a drain names a command that ends the service', async () => {
+  const stage = started(pairs.disk);
+  const desk = await Console.open(stage, 'node1');
+  stage.do('ha node2 shutdown');
+  stage.run(10_000);
+  const {exit, stderr} = await desk.ha(['drain']);
+  expect({exit, stderr}).toEqual({exit: 1, stderr: naming('node2 has left', 'ha stop web')});
+  expect((await desk.ha(['stop', 'web'])).exit).toBe(0);
+  expect((await desk.ha(['status', '-c'])).stdout).toContain('node1=FROZEN_STOP');
 });

@@ -97,7 +97,7 @@ describe('an event', () => {
     [{}, 'node1 web STARTING -> STARTED  start-done: app#1 answers'],
     [
       {kind: 'verdict', data: {decision: 'take', proof: 'P2'}},
-      'node1 web verdict take proof P2  start-done: app#1 answers',
+      'node1 web takeover  start-done: app#1 answers',
     ],
     [
       {
@@ -105,7 +105,7 @@ describe('an event', () => {
         service: null,
         data: {decision: 'wait', over: 'node2', services: ['web', 'mail'], servicesTotal: 2},
       },
-      'node1 verdict wait over node2 (web, mail)  start-done: app#1 answers',
+      'node1 waits before taking over from node2 (web, mail)  start-done: app#1 answers',
     ],
     [
       {
@@ -113,7 +113,7 @@ describe('an event', () => {
         service: null,
         data: {decision: 'hold', over: 'n2', services: ['a', 'b', 'c', 'd'], servicesTotal: 70},
       },
-      'node1 verdict hold over n2 (a, b, c and 67 more)  start-done',
+      'node1 does not take over from n2 (a, b, c and 67 more)  start-done',
     ],
     [
       {kind: 'plan', data: {kind: 'start', steps: ['start app#1', 'start app#2']}},

@@ -100,7 +100,7 @@ test('a machine takes the disk of another one, whose next write fails', async ()
     expect(await one.ask('start 7')).toContain('"kind":"done"');
     expect(await one.ask('write')).toContain('"code":0');
     expect(await two.ask('write')).toContain('"code":1');
-    expect(await two.ask('probe')).toContain('held by node1 in epoch 7');
+    expect(await two.ask('probe')).toContain('held by node1 (start 7');
 
     const taken = await two.ask('start 8');
     expect(taken).toContain('"kind":"done"');
@@ -108,7 +108,7 @@ test('a machine takes the disk of another one, whose next write fails', async ()
     expect(await one.ask('write')).toContain('"code":1');
     expect(await two.ask('write')).toContain('"code":0');
     expect(await one.ask('probe')).toContain('"lost":true');
-    expect(await one.ask('start 7')).toEqual(naming('node2', '(epoch 8)'));
+    expect(await one.ask('start 7')).toEqual(naming('node2', '(start 8)'));
 
     expect(await two.ask('stop 8')).toContain('"kind":"done"');
     expect(await one.ask('write')).toContain('"code":0');

@@ -24,6 +24,14 @@ export const proofNeeded = {
   data: 'P3',
 } as const satisfies Readonly<Record<string, ProofClass>>;
 
+/** What each class says of a service, for those who meet its name for the first time. */
+export const classMeanings = {
+  none: 'may run twice',
+  address: 'harmless if it runs twice',
+  exclusive: 'must not run twice',
+  data: 'loses data if it runs twice',
+} as const satisfies Readonly<Record<keyof typeof proofNeeded, string>>;
+
 /** What gives each class its proof after a crash, in an operator's words. */
 export const classNeeds = {
   none: 'nothing',

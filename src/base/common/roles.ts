@@ -58,6 +58,18 @@ export function primaryRid(instance: ResourceId): ResourceId {
   return resourceId(`${instance}.primary`);
 }
 
+/** The instance that a resource such as `app#1.primary` promotes. Null for other resources. */
+export function promotedBy(rid: string): string | null {
+  return /^(.+)\.primary$/.exec(rid)?.[1] ?? null;
+}
+
+/** A step as people say it: `promote app#1` for the start of `app#1.primary`. */
+export function stepWords(action: string, rid: string): string {
+  const instance = promotedBy(rid);
+  const verb = action === 'start' ? 'promote' : action === 'stop' ? 'demote' : null;
+  return instance === null || verb === null ? `${action} ${rid}` : `${verb} ${instance}`;
+}
+
 export function hasRoles({resources}: {readonly resources: readonly Parted[]}): boolean {
   return resources.some(({part, disabled}) => part !== undefined && !disabled);
 }

@@ -23,6 +23,13 @@ export const serviceStates = [
 ] as const;
 export type ServiceState = (typeof serviceStates)[number];
 
+/** For people. The names of the frozen states are for JSON, `-c` and OpenHA's commands. */
+export function plainStates(text: string): string {
+  return text
+    .replaceAll(/\bFROZEN_STOP\b/g, 'STOPPED (frozen)')
+    .replaceAll(/\bFROZEN_START\b/g, 'STARTED (frozen)');
+}
+
 /** The result of a probe. A probe that does not respond counts as `unknown`, never as `down`. */
 export type ProbeState = 'up' | 'down' | 'unknown';
 

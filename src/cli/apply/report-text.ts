@@ -54,14 +54,15 @@ export function outcomeText(report: ApplyReport): string {
 function resultLine({result, generation, nodes}: ApplyReport): string {
   const ready = nodes.filter(({state}) => state === 'accepts' || state === 'in-force');
   const names = ready.map(({node}) => node).join(', ');
+  const applied = `generation ${generation} of the configuration`;
   const lines: Readonly<Record<ApplyReport['result'], string>> = {
-    'applied': `generation ${generation} is in force on ${names}`,
-    'unchanged': `nothing to do: generation ${generation} is in force on ${names}`,
+    'applied': `${applied} is in force on ${names}`,
+    'unchanged': `nothing to do: ${applied} is in force on ${names}`,
     'dry-run': `${names} would accept this as generation ${generation}. Nothing was changed`,
     'unconfirmed': 'the files have changed since you were asked. Nothing was changed',
     'refused': 'nothing was changed on any node',
     'incomplete':
-      `generation ${generation} is not in force everywhere yet. The nodes complete it by ` +
+      `${applied} is not in force everywhere yet. The nodes complete it by ` +
       'themselves when the cause is gone. To follow that, type: ha status',
   };
   return lines[result];

@@ -7,6 +7,8 @@
 import type {Command} from '../../state/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
+import {plainStates} from '../../base/common/words.ts';
+import {stepWords} from '../../base/common/roles.ts';
 import {withoutRepeatedTries} from '../../operator/status/fencing.ts';
 import {printable, printableLines} from '../../operator/status/text.ts';
 import {ask, explainFailure, askPart, viewOf} from './ask.ts';
@@ -201,11 +203,8 @@ function hintsAfter(
 
 /** Prints results on stdout. Prints errors on stderr, with a suggested next command. */
 function say(invocation: Invocation, step: Step, end: StepEnd & {readonly alone: boolean}): void {
-  const {world, command} = invocation;
-  const told = end.text === '' ? 'done' : printableLines(end.text);
-  // The other commands are those of OpenHA and OpenSVC, whose users know the name of the state.
-  const isOurStop = command.name === 'stop' && ownNames.has(world.programName);
-  const text = isOurStop ? told.replaceAll(' is FROZEN_STOP', ' is stopped') : told;
+  const {world} = invocation;
+  const text = end.text === '' ? 'done' : printableLines(inOurWords(invocation, end.text));
   if (end.exit === exitCodes.done || end.exit === exitCodes.running) {
     world.stdout.write(end.alone && end.text !== '' ? `${text}\n` : `${step.title}: ${text}\n`);
     return;
@@ -215,6 +214,13 @@ function say(invocation: Invocation, step: Step, end: StepEnd & {readonly alone:
   const follows = text.includes(' could not be stopped here') ? (step.ifStuck ?? []) : [];
   for (const sentence of follows) world.stderr.write(`   ${sentence}\n`);
   for (const hint of end.hints ?? []) world.stderr.write(`   -> ${hint}\n`);
+}
+
+/** The other programs are those of OpenHA and OpenSVC, whose users know the names of the states. */
+function inOurWords({world, command}: Invocation, text: string): string {
+  if (!ownNames.has(world.programName)) return text;
+  const isStop = command.name === 'stop';
+  return plainStates(isStop ? text.replaceAll(' is FROZEN_STOP', ' is stopped') : text);
 }
 
 function counts({duty}: Step): boolean {
@@ -247,7 +253,8 @@ async function planSteps(invocation: Invocation, steps: readonly Step[]): Promis
     ends.push({title, node, ...answer.value});
     if (flags['json'] === true) continue;
     world.stdout.write(`would ${title}:\n`);
-    for (const text of answer.value.text.split('\n')) world.stdout.write(`  ${printable(text)}\n`);
+    const lines = inOurWords(invocation, answer.value.text).split('\n');
+    for (const text of lines) world.stdout.write(`  ${printable(text)}\n`);
   }
   const exit = worstExit(steps, ends);
   if (flags['json'] === true) printJson(world, {exit, dryRun: true, ...lossOf(steps), steps: ends});
@@ -282,5 +289,5 @@ export async function whereIsIt(
   const {action, rid, step: at, steps, phase, detail} = local.progress;
   if (phase === 'settling') return `${states.join(', ')}: ${rid}: ${detail}`;
   const within = local.planBudgetMs === null ? '' : ` within ${formatWait(local.planBudgetMs)}`;
-  return `${states.join(', ')}: ${action} ${rid} (${at}/${steps})${within}`;
+  return `${states.join(', ')}: ${stepWords(action, rid)} (${at}/${steps})${within}`;
 }

@@ -4,7 +4,7 @@
  */
 
 import {formatAge} from '../../base/common/duration.ts';
-import type {ServiceState} from '../../base/common/words.ts';
+import {plainStates, type ServiceState} from '../../base/common/words.ts';
 import type {DemoNodeName} from './layout.ts';
 import {instanceOf, peerOf, webServersIn, type Sight} from './sight.ts';
 
@@ -76,7 +76,7 @@ export function daemonRuns(node: DemoNodeName, runs: boolean): Expectation {
 
 export function stateIs(node: DemoNodeName, state: ServiceState): Expectation {
   return {
-    what: `${node} says ${state}`,
+    what: `${node} says ${plainStates(state)}`,
     holds: (sight) => instanceOf(sight.nodes[node])?.state === state,
     seen: (sight) => instanceOf(sight.nodes[node])?.state ?? 'no answer from its daemon',
   };

@@ -2,6 +2,7 @@
 
 import type {MediumPeerView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
+import {plainStates} from '../../base/common/words.ts';
 import {demoNodes, type DemoNodeName} from './layout.ts';
 import {instanceOf, peerOf, type NodeSight, type Sight} from './sight.ts';
 import type {Step} from './steps.ts';
@@ -86,7 +87,7 @@ function mediumText({rx, ageMs}: MediumPeerView, kind: string): string {
 }
 
 function serviceText(node: NodeSight): string {
-  return instanceOf(node)?.state ?? '-';
+  return plainStates(instanceOf(node)?.state ?? '-');
 }
 
 function waitText(node: NodeSight): string {

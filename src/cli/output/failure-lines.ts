@@ -1,11 +1,11 @@
 /** What happens if a node fails, in an operator's words, for `ha check` and `ha timeline`. */
 
 import {someOf} from '../../base/common/plural.ts';
-import {classNeeds} from '../../base/common/proof.ts';
+import {classMeanings, classNeeds} from '../../base/common/proof.ts';
 import type {Takeover} from '../../config/times/takeover.ts';
 import type {ServiceGrade} from '../../config/times/timeline.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import {dim, paragraph, strong, type Line} from '../../operator/status/lines.ts';
+import {blank, dim, paragraph, strong, type Line} from '../../operator/status/lines.ts';
 import {formatWait} from '../../operator/status/model.ts';
 import {table} from '../../operator/status/table.ts';
 
@@ -47,13 +47,19 @@ export function fateOf(config: Config, grade: ServiceGrade): Fate {
   return fateOfClass(config, grade);
 }
 
+const whichClass =
+  `A service with disks or replication has the class data: it ${classMeanings.data}. ` +
+  `Any other has the class exclusive: it ${classMeanings.exclusive}. ` +
+  'For one that may, write class = address or class = none into its file.';
+
 /** One line for each class, for a configuration that has no service yet. */
 function classLines(config: Config, takeovers: readonly Takeover[]): readonly Line[] {
   const rows = takeovers.map((takeover) => {
     const {text, isDown} = fateOfClass(config, takeover);
     return [strong(takeover.serviceClass), {text, tone: isDown ? 'warn' : 'plain'} as const];
   });
-  return table([['class', 'if the node of a service fails'].map(dim), ...rows]);
+  const header = ['class', 'if the node of a service fails'].map(dim);
+  return [...table([header, ...rows]), blank, ...paragraph(whichClass)];
 }
 
 /** Services that fare alike share a paragraph. Those that stay down come first. */
@@ -68,7 +74,8 @@ function fateLines(config: Config, services: readonly ServiceGrade[]): readonly 
       group.map(({service}) => service),
       shownMax,
     );
-    return paragraph(`${names} (class ${serviceClass}): ${text}`, 2, isDown ? 'warn' : 'plain');
+    const what = `class ${serviceClass}, ${classMeanings[serviceClass]}`;
+    return paragraph(`${names} (${what}): ${text}`, 2, isDown ? 'warn' : 'plain');
   });
   const more = alike.length > shownMax ? [[dim('  other services: ha check --all')]] : [];
   return [[strong('If the node of a service fails:')], ...lines, ...more];

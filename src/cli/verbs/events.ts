@@ -6,13 +6,7 @@
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {limits} from '../../base/common/limit-table.ts';
-import {
-  byTime,
-  eventLine,
-  isEventRecord,
-  plainEventLine,
-  type EventRecord,
-} from '../../operator/status/events.ts';
+import {byTime, eventLine, isEventRecord, type EventRecord} from '../../operator/status/events.ts';
 import {presentOf} from '../../operator/status/history/lanes.ts';
 import {storyLines} from '../../operator/status/history/story.ts';
 import {isPresent} from '../../operator/status/model.ts';
@@ -177,8 +171,7 @@ class Printer {
 
   #print(record: unknown): void {
     const {world, flags} = this.#invocation;
-    const lineOf = this.#wish.wanted === null ? eventLine : plainEventLine;
     if (flags['json'] === true) world.stdout.write(`${JSON.stringify(record)}\n`);
-    else if (isEventRecord(record)) printLines(world, [lineOf(record)]);
+    else if (isEventRecord(record)) printLines(world, [eventLine(record)]);
   }
 }

@@ -98,8 +98,8 @@ function keyText(): string {
 function outlook({nodes, disk = null}: InitialChoice): string {
   if (nodes.length < 2) return '';
   return disk === null
-    ? 'Most services need fencing or a lease to fail over. cluster.conf has examples.\n'
-    : 'The disk gives a lease. Class data also needs fencing or a watchdog to fail over.\n';
+    ? 'Most services need fencing or a lease to fail over. cluster.conf explains both.\n'
+    : 'The disk gives a lease. A service with data also needs fencing or a watchdog.\n';
 }
 
 const nextSteps = `Next, on this machine: ha check

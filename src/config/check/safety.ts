@@ -5,7 +5,13 @@
 
 import {formatDuration as time} from '../../base/common/duration.ts';
 import {someOf} from '../../base/common/plural.ts';
-import {classNeeds, proofNeeded, proofRank, type ProofClass} from '../../base/common/proof.ts';
+import {
+  classMeanings,
+  classNeeds,
+  proofNeeded,
+  proofRank,
+  type ProofClass,
+} from '../../base/common/proof.ts';
 import type {ClusterDraft} from '../draft.ts';
 import {deadAdvice} from './dead-advice.ts';
 import type {Report} from '../findings/findings.ts';
@@ -113,7 +119,7 @@ function checkProofs({config}: ClusterDraft, report: Report): void {
     if (first === undefined) continue;
     const message =
       `${named(lacking)} will not fail over: ` +
-      `class ${serviceClass} needs ${classNeeds[serviceClass]}`;
+      `class ${serviceClass} (${classMeanings[serviceClass]}) needs ${classNeeds[serviceClass]}`;
     report('HA_CONF_PROOF_MISSING', first.place, message);
   }
 }

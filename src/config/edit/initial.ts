@@ -37,21 +37,23 @@ ${nodeLines(choice)}
 takeover = proven
 # A node is silent after 5s without a heartbeat. With fast after 1s: for quiet machines only.
 profile = default
-# A node that loses its lease and can not end a service resets itself. With no it never does, and
-# such a service does not fail over on a lease.
+# A node that loses its lease (see below) and can not end a service resets itself. With no it never
+# does, and such a service does not fail over on a lease.
 # guard_reset = yes
 
 ${heartbeats(choice)}
-# A lease without a shared disk: type "ha witness add NAME" on a third machine, or use your etcd.
+# Without a shared disk, a third machine can give the lease. It is called a witness: type
+# "ha witness add NAME" there. Or use your etcd:
 # [arbitrator#1]
 # type = etcd
 # endpoints = https://192.0.2.1:2379 https://192.0.2.2:2379 https://192.0.2.3:2379
 
-# A watchdog resets a node that hangs. Without one, a lease is not enough for class data.
+# A watchdog resets a node that hangs. Without one, a lease is not enough for a service with
+# disks or replication (class data).
 # [watchdog]
 # mode = required
 
-# Fencing: how the other nodes switch a node off. It is enough for every class, without a lease.
+# Fencing: how the other nodes switch a node off. It is enough for any service, without a lease.
 ${nodes.map(fenceOf).join('\n')}
 # Addresses outside of the cluster: a node that reaches none of them is cut off itself.
 # [ping]
@@ -69,8 +71,8 @@ const proofs = `\
 # A silent node may still run its services. So most services fail over only with a lease or with
 # fencing. Set up one of them below. "ha check" then says what happens if a node fails.
 
-# A lease on a small shared disk: a node that can no longer renew it stops its services, and then
-# the other node starts them.
+# A lease is the permission to run services for a few seconds, renewed on a small shared disk.
+# A node that can no longer renew it stops its services, and then the other node starts them.
 `;
 
 /** Returns the heartbeat sections: first the network heartbeats, then the disk heartbeat. */

@@ -77,8 +77,8 @@ export const safetyCodes = {
   HA_CONF_PROOF_MISSING: warning(
     'A service will not fail over automatically. Its class requires proof that the failed node ' +
       'has stopped it, and this configuration can not give that proof.',
-    'Add fencing, or a lease on a shared disk or a witness. Without fencing, ' +
-      'class data also needs watchdogs.',
+    'Add fencing, or a lease on a shared disk or on a third machine (a witness). Without ' +
+      'fencing, a service with disks or replication (class data) also needs watchdogs.',
   ),
   HA_CONF_PING_TARGETS: error(
     'The list "targets" in [ping] is empty, too long, or shorter than the number in "needed".',

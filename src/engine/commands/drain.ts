@@ -72,7 +72,10 @@ export function drainServices(
       const along = moveAway(engine, service, {to: config.nodes[target]!, why, order: null});
       moving.push(service, ...along.flatMap((name) => engine.byName.get(name) ?? []));
     } else if (followsInstance(engine, service)) moving.push(service);
-    else staying.push(`${config.name} stays${unlessParent(service)}: ${target.text}`);
+    else {
+      const stays = `${config.name} stays${unlessParent(service)}: ${target.text}`;
+      staying.push(`${stays}. To stop it instead: ha stop ${config.name}`);
+    }
   }
   const drain: Drain = {
     id: asked.id,

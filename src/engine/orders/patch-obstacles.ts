@@ -4,6 +4,7 @@ import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {PatchStop} from '../../base/common/patch.ts';
 import type {EngineView, InstanceView, NodeView, ServiceView} from '../../state/view.ts';
 import {tooOldText} from '../../base/common/too-old.ts';
+import {plainStates} from '../../base/common/words.ts';
 
 export type PatchScene = Pick<EngineView, 'node' | 'nodes' | 'services' | 'clusterFrozen'>;
 export type Surprise = Omit<PatchStop, 'lines'>;
@@ -161,7 +162,7 @@ export function whyNotEmpty({node, nodes, services}: PatchScene): string | null 
   if (!nodes.some(({local, drained}) => local && drained)) return `${node} is no longer drained`;
   return firstOf(services, ({name, instances}) => {
     const state = instances.find((one) => one.node === node)?.state ?? 'STOPPED';
-    return downStates.has(state) ? null : `${name} is ${state} on ${node}`;
+    return downStates.has(state) ? null : `${name} is ${plainStates(state)} on ${node}`;
   });
 }
 

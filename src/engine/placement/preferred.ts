@@ -5,6 +5,7 @@
 
 import {isAcross, isDisasterNode} from '../../config/times/sites.ts';
 import type {NodeName} from '../../base/common/ids.ts';
+import {plainStates} from '../../base/common/words.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
@@ -46,7 +47,7 @@ export function whyUnfit(
   if (peer.leaving) return `the daemon of ${node} is shutting down`;
   if (peer.drained || peer.frozen) return `${node} is ${peer.drained ? 'drained' : 'frozen'}`;
   const state = claimOf(service, peer)?.state ?? 'UNKNOWN';
-  if (state !== 'STOPPED') return `${name} is ${state} on ${node}`;
+  if (state !== 'STOPPED') return `${name} is ${plainStates(state)} on ${node}`;
   const unready = whyUnready(engine, service, node);
   if (unready !== null) return unready;
   if (!isAble(engine, service, peer)) return `${node} could not start it now`;

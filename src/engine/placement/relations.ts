@@ -23,7 +23,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {placementOrder} from './placement.ts';
 import {hasStandby, readerRank} from './standbys.ts';
 import {claimOf, markDirty, type Engine} from '../../state/state.ts';
-import {activeStates, type Cause, type ServiceState} from '../../base/common/words.ts';
+import {activeStates, plainStates, type Cause, type ServiceState} from '../../base/common/words.ts';
 import {averageOf, type NodeLoad} from '../../base/common/node-load.ts';
 
 const downStates: readonly ServiceState[] = ['STOPPED', 'START_FAILED', 'FROZEN_STOP'];
@@ -159,7 +159,7 @@ function pushesOut(engine: Engine, config: ServiceConfig, node: NodeName): strin
     const {hardAffinity, hardAntiAffinity} = placement;
     const state = stateOn(engine, name, node);
     if (hardAntiAffinity.includes(config.name) && !downStates.includes(state)) {
-      return `hard_anti_affinity of ${name} forbids ${config.name}; it is ${state} on ${node}`;
+      return `hard_anti_affinity of ${name} forbids ${config.name}; it is ${plainStates(state)} on ${node}`;
     }
     for (const next of [...hardAffinity, ...hardAntiAffinity]) {
       const other = engine.byName.get(next);

@@ -194,7 +194,8 @@ function onArmed(engine: Engine, report: WatchdogReport & {readonly state: 'arme
 
 function describe(report: WatchdogReport & {readonly state: 'armed'}): string {
   const nowayout = report.mayRelease ? '' : '; it can not be disarmed (nowayout)';
-  return `armed, ${report.timeoutMs} ms, ${report.proof}: ${report.detail}${nowayout}`;
+  const worth = report.proof === 'P3' ? 'enough' : 'not enough';
+  return `armed, ${report.timeoutMs} ms, ${worth} for class data: ${report.detail}${nowayout}`;
 }
 
 function tell(engine: Engine, level: 'info' | 'alarm', why: Cause): void {

@@ -52,11 +52,11 @@ function standbyChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly
       const found = {about: rid, ageMs: nowMs - (probeAtMs ?? nowMs)};
       const tries = restarts.get(rid)?.count ?? 0;
       if (!held.has(rid) && tries === 1 && side !== null) {
-        return {...found, word: 'unknown', detail: 'this standby resource is being started'};
+        return {...found, word: 'unknown', detail: 'its standby is being started'};
       }
       const why = held.has(rid) ? 'was stopped by an operator' : `is down: ${detail}`;
       const remedy = `ha start ${config.name} --rid ${rid} --node ${node}`;
-      return {...found, word: 'not-ready', detail: `this standby resource ${why}`, remedy};
+      return {...found, word: 'not-ready', detail: `its standby ${why}`, remedy};
     });
 }
 

@@ -3,6 +3,7 @@
 import {standbysOf} from '../../config/options/placement.ts';
 import {weakestOf} from '../../base/common/readiness.ts';
 import type {Part} from '../../base/common/roles.ts';
+import {plainStates} from '../../base/common/words.ts';
 import {countsAtAll} from '../../failover/merge-probes.ts';
 import {wakeRelated} from '../placement/relations.ts';
 import {isDead} from '../resources/dead-resources.ts';
@@ -36,7 +37,9 @@ export function tendStandby(engine: Engine, service: ServiceRuntime, election: E
   if (lasting === null && ready.asked === null) ready.dueMs = Math.min(ready.dueMs, countsMs);
   const dead = instances.find(isDead);
   const end =
-    (isDown(state) || state === 'UNKNOWN' || state === 'START_READY' ? null : `it is ${state}`) ??
+    (isDown(state) || state === 'UNKNOWN' || state === 'START_READY'
+      ? null
+      : `it is ${plainStates(state)}`) ??
     (dead && `${dead.rid} does not run`) ??
     (lasting && `${lasting.about}: ${lasting.detail}`);
   election.standby = {faultSinceMs, end};

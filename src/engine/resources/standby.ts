@@ -96,7 +96,7 @@ function startStandby(engine: Engine, service: ServiceRuntime, due: readonly Res
     .map(({rid}) => rid);
   const rids = [...new Set([...due, ...followers])];
   for (const rid of due) countRestart(engine, service, rid);
-  const text = `starting ${rids.join(', ')}, because standby resources must be up on every node`;
+  const text = `starting ${rids.join(', ')}, which must run on every node`;
   const why = cause('standby-started', text);
   notice(engine, 'info', service, why);
   const order = {kind: 'start', purpose: 'standby', rids, order: null, next: null, why} as const;

@@ -28,6 +28,7 @@ import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {removed} from '../../ownership/own-conditions.ts';
 import type {ReadyWord} from '../../base/common/readiness.ts';
+import {plainStates} from '../../base/common/words.ts';
 import {passOthers} from '../../ownership/instance.ts';
 import {byScore, unreadyText} from '../placement/ready-nodes.ts';
 import {heldThing} from '../../ownership/things-free.ts';
@@ -230,6 +231,7 @@ function barrierFor(engine: Engine, service: ServiceRuntime, target: NodeName): 
  * state of the peer, because what it last reported about the service may be outdated.
  */
 function whyNoCandidate(service: ServiceRuntime, peer: PeerRuntime): string {
+  if (peer.state === 'left') return `${peer.name} has left`;
   if (!isAlive(peer)) return `${peer.name} is ${peer.state}`;
   const {state = 'UNKNOWN', unable = false, handTo = 0} = claimOf(service, peer) ?? {};
   const mode = peer.drained ? ', drained' : peer.frozen ? ', frozen' : '';
@@ -238,5 +240,5 @@ function whyNoCandidate(service: ServiceRuntime, peer: PeerRuntime): string {
   const why = unable
     ? ` and can not be started now. To see why: ha explain ${name} --node ${peer.name}`
     : '';
-  return `${peer.name} is ${peer.state}${mode}, ${name} is ${state} there${why}`;
+  return `${peer.name} is ${peer.state}${mode}, ${name} is ${plainStates(state)} there${why}`;
 }

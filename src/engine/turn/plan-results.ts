@@ -4,6 +4,7 @@ import {mergeProbes} from '../../failover/merge-probes.ts';
 import type {PlanOutcome, PlanProgress, ResourceProbe} from '../../failover/types.ts';
 import type {ServiceEvent} from '../../fsm/types.ts';
 import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
+import {stepWords} from '../../base/common/roles.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import {endFailedStop} from '../service/failed-stop.ts';
 import {sendEvent} from '../service/machine.ts';
@@ -30,7 +31,8 @@ export function onPlanProgress(engine: Engine, {seen, ...progress}: PlanProgress
   for (const order of engine.orders.values()) {
     if (order.service !== progress.service) continue;
     const {action, rid, step, steps, phase, detail} = progress;
-    const text = `${action} ${rid} (${step}/${steps}) ${phase === 'settling' ? detail : phase}`;
+    const how = phase === 'settling' ? detail : phase;
+    const text = `${stepWords(action, rid)} (${step}/${steps}) ${how}`;
     engine.out.push({type: 'progress', id: order.id, text});
   }
   if (progress.phase === 'begin' || progress.phase === 'settling') return;

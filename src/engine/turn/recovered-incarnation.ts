@@ -20,7 +20,7 @@ export function outliveLater(engine: Engine): void {
   if (life === null) return;
   const before = engine.incarnation;
   const detail =
-    `this daemon raises its start number (incarnation) from ${before} to ${life}. Otherwise the ` +
+    `this daemon raises its start number from ${before} to ${life}. Otherwise the ` +
     'other nodes would ignore this daemon, because they have already seen start number ' +
     `${life - 1} from ${engine.node}. This node's clock may be behind. To check it, type: date`;
   const why = cause('duplicate-node', detail);

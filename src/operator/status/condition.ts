@@ -50,3 +50,10 @@ export function conditionOf(command: string): string | null {
   }
   return null;
 }
+
+/** What a screen says before a suggested command: its warning, or what `--rid` does. */
+export function remarkOn(command: string): string | null {
+  const [, verb, rids] = /^ha (start|stop|restart) \S+ --rid (\S+)/.exec(command) ?? [];
+  const part = rids === undefined ? null : `This ${verb}s only ${rids}, not the whole service.`;
+  return conditionOf(command) ?? part;
+}

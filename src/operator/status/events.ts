@@ -3,6 +3,7 @@
  * --json` prints the raw JSON records instead.
  */
 
+import {plainStates} from '../../base/common/words.ts';
 import {dim, type Line, type Piece, type Span, type Tone} from './lines.ts';
 import {formatWait} from './model.ts';
 import {stateTones} from './matrix.ts';
@@ -25,15 +26,12 @@ export interface EventRecord {
  * `2026-11-20T22:11:05.120Z node1 web STARTING -> STARTED  start-done: ...`
  */
 export function eventLine(record: EventRecord): Line {
-  return lineOf(record, what(record));
-}
-
-/** The same for `ha history` and for alerts, which presume no knowledge of the rules. */
-export function plainEventLine(record: EventRecord): Line {
-  const {at, node, kind, data} = record;
+  const {at, node, kind, service, cause, data} = record;
+  const head = [dim(at), ` ${node} ${service === null ? '' : `${service} `}`, ...what(record)];
   // Its reason is a first guess: a node that has just died is recorded as `one-way`.
-  if (kind === 'peer' && data['to'] === 'degraded') return [dim(at), ` ${node} `, ...what(record)];
-  return lineOf(record, plainWhat(record));
+  if (kind === 'peer' && data['to'] === 'degraded') return head;
+  const detail = cause.detail === '' ? '' : `: ${plainStates(cause.detail)}`;
+  return [...head, dim(`  ${cause.reason}`), detail];
 }
 
 const decisions: Readonly<Record<string, string>> = {
@@ -44,40 +42,6 @@ const decisions: Readonly<Record<string, string>> = {
   hold: 'does not take over from',
   yield: 'gives way to',
 };
-
-const frozenWords: Readonly<Record<string, string>> = {
-  FROZEN_STOP: 'STOPPED (frozen)',
-  FROZEN_START: 'STARTED (frozen)',
-};
-
-function plainWhat(record: EventRecord): readonly Piece[] {
-  const {from, to, decision, over} = record.data;
-  const plain = (state: unknown): string => frozenWords[word(state)] ?? word(state);
-  switch (record.kind) {
-    case 'transition':
-      return [`${plain(from)} -> `, {...stateWord(to), text: plain(to)}];
-    case 'verdict':
-      return [`takeover from ${word(over)}`];
-    case 'judged':
-      return [
-        `${decisions[word(decision)] ?? word(decision)} ${word(over)} (${servicesText(record)})`,
-      ];
-    default:
-      return what(record);
-  }
-}
-
-function lineOf(record: EventRecord, middle: readonly Piece[]): Line {
-  const subject = record.service === null ? '' : `${record.service} `;
-  const {reason, detail} = record.cause;
-  return [
-    dim(record.at),
-    ` ${record.node} ${subject}`,
-    ...middle,
-    dim(`  ${reason}`),
-    detail === '' ? '' : `: ${detail}`,
-  ];
-}
 
 /** Merges the records of several nodes. Those of the same moment keep their order. */
 export function byTime(records: readonly EventRecord[]): readonly EventRecord[] {
@@ -113,13 +77,13 @@ function what(record: EventRecord): readonly Piece[] {
   const {data} = record;
   switch (record.kind) {
     case 'transition':
-      return [`${word(data['from'])} -> `, stateWord(data['to'])];
+      return [`${plainStates(word(data['from']))} -> `, stateWord(data['to'])];
     case 'verdict':
-      return [`verdict ${word(data['decision'])} proof ${word(data['proof'])}`];
-    case 'judged':
-      return [
-        `verdict ${word(data['decision'])} over ${word(data['over'])} (${servicesText(record)})`,
-      ];
+      return [data['over'] === undefined ? 'takeover' : `takeover from ${word(data['over'])}`];
+    case 'judged': {
+      const decision = word(data['decision']);
+      return [`${decisions[decision] ?? decision} ${word(data['over'])} (${servicesText(record)})`];
+    }
     case 'plan':
       return [`plan ${word(data['kind'])} [${words(data['steps'])}]`];
     case 'plan-end':
@@ -165,7 +129,7 @@ export function servicesText({service, data}: Pick<EventRecord, 'service' | 'dat
 function stateWord(value: unknown): Span {
   const text = word(value);
   const tone: Tone | undefined = (stateTones as Readonly<Record<string, Tone>>)[text];
-  return {text, tone: tone ?? 'plain'};
+  return {text: plainStates(text), tone: tone ?? 'plain'};
 }
 
 /**

@@ -11,9 +11,10 @@ import type {InstanceView, LocalInstanceView, ServiceView, VerdictView} from '..
 import {formatAge} from '../../base/common/duration.ts';
 import {weakestOf} from '../../base/common/readiness.ts';
 import {reasons} from '../../base/common/reasons.ts';
+import {promotedBy} from '../../base/common/roles.ts';
 import {causeSentence, peerOf} from './abnormal-services.ts';
 import {readinessTexts} from './checks.ts';
-import {conditionOf} from './condition.ts';
+import {remarkOn} from './condition.ts';
 import {copyText} from './copy-states.ts';
 import {failbackItems} from './failback.ts';
 import {fencingSentences} from './fencing.ts';
@@ -182,7 +183,7 @@ function readyLines(instance: InstanceView, here: string): readonly Line[] {
   const commands = checks.flatMap((check) => remedyOn(check, node, here));
   return [
     ...field('checks', readinessTexts({word: readiness.word, checks})),
-    ...field('try', [...new Set(commands)].flatMap(withCondition)),
+    ...field('try', [...new Set(commands)].flatMap(withRemark)),
   ];
 }
 
@@ -228,7 +229,7 @@ function localLines(
     ...failbackLines(service, instance),
     ...skewLines(view, local),
     ...local.verdicts.flatMap((entry) => verdictLines(entry, all)),
-    ...field('try', remedies(view, service, instance, local).flatMap(withCondition)),
+    ...field('try', remedies(view, service, instance, local).flatMap(withRemark)),
   ];
 }
 
@@ -304,7 +305,11 @@ function probeText(instance: InstanceView, local: LocalInstanceView): string {
       'the service can not be probed, so its state is assumed from its last completed start or ' +
       `stop${local.probeAgeMs === null ? '' : `; last attempt ${formatAge(local.probeAgeMs)} ago`}`
     );
-  const parts = local.probe.resources.map((resource) => `${resource.rid} ${resource.state}`);
+  const parts = local.probe.resources.map(({rid, state}) => {
+    const promoted = promotedBy(rid);
+    if (promoted === null || (state !== 'up' && state !== 'down')) return `${rid} ${state}`;
+    return `${promoted} ${state === 'up' ? 'promoted' : 'not promoted'}`;
+  });
   const each = parts.length === 0 ? '' : ` (${parts.join(', ')})`;
   return `${isStandby(instance) ? 'standby' : local.probe.state}${age}${each}`;
 }
@@ -360,9 +365,9 @@ function remedies(
   return [...first, ...remediesFor(cause.reason, context)].filter((command) => command !== self);
 }
 
-function withCondition(command: string): readonly string[] {
-  const condition = conditionOf(command);
-  return condition === null ? [command] : [condition, command];
+function withRemark(command: string): readonly string[] {
+  const remark = remarkOn(command);
+  return remark === null ? [command] : [remark, command];
 }
 
 const labelWidth = 10;

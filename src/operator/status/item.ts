@@ -2,7 +2,7 @@
 
 import type {ProblemCode, Severity} from '../../base/common/problem-codes.ts';
 import {formatAge} from '../../base/common/duration.ts';
-import {conditionOf} from './condition.ts';
+import {remarkOn} from './condition.ts';
 import type {Level} from '../../base/common/levels.ts';
 import {dim, pageWidth, paragraph, strong, type Line, type Tone} from './lines.ts';
 import {wrap} from './text.ts';
@@ -71,8 +71,8 @@ export function itemLines(item: Graded): readonly Line[] {
 }
 
 function commandLines(command: string): readonly Line[] {
-  const condition = conditionOf(command);
-  const first = condition === null ? [] : paragraph(condition, 3);
+  const remark = remarkOn(command);
+  const first = remark === null ? [] : paragraph(remark, 3);
   return [...first, ['   -> ', command]];
 }
 

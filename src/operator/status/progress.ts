@@ -5,6 +5,7 @@
 
 import type {InstanceView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
+import {stepWords} from '../../base/common/roles.ts';
 
 /**
  * Returns for example `Step 2 of 4: start app#1, 12 s of at most 60 s for all steps.`, or null if
@@ -14,7 +15,8 @@ export function progressText(instance: InstanceView): string | null {
   const progress = instance.local?.progress ?? null;
   if (instance.local === null || progress === null) return null;
   const {planAgeMs, planBudgetMs} = instance.local;
-  const step = `Step ${progress.step} of ${progress.steps}: ${progress.action} ${progress.rid}`;
+  const what = stepWords(progress.action, progress.rid);
+  const step = `Step ${progress.step} of ${progress.steps}: ${what}`;
   if (planAgeMs === null) return `${step}.`;
   const budget = planBudgetMs === null ? '' : ` of at most ${formatAge(planBudgetMs)}`;
   const settling = progress.phase === 'settling' ? `: ${progress.detail}` : '';

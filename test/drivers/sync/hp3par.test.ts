@@ -156,7 +156,7 @@ describe('a start', () => {
   });
 
   test.each([
-    ['P2', 'only proof P2'],
+    ['P2', 'only a weaker proof'],
     [null, 'no proof'],
   ] as const)('on the secondary with %s takes nothing from the other node', async (proof, text) => {
     const desk = new Desk();

@@ -201,7 +201,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
       words.includes('ha:run') ? {code: 1, out: '', err: 'I/O error\n'} : run(words, how);
     const refused = await start();
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused.detail).toEqual(naming('not read', 'epoch', 'tank/a:'));
+    expect(refused.detail).toEqual(naming('not read', 'which start', 'tank/a:'));
     node1.run = run;
     expect(await start()).toMatchObject({kind: 'done'});
   });

@@ -161,7 +161,9 @@ describe.skipIf(!hasZfs)('a pool of ZFS that two hosts see', {timeout: 120_000},
       'probe disk#1',
     );
     expect(taken?.kind).toBe('done');
-    expect(taken?.lines.join('\n')).toEqual(naming(/forcing .* tank: node2 .* proof P3 /));
+    expect(taken?.lines.join('\n')).toEqual(
+      naming(/forcing .* tank: node2 .* proof that node2 is off/),
+    );
     expect(up).toMatchObject({state: 'up'});
     const [stopped] = await node1.drive(conf, {}, 'stop disk#1');
     expect(stopped?.kind).toBe('done');
@@ -177,7 +179,7 @@ describe.skipIf(!hasZfs)('a pool of ZFS that two hosts see', {timeout: 120_000},
       'probe disk#1',
     );
     expect(old?.kind).toBe('failed');
-    expect(old?.detail).toEqual(naming('web', 'tank', 'higher epoch (3)', '(epoch 2)'));
+    expect(old?.detail).toEqual(naming('web', 'tank', 'start (number 3)', '(number 2)'));
     expect([undone?.kind, seen?.state]).toEqual(['done', 'down']);
   });
 

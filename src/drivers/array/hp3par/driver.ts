@@ -171,7 +171,7 @@ async function bring(
  */
 export function lacksProof({proof}: ActContext, line: string): string | null {
   if (proof !== undefined && proofRank(proof) >= proofRank(proofNeeded.data)) return null;
-  const has = proof === undefined ? 'no proof' : `only proof ${proof}, which is weaker`;
-  const lacks = `that the other node is off or was reset, but there is ${has}`;
-  return `"${line}" was not run: this command needs proof ${proofNeeded.data} ${lacks}`;
+  const has = proof === undefined ? 'there is no proof' : 'this start has only a weaker proof';
+  const needs = 'this command needs proof that the other node is off or was reset';
+  return `"${line}" was not run: ${needs}, but ${has}`;
 }

@@ -36,10 +36,7 @@ export async function standingOf(
   const [, value, source] = /^(-|\d{1,15})\t(.*)\n$/.exec(result.stdout) ?? [];
   if (result.kind !== 'exited' || result.code !== 0 || value === undefined) {
     const said = sentence(argv.join(' '), result);
-    return (
-      'could not read the epoch (start number) in which the service last wrote to ' +
-      `${dataset}: ${said}`
-    );
+    return `could not read which start of the service last wrote to ${dataset}: ${said}`;
   }
   // The ZFS property holds the epoch of the data. Trust it only if it was set on this very dataset
   // (source `local`): a received value describes the sender's dataset, and an inherited value

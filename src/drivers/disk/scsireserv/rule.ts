@@ -73,7 +73,7 @@ export function obstacle({keys, holder}: LunSeen, self: Self): string | null {
     if (owner.epoch !== null && self.epoch > 0 && isLater(owner.epoch, self.epoch & 0xffff)) {
       return (
         `${owner.node} has registered its key for a newer start of the service ` +
-        `(epoch ${owner.epoch}), so the start on this node is refused`
+        `(start ${owner.epoch}), so the start on this node is refused`
       );
     }
   }
@@ -130,7 +130,7 @@ function ownKey({scheme, node, epoch}: Self): string {
 function whose(key: string, {scheme}: Self): string {
   const owner = ownerOf(scheme, key);
   if (owner === null) return `${key}, which does not belong to any node of this service`;
-  return owner.epoch === null ? owner.node : `${owner.node} in epoch ${owner.epoch}`;
+  return owner.epoch === null ? owner.node : `${owner.node} (start ${owner.epoch} of the service)`;
 }
 
 /**

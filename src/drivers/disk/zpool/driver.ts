@@ -216,10 +216,9 @@ async function claim(act: PoolAct): Promise<string | null> {
   if (found !== null && found > context.epoch) {
     const hint = `zpool import ${name}; zfs inherit ${epochKey} ${name}; zpool export ${name}`;
     return (
-      `${own} has already used ${name} with a higher epoch (${found}), so this start ` +
-      `(epoch ${context.epoch}) is outdated and was refused. The epoch is a number that grows ` +
-      'with each start of the service. If you have reset the cluster state, ' +
-      `clear the pool's epoch: ${hint}`
+      `${own} has already used ${name} in a later start (number ${found}), so this start ` +
+      `(number ${context.epoch}) is outdated and was refused. If you have reset the cluster ` +
+      `state, clear the number in the pool: ${hint}`
     );
   }
   if (found === context.epoch) return null;
@@ -227,9 +226,8 @@ async function claim(act: PoolAct): Promise<string | null> {
   const written = await call({...act, action: 'start', argv});
   if (written.kind !== 'exited' || written.code !== 0) {
     context.log(
-      `${name}: the epoch could not be stored in the pool; the start continues without it. ` +
-        'The epoch is a number that grows with each start of the service. ' +
-        'ha uses it to detect an outdated start',
+      `${name}: the number of this start could not be stored in the pool; the start continues ` +
+        'without it. ha uses that number to detect an outdated start',
     );
   }
   return null;

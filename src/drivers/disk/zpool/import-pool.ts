@@ -59,7 +59,7 @@ export async function importPool(act: PoolAct): Promise<Untimed> {
   const {name} = act.resource;
   act.context.log(
     `forcing the import of ${name}: ${fault.host} did not export the pool, but there is proof ` +
-      `${act.context.proof} that ${fault.host} is off, was reset or has shut down cleanly`,
+      `that ${fault.host} is off, was reset or has shut down cleanly`,
   );
   return endOf(act, await importOnce(act, 'forced'));
 }
@@ -144,10 +144,8 @@ function forbidden(act: PoolAct, fault: ImportFault & {kind: 'foreign'}): string
       `If no other host is named ${host}, type: ${command}`
     );
   }
-  const has = proof === undefined ? 'no proof' : `only a weaker proof (${proof})`;
-  const needed = proofNeeded.data;
-  const what = `proof that ${host} is off or was reset (${needed})`;
-  const lacks = `the import needs ${what}, but there is ${has}`;
+  const has = proof === undefined ? 'no proof' : 'only a weaker proof';
+  const lacks = `the import needs proof that ${host} is off or was reset, but there is ${has}`;
   return (
     `${head}; ${lacks}. Check that ${host} is off, then type: ha confirm-dead ${host} ` +
     `--i-have-checked. Or import the pool by hand: ${command}`

@@ -8,7 +8,7 @@ import type {CallEnd} from '../../control/io/client.ts';
 import type {DaemonView} from '../../control/daemon-view.ts';
 import {protocolVersion, type Operation, type Request} from '../../control/types.ts';
 import {nodeName} from '../../../base/common/ids.ts';
-import {plainEventLine, isEventRecord, type EventRecord} from '../../status/events.ts';
+import {eventLine, isEventRecord, type EventRecord} from '../../status/events.ts';
 import {toText} from '../../status/lines.ts';
 
 const localMs = 5_000;
@@ -50,7 +50,7 @@ export class DaemonQuestions {
     return records
       .filter(({at}) => Date.parse(at) >= atMs)
       .slice(-eventsShown)
-      .map((record) => toText([plainEventLine(record)], {colour: false}).trimEnd());
+      .map((record) => toText([eventLine(record)], {colour: false}).trimEnd());
   }
 
   /**

@@ -1,0 +1,35 @@
+/** Words beyond the five ideas of docs/concepts.md. People meet them only on request. */
+
+import {codeOnly, withoutComments} from './code-only.ts';
+import type {TextFile} from './files.ts';
+
+const nouns = '(?:[Gg]rade|[Ee]poch|[Vv]erdict|[Ii]ncarnation)s?';
+const special = String.raw`\b(?:[PDI]\d{1,2}|${nouns}|FROZEN_ST(?:OP|ART))\b`;
+
+export function specialWords(text: string): readonly string[] {
+  return text.match(new RegExp(special, 'g')) ?? [];
+}
+
+/** A word with a blank beside it is part of a sentence. One that stands alone is a value. */
+const inSentence = new RegExp(`(?<=[ (])${special}|${special}(?= )`);
+/** An insertion that gives the number of a proof. */
+const insertedProof = /\$\{(?:[\w.]+\.)?proof(?:Needed[\w.]*)?\}/;
+
+/** The lines of a source file whose sentences have such a word. Assertions are for programmers. */
+export function linesWithSpecialWords({path, text}: TextFile): readonly string[] {
+  if (!new RegExp(special).test(text) && !insertedProof.test(text)) return [];
+  const code = codeOnly(text).split('\n');
+  return withoutComments(text)
+    .split('\n')
+    .flatMap((line, at) => {
+      const literals = line.replaceAll(/\S/g, (char, column: number) =>
+        code[at]![column] === ' ' ? char : '\0',
+      );
+      const markup = path.endsWith('.tsx') ? line.match(/(?<=[^=]>)[^<>{}=]+(?=[<{])/g) : null;
+      const isFound =
+        inSentence.test(literals) ||
+        insertedProof.test(line) ||
+        specialWords(markup?.join(' ') ?? '').length > 0;
+      return isFound && !line.includes('assert(') ? [`${path}:${at + 1}: ${line.trim()}`] : [];
+    });
+}
