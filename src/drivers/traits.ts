@@ -55,6 +55,8 @@ interface ProgramTraits<Config> {
   readonly findsHangMs?: number;
   /** Set if its probe only asks a manager whether it runs, which a program that hangs does. */
   readonly asksManager?: true;
+  /** Set if its manager names its processes, so that they can be ended without a cgroup. */
+  readonly namesProcesses?: true;
   /** Set if other resources can run inside of it. */
   readonly encloses?: true;
   /** The ports at which clients of a share are held back during a start or stop. */
@@ -223,7 +225,13 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     mayBreak: true,
   },
   'app.systemd': {asksManager: true, guardReach: 'measured', mayBreak: true},
-  'app.rc': {asksManager: true, guardReach: 'cgroup', tracked: 'start', mayHide: true},
+  'app.rc': {
+    asksManager: true,
+    namesProcesses: true,
+    guardReach: 'cgroup',
+    tracked: 'start',
+    mayHide: true,
+  },
   'app.postgresql': {
     guardReach: 'cgroup',
     tracked: 'start',

@@ -403,4 +403,6 @@ export interface Driver<Config extends ResourceConfig = ResourceConfig> {
    * `graceMs`. The code is `nothing-to-do` if there were none.
    */
   clear?(resource: Config, context: DriverContext, graceMs: number): Promise<StepOutcome>;
+  /** The processes that its manager names, for a type with the trait `namesProcesses`. */
+  pids?(resource: Config, context: DriverContext): Promise<readonly number[]>;
 }

@@ -1,9 +1,11 @@
-import {afterAll, beforeAll, describe, expect, test} from 'vitest';
+import {spawn} from 'node:child_process';
+import {afterAll, beforeAll, describe, expect, onTestFinished, test} from 'vitest';
 import {baseDefaults} from '../../src/config/declare/base.ts';
 import type {RcResource} from '../../src/drivers/app/rc/type.ts';
 import {createRcDriver} from '../../src/drivers/app/rc/driver.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';
-import {askReady, contextFor, makeFolder, type Folder} from './scripts.ts';
+import {createRegistry} from './all-drivers.ts';
+import {askReady, contextFor, isRunning, makeFolder, until, type Folder} from './scripts.ts';
 
 let folder: Folder;
 beforeAll(async () => {
@@ -70,5 +72,30 @@ describe('a service of rc.d', () => {
     expect(await folder.read('said')).toBe('nginx onestart\nnginx onestop\nnginx onestatus\n');
     expect(own.label(nginx)).toBe('nginx');
     expect(own.describe(nginx, 'start')).toEqual(['service nginx onestart']);
+  });
+
+  test('that hangs is ended with its children, and no other process', async () => {
+    const start = (command: string): number => {
+      const pid = spawn('/bin/sh', ['-c', command], {
+        env: {},
+        stdio: 'ignore',
+        detached: true,
+      }).pid!;
+      onTestFinished(async () => {
+        if (await isRunning(pid)) process.kill(-pid, 'SIGKILL');
+      });
+      return pid;
+    };
+    const server = start(`sleep 100 & echo $! >${folder.path}/child; wait`);
+    const other = start('exec sleep 100');
+    await until('it has a child', async () => (await folder.read('child')).endsWith('\n'));
+    process.kill(server, 'SIGSTOP');
+    const service = await folder.script('service', `echo "nginx is running as pid ${server}."`);
+    const environment = {HA_RUN: `${folder.path}/run`, HA_STATE: folder.path};
+    const own = createRegistry({node: nodeName('node1'), service, environment}).driverFor(nginx);
+
+    expect((await own.clear!(nginx, contextFor(nginx), 100)).kind).toBe('done');
+    const pids = [server, Number(await folder.read('child')), other];
+    expect(await Promise.all(pids.map(isRunning))).toEqual([false, false, true]);
   });
 });

@@ -83,6 +83,14 @@ async function factsOf(pid: number): Promise<ProcessFacts | null> {
   return one !== null && exists(one) ? one : null;
 }
 
+/** Those of the pids that exist. Neither init nor the daemon belongs to a resource. */
+export function processesWith(pids: readonly number[]): Promise<readonly ProcessFacts[]> {
+  return readEach(
+    pids.filter((pid) => pid > 1 && pid !== process.pid),
+    factsOf,
+  );
+}
+
 /** The record of a process that was started as the leader of a session. Null if it has ended. */
 export async function leaderOf(pid: number): Promise<Leader | null> {
   const one = await factsOf(pid);

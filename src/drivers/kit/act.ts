@@ -59,7 +59,7 @@ export async function runStep(
 /** What a type writes. `Driver` says what each function means. */
 export interface Ways<Config extends ResourceConfig> extends Omit<
   Driver<Config>,
-  'probe' | 'ready' | 'start' | 'stop' | 'foresee' | 'killTarget' | 'clear'
+  'probe' | 'ready' | 'start' | 'stop' | 'foresee' | 'killTarget' | 'clear' | 'pids'
 > {
   readonly probe: (act: Act<Config>) => Promise<ProbeOutcome>;
   readonly ready: (act: Act<Config, ReadyContext>) => Promise<Readiness>;
@@ -67,6 +67,7 @@ export interface Ways<Config extends ResourceConfig> extends Omit<
   readonly stop: (act: Act<Config>) => Promise<Untimed>;
   readonly foresee?: (act: Act<Config>, action: 'start' | 'stop') => Promise<readonly string[]>;
   readonly killTarget?: (act: Act<Config>) => Promise<KillTarget>;
+  readonly pids?: (act: Act<Config>) => Promise<readonly number[]>;
 }
 
 const defined: unique symbol = Symbol('defined');
@@ -78,7 +79,7 @@ export interface DefinedDriver<Config extends ResourceConfig> extends Driver<Con
 
 export function defineDriver<Config extends ResourceConfig>(
   host: DriverHost,
-  {probe, ready, start, stop, foresee, killTarget, ...plain}: Ways<Config>,
+  {probe, ready, start, stop, foresee, killTarget, pids, ...plain}: Ways<Config>,
 ): DefinedDriver<Config> {
   return {
     ...plain,
@@ -91,5 +92,6 @@ export function defineDriver<Config extends ResourceConfig>(
       foresee: (resource, action, context) => foresee(actOf(host, resource, context), action),
     }),
     ...(killTarget && {killTarget: (...asked) => killTarget(actOf(host, ...asked))}),
+    ...(pids && {pids: (...asked) => pids(actOf(host, ...asked))}),
   };
 }

@@ -14,6 +14,8 @@ import type {ActContext} from './context.ts';
 
 export interface Ending {
   readonly sets: readonly ProcessSet[];
+  /** Further processes. A set with marks also finds their children. */
+  readonly known?: readonly ProcessFacts[];
   readonly context: ActContext;
   /** The time between SIGTERM and SIGKILL, ms. At most 3/4 of the time limit is used. */
   readonly graceMs: number;
@@ -35,13 +37,13 @@ export async function endProcesses(ending: Ending): Promise<Untimed> {
   const deadline = Deadline.in(context.deadline.leftMs);
   const killMs = Math.min(ending.graceMs, deadline.limitMs * killShare);
   const told = new Map<number, ProcessFacts>();
-  let left: readonly ProcessFacts[] = [];
+  let left = ending.known ?? [];
   let isKilled = false;
   for (let pollMs = pollMsMin; ; pollMs = Math.min(pollMsMax, 2 * pollMs)) {
     const found = await findProcesses(sets, left);
     if (!found.ok) return {kind: 'unknown', code: 'unreadable', detail: found.error};
     if (found.value.length === 0) return ended([...told.values()], isKilled);
-    if (left.length === 0) ending.onFound?.(found.value);
+    if (told.size === 0) ending.onFound?.(found.value);
     left = found.value;
     const {spentMs} = deadline;
     if (context.signal.aborted || (isKilled && deadline.isOver)) {

@@ -16,7 +16,8 @@ import {
 import type {DriverHost} from '../kit/call.ts';
 import {endProcesses, processesText} from '../kit/end-processes.ts';
 import {BootFolder} from '../../base/host/boot-folder.ts';
-import {findProcesses} from '../../base/host/find-processes.ts';
+import type {ProcessFacts} from '../../base/os/parts/processes.ts';
+import {findProcesses, processesWith} from '../../base/host/find-processes.ts';
 import {byFreezing} from '../../base/host/freezer.ts';
 import {timed} from '../kit/outcome.ts';
 import {ProcessTrees} from '../kit/process-trees.ts';
@@ -80,7 +81,7 @@ export class TrackedDrivers {
     return {
       killTarget: (resource, context) => this.#killTarget({resource, context}),
       ...driver,
-      clear: (resource, context, graceMs) => this.#clear({resource, context}, graceMs),
+      clear: (resource, context, graceMs) => this.#clear(driver, {resource, context}, graceMs),
       start: async (resource, context) => {
         const key = keyOf({resource, context});
         this.#starting.add(key);
@@ -228,12 +229,20 @@ export class TrackedDrivers {
     return [...this.#groups.setsOf(order, ['main', 'trigger']), ...this.#outside(order)];
   }
 
-  async #clear(order: Order, graceMs: number): Promise<StepOutcome> {
-    const {context} = order;
-    const outcome = await timed(() =>
+  /** The processes that its manager names, unless the cgroup has had all of them. */
+  async #named(driver: Driver, order: Order): Promise<readonly ProcessFacts[]> {
+    if (driver.pids === undefined || (await this.#isOrWasHeld(order))) return [];
+    const deadlineMs = Math.min(order.resource.probeMs, order.context.deadlineMs / 4);
+    return processesWith(await driver.pids(order.resource, {...order.context, deadlineMs}));
+  }
+
+  async #clear(driver: Driver, order: Order, graceMs: number): Promise<StepOutcome> {
+    const context = begun(order.context);
+    const outcome = await timed(async () =>
       endProcesses({
         sets: this.#leftovers(order),
-        context: begun(context),
+        known: await this.#named(driver, order),
+        context,
         graceMs,
         kill: 'tree',
         onFound: (found) =>

@@ -212,6 +212,7 @@ function* isHeld(actor: Actor, signal: AbortSignal): Work<boolean> {
   const holder = actor.instance ?? actor;
   const {runtime, driver, resource} = holder;
   if (driver.clear === undefined || driver.killTarget === undefined) return false;
+  if (traitsOf(resource).namesProcesses === true) return true;
   const budget = {deadlineMs: resource.probeMs, signal};
   function* ask(own: AbortSignal): Work<boolean> {
     const context = contextOf(holder, {...budget, signal: own});

@@ -120,8 +120,9 @@ function foundMs(service: ServiceConfig, resource: ResourceConfig, policy: Repai
 
 function endedMs(resource: ResourceConfig, policy: RepairPolicy, {hasCgroups}: Holding): number {
   const traits = traitsOf(resource);
-  const {tracked, guardReach} = traits;
-  const isKnown = tracked !== undefined && (hasCgroups || guardReach === 'always');
+  const {tracked, guardReach, namesProcesses} = traits;
+  const isFound = hasCgroups || guardReach === 'always' || namesProcesses === true;
+  const isKnown = tracked !== undefined && isFound;
   const isHeld = isKnown && !resource.encap && !resource.leftovers && !traits.clientOf?.(resource);
   const lookMs = actionMsMax(resource.probeMs);
   if (!isHeld || !policy.timeoutFails)

@@ -21,6 +21,7 @@ export function createRcDriver(host: DriverHost): DefinedDriver<RcResource> {
     label: ({service}) => service,
     describe: ({service}, action) => [`service ${service} one${action}`],
     probe,
+    pids,
     ready: scriptReady,
     start: (act) => change(act, 'start'),
     stop: (act) => change(act, 'stop'),
@@ -58,6 +59,14 @@ async function probe(act: Act<RcResource>): Promise<ProbeOutcome> {
 }
 
 const absentPattern = /does not exist in \S*rc\.d/;
+
+/** service(8) clears the environment, so only rc.subr(8) can tell which processes are meant. */
+async function pids(act: Act<RcResource>): Promise<readonly number[]> {
+  const argv = [program(act), act.resource.service, 'onestatus'];
+  const {stdout} = await call({...act, action: 'status', argv});
+  const named = [...stdout.matchAll(/^\S+ is running as pid (\d+(?: +\d+)*)\.$/gm)];
+  return named.flatMap(([, list]) => list!.split(/ +/).map(Number));
+}
 
 /** Only service(8) knows all folders in which the script may be. */
 function scriptReady(act: Act<RcResource>): Promise<Readiness> {
