@@ -159,7 +159,8 @@ function pushesOut(engine: Engine, config: ServiceConfig, node: NodeName): strin
     const {hardAffinity, hardAntiAffinity} = placement;
     const state = stateOn(engine, name, node);
     if (hardAntiAffinity.includes(config.name) && !downStates.includes(state)) {
-      return `hard_anti_affinity of ${name} forbids ${config.name}; it is ${plainStates(state)} on ${node}`;
+      const where = `it is ${plainStates(state)} on ${node}`;
+      return `hard_anti_affinity of ${name} forbids ${config.name}; ${where}`;
     }
     for (const next of [...hardAffinity, ...hardAntiAffinity]) {
       const other = engine.byName.get(next);
