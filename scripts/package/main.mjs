@@ -61,7 +61,7 @@ async function makeAll(kinds, {version, target, fast}) {
       if (spawnSync(tool, ['--version']).error !== undefined) {
         throw new Error(`${kind} needs the program ${tool}, which is not installed`);
       }
-      say(`[${at + 1}/${kinds.length}] packing and compressing ${kind} ...`);
+      say(`[${at + 1}/${kinds.length}] making ${kind} ...`);
       const startMs = performance.now();
       const file = await make(order);
       say(`${file} (${Math.round((performance.now() - startMs) / 1000)} s)`);

@@ -3,7 +3,7 @@
 import {chmod, cp, mkdir, readFile, symlink, writeFile} from 'node:fs/promises';
 import {readdirSync} from 'node:fs';
 import {dirname, join} from 'node:path';
-import {root, run} from '../lib/process.mjs';
+import {root, run, say} from '../lib/process.mjs';
 import {bundlePrograms} from './bundle.mjs';
 import {layModules} from './modules.mjs';
 import {writeManual} from './manual.mjs';
@@ -14,6 +14,7 @@ const readAtRunTime = ['freebsd', 'linux', 'ucarp', 'witness'];
 /** The program as it lies in /usr/lib/understudy. */
 export async function layProgram(target, {os, cpu, version, work}) {
   await mkdir(target, {recursive: true});
+  say('  collecting the modules ...');
   await layModules(target, {os, cpu, work});
   const manifest = {name: 'understudy', version, license: 'MIT', type: 'module'};
   await writeFile(join(target, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
@@ -21,6 +22,7 @@ export async function layProgram(target, {os, cpu, version, work}) {
   for (const name of readAtRunTime) {
     await cp(join(root, 'conf', name), join(target, 'conf', name), {recursive: true});
   }
+  say('  bundling the programs ...');
   await bundlePrograms({dist: join(root, 'dist'), target: join(target, 'dist')});
   await cp(join(root, 'dist/page'), join(target, 'dist/page'), {recursive: true});
 }
@@ -65,6 +67,7 @@ export async function layShare(tree, {share, zsh, version}) {
   await put(join(target, 'fish/vendor_completions.d/ha.fish'), await completion('ha.fish'));
   const documents = join(share, 'doc/understudy');
   await layDocuments(join(tree, documents));
+  say('  writing the manual pages ...');
   await writeManual(join(target, 'man'), {version, documents: join(documents, 'manual')});
 }
 
