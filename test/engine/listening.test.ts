@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest';
 import {nodeName} from '../../src/base/common/ids.ts';
 import type {ServiceClass} from '../../src/config/types.ts';
 import {view} from '../../src/engine/index.ts';
-import {clusterConfig, Desk, node1, node2, run, startedHere, web} from './rig.ts';
+import {clusterConfig, Desk, exchange, node1, node2, run, startedHere, web} from './rig.ts';
 
 const nodeFacts = {peers: [{node: node2, incarnation: 1, sequence: 1, keepingUntil: null}]};
 const own = (serviceClass: ServiceClass = 'data') =>
@@ -79,4 +79,19 @@ it('a node that is heard late with other files keeps the service down, even once
   desk.runUntil(30_000);
   run([desk, new Desk(newer, {node: node2, nowMs: 30_000})], 2_000);
   expect([hasStarted(desk, 120_000), desk.waiting()]).toEqual([false, 'config-skew']);
+});
+
+it('CONFIG_SKEW leaves the status with the heartbeat that shows the same files', () => {
+  const desk = booted();
+  const codes = () => view(desk.engine, desk.nowMs).alarms.map(({code}) => code);
+  run([desk, new Desk(newer, {node: node2, incarnation: 2})], 3_000);
+  expect(codes()).toContain('CONFIG_SKEW');
+  const same = new Desk(own(), {node: node2, incarnation: 3, nowMs: desk.nowMs});
+  for (let turn = 0; turn < 20 && desk.engine.peers.get(node2)!.isSkewed; turn += 1) {
+    same.runUntil(same.nowMs + 50);
+    exchange(same, desk);
+    exchange(desk, same);
+  }
+  expect([...desk.engine.alarms.values()]).toMatchObject([{code: 'CONFIG_SKEW'}]);
+  expect(codes()).not.toContain('CONFIG_SKEW');
 });

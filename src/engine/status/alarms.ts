@@ -46,8 +46,25 @@ export function refreshAlarms(engine: Engine): void {
 }
 
 /** The current alarms with their ages, for the status. */
-export function standingViews({alarms: raised, nowMs}: Engine): readonly AlarmView[] {
-  return [...raised.values()].map(({sinceMs, ...alarm}) => ({...alarm, ageMs: nowMs - sinceMs}));
+export function standingViews(engine: Engine): readonly AlarmView[] {
+  return [...engine.alarms]
+    .filter(([key, alarm]) => !isOver(engine, key, alarm))
+    .map(([, {sinceMs, ...alarm}]) => ({...alarm, ageMs: engine.nowMs - sinceMs}));
+}
+
+/**
+ * Alarms are lowered at the next heartbeat. Until then these would contradict the states of the
+ * nodes and services beside them, or a command that has just answered.
+ */
+function isOver(engine: Engine, key: string, {code, service}: Alarm): boolean {
+  if (code === 'DOWN') {
+    const about = service === undefined ? undefined : engine.byName.get(service);
+    return about !== undefined && !isMissed(engine, about);
+  }
+  if (code !== 'CONFIG_SKEW' && code !== 'FENCE_FAILED' && code !== 'PEER_SILENT') return false;
+  const standing = new Map<string, Alarm>();
+  for (const peer of engine.peers.values()) addOfPeer(standing, engine, peer);
+  return !standing.has(key);
 }
 
 function raise(engine: Engine, alarm: Alarm): void {
@@ -347,7 +364,7 @@ const patienceDeads = 6;
  * because it also keeps track of how long the service has been down.
  */
 function downAlarm(engine: Engine, service: ServiceRuntime): Alarm | null {
-  if (runs(service.state) || !isMeant(engine, service) || isElsewhere(engine, service, runs)) {
+  if (!isMissed(engine, service)) {
     service.downSinceMs = null;
     return null;
   }
@@ -361,6 +378,10 @@ function downAlarm(engine: Engine, service: ServiceRuntime): Alarm | null {
   const {detail} = whyDown(service);
   const text = `${name} is not running on any reachable node: ${detail}`;
   return {...alarmOf('DOWN', text, [`ha explain ${name}`]), service: name};
+}
+
+function isMissed(engine: Engine, service: ServiceRuntime): boolean {
+  return !runs(service.state) && isMeant(engine, service) && !isElsewhere(engine, service, runs);
 }
 
 const downKey = ({config}: ServiceRuntime): string => `down/${config.name}`;
