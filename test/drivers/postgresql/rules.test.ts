@@ -2,7 +2,11 @@ import {describe, expect, test} from 'vitest';
 import {allOf, type Quorum} from '../../../src/base/common/copy-record.ts';
 import {nodeName, type NodeName} from '../../../src/base/common/ids.ts';
 import type {Roles} from '../../../src/base/common/roles.ts';
-import {mayRest, mendingFor} from '../../../src/drivers/app/postgresql/rules/following.ts';
+import {
+  mayRest,
+  mendingFor,
+  streamErrorIn,
+} from '../../../src/drivers/app/postgresql/rules/following.ts';
 import {readLook, type Look, type Standby} from '../../../src/drivers/app/postgresql/rules/look.ts';
 import {
   markText,
@@ -282,4 +286,16 @@ test('positions beyond 4 GB are read, and a cut answer is none', () => {
 
 test('similar nodes get different slots', () => {
   expect(['db-1', 'db.1', 'db1'].map(slotOf)).toEqual(['ha_db_2d1', 'ha_db_2e1', 'ha_db1']);
+});
+
+test('the log tells why a standby does not stream, unless it has streamed since', () => {
+  const refused =
+    '03:00:01 [71] FATAL:  could not connect to the primary server: connection to server at ' +
+    '"node1", port 5432 failed: FATAL:  no pg_hba.conf entry for replication connection\n';
+  const client = '03:00:02 [72] app@app FATAL:  password authentication failed for user "app"\n';
+  const streams = '03:00:06 [73] LOG:  started streaming WAL from primary at 0/3000000\n';
+  expect(streamErrorIn(streams + refused + client)).toBe(
+    'no pg_hba.conf entry for replication connection',
+  );
+  expect(streamErrorIn(refused + streams + client)).toBeNull();
 });

@@ -3,6 +3,7 @@
 import {copyReadiness} from '../../../base/common/copy-readiness.ts';
 import {allOf, isComplete} from '../../../base/common/copy-record.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
+import {printable} from '../../../base/host/output.ts';
 import {notReady, ready, unknown} from '../../kit/ready/answers.ts';
 import {admit, askLeader} from './admit.ts';
 import {endAdoption} from './adopt.ts';
@@ -15,12 +16,14 @@ import {shortfall} from './offer.ts';
 import {findPostmaster, reload, type Postmaster} from './postmaster.ts';
 import {slowReplay} from './replay.ts';
 import {renewSlots} from './replication.ts';
-import {isOpen, mendingFor, type Copy, type Mending} from './rules/following.ts';
+import {isOpen, mendingFor, streamErrorIn, type Copy, type Mending} from './rules/following.ts';
 import {isInStep, standbyOf, strangeness, streamsTo, type Look} from './rules/look.ts';
 import {doubtAbout, scoreOf, type Candidate} from './rules/promotion.ts';
 import {connectionTo, slotOf} from './rules/settings.ts';
+import {states} from './rules/states.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 import {foreignText} from './start.ts';
+import {logOf} from './surroundings.ts';
 import {keepStandby, noteSenderTimeout} from './upkeep.ts';
 
 /** How long a check waits for a promotion, a connection or the last bytes. */
@@ -159,7 +162,7 @@ async function besidePrimary(server: Server, here: Postmaster): Promise<Readines
   const primary = await askLeader(server).catch(asTrouble);
   if (primary instanceof Trouble) {
     // If this copy misses commits by that, the primary says so.
-    return unknown(`its copy can not be compared with that of ${leader}: ${primary.message}`);
+    return unknown(whyUncompared(server, primary));
   }
   const strange = strangeness(own, primary, leader);
   if (strange !== null) return notReady(`its copy ${strange}`);
@@ -174,7 +177,7 @@ async function besidePrimary(server: Server, here: Postmaster): Promise<Readines
     // The primary may not be the one that it was told to follow.
     const checked = await checkedSettings(server, here).catch(asTrouble);
     const fault = checked instanceof Trouble ? null : checked.fault;
-    return copyReadiness(copy, 'cut', {why: fault ?? 'see the log of PostgreSQL'});
+    return copyReadiness(copy, 'cut', {why: fault ?? (await whyCut(server))});
   }
   if (bytes > 0) return copyReadiness(copy, 'flowing');
   if (!isWhole)
@@ -185,6 +188,21 @@ async function besidePrimary(server: Server, here: Postmaster): Promise<Readines
   if (hindrance !== null) return {...hindrance, copy};
   if (server.mayAwait(leader)) return copyReadiness(copy, 'flowing');
   return {...ready(`its copy follows ${leader}, whose commits do not wait for it`), copy};
+}
+
+function whyUncompared({leader, resource}: Server, {state, message}: Trouble): string {
+  if (state !== states.wrongPassword)
+    return `its copy can not be compared with that of ${leader}: ${message}`;
+  const {replicationUser, passwordFile} = resource;
+  const remedy = `Make ${passwordFile} the same on both nodes`;
+  return `${leader} refuses the password of ${replicationUser}. ${remedy}`;
+}
+
+/** Only the log tells why a standby does not stream. */
+async function whyCut(server: Server): Promise<string> {
+  const logFile = await logOf(server);
+  const error = streamErrorIn(await server.run(['tail', '-n', '30', logFile]).catch(() => ''));
+  return error === null ? `see ${logFile}` : printable(error, 300);
 }
 
 /**

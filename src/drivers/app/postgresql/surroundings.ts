@@ -112,14 +112,21 @@ async function makeFolders(server: Server): Promise<void> {
   }
 }
 
-/** Debian's link `log` names another file. The usual one can be read by the group `adm`. */
-async function prepareLog(server: Server): Promise<string> {
-  const {configFile, logFile} = server.resource;
-  const folder = dirname(logFile);
-  if (folder !== '/var/log/postgresql') return logFile;
+const debianLogs = '/var/log/postgresql';
+
+/** Debian's link `log` names another file. */
+export async function logOf({resource: {configFile, logFile}}: Server): Promise<string> {
+  if (dirname(logFile) !== debianLogs) return logFile;
   const link = `${dirname(configFile)}/log`;
   const target = await onDisk(link, () => readlink(link)).catch(() => null);
-  if (target !== null) return resolve(dirname(link), target);
+  return target === null ? logFile : resolve(dirname(link), target);
+}
+
+/** Debian's usual log can be read by the group `adm`. */
+async function prepareLog(server: Server): Promise<string> {
+  const logFile = await logOf(server);
+  const folder = dirname(logFile);
+  if (folder !== debianLogs || logFile !== server.resource.logFile) return logFile;
   await onDisk(`create ${basename(logFile)}`, async () => {
     if ((await lstat(logFile).catch(() => null)) !== null) return;
     const [uid, gid] = await ownerOf(server);

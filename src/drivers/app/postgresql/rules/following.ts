@@ -89,3 +89,11 @@ function isPastFork(own: Copy, primary: Copy): boolean {
   const ends = [...primary.history, {timeline: primary.timeline, end: primary.position}];
   return own.applied > (ends.find(({timeline}) => timeline === own.timeline)?.end ?? -1);
 }
+
+/** The last complaint in a standby's log about its primary. Null if it has streamed since. */
+export function streamErrorIn(log: string): string | null {
+  const events =
+    /started streaming WAL|FATAL: .*could not (?:connect to the primary|.* WAL stream).*/g;
+  const last = log.match(events)?.at(-1);
+  return last?.startsWith('FATAL') === true ? last.replace(/^.*(?:FATAL|ERROR): +/, '') : null;
+}
