@@ -93,9 +93,8 @@ function handle(engine: Engine, input: Input): void {
     case 'drained':
       return onDrained(engine);
     case 'command':
-      return isReviewing(engine)
-        ? deferCommand(engine, input)
-        : onCommand(engine, input.command, input);
+      if (isReviewing(engine)) return deferCommand(engine, input);
+      return onCommand(engine, input.command, input);
     case 'plan-progress':
       return onPlanProgress(engine, input.progress);
     case 'plan-result':
@@ -122,6 +121,7 @@ function handle(engine: Engine, input: Input): void {
     case 'guard':
       return onGuard(engine, input.report);
     case 'fence-ready':
+    case 'fence-tried':
     case 'fence-result':
       return onFenceNews(engine, input);
     case 'power':

@@ -247,6 +247,8 @@ export interface FenceTest {
   last: Answered | null;
   /** A failure that does not count yet, because the node has not been heard since. */
   doubted: (Omit<Answered, 'faults'> & {readonly saidOff: boolean}) | null;
+  /** Why its last test, reading or try has failed. Only the status reads it. */
+  error: string | null;
   /** How many tests in a row have failed. */
   failures: number;
   dueMs: number;

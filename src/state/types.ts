@@ -227,6 +227,13 @@ type News =
       readonly attempt: number;
       readonly level: number;
     }
+  /** One try of a fencing has failed. Further ones may follow before its result. */
+  | {
+      readonly type: 'fence-tried';
+      readonly node: NodeName;
+      readonly level: number;
+      readonly detail: string;
+    }
   /** The response to `look-power`. Every request gets one, even if the device did not answer. */
   | ({readonly type: 'power'; readonly node: NodeName; readonly attempt: number} & PowerReport)
   /**

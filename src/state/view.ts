@@ -99,6 +99,12 @@ export interface FenceView {
   readonly seenOn?: boolean | null;
   /** How long this state has lasted. Null if there was no attempt. */
   readonly ageMs: number | null;
+  /** One for each device whose last call has failed, after the name of its section. */
+  readonly errors?: readonly string[];
+  /** The time until this node fences it automatically. Absent if it does not intend to. */
+  readonly leftMs?: number;
+  /** For how long `damping` still keeps this node from fencing it automatically. */
+  readonly dampedMs?: number;
 }
 
 export interface InstanceView {
@@ -267,6 +273,11 @@ export interface ServiceView {
   readonly openha?: true;
   readonly orchestrate: 'ha' | 'start' | 'no';
   /**
+   * Why no proof would lead to a takeover: `takeover = manual`, no other copy is complete, or the
+   * copies are made on a schedule.
+   */
+  readonly noTakeover?: 'manual' | 'no-copy' | 'old-copy';
+  /**
    * Describes the placement policy, the order of nodes, and the relations to other services. Absent
    * if all of these have their defaults.
    */
@@ -330,6 +341,8 @@ export interface EngineView {
   /** The configuration that this node has loaded, if it is not in force yet. */
   readonly proposal?: {readonly digest: string; readonly awaited: readonly Awaited[]};
   readonly takeover: TakeoverView;
+  /** The nodes that the configuration lets the others fence after a failed stop. */
+  readonly fencedIfStuck?: readonly NodeName[];
   readonly nodes: readonly NodeView[];
   readonly media: readonly MediumView[];
   readonly services: readonly ServiceView[];

@@ -33,7 +33,7 @@ const page = (view: DaemonView): string =>
 describe('the overview', () => {
   test('of a healthy pair fits a glance and has nothing below the links', () => {
     expect(page(healthy())).toMatchInlineSnapshot(`
-      "cluster blue: OK - 2/2 nodes, 3/3 links, takeover possible (proof: disk lease, worst case 19 s)
+      "cluster blue: OK - 2/2 nodes, 3/3 links, takeover possible (by disk lease, worst case 19 s)
 
       service   node1 (here)   node2
       (node)    alive          alive

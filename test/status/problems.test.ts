@@ -6,7 +6,7 @@ import {statusJson} from '../../src/operator/status/json.ts';
 import {metricsText} from '../../src/operator/status/metrics.ts';
 import {problemsOf} from '../../src/operator/status/problems.ts';
 import {naming} from '../naming.ts';
-import {checked, missing, passed} from './ready-views.ts';
+import {checked, missing, passed, unasked} from './ready-views.ts';
 import {healthy, node, other, own, peerNode, service, starting, takeoverWaiting} from './views.ts';
 
 const idsOf = (view: DaemonView): readonly string[] => problemsOf(view).map(({id}) => id);
@@ -65,4 +65,19 @@ test.each([
   const view = healthy({nodes: [node(), peer], services});
   expect(problemsOf(view).filter((one) => one.service === 'db')).toEqual([]);
   expect(isHidden(view, {code: 'NOT_READY', service: 'db', node: 'node2'}, [])).toBe(mayLast);
+});
+
+test('a standby that lacks writes is named by the cause, and by nothing unchecked', () => {
+  const lacks = {about: 'copy', word: 'behind', detail: 'it lacks writes', ageMs: 0} as const;
+  const refused = {about: 'app#1', word: 'unknown', detail: 'wrong password', ageMs: 0} as const;
+  const standby = {...checked([lacks, unasked, refused]), role: {word: 'standby'}} as const;
+  const view = healthy({services: [service('db', {instances: [own('STARTED'), standby]})]});
+  expect(headline(view, null).text).toContain('wrong password');
+  expect(problemsOf(view)[0]!.sentences.join()).not.toContain('app#2');
+});
+
+test('a service without a complete copy is not said to lack a proof', () => {
+  const takeover = {possible: false, source: 'none', proof: 'P0', worstMs: null} as const;
+  const view = healthy({takeover, services: [service('db', {noTakeover: 'no-copy'})]});
+  expect(problemsOf(view)).toMatchObject([{id: 'UNPROTECTED', sentences: [naming('copy', 'db')]}]);
 });

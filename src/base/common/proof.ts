@@ -49,3 +49,8 @@ export function proofRank(proof: ProofClass): number {
 
 /** The author of the confirmation that a node is off because it has not joined yet. */
 export const byAddition = 'the change that added it';
+
+/** The `source` of a takeover, as people read it. */
+export function sourceWords(source: string): string {
+  return source === 'silence' || source === 'carrier on our links' ? 'missed heartbeats' : source;
+}

@@ -10,6 +10,9 @@ import type {NodeName} from './ids.ts';
 export const readyWords = ['ready', 'unknown', 'behind', 'not-ready'] as const;
 export type ReadyWord = (typeof readyWords)[number];
 
+/** The detail of a check that has no answer yet. */
+export const notChecked = 'it was not checked yet';
+
 /** One answer. `n/a` means that there is nothing to measure here, and does not count. */
 export interface Readiness {
   readonly word: ReadyWord | 'n/a';

@@ -1,7 +1,7 @@
 /** What happens if a node fails, in an operator's words, for `ha check` and `ha timeline`. */
 
 import {someOf} from '../../base/common/plural.ts';
-import {classMeanings, classNeeds} from '../../base/common/proof.ts';
+import {classMeanings, classNeeds, sourceWords} from '../../base/common/proof.ts';
 import type {Takeover} from '../../config/times/takeover.ts';
 import type {ServiceGrade} from '../../config/times/timeline.ts';
 import type {ClusterConfig} from '../../config/types.ts';
@@ -30,9 +30,7 @@ function fateOfClass(config: Config, {serviceClass, source, worstMs}: Takeover):
     const lacks = serviceClass === 'exclusive' && isLeased;
     return down(lacks ? 'its lease is not enough' : `needs ${classNeeds[serviceClass]}`);
   }
-  const isUnproven = source === 'silence' || source === 'carrier on our links';
-  const by = isUnproven ? 'missed heartbeats' : source;
-  return {text: `moves within ${formatWait(worstMs)} (${by})`, isDown: false};
+  return {text: `moves within ${formatWait(worstMs)} (${sourceWords(source)})`, isDown: false};
 }
 
 /** What becomes of a service if the node that runs it loses power. */

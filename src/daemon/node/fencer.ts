@@ -109,6 +109,7 @@ export class Fencer {
       });
     return fenceCode.get().fenceNode(levels, {
       ...this.#portsUntil(AbortSignal.any([this.#closing.signal, shot.replaced.signal])),
+      failed: (level, detail) => this.#ports.give({type: 'fence-tried', node, level, detail}),
       ...(looksAgain && {secondLook: {...looksAgain, permit, recall: shot.recall.signal}}),
     });
   }

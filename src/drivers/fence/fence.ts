@@ -30,6 +30,8 @@ export interface FencePorts {
   readonly signal: AbortSignal;
   /** Remembers which fence devices have ever reported their node as "on". */
   readonly seenOn: SeenOn;
+  /** Is told of each try that has failed, unless the fencing was ended. */
+  readonly failed?: (level: number, detail: string) => void;
   /** Set if the fencing ends when the node is heard again. */
   readonly secondLook?: SecondLook;
 }
@@ -88,6 +90,7 @@ export async function fenceNode(
       const text = `level ${fence.level}: ${outcome.detail}`;
       ports.log(`fence ${fence.node}, try ${count + 1}, ${text}`);
       said.push(text);
+      if (!outcome.off && !trying.signal.aborted) ports.failed?.(fence.level, outcome.detail);
       if (!outcome.off) continue;
       said.splice(0, said.length - 1);
       return hit(fence);

@@ -50,7 +50,8 @@ export function planTests(engine: Engine, {name, fence: {look}}: PeerRuntime): v
   look.tests = fencesOf(engine, name).map((device): FenceTest => {
     const old = before.find((one) => deviceSettings(one.device) === deviceSettings(device));
     const last = old?.last ?? null;
-    const test = {device, last, hasSaidOn: old?.hasSaidOn ?? false, failures: 0, doubted: null};
+    const {hasSaidOn = false, error = null} = old ?? {};
+    const test = {device, last, hasSaidOn, error, failures: 0, doubted: null};
     if (isBlind(device)) return {...test, dueMs: Infinity};
     return {...test, dueMs: last?.check.word === 'ready' ? last.atMs + pauseMs(test) : 0};
   });
@@ -61,10 +62,15 @@ function pauseMs({device, failures}: Pick<FenceTest, 'device' | 'failures'>): nu
   return device.testIntervalMs ?? defaultMs;
 }
 
+export function errorOf({state, detail = 'no answer'}: PowerReport): string | null {
+  return state === 'unknown' ? detail : null;
+}
+
 export function onTested(engine: Engine, peer: PeerRuntime, report: PowerReport): void {
   const {look} = peer.fence;
   const {test} = look.testing!;
   look.testing = null;
+  test.error = errorOf(report);
   if (!isAlive(peer)) return;
   const check = checkOf(test.device, report);
   test.failures = report.state === 'on' ? 0 : test.failures + 1;

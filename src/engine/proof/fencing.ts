@@ -17,13 +17,13 @@ import type {Cause} from '../../base/common/words.ts';
 import {ordersMax} from '../../base/common/limits.ts';
 import {answer, cause, notice, record, reply} from '../../state/emit.ts';
 import {isAlive, type FenceRuntime, type PeerRuntime} from '../../state/peer.ts';
-import {planTests} from './fence-test.ts';
+import {planTests, sectionOf} from './fence-test.ts';
 import {createPowerLook, hasSaidOn, trustedDevices} from './power-check.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
 import type {FenceFact} from '../../state/saved-state.ts';
 import type {Asked, Input} from '../../state/types.ts';
 import type {FenceView} from '../../state/view.ts';
-import {fencesOf} from '../../state/fences.ts';
+import {fencesOf, spentMs} from '../../state/fences.ts';
 import {peerEvidence} from '../../ownership/evidence.ts';
 import {signOfLife} from '../../judge/signs-of-life.ts';
 import {remember} from '../../ownership/epoch.ts';
@@ -144,10 +144,20 @@ export function beginFence(engine: Engine, peer: PeerRuntime, why: Cause): void 
 
 export function onFenceNews(
   engine: Engine,
-  news: Input & {readonly type: 'fence-ready' | 'fence-result'},
+  news: Input & {readonly type: 'fence-ready' | 'fence-tried' | 'fence-result'},
 ): void {
   if (news.type === 'fence-ready') onFenceReady(engine, news);
+  else if (news.type === 'fence-tried') noteError(engine, news, news.detail);
   else onFenceResult(engine, news);
+}
+
+function noteError(
+  {peers}: Engine,
+  {node, level}: {readonly node: NodeName; readonly level: number | null},
+  error: string | null,
+): void {
+  const test = peers.get(node)?.fence.look.tests.find(({device}) => device.level === level);
+  if (test !== undefined) test.error = error;
 }
 
 /** A device that answers later than this has probably lost a packet, ms. */
@@ -164,6 +174,7 @@ function onFenceReady(engine: Engine, ready: Input & {readonly type: 'fence-read
     engine.out.push({type: 'fence-word', node, attempt, word: 'stop'});
     return;
   }
+  noteError(engine, ready, null);
   const {beatMs, delayMs} = engine.config.timing;
   const tryMs = fencesOf(engine, node).find((one) => one.level === level)?.timeoutMs ?? 0;
   const isLate = engine.nowMs - fence.sinceMs > promptMs;
@@ -219,11 +230,13 @@ function onFenceResult(
   if ((fence.state !== 'pending' && !isRecalled) || fence.attempt !== result.attempt) return;
   fence.secondLook = null;
   const {off, detail, level, durationMs, before} = result.report;
+  if (off) noteError(engine, {node: peer.name, level}, null);
   if (isRecalled && !off) {
     const why = cause('peer-alive', `${peer.name} was not seen to go off: ${detail}`);
     if (isSent) notice(engine, 'info', null, why);
     return;
   }
+  if (!off) for (const test of fence.look.tests) test.error ??= detail;
   const newLife =
     off && (fence.incarnation !== peer.incarnation || fence.latestLife < peer.latestLife);
   fence.state = newLife ? 'none' : off ? 'confirmed' : 'failed';
@@ -321,11 +334,20 @@ function hasAnswered({peerView}: Engine, {name, fence}: PeerRuntime): boolean {
 }
 
 export function fenceView(engine: Engine, peer: PeerRuntime): FenceView | null {
-  const {state, sinceMs, detail, lied} = peer.fence;
+  const {state, sinceMs, detail, lied, dueMs, look} = peer.fence;
   const levels = fencesOf(engine, peer.name).length;
   if (levels === 0 && state === 'none') return null;
-  const isTested = peer.fence.look.tests[0]?.hasSaidOn === true;
+  const isTested = look.tests[0]?.hasSaidOn === true;
   const seenOn = powerDeviceOf(engine.config, peer.name) === null ? null : isTested;
   const ageMs = state === 'none' ? null : engine.nowMs - sinceMs;
-  return {state, levels, detail, lied, seenOn, ageMs};
+  const errors = look.tests.flatMap(({device, error}) =>
+    error === null ? [] : `[${sectionOf(device)}] ${error}`,
+  );
+  const dampedMs = spentMs(engine, peer);
+  const coming = {
+    ...(errors.length > 0 && {errors}),
+    ...(dueMs !== Infinity && {leftMs: Math.max(0, dueMs - engine.nowMs)}),
+    ...(dampedMs > 0 && {dampedMs}),
+  };
+  return {state, levels, detail, lied, seenOn, ageMs, ...coming};
 }

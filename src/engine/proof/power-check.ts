@@ -16,7 +16,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import {isCountedOut} from '../../ownership/quorum.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import type {FenceTest, PowerLook, PeerRuntime} from '../../state/peer.ts';
-import {onTested} from './fence-test.ts';
+import {errorOf, onTested} from './fence-test.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
 
 /** The pause between two readings, ms: short for the first `eagerMax` of them. */
@@ -72,6 +72,7 @@ export function onPower(
   const changedMs = Math.max(peer.stateSinceMs, engine.stall.history.lastMs ?? -Infinity);
   const isSame = changedMs <= asked.atMs && peer.latestLife === asked.latestLife;
   if (!isSame || !lacksProof(engine, peer) || !look.tests.includes(asked.test)) return;
+  asked.test.error = errorOf(answer);
   look.vain += 1;
   look.dueMs = engine.nowMs + (look.vain < eagerMax ? eagerMs : patientMs);
   if (mayLackNodes(engine, peer)) return;

@@ -1,6 +1,6 @@
 /** Lists everything that decides whether this node could start a service that it does not run. */
 
-import type {AgedCheck, Check} from '../../base/common/readiness.ts';
+import {notChecked, type AgedCheck, type Check} from '../../base/common/readiness.ts';
 import {parentOf, plainPlacement} from '../../config/options/placement.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import {unfitFor, upNode} from '../placement/relations.ts';
@@ -66,7 +66,7 @@ function requiredChecks({nowMs}: Engine, {config, tracking}: ServiceRuntime): re
     const {fault, sinceMs = nowMs} = tracking.checks.get(about) ?? {};
     if (!required || fault === null) return [];
     const word = fault === undefined ? 'unknown' : 'not-ready';
-    return [{about, word, detail: fault ?? 'it was not checked yet', ageMs: nowMs - sinceMs}];
+    return [{about, word, detail: fault ?? notChecked, ageMs: nowMs - sinceMs}];
   });
 }
 
@@ -78,7 +78,7 @@ function resourceChecks({nowMs}: Engine, service: ServiceRuntime): readonly Aged
     .map(({rid}) => {
       const known = answers.get(rid);
       if (known === undefined) {
-        return {about: rid, word: 'unknown', detail: 'it was not checked yet', ageMs: 0};
+        return {about: rid, word: 'unknown', detail: notChecked, ageMs: 0};
       }
       return {...believed(known, isOverdue), ageMs: nowMs - known.atMs};
     });

@@ -169,8 +169,12 @@ function whyAlive(engine: Engine, {service, peer, reading}: Asked): string | nul
   return `could not stop ${name}, and this node is waiting to start ${name}`;
 }
 
-function mayFenceAlive({config}: Engine, {proven}: PeerRuntime): boolean {
-  return config.stopFailed === 'fence' && config.takeover !== 'manual' && proven;
+export function fencesFailedStops({config}: Engine): boolean {
+  return config.stopFailed === 'fence' && config.takeover !== 'manual';
+}
+
+function mayFenceAlive(engine: Engine, {proven}: PeerRuntime): boolean {
+  return fencesFailedStops(engine) && proven;
 }
 
 function holds({state}: ServiceRuntime): boolean {

@@ -17,7 +17,7 @@ import {spentMs} from '../../state/fences.ts';
 import {isAlive, isShut, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import type {TakeoverView} from '../../state/view.ts';
+import type {ServiceView, TakeoverView} from '../../state/view.ts';
 import {traitsOf} from '../../drivers/traits.ts';
 import {allMeans, type Means, type Takeover} from '../../config/times/takeover.ts';
 
@@ -55,6 +55,16 @@ export function takeoverView(engine: Engine): TakeoverView {
     except: wanted.filter((_, at) => forecasts[at] === null).map(({config}) => config.name),
     ...(damping !== null && {damping}),
   };
+}
+
+export function noTakeoverView(
+  engine: Engine,
+  service: ServiceRuntime,
+): Pick<ServiceView, 'noTakeover'> {
+  if (!movesByItself(engine, service)) return {};
+  if (engine.config.takeover === 'manual') return {noTakeover: 'manual'};
+  if (needsOrder(service)) return {noTakeover: 'old-copy'};
+  return lacksHeir(engine, service) ? {noTakeover: 'no-copy'} : {};
 }
 
 /** A node whose own copy is never awaited speaks for the other site. */

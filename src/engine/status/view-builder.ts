@@ -24,7 +24,9 @@ import {claimOf, heardAgeMs, type Engine, type MediumRuntime} from '../../state/
 import {copyStates} from './copy-view.ts';
 import {isInDoubt, isOverdue, isToBlame} from './link-losses.ts';
 import {readinessView} from './readiness-view.ts';
-import {takeoverView} from './takeover-view.ts';
+import {noTakeoverView, takeoverView} from './takeover-view.ts';
+import {fencesFailedStops} from '../service/automatic-fencing.ts';
+import {fencesOf} from '../../state/fences.ts';
 import type {
   EngineView,
   InstanceView,
@@ -62,6 +64,9 @@ export function buildView(engine: Engine, about?: ServiceName): EngineView {
     configDigest: engine.config.digest,
     ...proposalView(engine),
     takeover: takeoverView(engine),
+    fencedIfStuck: engine.config.nodes.filter(
+      (node) => fencesFailedStops(engine) && fencesOf(engine, node).length > 0,
+    ),
     nodes: engine.config.nodes.map((name) => nodeView(engine, name)),
     media: engine.media.map((medium) => mediumView(engine, medium)),
     services: asked.map((service) => serviceView(engine, service, about !== undefined)),
@@ -247,6 +252,7 @@ export function serviceView(engine: Engine, service: ServiceRuntime, inFull = fa
     serviceClass: service.config.serviceClass,
     ...(service.config.origin === 'openha' ? {openha: true} : {}),
     orchestrate: service.config.orchestrate,
+    ...noTakeoverView(engine, service),
     nodes: service.config.nodes,
     ...(service.config.drpnodes.length === 0 ? {} : {drpnodes: service.config.drpnodes}),
     owner: running?.node ?? null,

@@ -2,7 +2,10 @@
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {MediumPeerView, MediumView, NodeState, NodeView} from '../../state/view.ts';
+import type {ServiceView} from '../../state/view.ts';
+import {someOf} from '../../base/common/plural.ts';
 import {formatAge} from '../../base/common/duration.ts';
+import {deviceSentences} from './fencing.ts';
 import {freezeSentence, nodeSentences} from './freeze.ts';
 import {unguardedInstance} from './guard.ts';
 import type {Item} from './item.ts';
@@ -60,13 +63,16 @@ function clusterItems(view: DaemonView): readonly Item[] {
   }
   const unproven = unprovenServices(view);
   if (unproven !== null) {
+    const {services, isAll} = unproven;
+    const who = isAll
+      ? 'no service would'
+      : `${services.map(({name}) => name).join(', ')} would not`;
     items.push({
       ...base('UNPROTECTED', ''),
-      title: `${unproven} be taken over automatically after a node failure`,
-      sentences: [
-        'The other nodes would have no proof that the failed node is off, so an operator ' +
-          'would have to confirm the takeover.',
-      ],
+      title: `${who} be taken over automatically after a node failure`,
+      sentences: [...Map.groupBy(services, (one) => one.noTakeover ?? 'no-proof')].map(
+        ([why, some]) => whyUnprotected[why](someOf(some.map(({name}) => name))),
+      ),
       commands: ['ha check', 'ha timeline'],
     });
   }
@@ -83,15 +89,25 @@ function clusterItems(view: DaemonView): readonly Item[] {
   return items;
 }
 
+const whyUnprotected = {
+  'no-proof': () =>
+    'The other nodes would have no proof that the failed node is off, so an operator would have ' +
+    'to confirm the takeover.',
+  'manual': () => 'cluster.conf has "takeover = manual", so an operator decides.',
+  'no-copy': (names: string) => `No other node is known to have a complete copy of ${names}.`,
+  'old-copy': (names: string) =>
+    `A takeover of ${names} would lose the writes since the last copy, so an operator decides.`,
+};
+
 /**
- * The UNPROTECTED warning names the services that could not fail over, for lack of proof that the
- * failed node is off. This function returns its first words, such as `web, mail would not`, and the
- * caller appends "be taken over automatically".
+ * The services that could not fail over, for the warning UNPROTECTED.
  *
  * Returns null if there are no such services. Also returns null if takeovers are blocked anyway by
  * a freeze, by a drain, or because no peer is alive. Those conditions have their own warnings.
  */
-function unprovenServices(view: DaemonView): string | null {
+function unprovenServices(
+  view: DaemonView,
+): {readonly services: readonly ServiceView[]; readonly isAll: boolean} | null {
   const own = view.nodes.find((node) => node.local);
   const others = view.nodes.some((node) => !node.local && isPresent(node));
   const held = view.clusterFrozen !== null || view.nodeFrozen !== null || own?.drained === true;
@@ -103,11 +119,12 @@ function unprovenServices(view: DaemonView): string | null {
   const told = new Set(
     [...view.services.filter(unguardedInstance), ...unready].map(({name}) => name),
   );
-  const isAllTold = view.services.filter(movesByItself).every(({name}) => told.has(name));
-  if (!view.takeover.possible) return isAllTold ? null : 'no service would';
-  const except = view.takeover.except ?? [];
-  const names = unguarded(view).names.filter((name) => except.includes(name) && !told.has(name));
-  return names.length === 0 ? null : `${names.join(', ')} would not`;
+  const {possible, except = []} = view.takeover;
+  const names = unguarded(view).names.filter((name) => except.includes(name));
+  const services = view.services.filter(
+    (one) => !told.has(one.name) && (possible ? names.includes(one.name) : movesByItself(one)),
+  );
+  return services.length === 0 ? null : {services, isAll: !possible};
 }
 
 function base(
@@ -151,15 +168,24 @@ function stateItem(view: DaemonView, node: NodeView): readonly Item[] {
     node.heardAgeMs === null
       ? unheardSentence(view, node)
       : [`Its last heartbeat arrived ${formatAge(node.heardAgeMs)} ago.`];
-  const said = node.isNew === true ? notJoined : stateTexts[node.state];
+  const isFenced = node.state === 'dead' && node.fence?.state === 'confirmed';
+  const said = node.isNew === true ? notJoined : isFenced ? fenced : stateTexts[node.state];
   if (said === null) return [];
+  const isAlarmed = view.alarms.some(
+    (one) => one.code === 'FENCE_FAILED' && one.node === node.name,
+  );
   return [
     {
       ...base('NODE_LOST', node.name),
       variant: node.state,
       title: `node ${node.name} ${said.title}`,
       ageMs: node.stateAgeMs,
-      sentences: [...heard, ...nodeSentences(view, 'confirm-dead', node.name)],
+      sentences: [
+        ...heard,
+        ...nodeSentences(view, 'confirm-dead', node.name),
+        ...(node.state === 'silent' ? deviceSentences(node, {isAlarmed}) : []),
+        ...(isFenced ? ['When it has power again and its daemon runs, it rejoins by itself.'] : []),
+      ],
       commands: said.commands,
     },
   ];
@@ -180,6 +206,7 @@ const stateTexts: Readonly<
   joining: {title: 'has not sent a heartbeat yet', commands: []},
 };
 
+const fenced = {title: 'is off, as its fence device reports', commands: ['ha events']};
 const notJoined = {title: 'has not joined yet', commands: ['ha invite']};
 
 function skewItem(view: DaemonView, node: NodeView): readonly Item[] {

@@ -4,9 +4,11 @@ import type {DaemonView} from '../control/daemon-view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import type {Item} from './item.ts';
 import {isFailed, runningNodes} from './model.ts';
+import {progressText} from './progress.ts';
 import {
   checkText,
   firstClauses,
+  furtherChecks,
   remedyOn,
   unreadyNodes,
   unreadyText,
@@ -15,6 +17,8 @@ import {
 
 /** An item lists so many checks besides the weakest one. */
 const othersMax = 3;
+/** The age of a finding is worth a line from then on. */
+const freshMs = 10_000;
 
 /** A failed start or stop has an item of its own. */
 export function readinessItems(view: DaemonView): readonly Item[] {
@@ -26,7 +30,7 @@ export function readinessItems(view: DaemonView): readonly Item[] {
 function itemOf(unready: Unready, here: string): Item {
   const {service, instance, word, checks} = unready;
   const {node} = instance;
-  const [weakest, ...others] = checks;
+  const [weakest] = checks;
   const isCut = weakest !== undefined && firstClauses(weakest.detail) !== weakest.detail;
   const ageMs = weakest?.ageMs ?? 0;
   const remedies = checks.flatMap((check) => remedyOn(check, node, here));
@@ -42,16 +46,27 @@ function itemOf(unready: Unready, here: string): Item {
     ageMs: null,
     sentences: [
       ...(isCut ? [`In full: ${checkText(weakest)}.`] : []),
-      ...(ageMs === 0 ? [] : [`This was found ${formatAge(ageMs)} ago.`]),
-      ...others.slice(0, othersMax).map((check) => `Also: ${checkText(check)}.`),
+      ...(ageMs < freshMs ? [] : [`This was found ${formatAge(ageMs)} ago.`]),
+      ...furtherChecks(unready)
+        .slice(0, othersMax)
+        .map((check) => `Also: ${checkText(check)}.`),
+      ...(weakest?.word === 'behind' && weakest.copy ? ['It catches up by itself.'] : []),
+      ...standbyProgress(instance),
       ...consequence(unready),
     ],
     commands: [...remedies.slice(0, 1), look],
   };
 }
 
+/** A standby that needs a new copy fetches it as a part of its start, which may take hours. */
+function standbyProgress(instance: Unready['instance']): readonly string[] {
+  const progress = instance.role === undefined ? null : progressText(instance);
+  if (progress === null || (instance.local?.planAgeMs ?? 0) < freshMs) return [];
+  return [progress, 'A standby that can not catch up fetches a new copy first.'];
+}
+
 function consequence({service, instance, word, isDecisive}: Unready): readonly string[] {
-  if (!isDecisive) return [];
+  if (!isDecisive || (word === 'unknown' && service.noTakeover === 'manual')) return [];
   const active = runningNodes(service).join(' and ');
   const fate = {
     'unknown': `${instance.node} still tries to take ${service.name} over`,

@@ -8,7 +8,13 @@ import type {Cause} from '../../base/common/words.ts';
 import {countItems, standbyItems} from './abnormal-instances.ts';
 import {failbackItems} from './failback.ts';
 import {isInTheWay, whatFollows} from './failed-start.ts';
-import {fencingSentences} from './fencing.ts';
+import {
+  confirmCommands,
+  fencingSentences,
+  isFenceBroken,
+  isOnlyUnfenced,
+  waitText,
+} from './fencing.ts';
 import {freezeSentence, orderSentence} from './freeze.ts';
 import {suspensionText, unguardedInstance} from './guard.ts';
 import type {Item} from './item.ts';
@@ -194,7 +200,8 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
   }
   const peer = peerOf(own.local, waiting, view);
   const context = {service: service.name, node: own.node, peer};
-  const why = reasons[waiting.reason];
+  const why = waitText(view, own.local, waiting);
+  const broken = view.nodes.filter((one) => one.name === peer && isFenceBroken(one));
   const isOfCopy = /^copy-|^not-promotable$/.test(waiting.reason);
   const reason = isOfCopy && lacksCompleteCopy(view, service) ? 'copy-behind' : waiting.reason;
   return [
@@ -205,11 +212,13 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
       ageMs: Math.min(...service.instances.map((instance) => instance.stateAgeMs)),
       sentences: [
         ...(elsewhere === null ? [] : [`${own.node} does not start ${service.name}: ${why}.`]),
-        ...causeSentence(waiting),
+        ...(isOnlyUnfenced(own.local, waiting) ? [] : causeSentence(waiting)),
         ...(isOfCopy ? copySentences(view, service) : []),
         ...waitSentence(own.local.waitMs),
       ],
-      commands: relativeCommands(view, service, waiting) ?? remediesFor(reason, context),
+      commands:
+        relativeCommands(view, service, waiting) ??
+        (reason === 'fencing' ? confirmCommands(broken) : remediesFor(reason, context)),
     },
   ];
 }
@@ -343,11 +352,12 @@ function frozenItem(service: ServiceView): readonly Item[] {
 
 /**
  * Reports a service that is only partly up. Skipped if there is an alarm for the service, because
- * the alarm is more informative.
+ * the alarm is more informative, and while the daemon restarts what is down.
  */
 function unprobedItem(view: DaemonView, service: ServiceView): readonly Item[] {
   const own = service.instances.find((instance) => instance.local !== null);
   if (own?.local?.probe?.partial !== true || isMoving(own)) return [];
+  if (restartItem(service, own).length > 0) return [];
   if (view.alarms.some((alarm) => alarm.service === service.name)) return [];
   const {resources} = own.local.probe;
   const runsElsewhere = own.state === 'UNKNOWN' && runningNodes(service).length > 0;

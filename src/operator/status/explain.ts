@@ -17,7 +17,7 @@ import {readinessTexts} from './checks.ts';
 import {remarkOn} from './condition.ts';
 import {copyText} from './copy-states.ts';
 import {failbackItems} from './failback.ts';
-import {fencingSentences} from './fencing.ts';
+import {deviceSentences, fencingSentences, isOnlyUnfenced, waitText} from './fencing.ts';
 import {freezeSentence, orderSentence} from './freeze.ts';
 import {holdSentences} from './guard.ts';
 import {blank, dim, faded, pageWidth, paragraph, strong, type Line, type Piece} from './lines.ts';
@@ -63,7 +63,8 @@ const classNeeds: Readonly<Record<ServiceView['serviceClass'], string>> = {
   data: 'needs fencing, an expired lease with a watchdog, a clean shutdown or confirm-dead',
 };
 
-function needsText({flex, nodes, serviceClass}: ServiceView): string {
+function needsText({flex, nodes, serviceClass, noTakeover}: ServiceView): string {
+  if (noTakeover === 'manual') return 'a takeover needs an operator, because takeover = manual';
   if (flex === undefined) return `a takeover ${classNeeds[serviceClass]}`;
   if (flex.max >= nodes.length)
     return 'it may run on all its nodes, so a start waits for no other node';
@@ -268,9 +269,15 @@ function waitingLines(
   if (local.waiting === null) return [];
   const peer = peerOf(local, local.waiting, view);
   const about = peer === null || peer === instance.node ? '' : ` (${peer})`;
-  const fencing = service.instances
-    .filter(({state}) => state === 'STOP_FAILED' && local.waiting?.reason === 'peer-stop-failed')
-    .flatMap(({node}) => fencingSentences(view, service, node));
+  const isSaid = local.waiting.detail === '' || isOnlyUnfenced(local, local.waiting);
+  const fencing = [
+    ...service.instances
+      .filter(({state}) => state === 'STOP_FAILED' && local.waiting?.reason === 'peer-stop-failed')
+      .flatMap(({node}) => fencingSentences(view, service, node)),
+    ...view.nodes
+      .filter(({name, state}) => name === peer && state === 'silent')
+      .flatMap((node) => deviceSentences(node)),
+  ];
   const next =
     local.waitMs === null
       ? 'The wait has no time limit; an operator may have to act.'
@@ -278,8 +285,8 @@ function waitingLines(
   const resting =
     isRunning(instance) || runningNodes(service).length >= (service.flex?.target ?? 1);
   return [
-    ...field('waits', [`${local.waiting.reason}${about}: ${reasons[local.waiting.reason]}`]),
-    ...field('', local.waiting.detail === '' ? [] : causeSentence(local.waiting)),
+    ...field('waits', [`${local.waiting.reason}${about}: ${waitText(view, local, local.waiting)}`]),
+    ...field('', isSaid ? [] : causeSentence(local.waiting)),
     ...field('', fencing),
     ...field('', (resting || fencing.length > 0) && local.waitMs === null ? [] : [next]),
   ];

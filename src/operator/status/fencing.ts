@@ -1,15 +1,77 @@
-/** Says what fencing will do after a failed stop, and words the failures of a fence device. */
+/** Says how far the fencing of a node is, what follows a failed stop, and why a device fails. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {InstanceView, ServiceView} from '../../state/view.ts';
-import {hasOrder, isRunning, mainInstances, movesByItself} from './model.ts';
+import type {FenceView, InstanceView, LocalInstanceView} from '../../state/view.ts';
+import type {NodeView, ServiceView} from '../../state/view.ts';
+import {proofRank} from '../../base/common/proof.ts';
+import {reasons} from '../../base/common/reasons.ts';
+import type {Cause} from '../../base/common/words.ts';
+import {formatWait, hasOrder, isRunning, mainInstances, movesByItself} from './model.ts';
 import {ableNodes} from './readiness.ts';
 
-/**
- * What follows if `service` can not be stopped on `stuck`. Empty if no fencing is to be expected.
- * The view has neither `stop_failed` nor the fence device of its own node, so these are worded as
- * conditions.
- */
+/** True if no device is left that could switch the node off. */
+export function isFenceBroken({fence}: NodeView): boolean {
+  const {errors = [], levels = 0, state} = fence ?? {};
+  return state !== 'confirmed' && errors.length > 0 && errors.length >= levels;
+}
+
+/** For example `node1 will be fenced in 6 s`. Null if this node has nothing of the kind to tell. */
+export function fencingText(node: NodeView): string | null {
+  const {name, fence} = node;
+  if (fence == null || fence.lied || fence.state === 'confirmed') return null;
+  if (isFenceBroken(node)) return `the fence device of ${name} fails`;
+  if (fence.state === 'failed') return `${name} could not be fenced`;
+  if (fence.state === 'pending') return `${name} is being fenced`;
+  if (fence.leftMs === undefined) return null;
+  return `${name} will be fenced in ${formatWait(fence.leftMs)}`;
+}
+
+/** The reason of a wait. If it is a fencing, this names the node, and says how far that is. */
+export function waitText(view: DaemonView, local: LocalInstanceView, {reason}: Cause): string {
+  const isOfFence = reason === 'fencing' || reason === 'fence-failed';
+  const judged = local.verdicts.find(({verdict}) => isOfFence && verdict.cause.reason === reason);
+  const node = view.nodes.find(({name}) => name === judged?.node);
+  return (node && fencingText(node)) ?? reasons[reason];
+}
+
+/** True if the cause of a wait only repeats that a silent node is not fenced yet. */
+export function isOnlyUnfenced({verdicts}: LocalInstanceView, {reason}: Cause): boolean {
+  const {clauses = [], proof = 'P4'} =
+    verdicts.find(({verdict}) => verdict.cause.reason === reason)?.verdict ?? {};
+  const isMereSilence = proofRank(proof) < proofRank('P2') && clauses.join() === 'D4,D10';
+  return reason === 'fencing' || (reason === 'fence-failed' && isMereSilence);
+}
+
+/** The confirmation, for each of these silent nodes that no fencing is about to switch off. */
+export function confirmCommands(nodes: readonly NodeView[]): readonly string[] {
+  const isVain = (node: NodeView): boolean =>
+    fencingText(node) === null || isFenceBroken(node) || node.fence?.state === 'failed';
+  return nodes.filter(isVain).map(({name}) => `ha confirm-dead ${name} --i-have-checked`);
+}
+
+/** What the devices of a node say, unless an alarm beside it does, and what comes next. */
+export function deviceSentences({fence}: NodeView, {isAlarmed = false} = {}): readonly string[] {
+  if (fence == null || fence.lied || fence.state === 'confirmed') return [];
+  const errors = isAlarmed ? [] : (fence.errors ?? []);
+  return [
+    ...errors.map((error) => `Last error of its fence device: ${error}.`),
+    ...(errors.length > 0 ? [repairSentence] : []),
+    ...nextTry(fence),
+  ];
+}
+
+export const repairSentence =
+  'Check the power, the network and the password of that device. A password file is read anew at ' +
+  'each try.';
+
+function nextTry({state, leftMs, errors}: FenceView): readonly string[] {
+  if (state === 'pending') return errors === undefined ? [] : ['The fencing is still being tried.'];
+  if (leftMs === undefined) return [];
+  const again = state === 'failed' ? ' again' : '';
+  return [`Fencing is tried${again} in ${formatWait(leftMs)}.`];
+}
+
+/** What follows if `service` can not be stopped on `stuck`. Empty if no fencing will come. */
 export function fencingSentences(
   view: DaemonView,
   service: ServiceView,
@@ -18,17 +80,20 @@ export function fencingSentences(
   const node = view.nodes.find(({name}) => name === stuck);
   if (node === undefined || node.frozen || node.fence?.lied === true) return [];
   if (node.fence?.state === 'confirmed') return [`${stuck} has been switched off by fencing.`];
-  if (node.fence?.state === 'pending') return [`${stuck} is being switched off by fencing.`];
-  const hasDevice = (node.local ? view.nodes : [node]).some(({fence}) => (fence?.levels ?? 0) > 0);
+  if (node.fence?.state === 'pending' && !isFenceBroken(node))
+    return [`${stuck} is being switched off by fencing.`];
   const heirs = heirsOf(view, service, stuck).map((one) => one.node);
   const isHeard = node.state === 'alive' || node.state === 'degraded';
-  if (!hasDevice || !isHeard || heirs.length === 0) return [];
-  const condition = node.local ? `If ${stuck} has a fence device, ` : '';
+  if (view.fencedIfStuck?.includes(node.name) !== true || !isHeard || heirs.length === 0) return [];
+  const isDoubtful = isFenceBroken(node) || node.fence?.state === 'failed';
+  const {dampedMs} = node.fence ?? {};
   return [
-    `${condition}${heirs.join(' or ')} will switch ${stuck} off, with everything that runs ` +
-      `there, and then start ${service.name}.`,
-    'This is prevented by "stop_failed = latch", "takeover = manual", a freeze, or a recent ' +
-      `fencing of ${stuck}. Then an operator may have to act.`,
+    `${heirs.join(' or ')} ${isDoubtful ? 'tries to' : 'will'} switch ${stuck} off, with ` +
+      `everything that runs there, and then start ${service.name}.`,
+    ...(dampedMs === undefined
+      ? []
+      : [`That waits for ${formatWait(dampedMs)}, because ${stuck} was fenced recently.`]),
+    ...deviceSentences(node, {isAlarmed: node.fence?.state === 'failed'}),
   ];
 }
 
@@ -48,9 +113,10 @@ function heirsOf(view: DaemonView, service: ServiceView, stuck: string): readonl
   );
 }
 
-/** Leaves out each try of a fence device that has ended like the next one. */
+/** Leaves out each try of a fence device that has ended like the next one, and a lone level. */
 export function withoutRepeatedTries(text: string): string {
   const parts = text.split(/(?=\blevel \d+: )/);
   const gist = (part = ''): string => part.replaceAll(/ after [\d.]+ ?m?s\b|; $/g, '');
-  return parts.filter((part, at) => at === 0 || gist(part) !== gist(parts[at + 1])).join('');
+  const kept = parts.filter((part, at) => at === 0 || gist(part) !== gist(parts[at + 1])).join('');
+  return kept.replace(/(?<=could not be fenced: )level 1: (?!.*\blevel \d+: )/s, '');
 }

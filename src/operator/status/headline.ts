@@ -8,9 +8,9 @@ import {someOf} from '../../base/common/plural.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {ServiceView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
-import {reasons} from '../../base/common/reasons.ts';
+import {sourceWords} from '../../base/common/proof.ts';
 import {overdueText} from './abnormal-nodes.ts';
-import {withoutRepeatedTries} from './fencing.ts';
+import {fencingText, waitText, withoutRepeatedTries} from './fencing.ts';
 import {countText} from './instances.ts';
 import {worstLevel, type Level} from '../../base/common/levels.ts';
 import {
@@ -97,7 +97,7 @@ export function headlineText(view: DaemonView, line: Headline): string {
 
 /**
  * Returns the text for a cluster without a specific fault, for example:
- * `2/2 nodes, 3/3 links, takeover possible (proof: disk lease, worst case 19 s)`
+ * `2/2 nodes, 3/3 links, takeover possible (by disk lease, worst case 19 s)`
  */
 function counts(view: DaemonView): string {
   return `${presence(view)}, ${takeoverText(view)}`;
@@ -124,7 +124,8 @@ function takeoverText(view: DaemonView): string {
   if (!takeover.possible || isAll) return 'no automatic takeover';
   const worst = takeover.worstMs === null ? '' : `, worst case ${formatWait(takeover.worstMs)}`;
   const except = names.length === 0 ? '' : `, except for ${someOf(names)}`;
-  return `takeover possible (proof: ${takeover.source}${worst})${except}${dampingText(view)}`;
+  const by = sourceWords(takeover.source);
+  return `takeover possible (by ${by}${worst})${except}${dampingText(view)}`;
 }
 
 function dampingText({takeover: {damping}}: DaemonView): string {
@@ -168,7 +169,8 @@ function downReason(view: DaemonView, service: ServiceView): string {
   if (own === null || own.waiting === null) return doubt;
   const damped = own.waiting.reason === 'fenced-recently' ? dampingText(view) : '';
   const until = own.waitMs === null ? '' : `, next check in ${formatWait(own.waitMs)}`;
-  return `${doubt}${doubt === '' ? ',' : ':'} ${reasons[own.waiting.reason]}${damped || until}`;
+  const why = waitText(view, own, own.waiting);
+  return `${doubt}${doubt === '' ? ',' : ':'} ${why}${damped || until}`;
 }
 
 /** A second copy that may still run is named before any alarm. */
@@ -210,12 +212,16 @@ function frozen(view: DaemonView, problems: readonly Problem[]): string {
 const ofInstances = ['BELOW_TARGET', 'ABOVE_MAX', 'NO_STANDBY'];
 
 /**
- * Names missing heartbeats, the first alarm that concerns a service, a missing instance, a node
- * that is not ready, or files that differ.
+ * Names missing heartbeats, a fencing, the first alarm that concerns a service, a missing instance,
+ * a node that is not ready, or files that differ.
  */
 function degraded(view: DaemonView, problems: readonly Problem[]): string | null {
   const overdue = view.nodes.find(({isOverdue}) => isOverdue);
   if (overdue !== undefined) return `${overdueText(overdue)}; ${presence(view)}`;
+  const fencing = view.nodes.flatMap(
+    (node) => (node.state === 'silent' && fencingText(node)) || [],
+  );
+  if (fencing.length > 0) return `${fencing.join(', ')}; ${presence(view)}`;
   const first = view.alarms.find(({service}) => service !== undefined);
   if (first !== undefined) return `${first.code}: ${first.text}; ${presence(view)}`;
   const count = problems.find(({code}) => ofInstances.includes(code));

@@ -9,7 +9,7 @@ import type {AlarmView} from '../../state/view.ts';
 import {nodeItems} from './abnormal-nodes.ts';
 import {readinessItems} from './abnormal-readiness.ts';
 import {serviceItems} from './abnormal-services.ts';
-import {withoutRepeatedTries} from './fencing.ts';
+import {confirmCommands, repairSentence, withoutRepeatedTries} from './fencing.ts';
 import {nodeSentences} from './freeze.ts';
 import {bySeverity, type Graded, type Item} from './item.ts';
 import {worstLevel, type Level} from '../../base/common/levels.ts';
@@ -44,8 +44,9 @@ function findProblems(view: DaemonView): Problem[] {
     ...[...serviceItems(view), ...readinessItems(view)].map((one) => problemOf(one, one.subject)),
   ];
   const alarms: Problem[] = [];
-  for (const alarm of view.alarms.filter((one) => !isChosen(view, one) && !isOutdated(view, one))) {
-    const problem = {...ofAlarm(alarm, view.node), ...afterConfirmation(view, alarm), alarm};
+  for (const alarm of view.alarms.filter((one) => !isChosen(view, one))) {
+    const advice = fenceAdvice(view, alarm) ?? commitAdvice(view, alarm);
+    const problem = {...ofAlarm(alarm, view.node), ...advice, alarm};
     const at = found.findIndex((other) => saysMore(other, alarm));
     if (at < 0) alarms.push(problem);
     else found[at] = {alarm, ...found[at]!, level: worstLevel([found[at]!.level, problem.level])};
@@ -53,21 +54,31 @@ function findProblems(view: DaemonView): Problem[] {
   return [...alarms, ...found];
 }
 
-/** The daemon ends an alarm only with its next heartbeat. */
-function isOutdated({nodes}: DaemonView, {code}: AlarmView): boolean {
-  return code === 'PEER_SILENT' && nodes.every(({state}) => state !== 'silent');
-}
-
 /** A node that an operator has confirmed dead needs no fencing, but its device needs repair. */
-function afterConfirmation(
+function fenceAdvice(
   view: DaemonView,
   {code, node}: AlarmView,
-): Pick<Item, 'sentences' | 'commands'> | null {
+): Partial<Pick<Item, 'sentences' | 'commands'>> | null {
+  if (code !== 'FENCE_FAILED') return null;
   const dead = view.nodes.find(({name, state}) => name === node && state === 'dead');
-  if (code !== 'FENCE_FAILED' || dead === undefined) return null;
-  if (nodeSentences(view, 'confirm-dead', dead.name).length === 0) return null;
+  if (dead === undefined || nodeSentences(view, 'confirm-dead', dead.name).length === 0)
+    return {sentences: [repairSentence]};
   const sentence = `${dead.name} is confirmed dead and needs no fencing. Repair its fence device.`;
   return {sentences: [sentence], commands: ['ha check']};
+}
+
+/** Commits that wait for a silent node go on only when it is back, or known to be off. */
+function commitAdvice(
+  {nodes, services}: DaemonView,
+  {code, service, remedies}: AlarmView,
+): Pick<Item, 'sentences' | 'commands'> | null {
+  if (code !== 'COMMITS_WAITING') return null;
+  const members = services.find(({name}) => name === service)?.nodes ?? [];
+  const silent = nodes.filter(({name, state}) => state === 'silent' && members.includes(name));
+  if (silent.length === 0) return null;
+  const names = silent.map(({name}) => name).join(' or ');
+  const sentences = [`They go on when ${names} is back, or is known to be off.`];
+  return {sentences, commands: [...confirmCommands(silent), ...remedies]};
 }
 
 /** True if the problem describes the same as the alarm, in more detail. */

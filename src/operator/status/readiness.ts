@@ -8,6 +8,7 @@ import type {InstanceView, ServiceView} from '../../state/view.ts';
 import {plural} from '../../base/common/plural.ts';
 import {
   holdsMove,
+  notChecked,
   readyWords,
   weakestOf,
   type AgedCheck,
@@ -63,9 +64,18 @@ function unreadyFor(service: ServiceView, able: ReadonlySet<string>): readonly U
       .filter((one) => weakestOf([one]) !== null && (isHeir ? !isReplaced(one) : holdsMove(one)))
       .sort(byWord);
     // The word may be newer than the texts.
-    const told = checks[0]?.word === word ? checks : [];
+    const told = checks[0]?.word === word ? causeFirst(instance, checks) : [];
     return [{service, instance, word, checks: told, isDecisive: isHeir && !hasHeir}];
   });
+}
+
+/** That a standby lacks writes follows from what is wrong with its instance. */
+function causeFirst({role}: InstanceView, checks: readonly AgedCheck[]): readonly AgedCheck[] {
+  if (role === undefined || checks[0]?.about !== 'copy') return checks;
+  const cause = checks.find(
+    ({about, detail, isProof}) => about.includes('#') && detail !== notChecked && isProof !== true,
+  );
+  return cause === undefined ? checks : [cause, ...checks.filter((one) => one !== cause)];
 }
 
 /** What hinders only a takeover matters only to a node that needs no order. */
@@ -122,11 +132,21 @@ export function checkText({about, detail}: AgedCheck): string {
   return about.includes('#') && !detail.includes(about) ? `${detail} (${about})` : detail;
 }
 
+/** The checks besides the weakest one, without those that add nothing to it. */
+export function furtherChecks({instance, word, checks}: Unready): readonly AgedCheck[] {
+  const [weakest, ...others] = checks;
+  const isOfCopy =
+    weakest?.copy !== undefined || (instance.role !== undefined && word === 'behind');
+  return others.filter(
+    ({about, detail}) => detail !== notChecked && !(isOfCopy && about === 'copy'),
+  );
+}
+
 /** Names the weakest check of all, and counts the others. Null if all nodes are ready. */
 export function weakestText(all: readonly Unready[]): string | null {
   const [first] = all;
   if (first === undefined) return null;
-  const more = all.reduce((sum, {checks}) => sum + Math.max(1, checks.length), 0) - 1;
+  const more = all.reduce((sum, one) => sum + 1 + furtherChecks(one).length, 0) - 1;
   const rest = plural(more, 'more check has', 'more checks have');
   return more === 0 ? unreadyText(first) : `${unreadyText(first)}; ${rest} not passed`;
 }

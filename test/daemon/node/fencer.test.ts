@@ -21,6 +21,7 @@ afterAll(() => folder.remove());
 
 async function fencer(status: string, verified = true) {
   const given: Input[] = [];
+  const tried: Input[] = [];
   const off = [await folder.script('off', 'exit 0')];
   const fence: FenceConfig = {
     node,
@@ -36,9 +37,15 @@ async function fencer(status: string, verified = true) {
     delayMs: null,
     place: {file: 'cluster.conf', line: 1},
   };
-  const give = (input: Input): void => void given.push(input);
+  const give = (input: Input): void =>
+    void (input.type === 'fence-tried' ? tried : given).push(input);
   const fences = [fence];
-  return {given, fences, fencer: new Fencer({config: () => ({fences}), log: () => {}, give})};
+  return {
+    given,
+    tried,
+    fences,
+    fencer: new Fencer({config: () => ({fences}), log: () => {}, give}),
+  };
 }
 
 test('a look is answered with its number', async () => {
@@ -95,6 +102,15 @@ test('"off" counts where the device said "on" in an earlier life of the daemon',
   );
   own.begin({node, attempt: 2, known: true});
   await eventually(() => expect(given[1]).toMatchObject({report: {off: true}}));
+});
+
+test('each try that fails is told with the words of the device', async () => {
+  const {given, tried, fences, fencer: own} = await fencer('echo login refused >&2; exit 1');
+  fences[0] = {...fences[0]!, retries: 1};
+  own.begin({node, attempt: 1});
+  await eventually(() => expect(given).toMatchObject([{type: 'fence-result'}]));
+  const told = {type: 'fence-tried', node, level: 1, detail: naming('login refused')};
+  expect(tried).toEqual([told, told]);
 });
 
 test('a shot that throws has an end, and it proves nothing', async () => {

@@ -56,6 +56,19 @@ describe('an order to fence', () => {
     expect(view(one.engine, one.nowMs).alarms.map(({code}) => code)).toContain('FENCE_FAILED');
   });
 
+  test('shows the error of a try at once, and until the device has worked', () => {
+    const {one} = pair();
+    one.command({verb: 'fence', node: node2});
+    one.give({type: 'fence-tried', node: node2, level: 1, detail: 'login refused'});
+    const errors = [naming('fence#node2', 'login refused')];
+    expect(fenceOf(one)).toMatchObject({state: 'pending', errors});
+    answer(one, false);
+    one.command({verb: 'fence', node: node2});
+    expect(fenceOf(one)).toMatchObject({state: 'pending', errors});
+    answer(one, true, 2);
+    expect(fenceOf(one)?.errors).toBeUndefined();
+  });
+
   test('given twice starts one attempt, whose end answers both', () => {
     const {one} = pair();
     one.take();

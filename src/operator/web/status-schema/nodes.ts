@@ -54,6 +54,9 @@ const fence = of<FenceView>()(
       'The first device has reported the node as on. Null: it has no `status` command.',
     ],
     ageMs: [ms.nullable(), 'Since the state began. Null: there was no attempt.'],
+    errors: [texts.exactOptional(), 'The last error of each device whose last call has failed.'],
+    leftMs: [ms.exactOptional(), 'Until this node fences it automatically, if it intends to.'],
+    dampedMs: [ms.exactOptional(), 'For how long `damping` still forbids that.'],
   }),
 ).meta({id: 'Fence'});
 
