@@ -49,6 +49,8 @@ interface ProgramTraits<Config> {
   readonly isKnownByService?: true;
   /** Set if a probe may find it broken. It is then stopped before its start. */
   readonly mayBreak?: true;
+  /** Set if "down" means that its process has ended, so that a start need not wait for "up". */
+  readonly staysDown?: true;
   /** Set if its check relies on our timeout, and has failed when it runs into that. */
   readonly lateFails?: true;
   /** Set if its driver calls it broken by itself, after it has been silent for so many ms. */
@@ -199,6 +201,7 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
   'container.lxc': {asksManager: true, guardReach: 'always', encloses: true},
   'container.image': {asksManager: true, guardReach: 'always', provides: () => null},
   'app.simple': {
+    staysDown: true,
     guardReach: 'always',
     tracked: 'start',
     mayHide: true,

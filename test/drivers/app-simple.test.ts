@@ -1,11 +1,12 @@
 import {execFile} from 'node:child_process';
-import {constants, link, mkdir, open, readdir, rename, rm} from 'node:fs/promises';
+import {constants, link, mkdir, open, readdir, rename, rm, stat} from 'node:fs/promises';
 import {promisify} from 'node:util';
 import {afterEach, beforeEach, describe, expect, onTestFinished, test, vi} from 'vitest';
 import {baseDefaults} from '../../src/config/declare/base.ts';
 import type {SimpleAppResource} from '../../src/drivers/app/simple/type.ts';
 import {createSimpleAppDriver} from '../../src/drivers/app/simple/driver.ts';
 import {findProcesses} from '../../src/base/host/find-processes.ts';
+import {outputBytesMax} from '../../src/base/host/output-files.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';
 import {contextFor, isRunning, makeFolder, serviceOf, until, type Folder} from './scripts.ts';
@@ -300,5 +301,49 @@ describe('a program in the foreground', () => {
     expect(driver().describe(one, 'stop')).toEqual(['signal TERM (parent)']);
     const own = resource(['/opt/web'], {stop: ['/opt/ctl', 'stop']});
     expect(driver().describe(own, 'stop')).toEqual(['/opt/ctl stop']);
+  });
+});
+
+describe('the output of the program', () => {
+  const file = (one: SimpleAppResource): string =>
+    `${places().HA_RUN}/output/${contextFor(one).service.name}.app.1.log`;
+  const shell = (text: string, change: Partial<SimpleAppResource> = {}): SimpleAppResource =>
+    resource(['sh', '-c', text, `${folder.path}/sh`], change);
+
+  test('is quoted by a start that fails, and only that of this start', async () => {
+    stretch(200);
+    const [first, second] = [shell('echo bad line >&2; exit 1'), shell('exit 2')];
+    const own = driver();
+    expect((await own.start(first, contextFor(first))).detail).toContain('"bad line"');
+    expect((await stat(file(first))).mode & 0o044).toBe(0);
+    expect((await stat(`${places().HA_RUN}/output`)).mode & 0o077).toBe(0);
+    expect((await own.start(second, contextFor(second))).detail).not.toContain('bad line');
+  });
+
+  test('is quoted by the next daemon when the program dies, but not after a stop', async () => {
+    const one = shell(`echo last words; ${ready}; exec sleep 60`);
+    await startReady(one);
+    const next = driver();
+    const probe = () => next.probe(one, contextFor(one));
+    process.kill(pidOf((await probe()).detail), 'SIGKILL');
+    await expect.poll(probe).toMatchObject({state: 'down', detail: naming('"last words"')});
+    await next.stop(one, contextFor(one));
+    expect((await probe()).detail).not.toContain('last words');
+  });
+
+  test('is cut when it is too large, and its end is kept', async () => {
+    const flood = `yes chatter | head -n ${outputBytesMax}`;
+    const one = shell(`${flood}; ${ready}; exec sleep 60`);
+    await startReady(one);
+    const sizeOf = async (path: string) => (await stat(path)).size;
+    await expect.poll(() => sizeOf(file(one))).toBeLessThanOrEqual(outputBytesMax);
+    await expect.poll(() => sizeOf(`${file(one)}.old`)).toBeGreaterThan(0);
+    expect((await look(one)).state).toBe('up');
+  });
+
+  test('is discarded if a limit on the size of files would kill the program', async () => {
+    const runAs = {...asDaemon, limits: new Map([['fsize', 1_024]])};
+    await startReady(shell(`head -c 4096 /dev/zero && ${ready}; exec sleep 60`, {runAs}));
+    expect((await stat(file(shell('')))).size).toBe(0);
   });
 });

@@ -68,6 +68,26 @@ describe.skipIf(process.getuid?.() !== 0 || !existsSync(nginx))('nginx', () => {
     expect(await rig.runner.probe(web)).toMatchObject({state: 'down'});
   });
 
+  test('in the foreground says why it has given up, and the start waits no longer', async () => {
+    // nginx tries for some seconds to bind a socket whose file exists.
+    await folder.file('socket', '');
+    const start = `${nginx} -c ${conf} -g 'daemon off;'`;
+    const web = service(
+      `[app#1]\ntype = simple\nstart = ${start}\ncheck = /bin/false\n` +
+        'start_timeout = 1h\nsettle_timeout = 1h\n',
+    );
+    const environment = {HA_RUN: folder.path, HA_STATE: folder.path};
+    const {driverFor} = createRegistry({node: nodeName('node1'), environment});
+    const own = makeRig({driverFor});
+    try {
+      const outcome = await own.run(web);
+      expect(outcome).toMatchObject({kind: 'failed', clean: true});
+      expect(outcome.detail).toContain(`bind() to unix:${socket} failed`);
+    } finally {
+      await own.runner.close();
+    }
+  });
+
   test('in the foreground is found again by the next daemon, though it hides', async () => {
     const start = `${nginx} -c ${conf} -g 'daemon off;'`;
     const web = service(`[app#1]\ntype = simple\nstart = ${start}\n`);

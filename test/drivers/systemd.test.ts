@@ -151,6 +151,22 @@ describe('a systemctl that answers badly', () => {
     expect((await slow.probe(one, contextFor(one, {deadlineMs: 200}))).state).toBe('unknown');
   });
 
+  test('quotes the journal of a unit whose start fails', async () => {
+    const one = resource('web.service');
+    const systemctl = await folder.script(
+      'systemctl',
+      `case $1 in show) printf '${shown({}).replaceAll('\n', String.raw`\n`)}';;
+*) echo 'Job for web.service failed because the control process exited.' >&2; exit 1;; esac`,
+    );
+    const journalctl = await folder.script(
+      'journalctl',
+      'case "$*" in *_SYSTEMD_UNIT=web.service) echo bad line 7;; esac',
+    );
+    const own = createSystemdDriver({node: nodeName('node1'), systemctl, programs: {journalctl}});
+    const {kind, detail} = await own.start(one, contextFor(one));
+    expect([kind, detail.match(/".*?"/g)]).toEqual(['failed', ['"bad line 7"']]);
+  });
+
   test('is asked for no password and uses no pager', async () => {
     const one = resource('web.service');
     const own = await driver(`echo "$* [$SYSTEMD_PAGER]" >>${folder.path}/said

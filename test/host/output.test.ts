@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import {expect, test} from 'vitest';
-import {keepOutput, lastLine, printable} from '../../src/base/host/output.ts';
+import {failureQuote, keepOutput, lastLine, printable} from '../../src/base/host/output.ts';
 import {anyText} from '../any-text.ts';
 
 test('output within the limit is kept to the byte, however it comes in', () => {
@@ -56,4 +56,24 @@ test('nothing that a terminal obeys survives', () => {
       expect(printable(text, 100)).toMatch(/^[^\p{Cc}\u2028\u2029\u202A-\u202E]{0,100}$/u);
     }),
   );
+});
+
+test.each([
+  ['nothing', ' \n', ''],
+  ['a line that is no error', 'one\ntwo\n\n', ', last output "two"'],
+  ['control characters', 'a\u001b[2Jb\r\n', ', last output "a?[2Jb"'],
+  [
+    'the first of the last errors',
+    'old error\nwell\n[emerg] port in use\n[emerg] giving up\n',
+    ', last output "[emerg] giving up" after "[emerg] port in use"',
+  ],
+  [
+    'the error above a stack trace',
+    'TypeError: no x\n  at f\n  at g\n',
+    ', last output "at g" after "TypeError: no x"',
+  ],
+  ['a repeated error once', 'error at 1\nerror at 2\n', ', last output "error at 2"'],
+  ['no old error', `error\n${'well\n'.repeat(30)}`, ', last output "well"'],
+])('a failure quotes %s', (_, text, quote) => {
+  expect(failureQuote(text)).toBe(quote);
 });

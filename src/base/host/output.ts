@@ -60,6 +60,43 @@ export function lastLine(text: string, charsMax = 160): string {
   return quotedOutput(line, charsMax);
 }
 
+/** The cause of a failure is looked for in so many of the last lines. */
+export const tellingLinesMax = 30;
+const faultWords =
+  /error\b|exception\b|\b(?:emerg|alert|fatal|panic|failed|denied|can ?not|could not|unable)\b/i;
+
+/**
+ * Quotes why a program has failed, as `, last output "LAST" after "CAUSE"`. The last line often
+ * only sums up, or ends a stack trace. The cause is then the first of the last errors in a row.
+ */
+export function failureQuote(text: string): string {
+  const lines = text.split('\n').filter((line) => line.trim() !== '');
+  const recent = lines.slice(-tellingLinesMax).map((line) => quotedOutput(line, 160));
+  const last = recent.at(-1);
+  if (last === undefined) return '';
+  let at = recent.findLastIndex((line) => faultWords.test(line));
+  while (at > 0 && faultWords.test(recent[at - 1]!)) at -= 1;
+  const cause = recent[at] ?? last;
+  // Lines that differ only in a time or a pid say the same.
+  const isSame = cause.replaceAll(/\d+/g, '') === last.replaceAll(/\d+/g, '');
+  return `, last output "${last}"${isSame ? '' : ` after "${cause}"`}`;
+}
+
+/**
+ * A secret, or a line of a secret, is masked in output only if it has at least this many
+ * characters. Shorter strings would match by chance almost everywhere.
+ */
+const hiddenCharsMin = 4;
+
+/** A multi-line secret is masked line by line, because a program may print its lines separately. */
+export function withoutSecrets(text: string, secrets: readonly string[]): string {
+  return secrets
+    .flatMap((value) => value.split('\n').map((line) => line.trim()))
+    .filter((part) => part.length >= hiddenCharsMin)
+    .toSorted((one, other) => other.length - one.length)
+    .reduce((rest, part) => rest.replaceAll(part, '***'), text);
+}
+
 /** So much of a line is searched for secrets. A URL shows only at its `@` that it has one. */
 const searchedCharsMax = 6_000;
 

@@ -12,6 +12,7 @@ import type {
 } from '../../failover/types.ts';
 import {call, type Call, type DriverHost} from './call.ts';
 import {begun, type ActContext} from './context.ts';
+import {LastOutput} from './last-output.ts';
 import {outcomeOf, sentence, timed, type Ran, type Untimed} from './outcome.ts';
 
 /** One call of a driver. All its commands share `context.deadline`. */
@@ -68,6 +69,8 @@ export interface Ways<Config extends ResourceConfig> extends Omit<
   readonly foresee?: (act: Act<Config>, action: 'start' | 'stop') => Promise<readonly string[]>;
   readonly killTarget?: (act: Act<Config>) => Promise<KillTarget>;
   readonly pids?: (act: Act<Config>) => Promise<readonly number[]>;
+  /** The last lines that the program has written since that time. A failure quotes them. */
+  readonly output?: (act: Act<Config>, sinceMs: number) => Promise<string>;
 }
 
 const defined: unique symbol = Symbol('defined');
@@ -77,10 +80,22 @@ export interface DefinedDriver<Config extends ResourceConfig> extends Driver<Con
   readonly [defined]: true;
 }
 
+function quoting<Config extends ResourceConfig>({output, ...ways}: Ways<Config>): Ways<Config> {
+  if (output === undefined) return ways;
+  const last = new LastOutput(output);
+  return {
+    ...ways,
+    probe: (act) => last.probe(act, ways.probe),
+    start: (act) => last.start(act, ways.start),
+    stop: (act) => last.stop(act, ways.stop),
+  };
+}
+
 export function defineDriver<Config extends ResourceConfig>(
   host: DriverHost,
-  {probe, ready, start, stop, foresee, killTarget, pids, ...plain}: Ways<Config>,
+  ways: Ways<Config>,
 ): DefinedDriver<Config> {
+  const {probe, ready, start, stop, foresee, killTarget, pids, ...plain} = quoting(ways);
   return {
     ...plain,
     [defined]: true,

@@ -21,7 +21,7 @@ import type {Announcer} from './network/announce.ts';
 import type {Platform} from './platform.ts';
 import {markName, type ActionRecord, type ActionRecords} from '../../base/host/action-records.ts';
 import {lostInShell} from '../../base/host/enter-group.ts';
-import {lastLine, printable, quotedOutput} from '../../base/host/output.ts';
+import {lastLine, printable, quotedOutput, withoutSecrets} from '../../base/host/output.ts';
 import {recentChecks} from '../../base/host/recent-checks.ts';
 import {run, type RunResult} from '../../base/host/run.ts';
 import {launchFault} from '../../base/host/run-as.ts';
@@ -169,24 +169,9 @@ export async function call(order: Call): Promise<Ran> {
   return {...withoutHidden(order, told), limitMs: context.deadline.limitMs};
 }
 
-/**
- * A secret, or a line of a secret, is masked in output only if it has at least this many
- * characters. Shorter strings would match by chance almost everywhere.
- */
-const hiddenCharsMin = 4;
-
-/**
- * Masks the secrets in a command's output. A multi-line secret is masked line by line, because a
- * program may print its lines separately.
- */
 function withoutHidden({hidden = []}: Call, result: RunResult): RunResult {
   if (hidden.length === 0) return result;
-  const parts = hidden
-    .flatMap((value) => value.split('\n').map((line) => line.trim()))
-    .filter((part) => part.length >= hiddenCharsMin)
-    .toSorted((one, other) => other.length - one.length);
-  const hide = (text: string): string =>
-    parts.reduce((rest, part) => rest.replaceAll(part, '***'), text);
+  const hide = (text: string): string => withoutSecrets(text, hidden);
   const {stdout, stderr, fault} = result;
   return {...result, stdout: hide(stdout), stderr: hide(stderr), fault: hide(fault)};
 }

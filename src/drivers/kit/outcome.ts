@@ -8,7 +8,7 @@ import type {OutcomeCode} from '../../failover/outcome-codes.ts';
 import type {StepOutcome} from '../../failover/types.ts';
 import {unreachable} from '../../base/common/assert.ts';
 import {formatDuration} from '../../base/common/duration.ts';
-import {lastLine, printable, quotedOutput} from '../../base/host/output.ts';
+import {failureQuote, lastLine, printable, quotedOutput} from '../../base/host/output.ts';
 import type {RunResult} from '../../base/host/run.ts';
 
 /** How a command ended. `limitMs` is the time limit that a message names. */
@@ -65,13 +65,13 @@ export function codeOf({kind}: RunResult): OutcomeCode {
 }
 
 /**
- * Describes the result in one line: exit code, signal or time limit, and the last line of output.
+ * Describes the result in one line: exit code, signal or time limit, and the last output.
  */
 export function sentence(program: string, result: Ran): string {
   // `fault` already contains the name of the program.
   if (result.fault !== '') return printable(result.fault, 400);
-  const said = lastLine(result.stderr) || lastLine(result.stdout);
-  const quote = said === '' ? '' : `, last output "${said}"`;
+  const output = result.stderr.trim() || result.stdout;
+  const quote = failureQuote(result.code === 0 ? lastLine(output) : output);
   return `${quotedOutput(program, 200)}: ${happening(result)}${quote}`;
 }
 

@@ -338,7 +338,8 @@ function* lookUntil(actor: Actor, options: LookOptions): Work<ProbeOutcome> {
   for (;;) {
     const seen = yield* look(actor, options.probeMs, options.signal);
     const isFinal = options.wanted === null || !tells(actor, seen) || isLingering(actor);
-    const isOver = isFinal || seen.state === options.wanted;
+    const hasEnded = seen.state === 'down' && traitsOf(actor.resource).staysDown === true;
+    const isOver = isFinal || hasEnded || seen.state === options.wanted;
     const leftMs = dueMs - actor.runtime.nowMs();
     if (isOver || leftMs <= 0 || options.signal.aborted) return seen;
     if (pauseMs === lookMsMax && told !== seen.state) {

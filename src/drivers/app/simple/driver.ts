@@ -26,6 +26,8 @@ import {fixedPath} from '../../../base/host/fixed-path.ts';
 import {byFreezing} from '../../../base/host/freezer.ts';
 import {inTime} from '../../../base/host/in-time.ts';
 import {LeaderRecords} from '../../../base/host/leader-records.ts';
+import {withoutSecrets} from '../../../base/host/output.ts';
+import {OutputFiles} from '../../../base/host/output-files.ts';
 import {isSame} from '../../../base/host/process-facts.ts';
 import {recentChecks} from '../../../base/host/recent-checks.ts';
 import {startProgram} from '../../../base/host/start-program.ts';
@@ -41,6 +43,9 @@ import {stepOf} from '../../kit/context.ts';
 
 interface ProgramAct extends Act<SimpleAppResource> {
   readonly leaders: LeaderRecords;
+  readonly outputs: OutputFiles;
+  /** How each program has ended that this daemon has started and not stopped. */
+  readonly ends: Map<string, {how?: string}>;
 }
 
 /** The start counts as failed if the program exits within this many ms of its launch. */
@@ -51,6 +56,8 @@ const entryMsMax = 5_000;
 export function createSimpleAppDriver(host: DriverHost): DefinedDriver<SimpleAppResource> {
   const {HA_STATE: state, HA_RUN: run = '/run/ha'} = host.environment ?? {};
   const leaders = new LeaderRecords(new BootFolder(state, 'apps'), `${run}/apps`);
+  const outputs = new OutputFiles(`${run}/output`);
+  const kept = {leaders, outputs, ends: new Map()};
   return defineDriver(host, {
     type: 'app.simple',
     label: ({start}) => start[0] ?? '',
@@ -58,11 +65,15 @@ export function createSimpleAppDriver(host: DriverHost): DefinedDriver<SimpleApp
       if (action === 'start') return [commandLine(start)];
       return [stop === null ? `signal TERM (${kill})` : commandLine(stop)];
     },
-    probe: (act) => probe({...act, leaders}),
+    probe: (act) => probe({...act, ...kept}),
     ready: (act) => commandReady(act, act.resource.start[0] ?? '', act.resource),
-    killTarget: (act) => killTarget({...act, leaders}),
-    start: (act) => begin({...act, leaders}),
-    stop: (act) => finish({...act, leaders}),
+    killTarget: (act) => killTarget({...act, ...kept}),
+    start: (act) => begin({...act, ...kept}),
+    stop: (act) => finish({...act, ...kept}),
+    async output(act) {
+      const {hidden, fault} = await storedVariables(act.resource, act.context);
+      return fault === null ? withoutSecrets(await outputs.tail(keyOf(act)), hidden) : '';
+    },
   });
 }
 
@@ -112,21 +123,24 @@ async function findMain(act: ProgramAct): Promise<Result<number | ProbeOutcome, 
   }
   const found = await findProcesses(await setsOf(act, leader));
   if (!found.ok) return found;
+  const {how} = act.ends.get(keyOf(act)) ?? {};
+  const end = how === undefined ? '' : ` (${how})`;
   if (found.value.length === 0) {
     // The record is removed, because another process may soon get the same pid.
     if (leader !== null) await leaders.forget(keyOf(act), leader);
-    return ok(answer('down', `${resource.start[0]}: not running`));
+    return ok(answer('down', `${resource.start[0]}: not running${end}`));
   }
   // If the record is lost, the main process is the oldest, provided that it leads its session.
   const [oldest] = firstOf(found.value).toSorted((one, other) => one.started - other.started);
   if (leader === null && oldest !== undefined && oldest.session === oldest.pid) {
     return ok(oldest.pid);
   }
-  const detail = `${resource.start[0]} has ended, and has left ${processesText(found.value)}`;
+  const detail = `${resource.start[0]} has ended${end}, and has left ${processesText(found.value)}`;
   return ok({...answer('unknown', detail, 'degraded'), broken: true});
 }
 
 async function probe(act: ProgramAct): Promise<ProbeOutcome> {
+  act.outputs.adopt();
   const main = await findMain(act);
   if (!main.ok) return answer('unknown', main.error, 'unreadable');
   const pid = main.value;
@@ -185,23 +199,42 @@ async function begin(act: ProgramAct): Promise<Untimed> {
   const line = commandLine(resource.start);
   const as = resource.runAs.user === null ? '' : ` as user ${resource.runAs.user}`;
   context.log(`exec ${line}${as}`);
+  act.ends.delete(keyOf(act));
+  const outputFile = await outputFileOf(act);
   const launch = (group: string | null): ReturnType<typeof startProgram> =>
     startProgram({
       argv: [...before.value, checked.path, ...rest],
       environment: environmentFor(act, stored),
-      outputFile: '/dev/null',
+      outputFile,
       admit: async (pid) => (await Promise.all([enter(act, pid), moveInto(group, pid, act)]))[0],
     });
   const started = await (act.host.groups?.within({...act, role: 'main'}, launch) ?? launch(null));
   if (!started.ok) return refused(started.error.message);
   const ended = await Deadline.in(earlyMs).race(started.value.ended, null);
   if (ended !== null) {
-    const detail =
-      `${program} exited right after it was started (${ended}). ha does not keep its output: ` +
-      "see the program's own log";
+    const detail = `${program} exited right after it was started (${ended})`;
     return {kind: 'failed', code: 'exited', detail};
   }
+  const end: {how?: string} = {};
+  act.ends.set(keyOf(act), end);
+  void started.value.ended.then((how) => (end.how = how));
   return {kind: 'done', detail: `process ${started.value.pid}`};
+}
+
+/** The output is discarded where a write to a file could fail, or kill the program. */
+async function outputFileOf(act: ProgramAct): Promise<string> {
+  const {outputs, resource, context} = act;
+  const name = keyOf(act);
+  const discard = (why: string): string => {
+    context.log(`the output of the program is discarded: ${why}`);
+    return '/dev/null';
+  };
+  try {
+    const file = await outputs.begin(name);
+    return resource.runAs.limits.has('fsize') ? discard('it has a limit_fsize') : file;
+  } catch (error) {
+    return discard(faultOf(outputs.fileOf(name), error));
+  }
 }
 
 /**
@@ -249,6 +282,7 @@ function environmentFor(
 async function finish(act: ProgramAct): Promise<Untimed> {
   const {resource, context} = act;
   const command = resource.stop;
+  act.ends.delete(keyOf(act));
   const endAll = await prepareEnd(act);
   if (command === null && resource.check !== null) return endAll();
   const bySignals = async (): Promise<Untimed> => unlessClient(act, await endAll());

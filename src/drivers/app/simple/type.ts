@@ -29,7 +29,7 @@ export interface SimpleAppResource
 
 const keys = {
   script: key.file('As in `[app#N]`.', {scoped: true}),
-  start: key.verb('The program with its arguments. Its output is discarded.', {
+  start: key.verb('The program with its arguments.', {
     scoped: true,
     otherwise: 'required',
   }),

@@ -10,6 +10,7 @@ import type {OutcomeCode} from '../../../failover/outcome-codes.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
 import {noKillTarget, type KillTarget, type Leader} from '../../../base/common/kill-target.ts';
 import {call, type DriverHost} from '../../kit/call.ts';
+import {tellingLinesMax} from '../../../base/host/output.ts';
 import {findClient} from '../../kit/find-client.ts';
 import {endFrozen, frozenVerdict} from '../../kit/frozen.ts';
 import {codeOf, outcomeOf, sentence, refused, type Ran, type Untimed} from '../../kit/outcome.ts';
@@ -64,7 +65,16 @@ export function createSystemdDriver(host: DriverHost): DefinedDriver<SystemdReso
     killTarget: (act) => killTarget({...act, known}),
     start: (act) => start({...act, known}),
     stop: (act) => stop({...act, known}),
+    output: journalOf,
   });
+}
+
+/** What the processes of the unit have written, without systemd's own remarks. */
+async function journalOf(act: Act<SystemdResource>, sinceMs: number): Promise<string> {
+  const match = `_SYSTEMD_UNIT=${act.resource.unit}`;
+  const range = [`--since=@${Math.floor(sinceMs / 1_000)}`, `--lines=${tellingLinesMax}`];
+  const argv = ['journalctl', '--quiet', '--no-pager', '--output=cat', ...range, match];
+  return (await call({...act, action: 'status', argv, environment})).stdout;
 }
 
 async function probe(act: UnitAct, loops: RestartLoops): Promise<ProbeOutcome> {
@@ -197,7 +207,10 @@ async function change(
 ): Promise<Untimed> {
   const result = await systemctl(act, verb, options);
   act.known.delete(act.resource.unit);
-  return outcomeOf(`systemctl ${verb} ${act.resource.unit}`, result);
+  // That only says that it has failed, and which commands would tell why.
+  const isVague = verb === 'start' && /^Job for \S+ failed\b/m.test(result.stderr);
+  const told = isVague ? {...result, stderr: ''} : result;
+  return outcomeOf(`systemctl ${verb} ${act.resource.unit}`, told);
 }
 
 function systemctl(act: UnitAct, verb: Verb, options: readonly string[] = []): Promise<Ran> {

@@ -10,6 +10,7 @@ import type {KillTarget} from '../../../base/common/kill-target.ts';
 import {digestText} from '../../../base/common/hash.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import {call, type DriverHost} from '../../kit/call.ts';
+import {tellingLinesMax} from '../../../base/host/output.ts';
 import type {RunResult} from '../../../base/host/run.ts';
 import {outcomeOf, refused, sentence, type Untimed, type Ran} from '../../kit/outcome.ts';
 import {RestartLoops} from '../../kit/restart-loop.ts';
@@ -71,6 +72,7 @@ export function createImageDriver(host: DriverHost): DefinedDriver<ImageContaine
     },
     start: async (act) => start(await withEngine(act)),
     stop: async (act) => stop(await withEngine(act)),
+    output: async (act, sinceMs) => logOf(await withEngine(act), sinceMs),
   });
 }
 
@@ -128,6 +130,21 @@ function engineCall(
   const {environment: own, hidden = []} = act.stored ?? {};
   const environment = {...own, ...engineEnvironment};
   return call({...act, action, argv, environment, hidden});
+}
+
+async function logOf(act: ImageAct, sinceMs: number): Promise<string> {
+  const {engine, name} = act.resource;
+  const stored = await storedVariables(act.resource, act.context);
+  if (stored.fault !== null) return '';
+  const range = [`--since=${new Date(sinceMs).toISOString()}`, `--tail=${tellingLinesMax}`];
+  const hiding = {...act, stored: {...stored, environment: {}}};
+  const {code, stdout, stderr} = await engineCall(hiding, 'status', [
+    engine,
+    'logs',
+    ...range,
+    name,
+  ]);
+  return code === 0 ? `${stdout}\n${stderr}` : '';
 }
 
 /** The container's state, or `absent` if no container has that name. */
