@@ -215,6 +215,8 @@ export interface LocalInstanceView {
   /** How long the current action has been running, and its time limit. */
   readonly planAgeMs: number | null;
   readonly planBudgetMs: number | null;
+  /** The `start_timeout` or `stop_timeout` of the current step. Older daemons do not send this. */
+  readonly stepLimitMs?: number;
 }
 
 export interface RepairView {

@@ -5,7 +5,7 @@ import {plainPlacement, type Placement} from '../../src/config/options/placement
 import type {ServiceConfig} from '../../src/config/types.ts';
 import {rehearse, view, type Command} from '../../src/engine/index.ts';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
-import {serviceName, type NodeName} from '../../src/base/common/ids.ts';
+import {resourceId, serviceName, type NodeName} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';
 import {clusterConfig, Desk, freeze, node1, node2, run, serviceConfig, web} from './rig.ts';
 
@@ -393,4 +393,17 @@ describe('a service with a relation to another one', () => {
       expect(takeoverOf(placement, [node1, node2])).toEqual(['ready', undefined]);
     },
   );
+});
+
+it('the progress of a switch names the node of each step', () => {
+  const desks = pair();
+  const [one] = desks;
+  one.command(move);
+  run(desks, 2_500);
+  const plan = one.engine.services[0]!.plan!.id;
+  const step = {plan, service: web, rid: resourceId('script'), step: 1, steps: 1, durationMs: 0};
+  const progress = {...step, action: 'stop', phase: 'begin', detail: ''} as const;
+  one.give({type: 'plan-progress', progress});
+  const shown = one.effects.flatMap((told) => (told.type === 'progress' ? [told.text] : []));
+  expect(shown.at(-1)).toEqual(naming('stop', node1));
 });

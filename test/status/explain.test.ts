@@ -100,7 +100,9 @@ describe('explain', () => {
   });
 
   test('shows where a start is', () => {
-    expect(text(starting())).toEqual(naming(/\n +step +Step 2\D+4: start app#2, 12 s\D+60 s\.\n/));
+    expect(text(starting())).toEqual(
+      naming(/\n +step +Step 2\D+4: start app#2, 12 s\D+60 s\)\.\n/),
+    );
   });
 
   test('of what only a person can end names the command', () => {

@@ -187,3 +187,22 @@ test('the metrics have the word, the age and what is known of the lag', () => {
     [],
   ]);
 });
+
+describe('after a failed start on the other node', () => {
+  const why = `app#1 could not be started: ${'nginx has ended, '.repeat(6)}last output "line 7"`;
+  const told = (about: string, detail: string): AgedCheck => ({...missing, about, detail});
+  const failed = checked([told('state', `it has failed there: ${why}`), unasked]);
+
+  test.each([
+    ['in its state', only(db([{...failed, state: 'START_FAILED'}]))],
+    ['after its pause', pair([told('failure', `it has failed there (${why}), and so on`)])],
+    ['as an obstacle', only(db([{...checked([told('state', why)]), state: 'START_FAILED'}]))],
+  ])('%s, the first line is short, and the cause is below it', (_, view) => {
+    const {level, text} = headline(view, null);
+    expect(level).toBe('NOT READY');
+    expect(text).not.toContain('last output');
+    expect(text.length).toBeLessThan(140);
+    const sentences = abnormal(view).flatMap((item) => item.sentences);
+    expect(sentences.join(' ')).toContain(why);
+  });
+});

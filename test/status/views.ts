@@ -312,6 +312,7 @@ export function starting(said: Partial<PlanProgress> = {}): DaemonView {
       progress,
       planAgeMs: 12_300,
       planBudgetMs: 60_000,
+      stepLimitMs: 60_000,
     }),
   });
   return healthy({services: [service('web', {instances: [web, other('STOPPED')]}), service('db')]});

@@ -205,8 +205,8 @@ export const reasons = {
   'not-possible-now':
     'the service can not start now; nothing was changed, and the start is retried later',
   'possible-again': 'the problem that blocked the start is gone, so the service can start again',
-  'start-paused': 'the start failed on this node and will be retried later',
-  'start-again': 'the start failed on this node and is being retried now',
+  'start-paused': 'the start failed on this node, which now pauses before it may try again',
+  'start-again': 'the pause after a failed start is over, so this node may try again',
   'undo-failed': 'a resource failed to start, and the start could not be undone',
   'stop-failed': 'a resource could not be stopped, or its probe still reports it as up',
   'outcome-unknown': 'an action ended without a clear result',

@@ -17,7 +17,8 @@ import {limitOf, patienceOf, type Patience} from './wait-options.ts';
 import {ownNames} from '../terminal/own-names.ts';
 import {printJson} from '../terminal/print.ts';
 import {WaitLine} from './wait-line.ts';
-import {formatWait, isMoving} from '../../operator/status/model.ts';
+import {isMoving} from '../../operator/status/model.ts';
+import {limitText} from '../../operator/status/progress.ts';
 
 export interface Step {
   /**
@@ -67,6 +68,9 @@ interface StepEnd {
   /** The command to type after a failure. */
   readonly hints?: readonly string[];
 }
+
+/** How long `ha` waits for another node to say why it has failed, ms. */
+const whyMs = 2_000;
 
 /** Builds the last message of a successful command, such as how to undo it. */
 export type Afterword = () => string;
@@ -169,7 +173,8 @@ async function runStep(
     return runStep(invocation, {...step, node: null, orHere: false}, {line, patience, signal});
   }
   if (answer.ok) {
-    return {title, node, ...answer.value, ...hintsAfter(step, answer.value)};
+    const text = answer.value.text + (await whyElsewhere(invocation, step, answer.value));
+    return {title, node, ...answer.value, text, ...hintsAfter(step, answer.value)};
   }
   if (step.endsDaemon === true && answer.error.code === 'HA_DAEMON_GONE') {
     return {title, node, exit: exitCodes.done, text: `${title}: the daemon has exited`, data: null};
@@ -183,6 +188,28 @@ async function runStep(
   const follow = 'service' in step.command ? ` --service ${step.command.service}` : '';
   const text = `${title} is still running; follow it with: ha events -f${follow}`;
   return {title, node, exit: exitCodes.running, text, data: null};
+}
+
+/** The old node of a switch only hears that the new one has failed. This asks that one why. */
+async function whyElsewhere(
+  invocation: Invocation,
+  {command}: Step,
+  {exit, text}: Pick<StepEnd, 'exit' | 'text'>,
+): Promise<string> {
+  const isBack = exit === exitCodes.failed && text.includes(' did not start on ');
+  if (command.verb !== 'switch' || !isBack) return '';
+  const instancesAt = async (node: NodeName | null) => {
+    const signal = AbortSignal.timeout(whyMs);
+    const answer = await askPart(invocation, {node, about: command.service}, {signal});
+    const view = answer.ok ? viewOf(answer.value) : null;
+    return view?.services.find(({name}) => name === command.service)?.instances ?? [];
+  };
+  const failed = (await instancesAt(null)).filter(({state}) => state === 'START_FAILED');
+  const lines = failed.map(async ({node, local}) => {
+    const own = local ?? (await instancesAt(node)).find((one) => one.node === node)?.local;
+    return !own || text.includes(own.cause.detail) ? '' : `\n   On ${node}: ${own.cause.detail}`;
+  });
+  return (await Promise.all(lines)).join('');
 }
 
 /**
@@ -265,8 +292,8 @@ async function planSteps(invocation: Invocation, steps: readonly Step[]): Promis
 // shows this while the user waits.
 
 /**
- * Returns for example `node2 STARTING: start app#1 (1/4) within 55 s`. Returns null if nothing is
- * in progress or the progress is unknown.
+ * Returns for example `node2 STARTING: start app#1 (1/4) (start_timeout 55 s)`. Returns null if
+ * nothing is in progress or the progress is unknown.
  */
 export async function whereIsIt(
   invocation: Pick<Invocation, 'paths' | 'world'>,
@@ -288,6 +315,5 @@ export async function whereIsIt(
   if (local === null || local.progress === null) return states.join(', ');
   const {action, rid, step: at, steps, phase, detail} = local.progress;
   if (phase === 'settling') return `${states.join(', ')}: ${rid}: ${detail}`;
-  const within = local.planBudgetMs === null ? '' : ` within ${formatWait(local.planBudgetMs)}`;
-  return `${states.join(', ')}: ${stepWords(action, rid)} (${at}/${steps})${within}`;
+  return `${states.join(', ')}: ${stepWords(action, rid)} (${at}/${steps})${limitText(local)}`;
 }

@@ -339,7 +339,14 @@ function localView(engine: Engine, service: ServiceRuntime): LocalInstanceView {
     ...holdView(engine, service),
     planAgeMs: plan === null ? null : nowMs - plan.startedMs,
     planBudgetMs: plan?.budgetMs ?? null,
+    ...stepLimit(service),
   };
+}
+
+function stepLimit({progress, config}: ServiceRuntime): Pick<LocalInstanceView, 'stepLimitMs'> {
+  const resource = progress && config.resources.find(({rid}) => rid === progress.rid);
+  if (!progress || !resource) return {};
+  return {stepLimitMs: progress.action === 'start' ? resource.startMs : resource.stopMs};
 }
 
 /** A node whose acknowledgements have ended may be deaf, or dead. */

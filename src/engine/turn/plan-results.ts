@@ -31,8 +31,11 @@ export function onPlanProgress(engine: Engine, {seen, ...progress}: PlanProgress
   for (const order of engine.orders.values()) {
     if (order.service !== progress.service) continue;
     const {action, rid, step, steps, phase, detail} = progress;
+    // A switch acts on two nodes, and may start the service on the old one again.
+    const again = action === 'start' && order.epoch < service.epoch ? ' again' : '';
+    const where = order.verb === 'switch' ? ` on ${engine.node}${again}` : '';
     const how = phase === 'settling' ? detail : phase;
-    const text = `${stepWords(action, rid)} (${step}/${steps}) ${how}`;
+    const text = `${stepWords(action, rid)}${where} (${step}/${steps}) ${how}`;
     engine.out.push({type: 'progress', id: order.id, text});
   }
   if (progress.phase === 'begin' || progress.phase === 'settling') return;

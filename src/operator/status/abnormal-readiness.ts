@@ -6,8 +6,8 @@ import type {Item} from './item.ts';
 import {isFailed, runningNodes} from './model.ts';
 import {progressText} from './progress.ts';
 import {
+  briefOf,
   checkText,
-  firstClauses,
   furtherChecks,
   remedyOn,
   unreadyNodes,
@@ -31,7 +31,7 @@ function itemOf(unready: Unready, here: string): Item {
   const {service, instance, word, checks} = unready;
   const {node} = instance;
   const [weakest] = checks;
-  const isCut = weakest !== undefined && firstClauses(weakest.detail) !== weakest.detail;
+  const isCut = weakest !== undefined && briefOf(weakest) !== weakest.detail;
   const ageMs = weakest?.ageMs ?? 0;
   const remedies = checks.flatMap((check) => remedyOn(check, node, here));
   const look = `ha status ${service.name}${weakest === undefined ? `  # on ${node}` : ''}`;
@@ -53,6 +53,7 @@ function itemOf(unready: Unready, here: string): Item {
       ...(weakest?.word === 'behind' && weakest.copy ? ['It catches up by itself.'] : []),
       ...standbyProgress(instance),
       ...consequence(unready),
+      ...(weakest?.about === 'failure' ? [`Repair it on ${node}, then clear the failure.`] : []),
     ],
     commands: [...remedies.slice(0, 1), look],
   };

@@ -7,7 +7,7 @@ import {reasons} from '../../base/common/reasons.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {countItems, standbyItems} from './abnormal-instances.ts';
 import {failbackItems} from './failback.ts';
-import {isInTheWay, whatFollows} from './failed-start.ts';
+import {causeSentence, failureSentences, isInTheWay, whatFollows} from './failed-start.ts';
 import {
   confirmCommands,
   fencingSentences,
@@ -75,7 +75,7 @@ function failedItems(view: DaemonView, service: ServiceView): readonly Item[] {
     const runs = runningNodes(service).length > 0;
     const known = failed.find(({local}) => local !== null)?.local ?? null;
     const passes = isInTheWay(known);
-    const follows = whatFollows(view, name, known);
+    const follows = runs && !passes ? [] : whatFollows(view, name, known);
     const fencing = isStop ? failed.flatMap(({node}) => fencingSentences(view, service, node)) : [];
     const until = fencing.length === 0 ? 'this is resolved' : `it has stopped or ${where} is off`;
     const [blocks, arrive] =
@@ -92,13 +92,16 @@ function failedItems(view: DaemonView, service: ServiceView): readonly Item[] {
         title: `${service.name} is ${state} on ${where}`,
         ageMs: Math.max(...failed.map(({stateAgeMs}) => stateAgeMs)),
         sentences: [
-          ...causeSentence((passes ? known?.waiting : known?.cause) ?? null),
+          ...failureSentences(failed),
           ...follows,
           ...(runs ? [] : [whereaboutsText(view, service) ?? []].flat().map((text) => `${text}.`)),
           ...(isStop
             ? [`${name} may still run there, so ${blocks} until ${until}.`, ...fencing]
             : runs && follows.length === 0
-              ? [`${name} can not ${arrive} ${where} until the failure is cleared or expires.`]
+              ? [
+                  `${name} can not ${arrive} ${where} until the failure is cleared or expires.`,
+                  `Repair it on ${where}, then clear the failure.`,
+                ]
               : []),
         ],
         commands: [
@@ -481,11 +484,4 @@ function unguardedItem({takeover, guard}: DaemonView, service: ServiceView): rea
       commands: ['ha check', `ha explain ${name}`],
     },
   ];
-}
-
-/** Returns the details of a cause as a sentence, or its general meaning if it has no details. */
-export function causeSentence(cause: Cause | null): readonly string[] {
-  if (cause === null) return [];
-  const text = cause.detail === '' ? reasons[cause.reason] : cause.detail;
-  return [/[.!?]$/.test(text) ? text : `${text}.`];
 }

@@ -1,9 +1,12 @@
-/** Describes what happens after a failed start: an automatic retry, or a wait for the operator. */
+/** Says why a start has failed, and what follows: a retry, or a wait for the operator. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {LocalInstanceView} from '../../state/view.ts';
+import type {InstanceView, LocalInstanceView} from '../../state/view.ts';
+import {reasons} from '../../base/common/reasons.ts';
+import type {Cause} from '../../base/common/words.ts';
 import {timeOfDay} from './log-line.ts';
 import {instantBefore} from './model.ts';
+import {toldFailure} from './readiness.ts';
 
 /**
  * Returns the time of the next automatic start as RFC 3339, or null if there is none or its time is
@@ -42,4 +45,26 @@ export function whatFollows(
     `The start failed ${times} on this node; next try at ${timeOfDay(at)}.`,
     `To retry now: ha clear ${name}`,
   ];
+}
+
+/** The cause on each node. Nodes with the same cause share a sentence. */
+export function failureSentences(failed: readonly InstanceView[]): readonly string[] {
+  const causeOf = (one: InstanceView): string => {
+    const {local} = one;
+    if (local !== null)
+      return causeSentence(isInTheWay(local) ? local.waiting : local.cause).join();
+    return toldFailure(one)?.replace(/(?<![.!?])$/, '.') ?? '';
+  };
+  const alike = Map.groupBy(failed, causeOf);
+  return [...alike].flatMap(([text, group]) => {
+    const where = alike.size === 1 ? '' : `On ${group.map(({node}) => node).join(' and ')}: `;
+    return text === '' ? [] : [where + text];
+  });
+}
+
+/** Returns the details of a cause as a sentence, or its general meaning if it has no details. */
+export function causeSentence(cause: Cause | null): readonly string[] {
+  if (cause === null) return [];
+  const text = cause.detail === '' ? reasons[cause.reason] : cause.detail;
+  return [/[.!?]$/.test(text) ? text : `${text}.`];
 }

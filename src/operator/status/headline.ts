@@ -25,7 +25,7 @@ import {
 } from './model.ts';
 import type {Stale} from './model.ts';
 import {problemsOf, type Problem} from './problems.ts';
-import {unreadyNodes, weakestText} from './readiness.ts';
+import {firstClauses, unreadyNodes, weakestText} from './readiness.ts';
 import {isProtected, needsNoTakeover, unguarded} from './unguarded.ts';
 import {mayStillRunOn} from './whereabouts.ts';
 
@@ -223,7 +223,9 @@ function degraded(view: DaemonView, problems: readonly Problem[]): string | null
   );
   if (fencing.length > 0) return `${fencing.join(', ')}; ${presence(view)}`;
   const first = view.alarms.find(({service}) => service !== undefined);
-  if (first !== undefined) return `${first.code}: ${first.text}; ${presence(view)}`;
+  if (first !== undefined) {
+    return `${first.code}: ${firstClauses(first.text) || first.text}; ${presence(view)}`;
+  }
   const count = problems.find(({code}) => ofInstances.includes(code));
   if (count !== undefined) {
     return `${count.title}; ${needsNoTakeover(view) ? presence(view) : counts(view)}`;

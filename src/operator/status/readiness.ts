@@ -14,7 +14,14 @@ import {
   type AgedCheck,
   type ReadyWord,
 } from '../../base/common/readiness.ts';
-import {isFrozenInstance, isPresent, isRunning, mainInstances, movesByItself} from './model.ts';
+import {
+  isFailed,
+  isFrozenInstance,
+  isPresent,
+  isRunning,
+  mainInstances,
+  movesByItself,
+} from './model.ts';
 
 export interface Unready {
   readonly service: ServiceView;
@@ -91,13 +98,30 @@ function byWord(one: {readonly word: string}, other: {readonly word: string}): n
 
 /** A script may print much. The list of problems and `ha status SVC` show all of it. */
 const reasonWidthMax = 200;
+const headlineReasonWidthMax = 80;
 
 /** As many whole sentences or clauses as fit. Empty if not even the first one does. */
-export function firstClauses(text: string): string {
-  if (text.length <= reasonWidthMax) return text;
-  const head = text.slice(0, reasonWidthMax + 2);
+export function firstClauses(text: string, widthMax = reasonWidthMax): string {
+  if (text.length <= widthMax) return text;
+  // What a program has said is shown whole or not at all.
+  const head = text.slice(0, widthMax + 2).replace(/(?<=, )last output ".*/s, '');
   const clauses = (/^.+(?=[.;] )/s.exec(head) ?? /^.+(?=[:,] )/s.exec(head))?.[0] ?? '';
-  return beforeOpenBracket(clauses);
+  // One word, such as `FATAL` or a path, is no clause.
+  return beforeOpenBracket(clauses).replace(/(?:^\/|: +)\S+$/, '');
+}
+
+/** How the checks `state` and `failure` begin. The cause follows. */
+const failedThere = /^(?:it|its stop) has failed there/;
+
+/** What a check has found, without the cause of a failure. */
+export function briefOf({detail}: AgedCheck, widthMax?: number): string {
+  return failedThere.exec(detail)?.[0] ?? firstClauses(detail, widthMax);
+}
+
+/** Why the service is in a failed state on another node. Null until that node has told. */
+export function toldFailure({readiness}: InstanceView): string | null {
+  const told = readiness?.checks.find(({about, word}) => about === 'state' && word === 'not-ready');
+  return told?.detail.replace(failedThere, '').replace(/^: /, '') ?? null;
 }
 
 /** A remark in brackets is shown whole or not at all. */
@@ -111,7 +135,11 @@ function beforeOpenBracket(text: string): string {
 }
 
 /** For example `db can not move to node2: its copy is 1.1 GB behind (app#1)`. */
-export function unreadyText({service, instance: {node}, word, checks}: Unready): string {
+export function unreadyText(unready: Unready): string {
+  return textWithin(unready, reasonWidthMax);
+}
+
+function textWithin({service, instance: {node}, word, checks}: Unready, widthMax: number): string {
   const {name, flex} = service;
   const arrive = flex === undefined ? 'move to' : 'start on';
   const what =
@@ -119,8 +147,9 @@ export function unreadyText({service, instance: {node}, word, checks}: Unready):
       ? `it is not known whether ${name} can ${arrive} ${node}`
       : `${name} can not ${arrive} ${node}`;
   const [check] = checks;
-  const reason = check === undefined ? '' : firstClauses(check.detail);
+  const reason = check === undefined ? '' : briefOf(check, widthMax);
   if (reason !== '') return `${what}: ${checkText({...check!, detail: reason})}`;
+  if (check !== undefined && widthMax < reasonWidthMax) return what;
   const where = `"ha status ${name}" on ${node} shows`;
   return word === 'behind'
     ? `${what}: its copy is behind, and ${where} how far`
@@ -146,9 +175,12 @@ export function furtherChecks({instance, word, checks}: Unready): readonly AgedC
 export function weakestText(all: readonly Unready[]): string | null {
   const [first] = all;
   if (first === undefined) return null;
-  const more = all.reduce((sum, one) => sum + 1 + furtherChecks(one).length, 0) - 1;
+  // After a failure the resources are only checked anew.
+  const furtherOf = (one: Unready) => (isFailed(one.instance) ? 0 : furtherChecks(one).length);
+  const more = all.reduce((sum, one) => sum + 1 + furtherOf(one), 0) - 1;
+  const text = textWithin(first, headlineReasonWidthMax);
   const rest = plural(more, 'more check has', 'more checks have');
-  return more === 0 ? unreadyText(first) : `${unreadyText(first)}; ${rest} not passed`;
+  return more === 0 ? text : `${text}; ${rest} not passed`;
 }
 
 /** The command that a check suggests. A comment names the node, unless the command does. */

@@ -379,7 +379,9 @@ describe('where an order is', () => {
   };
 
   test('is told with its step and its budget', async () => {
-    expect(await where(starting(), 'start')).toBe('node1 STARTING: start app#2 (2/4) within 60 s');
+    expect(await where(starting(), 'start')).toBe(
+      'node1 STARTING: start app#2 (2/4) (start_timeout 60 s)',
+    );
   });
 
   test('on another node is told by its state', async () => {
@@ -393,4 +395,22 @@ describe('where an order is', () => {
     expect(await where(healthy(), 'start')).toBeNull();
     expect(await where(starting(), 'drain')).toBeNull();
   });
+});
+
+test('a switch that comes back says why the other node has failed', async () => {
+  const place = new Place();
+  const failed = own('START_FAILED');
+  const cause = {reason: 'start-failed-clean', detail: 'bad line 7'} as const;
+  const there = {...failed, node: nodeName('node2'), local: {...failed.local!, cause}};
+  const data = healthy({services: [service('web', {instances: [there]})]});
+  await serve(place, failedOnNode2, ({op}, exchange) => {
+    if (op === 'view') exchange.reply({kind: 'end', exit: exitCodes.done, text: '', data});
+    else {
+      const text = 'web did not start on node2, so it runs here again';
+      exchange.reply({kind: 'end', exit: exitCodes.failed, text, data: null});
+    }
+  });
+  const {exit, stderr} = await place.ha(['switch', 'web']);
+  expect(exit).toBe(exitCodes.failed);
+  expect(stderr).toMatch(/node2: bad line 7$/m);
 });
