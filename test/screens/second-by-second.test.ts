@@ -41,6 +41,7 @@ test.each(Object.entries(pairs))('no link is blamed for a power cut: %s', async 
   expect(specialWords(screens)).toEqual([]);
   const events = (await (await Console.open(stage, 'node2')).ha(['events'])).stdout;
   expect(events).toContain('takeover from node1');
+  expect(events).not.toContain('level 1');
   expect(specialWords(events)).toEqual([]);
 });
 

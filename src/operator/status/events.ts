@@ -4,6 +4,7 @@
  */
 
 import {plainStates} from '../../base/common/words.ts';
+import {withoutRepeatedTries} from './fencing.ts';
 import {dim, type Line, type Piece, type Span, type Tone} from './lines.ts';
 import {formatWait} from './model.ts';
 import {stateTones} from './matrix.ts';
@@ -30,8 +31,8 @@ export function eventLine(record: EventRecord): Line {
   const head = [dim(at), ` ${node} ${service === null ? '' : `${service} `}`, ...what(record)];
   // Its reason is a first guess: a node that has just died is recorded as `one-way`.
   if (kind === 'peer' && data['to'] === 'degraded') return head;
-  const detail = cause.detail === '' ? '' : `: ${plainStates(cause.detail)}`;
-  return [...head, dim(`  ${cause.reason}`), detail];
+  const detail = plainStates(withoutRepeatedTries(cause.detail));
+  return [...head, dim(`  ${cause.reason}`), detail === '' ? '' : `: ${detail}`];
 }
 
 const decisions: Readonly<Record<string, string>> = {

@@ -118,5 +118,5 @@ export function withoutRepeatedTries(text: string): string {
   const parts = text.split(/(?=\blevel \d+: )/);
   const gist = (part = ''): string => part.replaceAll(/ after [\d.]+ ?m?s\b|; $/g, '');
   const kept = parts.filter((part, at) => at === 0 || gist(part) !== gist(parts[at + 1])).join('');
-  return kept.replace(/(?<=could not be fenced: )level 1: (?!.*\blevel \d+: )/s, '');
+  return kept.replace(/(?<=: )level 1: (?!.*\blevel \d+: )/s, '');
 }
