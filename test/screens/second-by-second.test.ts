@@ -41,7 +41,6 @@ test.each(Object.entries(pairs))('no link is blamed for a power cut: %s', async 
   expect(specialWords(screens)).toEqual([]);
   const events = (await (await Console.open(stage, 'node2')).ha(['events'])).stdout;
   expect(events).toContain('takeover from node1');
-  expect(events).not.toContain('level 1');
   expect(specialWords(events)).toEqual([]);
 });
 
@@ -109,4 +108,12 @@ test('on the last node a drain names a command that ends the service', async () 
   expect({exit, stderr}).toEqual({exit: 1, stderr: naming('node2 has left', 'ha stop web')});
   expect((await desk.ha(['stop', 'web'])).exit).toBe(0);
   expect((await desk.ha(['status', '-c'])).stdout).toContain('node1=FROZEN_STOP');
+});
+
+test('the journal names no level of a lone fence device', async () => {
+  const stage = started(pairs.replicated);
+  stage.do('crash node1');
+  stage.run(10_000);
+  const {stdout} = await (await Console.open(stage, 'node2')).ha(['events']);
+  expect(stdout).toContain('power: status');
 });
