@@ -8,7 +8,7 @@ import type {Frame, Heard} from '../../heartbeat/types.ts';
 import type {DiskId, LinkId, NodeName} from '../../base/common/ids.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import {noteArbiterLife} from '../proof/arbiter.ts';
-import {forgetClaims, isSameSaid, keepClaim} from '../../state/claims.ts';
+import {digestPart, forgetClaim, forgetClaims, isSameSaid, keepClaim} from '../../state/claims.ts';
 import {hearCopies} from '../proof/copy-words.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import {doubtFence, forgetFence} from '../proof/fencing.ts';
@@ -322,9 +322,31 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
     if (known?.state !== state) wakeRelated(engine, service.config.name);
     markDirty(engine, service);
   }
+  if (peer.claims.size > frame.claimsTotal) forgetDropped(engine, peer, frame);
   peer.claimsTotal = frame.claimsTotal;
   peer.claimsDigest = frame.claimsDigest;
   peer.complete = peer.knownDigest === frame.claimsDigest;
+}
+
+/**
+ * A node says nothing of a removed service once it has stopped it. If we have missed that stop, its
+ * last report would stand for ever. The checksum shows that the node has no such service.
+ */
+function forgetDropped(engine: Engine, peer: PeerRuntime, frame: Frame): void {
+  if (peer.configDigest !== engine.config.digest) return;
+  const dropped = engine.services.filter(
+    ({config, hash}) =>
+      config.removed === true &&
+      peer.claims.has(config.name) &&
+      !frame.claims.some(({service}) => service === hash),
+  );
+  const parts = dropped.map(({config, hash}) => digestPart(hash, peer.claims.get(config.name)!));
+  const rest = parts.reduce((sum, part) => (sum - part) >>> 0, peer.knownDigest);
+  if (rest !== frame.claimsDigest) return;
+  for (const service of dropped) {
+    forgetClaim(peer, service.config.name, service.hash);
+    markDirty(engine, service);
+  }
 }
 
 /**
