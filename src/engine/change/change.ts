@@ -39,7 +39,8 @@ export function onChangeNews(
 /** Files with the digest of the present proposal continue it. */
 function onPropose(engine: Engine, config: ClusterConfig, {isFromStart = false} = {}): void {
   const {change, nowMs} = engine;
-  change.former = null;
+  // To put the former files back must not close the way back to them.
+  if (change.former?.digest !== config.digest) change.former = null;
   if (change.proposal?.config.digest === config.digest) {
     change.proposal.config = config;
     return;
@@ -83,7 +84,7 @@ export function beginChange(engine: Engine, {former, proposed}: EngineOptions): 
 /** Called once per turn, before the heartbeats are sent. */
 export function tendChange(engine: Engine): void {
   const {proposal, former} = engine.change;
-  if (former !== null) return considerGoingBack(engine, former);
+  if (former !== null) considerGoingBack(engine, former);
   if (proposal === null || engine.leaving !== 'no') return;
   const before = stepOf(proposal);
   const haveAll = (step: typeof before): boolean => awaited(engine, proposal, step).length === 0;
