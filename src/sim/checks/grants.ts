@@ -43,6 +43,12 @@ export const unrecorded: readonly Excuse<ActionPlan>[] = [
     when: 'A stop has no record. It must also work while the disk fails.',
     covers: ({kind}) => kind === 'stop',
   },
+  {
+    when:
+      'The addresses of a suspended service come back without a record, while the disk fails. ' +
+      'The service goes on under its saved epoch.',
+    covers: ({resumes}) => resumes === true,
+  },
 ];
 
 export const unproved: readonly Excuse<Passed>[] = [
