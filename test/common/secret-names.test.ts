@@ -10,6 +10,11 @@ test.each([
   expect(hideSecretWords(text, '***')).toBe(shown);
 });
 
+test('a text that was masked stays as it is', () => {
+  const once = hideSecretWords('DB_PASSWORD=a API_TOKEN=b', '(left out)');
+  expect(hideSecretWords(once, '(left out)')).toBe(once);
+});
+
 test.each([
   'postgres://app:SECRET@db/x',
   'redis://:SECRET@db',

@@ -331,6 +331,14 @@ describe('the output of the program', () => {
     expect((await probe()).detail).not.toContain('last words');
   });
 
+  test('is quoted without the secrets of its environment', async () => {
+    stretch(200);
+    const environment = new Map(Object.entries({DB_PASSWORD: 'hunter2', DB_USER: 'shop'}));
+    const text = 'echo "$DB_USER $DB_PASSWORD"; exit 1';
+    const one = shell(text, {runAs: {...asDaemon, environment}});
+    expect((await driver().start(one, contextFor(one))).detail).toContain('"shop ***"');
+  });
+
   test('is cut when it is too large, and its end is kept', async () => {
     const flood = `yes chatter | head -n ${outputBytesMax}`;
     const one = shell(`${flood}; ${ready}; exec sleep 60`);

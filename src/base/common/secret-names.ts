@@ -44,8 +44,9 @@ export const isPath = (value: string): boolean => value.startsWith('/');
  * `isHidden` says which names hold secrets.
  */
 export function hideSecretWords(text: string, instead: string, isHidden = isHiddenName): string {
+  const [masked] = instead.split(' ');
   const hide = (word: string, name: string, between: string, value: string): string =>
-    isHidden(name) && !isPath(value) ? `${name}${between}${instead}` : word;
+    isHidden(name) && !isPath(value) && value !== masked ? `${name}${between}${instead}` : word;
   // Masks the value if the quotes enclose both name and value, as in `"PASSWORD=a b"`. The last
   // `replaceAll` below finds these pairs; it limits the name to 100 characters to keep the search
   // fast.
@@ -76,8 +77,16 @@ const spaced = new RegExp(
   'gi',
 );
 
+const isHiddenInOutput = (name: string): boolean => isHiddenName(name) && !harmless.test(name);
+
 /** Masks the secrets in one line that a program has printed. */
 export function hideInOutput(line: string): string {
-  const isHidden = (name: string): boolean => isHiddenName(name) && !harmless.test(name);
-  return hideSecretWords(line, '***', isHidden).replaceAll(spaced, '$1***');
+  return hideSecretWords(line, '***', isHiddenInOutput).replaceAll(spaced, '$1***');
+}
+
+/** The values of those variables whose names suggest a secret. */
+export function secretsAmong(variables: Iterable<readonly [string, string]>): readonly string[] {
+  return [...variables].flatMap(([name, value]) =>
+    isHiddenInOutput(name) && !isPath(value) ? value : [],
+  );
 }

@@ -4,6 +4,7 @@
  */
 
 import type {WithStored} from '../../config/declare/stored.ts';
+import {secretsAmong} from '../../base/common/secret-names.ts';
 import {storedPath} from '../../base/common/stored-values.ts';
 import {inTime} from '../../base/host/in-time.ts';
 import {readStoredFiles, type Variable} from '../../base/host/stored-files.ts';
@@ -59,5 +60,8 @@ export function withStored(
   others: ReadonlyMap<string, string>,
   {environment, hidden}: StoredVariables,
 ): Pick<StoredVariables, 'environment' | 'hidden'> {
-  return {environment: {...Object.fromEntries(others), ...environment}, hidden};
+  return {
+    environment: {...Object.fromEntries(others), ...environment},
+    hidden: [...hidden, ...secretsAmong(others)],
+  };
 }

@@ -71,8 +71,9 @@ export function createSimpleAppDriver(host: DriverHost): DefinedDriver<SimpleApp
     start: (act) => begin({...act, ...kept}),
     stop: (act) => finish({...act, ...kept}),
     async output(act) {
-      const {hidden, fault} = await storedVariables(act.resource, act.context);
-      return fault === null ? withoutSecrets(await outputs.tail(keyOf(act)), hidden) : '';
+      const stored = await storedVariables(act.resource, act.context);
+      const {hidden} = withStored(act.resource.runAs.environment, stored);
+      return stored.fault === null ? withoutSecrets(await outputs.tail(keyOf(act)), hidden) : '';
     },
   });
 }
