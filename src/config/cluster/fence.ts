@@ -59,8 +59,7 @@ export const fenceKeys = {
   ),
   test_interval: key.duration(
     'Time between two [tests](reference/readiness.md#proofs) of the device by each other node, ' +
-      'also after a failure. A start of the daemon tests it at once, and so does a reload if it ' +
-      'has failed or changed.',
+      'also after a failure. A start of the daemon and a reload test it at once.',
     {range: ['1s', '1d'], otherwise: '5m; after a failure 1m, then longer'},
   ),
 } as const;

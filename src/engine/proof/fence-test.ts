@@ -40,10 +40,7 @@ export function testDevices(engine: Engine, peer: PeerRuntime): void {
   engine.out.push({type: 'look-power', node: peer.name, attempt: look.attempt, level});
 }
 
-/**
- * Makes a test for each device. After a reload, a device is tested at once if it has changed, or
- * has not passed its test.
- */
+/** Makes a test for each device, which is due at once: a reload may bring another password file. */
 export function planTests(engine: Engine, {name, fence: {look}}: PeerRuntime): void {
   const before = look.tests;
   look.testing = null;
@@ -52,8 +49,7 @@ export function planTests(engine: Engine, {name, fence: {look}}: PeerRuntime): v
     const last = old?.last ?? null;
     const {hasSaidOn = false, error = null} = old ?? {};
     const test = {device, last, hasSaidOn, error, failures: 0, doubted: null};
-    if (isBlind(device)) return {...test, dueMs: Infinity};
-    return {...test, dueMs: last?.check.word === 'ready' ? last.atMs + pauseMs(test) : 0};
+    return {...test, dueMs: isBlind(device) ? Infinity : 0};
   });
 }
 

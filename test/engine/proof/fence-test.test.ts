@@ -113,14 +113,14 @@ describe('a fence device', () => {
     expect([pair.promises(), pair.one.alarms()]).toEqual([[true, true], ['FENCE_UNSURE']]);
   });
 
-  it('is asked again after a reload only if it has failed', () => {
+  it('is asked again after a reload, which may have brought another password file', () => {
     const counts = [on, refused].map((says) => {
       const pair = new Pair([says]);
       pair.one.give({type: 'reload', config: {...pair.one.engine.config, ...fences({})}});
       pair.run(1_000);
       return pair.asked.length;
     });
-    expect(counts).toEqual([1, 2]);
+    expect(counts).toEqual([2, 2]);
   });
 
   it('is not blamed for saying "off" of a node that has just lost its power', () => {
