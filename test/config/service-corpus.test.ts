@@ -169,6 +169,7 @@ const shares: readonly Row[] = [
   ['[fs#0]\ntype = dir\npath = /a\nperm = rwx', 'HA_CONF_BAD_VALUE', 11],
   ['[fs#0]\ntype = dir\npath = /a\nperm = 77', 'HA_CONF_BAD_VALUE', 11],
   ['[fs#0]\ntype = flag\npath = /a', 'HA_CONF_UNKNOWN_KEY', 10],
+  ['[fs#0]\ntype = flag\nenv = A=b', 'HA_CONF_UNKNOWN_KEY', 10],
 ];
 
 const durations: readonly Row[] = [

@@ -149,6 +149,8 @@ export function isResourceKey(key: string): boolean {
  * unknown.
  */
 export function resourceKeyFate(key: string, section: string): KeyFate {
+  // Only in [DEFAULT] is it a label. Here `environment` is meant.
+  if (key === 'env') return null;
   const isCommon = key === 'restarts' || Object.hasOwn(sharedKeys, key);
   return defaultKeyFate(key, section) ?? (isCommon ? 'unused' : null);
 }
