@@ -116,6 +116,15 @@ describe('the overview', () => {
     expect(page(view)).toMatchSnapshot();
   });
 
+  test('of a node in maintenance warns of its silence only when its time is over', () => {
+    const nodes = [node(), peerNode({state: 'silent', keeping: true})];
+    const alarm = {severity: 'warning', text: '', remedies: [], ageMs: 0} as const;
+    const pages = [[], [{...alarm, code: 'PEER_SILENT' as const}]].map((alarms) =>
+      page(healthy({nodes, alarms})),
+    );
+    expect(pages.map((text) => text.includes('-> ha hb'))).toEqual([false, true]);
+  });
+
   test('of what cannot be probed says so beside the state', () => {
     const unverified = own('STARTED', {local: local({verified: false})});
     const view = healthy({services: [service('p26', {instances: [unverified, other('STOPPED')]})]});

@@ -158,7 +158,9 @@ export function overdueText({name, heardAgeMs}: NodeView): string {
 }
 
 function stateItem(view: DaemonView, node: NodeView): readonly Item[] {
-  if (node.local) return [];
+  // In maintenance its silence is planned. When that time is over, an alarm says so.
+  const isPlanned = node.keeping && !view.alarms.some(({code}) => code === 'PEER_SILENT');
+  if (node.local || (isPlanned && node.state !== 'dead')) return [];
   if (node.isOverdue) {
     const title = overdueText(node);
     const sentences = [`It is not known yet whether ${node.name} has failed, or its links have.`];
