@@ -11,7 +11,7 @@ import type {Reach} from '../base/common/reach.ts';
 import {serviceStates, type ServiceState} from '../base/common/words.ts';
 import {trackFault} from './tracking.ts';
 import type {PeerClaim, PeerRuntime} from './peer.ts';
-import type {OwnClaim, ServiceRuntime} from './service.ts';
+import type {ServiceRuntime} from './service.ts';
 import {announceCopies, claimOf, type Engine} from './state.ts';
 
 /** The parts of a report that the checksum covers. */
@@ -43,7 +43,7 @@ export function isSameSaid(left: Said, right: Said): boolean {
  * Returns what this node reports about a service. The result is the same object until the report
  * changes.
  */
-export function ownClaim(engine: Engine, service: ServiceRuntime): OwnClaim {
+export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim {
   const {said} = service;
   const unable = isUnable(engine, service);
   const looks = service.reprobe.told;
@@ -63,7 +63,6 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): OwnClaim {
   const unguarded = engine.guard.unguarded.has(service.config.name);
   if (isSame && isSameSaid(said, service) && (said.unguarded ?? false) === unguarded) return said;
   const {hash, state, epoch, owner, handTo} = service;
-  const part = digestPart(hash, service);
   service.said = {
     service: hash,
     state,
@@ -78,7 +77,6 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): OwnClaim {
     ...(keeps && {keeps}),
     ...(bid && {bid}),
     ...(copy && {copy}),
-    part,
   };
   return service.said;
 }
@@ -106,7 +104,8 @@ function isUnable({nowMs, config}: Engine, service: ServiceRuntime): boolean {
 export function ownDigest(engine: Engine): number {
   if (engine.claimsDigest !== null) return engine.claimsDigest;
   let digest = 0;
-  for (const service of engine.services) digest = (digest + ownClaim(engine, service).part) >>> 0;
+  for (const service of engine.services)
+    digest = (digest + digestPart(service.hash, service)) >>> 0;
   engine.claimsDigest = digest;
   return digest;
 }

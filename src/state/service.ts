@@ -193,7 +193,7 @@ export interface ServiceRuntime {
    * Our last report about the service, with its contribution to the checksum of all our reports.
    * Null if there is none yet.
    */
-  said: OwnClaim | null;
+  said: ServiceClaim | null;
   /** When the service must be re-evaluated, even without an event. */
   dueMs: number;
   /**
@@ -407,6 +407,3 @@ export interface LeftoverRuntime {
   readonly state: 'ending' | 'lingers';
   readonly detail: string;
 }
-
-/** What this node reports about a service, with its contribution to the checksum of all reports. */
-export type OwnClaim = ServiceClaim & {readonly part: number};
