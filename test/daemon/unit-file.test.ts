@@ -49,13 +49,16 @@ exec env -i /opt/server`,
   '/opt/server': `#!/bin/bash
 exec 9>/var/server.lock
 flock -n 9 || { echo 'server TWICE' >>/var/order; exit 1; }
-echo 'server up' >>/var/order
-trap 'echo "server down" >>/var/order; kill $!; exit' TERM
+echo 'server up' >>/var/order; touch /run/server.up
+trap 'echo "server down" >>/var/order; rm /run/server.up; kill $!; exit' TERM
 sleep 100000 9>&- &
 wait`,
   '/opt/app': `#!/bin/sh
 case $1 in
-start) mount -t tmpfs tmpfs /srv; echo 'app up' >>/var/order ;;
+start)
+  # A simple program counts as started once it is launched, and may not have said so yet.
+  while pgrep -f '/opt/(hidden|server)' >/dev/null && [ ! -e /run/server.up ]; do sleep 0.05; done
+  mount -t tmpfs tmpfs /srv; echo 'app up' >>/var/order ;;
 stop)
   mountpoint -q /srv || exit 0
   echo "app down, db $(systemctl is-active db), flag $(ls /run/ha/flags)" >>/var/order
