@@ -3,13 +3,15 @@
  * short faults, and a workday of an operator amid lasting faults. Two ranges of seeds give a run of
  * hiccups or of edits instead. After every step it checks the rules of
  * docs/internals/safety-evidence.md. If a run breaks a rule, it searches for the shortest list of
- * faults that still breaks this rule, and prints the list as a scenario. No real cluster is
- * touched.
+ * faults that still breaks this rule, and prints the list as a scenario. With `--keep-going`
+ * it plays all seeds instead, and counts. No real cluster is touched.
  */
 
 import {readFile, writeFile} from 'node:fs/promises';
 import {performance} from 'node:perf_hooks';
 import {exitCodes} from '../../base/common/exit-codes.ts';
+import {plural} from '../../base/common/plural.ts';
+import type {Violation} from '../../sim/checks/index.ts';
 import {drawEdits, isEditSeed} from '../../sim/edits/draw.ts';
 import {optionsOf, runSchedule, shrink} from '../../sim/explore.ts';
 import {drawHiccups, isHiccupSeed} from '../../sim/hiccups.ts';
@@ -23,7 +25,6 @@ import type {Flags} from '../command-line/parse.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printJson} from '../terminal/print.ts';
 import {misuse} from '../command-line/usage.ts';
-import type {World} from '../terminal/process-context.ts';
 
 /**
  * The default and the maximum number of simulated runs, one per random seed. A hundred seeds take
@@ -38,6 +39,8 @@ interface Plan {
   readonly count: number;
   readonly nodes: number | null;
   readonly density: number;
+  /** True to play the other seeds after one has broken a rule. */
+  readonly keepsGoing: boolean;
 }
 
 export interface Failure {
@@ -49,6 +52,36 @@ export interface Failure {
   readonly schedule: string;
 }
 
+interface BrokenRule {
+  readonly rule: string;
+  readonly failures: readonly (Pick<Failure, 'seed' | 'atMs' | 'text'> & {
+    readonly command: string;
+  })[];
+}
+
+interface Result {
+  readonly seeds: number;
+  readonly wallMs: number;
+  readonly speed: number;
+  /** The first seed that has failed. */
+  readonly failure: Failure | null;
+  readonly passed: number;
+  readonly failed: number;
+  readonly rules: readonly BrokenRule[];
+}
+
+/** The first run of a seed that has broken a rule. */
+interface Finding {
+  readonly schedule: Schedule;
+  readonly violation: Violation;
+}
+
+interface Played {
+  readonly seeds: number;
+  readonly virtualMs: number;
+  readonly findings: readonly Finding[];
+}
+
 export async function simulate(invocation: Invocation): Promise<number> {
   const {world, flags, command, operands} = invocation;
   if (hasFaults(flags)) {
@@ -58,31 +91,69 @@ export async function simulate(invocation: Invocation): Promise<number> {
   if (operands[0] !== undefined) return playFile(invocation, operands[0]);
   const plan = readPlan(flags);
   if (typeof plan === 'string') return misuse(world, command, plan);
+  const isJson = flags['json'] === true;
   const startMs = performance.now();
-  let failure: Failure | null = null;
-  let seed = plan.from;
+  const {seeds, virtualMs, findings} = playSeeds(plan, (finding) => {
+    if (!isJson) world.stdout.write(headline(finding));
+  });
+  // The search for the shortest list takes as long as hundreds of seeds.
+  const shortens = !plan.keepsGoing || flags['save'] !== undefined;
+  const failure = findings[0] === undefined ? null : failureOf(findings[0], shortens);
+  const wallMs = performance.now() - startMs;
+  const {from, density} = plan;
+  const speed = virtualMs / wallMs;
+  const counts = {passed: seeds - findings.length, failed: findings.length};
+  const rules = brokenRules(plan, findings);
+  const result = {seeds, from, density, wallMs, virtualMs, speed, failure, ...counts, rules};
+  const unsaved = await save(flags, failure);
+  if (unsaved !== null) return misuse(world, command, unsaved);
+  if (isJson) printJson(world, result);
+  else world.stdout.write(textOf(plan, result));
+  return failure === null ? exitCodes.done : exitCodes.failed;
+}
+
+function playSeeds(plan: Plan, onFinding: (finding: Finding) => void): Played {
+  const findings: Finding[] = [];
   let virtualMs = 0;
-  for (; seed < plan.from + plan.count && failure === null; seed += 1) {
-    for (const schedule of runsOf(seed, plan)) {
+  let seeds = 0;
+  for (; seeds < plan.count && (plan.keepsGoing || findings.length === 0); seeds += 1) {
+    for (const schedule of runsOf(plan.from + seeds, plan)) {
       const violation = runSchedule(schedule, optionsOf(schedule));
       virtualMs += schedule.endMs;
       if (violation === null) continue;
-      const shortest = shrink(schedule, violation, optionsOf(schedule));
-      const {rule, atMs, text} = violation;
-      failure = {seed, rule, atMs, text, schedule: formatSchedule(shortest)};
+      findings.push({schedule, violation});
+      onFinding({schedule, violation});
       break;
     }
   }
-  const wallMs = performance.now() - startMs;
-  const seeds = seed - plan.from;
-  const {from, density} = plan;
-  const speed = virtualMs / wallMs;
-  const result = {seeds, from, density, wallMs, virtualMs, speed, failure};
-  const unsaved = await save(flags, failure);
-  if (unsaved !== null) return misuse(world, command, unsaved);
-  if (flags['json'] === true) printJson(world, result);
-  else printText(world, result);
-  return failure === null ? exitCodes.done : exitCodes.failed;
+  return {seeds, virtualMs, findings};
+}
+
+function failureOf({schedule, violation}: Finding, shortens: boolean): Failure {
+  const shown = shortens ? shrink(schedule, violation, optionsOf(schedule)) : schedule;
+  const {rule, atMs, text} = violation;
+  return {seed: schedule.seed, rule, atMs, text, schedule: formatSchedule(shown)};
+}
+
+/** The failed seeds of each rule, in the order in which the rules were first broken. */
+function brokenRules(plan: Plan, findings: readonly Finding[]): readonly BrokenRule[] {
+  const byRule = Map.groupBy(findings, ({violation}) => violation.rule);
+  return [...byRule].map(([rule, found]) => ({
+    rule,
+    failures: found.map(({schedule: {seed}, violation: {atMs, text}}) => ({
+      seed,
+      atMs,
+      text,
+      command: commandFor(plan, seed),
+    })),
+  }));
+}
+
+/** The command that plays this seed of the plan again. */
+function commandFor({density, nodes}: Plan, seed: number): string {
+  const dense = density === 1 ? '' : '--dense ';
+  const size = nodes === null ? '' : `--nodes ${nodes} `;
+  return `ha simulate ${dense}${size}--from ${seed} --seeds 1`;
 }
 
 function runsOf(seed: number, plan: Plan): readonly Schedule[] {
@@ -123,32 +194,30 @@ async function playFile({world, command}: Invocation, path: string): Promise<num
   return played.includes(' BROKEN ') ? exitCodes.failed : exitCodes.done;
 }
 
-function printText(
-  world: World,
-  result: {
-    readonly seeds: number;
-    readonly from: number;
-    readonly density: number;
-    readonly wallMs: number;
-    readonly speed: number;
-    readonly failure: Failure | null;
-  },
-): void {
-  const {seeds, from, density, wallMs, speed, failure} = result;
+function headline({schedule: {seed}, violation: {rule, atMs, text}}: Finding): string {
+  return `seed ${seed} breaks ${rule} at ${(atMs / 1_000).toFixed(3)} s: ${text}\n`;
+}
+
+/** What follows the headlines of the failed seeds. */
+function textOf(plan: Plan, result: Result): string {
+  const {seeds, wallMs, speed, failure, passed, failed, rules} = result;
   const took = `${(wallMs / 1_000).toFixed(1)} s, ${Math.round(speed)} x real time`;
-  if (failure === null) {
-    const what = density === 1 ? 'seeds' : 'dense seeds';
-    const played = `${seeds} ${what}, starting at seed ${from}`;
-    world.stdout.write(`${played}: no rule was broken (${took})\n`);
-    return;
+  const what = plan.density === 1 ? 'seeds' : 'dense seeds';
+  const played = `${seeds} ${what}, starting at seed ${plan.from}`;
+  if (plan.keepsGoing) {
+    const totals = `${played}: ${passed} passed, ${failed} failed (${took})\n`;
+    return [...rules.map(ruleText), failed === 0 ? '' : '\n', totals].join('');
   }
-  const {seed, rule, atMs, text, schedule} = failure;
-  const when = `${(atMs / 1_000).toFixed(3)} s`;
-  world.stdout.write(`seed ${seed} breaks ${rule} at ${when}: ${text}\n`);
-  world.stdout.write('\nthe shortest list of faults that breaks this rule:\n');
-  world.stdout.write(schedule);
-  const dense = density === 1 ? '' : '--dense ';
-  world.stdout.write(`\nto repeat it: ha simulate ${dense}--from ${seed} --seeds 1\n`);
+  if (failure === null) return `${played}: no rule was broken (${took})\n`;
+  return (
+    `\nthe shortest list of faults that breaks this rule:\n${failure.schedule}` +
+    `\nto repeat it: ${commandFor(plan, failure.seed)}\n`
+  );
+}
+
+function ruleText({rule, failures}: BrokenRule): string {
+  const commands = failures.map(({command}) => `  ${command}\n`);
+  return `\n${rule} is broken by ${plural(failures.length, 'seed')}:\n${commands.join('')}`;
 }
 
 /** Parses the options for random runs. Returns an error message if one is invalid. */
@@ -165,7 +234,8 @@ function readPlan(flags: Flags): Plan | string {
   if (flags['nodes'] !== undefined && (nodes === null || nodes < least || nodes > most)) {
     return `--nodes must be an integer from ${least} to ${most}, but is ${String(flags['nodes'])}`;
   }
-  return {from, count, nodes, density: flags['dense'] === true ? denseDensity : 1};
+  const density = flags['dense'] === true ? denseDensity : 1;
+  return {from, count, nodes, density, keepsGoing: flags['keep-going'] === true};
 }
 
 function readCount(value: unknown, fallback: number): number | null {
