@@ -41,10 +41,12 @@ function stable(site: Site, text: string): string {
   return /^(?:app|app#1|task#1|node1|start|stop|status|run|SITE.*)$/.test(known) ? known : 'any';
 }
 
-/** Files of a directory, with N for numbers, without those that each action has for itself. */
+const bootId = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/g;
+
+/** Files of a directory, without numbers and boot ids, and without those of single actions. */
 function filesIn(site: Site, place: string): readonly string[] {
   return readdirSync(join(site.path, `node1.${place}`), {recursive: true})
-    .map((name) => `${place}/${String(name).replaceAll(/\d+/g, 'N')}`)
+    .map((name) => `${place}/${String(name).replaceAll(bootId, 'BOOT').replaceAll(/\d+/g, 'N')}`)
     .filter((name) => !name.startsWith('state/actions/'))
     .toSorted();
 }
