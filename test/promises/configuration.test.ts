@@ -52,11 +52,13 @@ const tables: Readonly<Record<string, KeyTable>> = {
   'SERVICE.conf [DEFAULT]': {...keys.defaultKeys, ...serviceTriggerKeys},
   'SERVICE.conf [DEFAULT] flex': flexKeys,
   'SERVICE.conf [track#N]': trackCheckKeys,
+  'SERVICE.conf [track#N] url': trackCheckKeys,
   'SERVICE.conf [sync#i0]': filesCopyKeys,
   'SERVICE.conf [subset#FAMILY:NAME]': subsetKeys,
   ...Object.fromEntries(
     kindList.filter(({sections: own}) => own.length > 0).map((kind) => [kind.type, kind.keys]),
   ),
+  'app url': commonKeys,
   'sync.symclone symdg': kindOf('sync.symclone'),
   'task.snapshot btrfs': kindOf('task.snapshot'),
   'task': {...kindOf('task'), ...actionKeysOf(['run'])},

@@ -155,6 +155,7 @@ export const sections: Readonly<Record<string, Place>> = {
   ),
   'SERVICE.conf [DEFAULT] flex': service('[DEFAULT]', ['nodes = node1 node2', 'topology = flex']),
   'SERVICE.conf [track#N]': service('[track#1]', ['check = /opt/web/fit']),
+  'SERVICE.conf [track#N] url': service('[track#1]', ['check_url = tcp://192.0.2.7:25']),
   'SERVICE.conf [sync#i0]': service('[sync#i0]', ['schedule = @10']),
   'SERVICE.conf [subset#FAMILY:NAME]': service(
     '[subset#app:g1]',
@@ -208,6 +209,7 @@ export const sections: Readonly<Record<string, Place>> = {
       'container.image': ['type = docker', 'image = docker.io/library/nginx:1.25'],
       'app.simple': ['type = simple', 'start = /opt/web/run'],
       'app': ['type = forking', 'script = /opt/web/other', 'start = yes', 'stop = yes'],
+      'app url': ['type = simple', 'start = /opt/web/run', 'check_url = tcp://192.0.2.7:25'],
       'app.ocf': ['type = heartbeat:nginx'],
       'app.postgresql': [
         'type = postgresql',

@@ -1,4 +1,4 @@
-/** Builds the last release, before the gate enters a root that has neither git nor the history. */
+/** Builds the last release, before the gate enters a root that may not have the history. */
 
 import {builtVersion, neighbourCommit} from './version.ts';
 

@@ -1,9 +1,9 @@
 /**
  * What a version leaves behind, for the tests that later ones open it: a pair of its daemons with a
- * witness lives through a start, a switch, a failure, a takeover, a copy, a change of its files, a
- * stop, a freeze, a drain and an announced maintenance, then the one that is left is killed. The
- * files of all three machines, the disk, frames of both nodes, and what the commands handed out are
- * kept as they are.
+ * witness lives through a start, a switch, a failure, a takeover, a copy, a change of its files
+ * that leaves a service under its older definition, a stop, a freeze, a drain and an announced
+ * maintenance. Then the one that is left is killed. The files of all three machines, the disk,
+ * frames of both nodes, and what the commands handed out are kept as they are.
  */
 
 import {
@@ -47,6 +47,13 @@ const extra = {
     `orchestrate = ha\ntopology = flex\nflex_target = 2\n[app#1]\n${script('cache')}`,
   ),
   'mail.conf': service(`[app#1]\n${script('mail')}`),
+  // Its record of the newest copy is in the saved state, the frames and the slots.
+  'ledger.conf': service(
+    `class = exclusive\n[app#1]\ncopy = yes\nready = /bin/true\n${script('ledger')}`.replace(
+      'test -e /run/ledger',
+      '$& && echo copy: others=whole',
+    ),
+  ),
   'db.conf': service(`restarts = 0\nfailure_memory = 0\n[app#1]\n${script('db', 'exit 7')}`),
   'job.conf': service(
     '[app#1]\ntype = simple\nstart = /bin/sleep 1000000\n' +
@@ -120,10 +127,13 @@ async function setUp(pair: Pair, witness: Witness, ha: string): Promise<Handed> 
   };
 }
 
-/** A service is added with `ha apply` and stopped, and the HTTP port gets an own authority. */
+/** `ha apply` edits a service and adds one, which is stopped. The HTTP port gets an authority. */
 async function change(pair: Pair, ha: string): Promise<Handed> {
   const order = orderBy(pair, ha).bind(null, 'node1');
-  pair.node('node1').configure({'news.conf': service(`[app#1]\n${script('news')}`)});
+  pair.node('node1').configure({
+    'news.conf': service(`[app#1]\n${script('news')}`),
+    'mail.conf': service(`[app#1]\n${script('mail', 'touch /run/mail /run/queue')}`),
+  });
   await order('apply');
   await pair.untilSeen('node2', 'node1', 'STARTED', 'news');
   await order('stop', 'news');

@@ -1,5 +1,5 @@
 /**
- * The last release runs one cluster with this version, and the one before it is refused.
+ * The last release runs one cluster with this version, and one that is too old is refused.
  * Nothing may run twice, and nothing may stop that nobody stopped. The upgrade itself is in the
  * gate: test/cluster/upgrade.test.ts.
  */
@@ -12,7 +12,7 @@ import {cutOff, leases, pulsing} from '../cluster/kit/guarded.ts';
 import {pairTest, serviceName, type Pair} from '../cluster/kit/pair.ts';
 import {order, start, untilWell, versions, type Version} from './mixed-pair.ts';
 import {recordStored} from './record-stored.ts';
-import {builtVersion, neighbourCommit, tooOldCommit} from './version.ts';
+import {betweenCommit, builtVersion, neighbourCommit, tooOldCommit} from './version.ts';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {naming} from '../naming.ts';
 
@@ -126,16 +126,17 @@ function besideNeighbour(): void {
 }
 
 function besideTooOld(): void {
-  let tooOld = '';
+  let [tooOld, between] = ['', ''];
   beforeAll(async () => {
     tooOld = join(await builtVersion(tooOldCommit), 'bin/ha');
+    between = join(await builtVersion(betweenCommit), 'bin/ha');
   });
 
   pairTest('is refused, loses no service, and is welcome one release later', {}, async (pair) => {
     await pair.startAs('node1', [tooOld, 'daemon']);
-    await start(pair, 'node2', 'old');
+    await pair.startAs('node2', [between, 'daemon']);
     await pair.untilRuns('node1', 'node2');
-    await order(pair, 'node2', 'old', 'daemon', 'stop', '--keep', '--yes');
+    await pair.node('node2').must([between, 'daemon', 'stop', '--keep', '--yes']);
     await pair.daemon('node2').ended;
     await start(pair, 'node2', 'new');
     await waitFor('node2 hears node1, and refuses it', async () => {
@@ -150,7 +151,7 @@ function besideTooOld(): void {
     await pair.untilPeer('node2', 'node1', 'silent');
     await pair.untilRefuses('node2', 'config-skew');
 
-    await start(pair, 'node1', 'old');
+    await pair.startAs('node1', [between, 'daemon']);
     await untilWell(pair);
     await order(pair, 'node2', 'new', 'switch', serviceName, '--to', 'node2');
     expect(pair.starts()).toEqual(['node1', 'node2']);

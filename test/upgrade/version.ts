@@ -5,15 +5,17 @@ import {join} from 'node:path';
 import {runCommand} from '../cluster/harness/command.ts';
 import {projectRoot} from '../cluster/harness/node.ts';
 
-/** The releases 0.1, 0.2 and 0.3, whose surface and files are promised. */
-const released = ['926acf9', 'c5c59fd4', '45e3a259'];
+/** The releases whose surface and files are promised. */
+const released = {'0.1': '926acf9', '0.2': 'c5c59fd4', '0.3': '45e3a259', '0.4': '4664a6e79'};
 const buildMsMax = 500_000;
 
 const {HA_OLD_COMMIT: named} = process.env;
 /** The commit that `npm run test:upgrade` names, else the last release. */
-export const neighbourCommit = named ?? released.at(-1)!;
+export const neighbourCommit = named ?? released['0.4'];
 /** The newest release that this version refuses. */
-export const tooOldCommit = released.at(-2)!;
+export const tooOldCommit = released['0.2'];
+/** The release after it, which runs beside both. */
+export const betweenCommit = released['0.3'];
 
 const cache = join(projectRoot, 'node_modules/.cache/versions');
 const git = ['git', '-C', projectRoot];
@@ -32,7 +34,7 @@ async function resolved(commit: string): Promise<string> {
   throw new Error(`expected a clone whose history has the commit ${commit}, found: ${found}`);
 }
 
-/** The whole name of a commit that is built. It needs no git, which the root of the gate lacks. */
+/** The whole name of a commit that is built. It needs no history, which the gate may not see. */
 function kept(commit: string): string | undefined {
   if (!/^[\da-f]{7,40}$/.test(commit) || !existsSync(cache)) return undefined;
   return readdirSync(cache).find((name) => name.startsWith(commit) && !name.endsWith('.tmp'));
