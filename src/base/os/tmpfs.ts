@@ -2,6 +2,7 @@
 
 import {constants, fstatSync, openSync, statfsSync, statSync} from 'node:fs';
 import type {Stats, StatsFs} from 'node:fs';
+import {platform} from './platform.ts';
 
 /** O_TMPFILE and O_RDWR. */
 const nameless = 0o20000000 | constants.O_DIRECTORY | constants.O_RDWR;
@@ -13,7 +14,8 @@ export interface OpenFile {
 }
 
 export function isTmpfs({type}: StatsFs): boolean {
-  return type === 0x01021994;
+  // Other systems number their file systems differently.
+  return platform === 'linux' && type === 0x01021994;
 }
 
 /** Null if the directory is no tmpfs, or takes no file. */
