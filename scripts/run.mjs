@@ -23,7 +23,11 @@ import {testVersions} from './lib/versions.mjs';
 
 const prettier = ['prettier', '--write', '--log-level=warn', '.'];
 const anyTests = (args) => (args[0] === '--clean-root' ? testCleanRoot(args.slice(1)) : test(args));
-const suites = (command) => (args) => run(['node', 'test/suite/main.ts', command, ...args]);
+
+/** It builds first, because two slices may begin at once. */
+const slices = (command) => async (args) =>
+  (args.includes('--list') ? 0 : await build()) ||
+  run(['node', 'test/suite/main.ts', command, ...args]);
 
 /** A program of test/ that starts real nodes. `more`: the packages that only it needs. */
 async function program(name, args, more = {}) {
@@ -41,8 +45,9 @@ async function start(args) {
 const verbs = {
   start,
   'test': anyTests,
-  'test:nightly': suites('nightly'),
-  'test:release': suites('release'),
+  'test:gate': slices('gate'),
+  'test:nightly': slices('nightly'),
+  'test:release': slices('release'),
   'test:slow': (args) => anyTests([...args, '--slow']),
   'test:recipes': testRecipes,
   'test:documents': (args) => testFolder('documents', args),

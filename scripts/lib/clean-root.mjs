@@ -1,9 +1,10 @@
 // `npm test -- --clean-root`: the tests in a root of their own. It has Debian's base and the list
 // of packages.mjs, so a package that is missing there makes a test fail, whatever this machine has.
+// With `--stranger` they also run as another user would run them, on another machine.
 
 import {createHash} from 'node:crypto';
 import {existsSync, mkdirSync, readdirSync, renameSync, rmSync} from 'node:fs';
-import {join} from 'node:path';
+import {join, relative} from 'node:path';
 import {build} from './build.mjs';
 import {installPackages, rootPackages, wanted} from './packages.mjs';
 import {ownNode, root, run, say, spawned} from './process.mjs';
@@ -65,8 +66,33 @@ umount -l /former
 # The shell stays, as process 1, and takes in those whose parent has ended.
 exit 0`;
 
+const elsewhere = '/home/some one/my project';
+
+/**
+ * Runs "$@" inside that root, on a copy of the project that was never built. Whatever a test may
+ * take from its machine by mistake is unusual: the user, the folder, the modes of the files, the
+ * boot id, the host name, a time zone with quarters of an hour, and a language with a dotless i.
+ */
+const asStranger = `set -e
+home=\${elsewhere%/*}
+useradd --uid 4711 --home-dir "$home" stranger
+mkdir -p "$elsewhere"
+tar -c --anchored --exclude={./.git,./.build,./dist,./release,./node_modules/.cache} . |
+  tar -x -C "$elsewhere"
+cd "$elsewhere"
+chown -R stranger: "$home"
+chmod -R g+w .
+localedef -i tr_TR -f UTF-8 tr_TR.UTF-8
+cat /proc/sys/kernel/random/uuid >/run/boot_id
+mount --bind /run/boot_id /proc/sys/kernel/random/boot_id
+hostname Laptop-7.example.org
+exec setpriv --reuid stranger --regid stranger --clear-groups env -i CI=true HOME="$home" \\
+  USER=stranger PATH=/usr/bin:/bin LANG=tr_TR.UTF-8 TZ=Pacific/Chatham "$@"`;
+
 /** With arguments only the tests they select; resolves to the exit code. */
-export async function testCleanRoot(args) {
+export async function testCleanRoot(words) {
+  const args = words.filter((word) => word !== '--stranger');
+  const isStranger = args.length < words.length;
   if (process.getuid?.() !== 0) {
     say('expected root, because only root can make a root file system');
     return 1;
@@ -74,14 +100,15 @@ export async function testCleanRoot(args) {
   installPackages(rootPackages);
   const built = await build();
   if (built !== 0) return built;
-  const old = await run(['node', 'test/upgrade/build-last.ts']);
-  if (old !== 0 && args.includes('--all')) return old;
+  // Where that fails it says why, and so does the test that needs it.
+  if (!isStranger) await run(['node', 'test/upgrade/build-last.ts']);
   const base = await cleanRoot();
   if (base === null) return 1;
-  const own = ['unshare', '--mount', '--propagation', 'private', '--pid', '--fork', '--kill-child'];
-  // The Node of the machine is not in the root.
-  const tests = [ownNode, 'scripts/run.mjs', 'test', ...args];
-  return spawned([...own, 'bash', '-c', enter, 'bash', ...tests], {
+  const own = ['--mount', '--propagation', 'private', '--uts', '--pid', '--fork', '--kill-child'];
+  const user = isStranger ? ['bash', '-c', asStranger, 'bash'] : [];
+  // This is `npm test`. The Node of the machine is not in the root, and neither is its npm.
+  const tests = [relative(root, ownNode), 'scripts/run.mjs', 'test', ...args];
+  return spawned(['unshare', ...own, 'bash', '-c', enter, 'bash', ...user, ...tests], {
     PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
     HOME: '/root',
     LANG: 'C.UTF-8',
@@ -89,5 +116,6 @@ export async function testCleanRoot(args) {
     CI: 'true',
     base,
     project: root,
+    elsewhere,
   });
 }

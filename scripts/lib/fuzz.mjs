@@ -3,9 +3,10 @@
 import {parseArgs} from 'node:util';
 import {run, say} from './process.mjs';
 
-/** `--seed N --count N [FILE ...]`; without a seed it is drawn, and printed. */
+/** `--seed N --count N [--shard 1/2] [FILE ...]`; without a seed it is drawn, and printed. */
 export async function fuzz(args) {
-  const options = {seed: {type: 'string'}, count: {type: 'string', default: '20000'}};
+  const text = {type: 'string'};
+  const options = {seed: text, count: {...text, default: '20000'}, shard: text};
   const {values, positionals} = parseArgs({args, options, allowPositionals: true});
   const seed = values.seed ?? String(Math.floor(Math.random() * 2 ** 31));
   for (const [name, value] of Object.entries({seed, count: values.count})) {
@@ -17,5 +18,6 @@ export async function fuzz(args) {
   say(`seed ${seed}, ${values.count} inputs for each property`);
   const files = positionals.length === 0 ? ['test/fuzz'] : positionals;
   const extra = {HA_FUZZ_SEED: seed, HA_FUZZ_COUNT: values.count};
-  return run(['vitest', 'run', '--testTimeout', '0', ...files], extra);
+  const shard = values.shard === undefined ? [] : [`--shard=${values.shard}`];
+  return run(['vitest', 'run', '--testTimeout', '0', ...shard, ...files], extra);
 }

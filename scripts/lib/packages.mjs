@@ -46,6 +46,7 @@ export const wanted = {
   'samba': 'a server of a recipe',
   'smbclient': 'its client',
   'rsync': 'rsync: copies of folders',
+  'git': 'the commits that the evidence of the tests is about',
   'kmod': 'modprobe, which an agent looks for',
   'nginx-light': 'a web server as an application, and under its agent',
   'keepalived': 'the addresses that an import takes over',

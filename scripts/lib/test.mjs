@@ -47,7 +47,7 @@ function sayLeft(left) {
   say('  npm run lint              types, lint rules and format');
   say('  npm test -- test/daemon   all tests of one folder or file');
   say('  .ci/run                   the gate: as root on Debian, installs packages, 45 minutes');
-  say('longer ones: npm run test:nightly -- --list, npm run test:release -- --list');
+  say('longer ones: npm run test:nightly -- --list');
 }
 
 /** Prints what failed or was skipped, and the totals as the last line. True if all is well. */
@@ -109,8 +109,8 @@ async function vitest(args, totalsPath, part) {
 
 /**
  * Without arguments the fast tests, with `--slow` the others, with `--all` the checks and both.
- * Other arguments select among all tests. Only `--slow` and `--all` install packages of the system.
- * Resolves to the exit code.
+ * Other arguments select among all tests, but `--slow --project=NAME` only among the slow ones.
+ * Only `--slow` and `--all` install packages of the system. Resolves to the exit code.
  */
 export async function test(args) {
   const selection = args.filter((arg) => arg !== '--all' && arg !== '--slow');
@@ -119,9 +119,12 @@ export async function test(args) {
   if (built !== 0) {
     return built;
   }
+  if (args.includes('--slow') && selection.every((arg) => arg.startsWith('--project='))) {
+    return runTests(selection, {part: 'slow'});
+  }
   if (selection.length > 0) return runTests(selection);
   if (args.includes('--all')) return runTests([], {lintFailed: (await lint()) !== 0});
-  return runTests([], {part: args.includes('--slow') ? 'slow' : 'fast'});
+  return runTests([], {part: 'fast'});
 }
 
 /**
@@ -138,10 +141,11 @@ export function remakeDocs() {
 }
 
 /** `npm run test:recipes [-- PAGE...]`: on bare machines, and past the first failover. */
-export function testRecipes(pages) {
+export function testRecipes(args) {
   Object.assign(process.env, {BARE: '1', LONG: '1'});
+  const pages = args.filter((arg) => !arg.startsWith('-'));
   const files = (pages.length === 0 ? [''] : pages).map((page) => `test/recipes/${page}`);
-  return test([...files, '--slow']);
+  return test([...files, ...args.filter((arg) => !pages.includes(arg)), '--slow']);
 }
 
 /** A folder with a vitest.config.ts of its own. `more`: the packages that only it needs. */

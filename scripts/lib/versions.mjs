@@ -1,5 +1,6 @@
-// `npm run test:versions`: the driver of PostgreSQL on the versions that Debian lacks, and the
-// upgrade from Debian's version to the newest. micromamba installs them once, from conda-forge.
+// `npm run test:versions [-- 14 18 upgrade]`: the driver of PostgreSQL on the versions that Debian
+// lacks, and the upgrade from Debian's version to the newest. micromamba installs them once, from
+// conda-forge.
 
 import {existsSync, rmSync, writeFileSync} from 'node:fs';
 import {build} from './build.mjs';
@@ -24,22 +25,33 @@ async function install(major) {
   return true;
 }
 
-export async function testVersions(args) {
+async function testDriver(major, args) {
+  say(`PostgreSQL ${major}`);
+  process.env.HA_TEST_POSTGRESQL = `${folderOf(major)}/bin`;
+  return Math.max(
+    await runTests(['test/drivers/postgresql/driver.test.ts', ...args]),
+    await runTests(['--config', 'test/replicas/vitest.config.ts', 'driver.test.ts', ...args]),
+  );
+}
+
+function testUpgrade(major, args) {
+  process.env.HA_TEST_POSTGRESQL = `${folderOf(major)}/bin`;
+  process.env.HA_TEST_POSTGRESQL_NEXT = process.env.HA_TEST_POSTGRESQL;
+  return runTests(['--config', 'test/versions/vitest.config.ts', ...args]);
+}
+
+export async function testVersions(words) {
+  const all = [...majors.map(String), 'upgrade'];
+  const named = all.filter((part) => words.includes(part));
+  const args = words.filter((word) => !all.includes(word));
   installPackages();
   process.umask(0o022);
-  for (const major of majors) if (!(await install(major))) return 1;
   const built = await build();
   if (built !== 0) return built;
   const codes = [];
-  for (const major of majors) {
-    say(`PostgreSQL ${major}`);
-    process.env.HA_TEST_POSTGRESQL = `${folderOf(major)}/bin`;
-    codes.push(
-      await runTests(['test/drivers/postgresql/driver.test.ts', ...args]),
-      await runTests(['--config', 'test/replicas/vitest.config.ts', 'driver.test.ts', ...args]),
-    );
+  for (const part of named.length > 0 ? named : all) {
+    const [major, test] = part === 'upgrade' ? [majors.at(-1), testUpgrade] : [part, testDriver];
+    codes.push((await install(major)) ? await test(major, args) : 1);
   }
-  process.env.HA_TEST_POSTGRESQL_NEXT = process.env.HA_TEST_POSTGRESQL;
-  codes.push(await runTests(['--config', 'test/versions/vitest.config.ts', ...args]));
   return interrupted() || Math.max(...codes);
 }

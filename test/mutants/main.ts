@@ -1,8 +1,8 @@
 /**
- * `npm run mutants [FILE [COUNT]]`: changes one expression of a source file at a time and asks
- * whether its tests notice. Prints what survived, and how many did not. COUNT: so many, spread
- * evenly over the file, instead of all. Without a file it tries all of them, and exits with 1 if
- * the tests notice less than the manual says.
+ * `npm run mutants [FILE...] [COUNT]`: changes one expression of a source file at a time and asks
+ * whether its tests notice. Prints what survived, and how many did not. FILE is the begin of a path
+ * below src/. COUNT: so many, spread evenly over each file, instead of all. Without it the exit
+ * code is 1 if the tests notice less than the manual says.
  */
 
 import {spawn} from 'node:child_process';
@@ -12,12 +12,13 @@ import {join} from 'node:path';
 import {createInterface} from 'node:readline';
 import {projectRoot} from '../tidy/files.ts';
 import {describe, mutantsOf} from './mutants.ts';
-import {files, promised, testsOf} from './subjects.ts';
+import {filesNamed, promised, testsOf} from './subjects.ts';
 
 /** A change that makes a loop endless is noticed by that. */
 const silenceMsMax = 60_000;
 
-const [named, count = ''] = process.argv.slice(2);
+const words = process.argv.slice(2);
+const count = words.find((word) => /^\d+$/.test(word)) ?? '';
 
 const sourceOf = (file: string): string => readFileSync(join(projectRoot, 'src', file), 'utf8');
 
@@ -109,12 +110,12 @@ async function scoreOf(file: string): Promise<Score> {
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1));
 
 const core = {noticed: 0, tried: 0};
-for (const file of named === undefined ? files : [named]) {
+for (const file of filesNamed(words.filter((word) => word !== count))) {
   const {noticed, tried} = await scoreOf(file);
   if (!promised.files.includes(file)) continue;
   core.noticed += noticed;
   core.tried += tried;
 }
-if (named === undefined) {
-  process.exitCode = tell('the verdict and the machine', core) >= promised.percentMin ? 0 : 1;
+if (count === '' && core.tried > 0) {
+  process.exitCode = tell('of the verdict and the machine', core) >= promised.percentMin ? 0 : 1;
 }

@@ -28,8 +28,11 @@ export const promised = {
   percentMin: 97,
 };
 
-export function testsOf(file: string): readonly string[] {
-  const tests = subjects[file];
-  if (tests !== undefined) return tests;
-  throw new Error(`expected one of ${files.join(', ')}, found "${file}"`);
+export const testsOf = (file: string): readonly string[] => subjects[file]!;
+
+/** The files whose paths begin so, or all. */
+export function filesNamed(begins: readonly string[]): readonly string[] {
+  const unknown = begins.find((begin) => !files.some((file) => file.startsWith(begin)));
+  if (unknown !== undefined) throw new Error(`expected ${files.join(', ')}, found "${unknown}"`);
+  return files.filter((file) => begins.length === 0 || begins.some((one) => file.startsWith(one)));
 }

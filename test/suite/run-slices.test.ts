@@ -1,4 +1,4 @@
-/** A night of tests ends, whatever its suites do, and tells what came of each. */
+/** A night of tests ends, whatever its slices do, and tells what came of each. */
 
 import {spawnSync} from 'node:child_process';
 import {existsSync, mkdtempSync, readFileSync, rmSync} from 'node:fs';
@@ -7,8 +7,8 @@ import {join} from 'node:path';
 import {expect, onTestFinished, test} from 'vitest';
 import {naming} from '../naming.ts';
 import {projectRoot} from '../tidy/files.ts';
-import {lineOf, runSuites} from './run-suites.ts';
-import {selected, type Suite} from './suites.ts';
+import type {Planned} from './plan.ts';
+import {lineOf, runSlices} from './run-slices.ts';
 
 /** Stands for scripts/run.mjs. The lock is free again when the whole process group has ended. */
 const script = `cd "$0"; echo "$* $CI $SIZE" >>steps
@@ -17,32 +17,38 @@ case $1 in
   hang) trap '' TERM; flock lock sh -c 'touch hangs; sleep 100' ;;
   polite) trap 'exit 0' TERM; sleep 100 & wait ;;
   free) flock --wait 20 lock true ;;
+  meet) touch $2; until [ -e $3 ]; do sleep 0.01; done; echo $2 $(nice) ;;
 esac`;
 
-const suite = (name: string, steps: readonly string[], minutesMax = 1): Suite => ({
-  name,
-  command: 'nightly',
-  minutesMax,
-  steps,
-});
+const slice = (name: string, ...steps: readonly string[]): Planned => ({name, steps, minutes: 1});
 
-function night(plan: readonly Suite[]) {
-  const folder = mkdtempSync(join(tmpdir(), 'ha-suites-'));
+function night(plan: readonly Planned[], deadlineMs = 60_000) {
+  const folder = mkdtempSync(join(tmpdir(), 'ha-slices-'));
   onTestFinished(() => rmSync(folder, {recursive: true}));
   const interrupt = new AbortController();
-  const program = ['sh', '-c', script, folder];
-  const runner = {program, graceMs: 100, interrupt: interrupt.signal, say: () => undefined};
+  const [printed, ended]: [string[], string[]] = [[], []];
+  const results = runSlices(plan, {
+    program: ['sh', '-c', script, folder],
+    deadlineMs,
+    graceMs: 1_000,
+    interrupt: interrupt.signal,
+    say: () => undefined,
+    printed: (line) => printed.push(line),
+    ended: (result) => ended.push(`${result.slice.name} ${result.outcome}`),
+  });
   return {
     interrupt,
-    results: runSuites(plan, runner),
+    results,
+    printed,
+    ended,
     hangs: () => existsSync(join(folder, 'hangs')),
     steps: () => readFileSync(join(folder, 'steps'), 'utf8').trimEnd().split(/ *\n/),
   };
 }
 
-test('the steps and suites after a failure still run, and may skip nothing', async () => {
-  const last = {...suite('b', ['pass']), env: {SIZE: '7'}};
-  const {results, steps} = night([suite('a', ['fail --seeds 2', 'pass']), last]);
+test('the steps and slices after a failure still run, and may skip nothing', async () => {
+  const last = {...slice('b', 'pass'), env: {SIZE: '7'}};
+  const {results, steps} = night([slice('a', 'fail --seeds 2', 'pass'), last]);
   expect((await results).map(lineOf)).toEqual([
     naming(/^a +failed .* npm run fail -- --seeds 2$/),
     naming(/^b +passed +[\d.]+ min$/),
@@ -50,37 +56,45 @@ test('the steps and suites after a failure still run, and may skip nothing', asy
   expect(steps()).toEqual(['fail --seeds 2 true', 'pass true', 'pass true 7']);
 });
 
-test('a suite is ended at its deadline with all that it started, and has not passed', async () => {
-  const late = [suite('a', ['hang', 'pass'], 0.03), suite('b', ['polite'], 0.03)];
-  const {results} = night([...late, suite('c', ['free'])]);
-  expect((await results).map(({outcome}) => outcome)).toEqual(['timed out', 'timed out', 'passed']);
+test('a slice is ended at its deadline with all that it started, and has not passed', async () => {
+  const late = [slice('a', 'hang', 'pass'), slice('b', 'polite')];
+  const {results, ended} = night([...late, slice('c', 'free')], 3_000);
+  await results;
+  expect(ended).toEqual(['a timed out', 'b timed out', 'c passed']);
 });
 
-test('after an interruption no other suite starts', async () => {
-  const {results, interrupt, hangs, steps} = night([suite('a', ['hang']), suite('b', ['pass'])]);
+test('an interruption keeps the results so far, and no other slice starts', async () => {
+  const plan = [slice('a', 'pass'), slice('b', 'hang'), slice('c', 'pass')];
+  const {results, interrupt, hangs, steps, ended} = night(plan);
   await expect.poll(hangs).toBe(true);
+  expect(ended).toEqual(['a passed']);
   interrupt.abort();
-  expect((await results).map(({outcome}) => outcome)).toEqual(['interrupted', 'not run']);
-  expect(steps()).toEqual(['hang true']);
+  expect((await results).map(({outcome}) => outcome)).toEqual(['passed', 'interrupted', 'not run']);
+  expect(steps()).toEqual(['pass true', 'hang true']);
 });
 
-test('a suite is selected by its name, or by that of its script', () => {
-  const names = selected('nightly', ['chaos', 'sim:planted']).map(({name}) => name);
-  expect(names).toEqual(['planted', 'chaos']);
+test('an idle slice runs beside an ordinary one, but not beside one that runs alone', async () => {
+  const {results, printed, ended} = night([
+    {...slice('bench', 'pass'), runs: 'alone'},
+    {...slice('seeds', 'meet seeds chaos'), runs: 'idle'},
+    slice('chaos', 'meet chaos seeds'),
+  ]);
+  await results;
+  expect(printed).toContain('seeds 19');
+  expect(ended.toSorted()).toEqual(['bench passed', 'chaos passed', 'seeds passed']);
+  expect(ended.at(-1)).toBe('bench passed');
 });
 
-test('--list prints the plan, and a name of the other command is refused', () => {
+test('--list prints the plan, and an unknown name or a wrong time is refused', () => {
   const typing = (...words: readonly string[]) =>
-    spawnSync(process.execPath, ['scripts/run.mjs', ...words], {
+    spawnSync(process.execPath, ['scripts/run.mjs', 'test:nightly', '--list', ...words], {
       cwd: projectRoot,
       encoding: 'utf8',
     });
-  expect(typing('test:release', '--list', 'load')).toMatchObject({
+  expect(typing('load')).toMatchObject({
     status: 0,
-    stdout: naming(/^load, .*\n +npm run test:load -- 30\n$/),
+    stdout: naming(/^load .*\n +npm run test:load -- \d+\n$/),
   });
-  expect(typing('test:nightly', '--list', 'vm')).toMatchObject({
-    status: 2,
-    stderr: naming('"vm"', 'npm run test:release'),
-  });
+  expect(typing('vms')).toMatchObject({status: 2, stderr: naming('"vms"', 'vm,')});
+  expect(typing('--minutes', '1h')).toMatchObject({status: 2, stderr: naming('--minutes', '"1h"')});
 });

@@ -1,4 +1,4 @@
-/** No test file or suite is lost between the four commands, and no file runs twice. */
+/** No test file or suite is lost between the slices, and no file runs twice. */
 
 import {execFile} from 'node:child_process';
 import {globSync} from 'node:fs';
@@ -7,17 +7,19 @@ import {promisify} from 'node:util';
 import {expect, test} from 'vitest';
 import {postgresqlStages} from '../chaos/postgresql/stages.ts';
 import {stages} from '../chaos/stages.ts';
+import {filesNamed} from '../mutants/subjects.ts';
 import {projectRoot, readFiles} from '../tidy/files.ts';
 import {essential, isFast, isNamed, long} from './fast.ts';
 import {apart, needOf} from './needs.ts';
-import {commands, scriptOf, suites} from './suites.ts';
+import {named, scriptOf, slices, suiteOf} from './slices.ts';
 
 const onDisk = readFiles('test')
   .map(({path}) => path)
   .filter((path) => /\.test\.\w+$/.test(path));
 
 const textOf = (path: string): string => readFiles(path)[0]!.text;
-const steps = suites.flatMap((suite) => suite.steps);
+const steps = slices.flatMap((slice) => slice.steps);
+const suites = [...new Set(slices.map(suiteOf))];
 
 /** The files that vitest itself would run: once for each project that has them. */
 async function listed(part: string, ...options: readonly string[]): Promise<readonly string[]> {
@@ -35,7 +37,7 @@ test('each test file is in one project of one command', {timeout: 300_000}, asyn
   const [fast, slower] = [await listed('fast'), await listed('slow')];
   const all = [...fast, ...slower];
   expect(await listed('all')).toEqual(all.toSorted());
-  for (const name of apart.filter((one) => steps.includes(`test:${one}`))) {
+  for (const name of apart.filter((one) => suites.includes(one))) {
     all.push(...(await listed('all', '--config', `test/${name}/vitest.config.ts`)));
   }
   expect(all.toSorted()).toEqual(onDisk.toSorted());
@@ -44,11 +46,30 @@ test('each test file is in one project of one command', {timeout: 300_000}, asyn
   expect(slower).toContain('test/planted/quick.test.ts');
 });
 
+test.each(apart)('each file of test/%s is in one slice, and each word names a file', (suite) => {
+  const words = named([suite]).flatMap((slice) => slice.steps.join(' ').split(' '));
+  const begins = words.filter((word) => word.startsWith('test/'));
+  const files = onDisk.filter((path) => path.startsWith(`test/${suite}/`));
+  const slicesOf = (path: string): number => begins.filter((one) => path.startsWith(one)).length;
+  // A suite that names no file runs all of them.
+  expect(files.filter((path) => begins.length > 0 && slicesOf(path) !== 1)).toEqual([]);
+  expect(begins.filter((begin) => !files.some((path) => path.startsWith(begin)))).toEqual([]);
+});
+
+test('each file with mutants is in one slice', () => {
+  const begins = named(['mutants']).map((slice) => slice.steps[0]!.split(' ').slice(1));
+  expect(begins.flatMap(filesNamed).toSorted()).toEqual(filesNamed([]).toSorted());
+});
+
+test('no two slices have one name', () => {
+  expect(new Set(slices.map(({name}) => name)).size).toBe(slices.length);
+});
+
 test('each script of package.json that tests is part of a suite', () => {
   const {scripts} = JSON.parse(textOf('package.json')) as {scripts: Record<string, string>};
   const verbs = Object.values(scripts).map((line) => line.replace('node scripts/run.mjs ', ''));
   const chores = ['start', 'build', 'prepare', 'package', 'format', 'docs'];
-  const others = [...chores, 'test:nightly', 'test:release'];
+  const others = [...chores, 'test:gate', 'test:nightly', 'test:release'];
   expect(new Set(verbs.map(scriptOf))).toEqual(new Set([...others, ...steps.map(scriptOf)]));
 });
 
@@ -56,7 +77,7 @@ test('each folder of tests with a program of its own is a suite', () => {
   const folders = globSync('test/*/main.ts', {cwd: projectRoot}).map((one) =>
     basename(dirname(one)),
   );
-  expect(folders.filter((name) => !suites.some((suite) => suite.name === name))).toEqual(['suite']);
+  expect(folders.filter((name) => !suites.includes(name))).toEqual(['suite']);
 });
 
 test('each stage of the chaos is played', () => {
@@ -65,16 +86,14 @@ test('each stage of the chaos is played', () => {
   expect(played).toEqual(expect.arrayContaining(names));
 });
 
-test('the gate runs the checks and all files, within the deadline of its suites', () => {
-  const {minutesMax} = suites.find(({command}) => command === 'gate')!;
-  expect(textOf('.ci/run')).toContain(` ${minutesMax}m npm test -- --clean-root --all\n`);
-});
-
-test.each(Object.entries(commands))('the manual names the suites of %s', (command, typed) => {
-  const rows = textOf('docs/internals/development.md').split('\n');
-  const row = rows.find((line) => line.startsWith(`| \`${typed}\` |`)) ?? '';
-  const named = [...(row.split('|')[2] ?? '').matchAll(/`(.+?)`/g)].map(([, name]) => name);
-  expect(named).toEqual(suites.filter((one) => one.command === command).map(({name}) => name));
+test('the gate runs the checks, the fast tests as a stranger, and all the others', () => {
+  expect(textOf('.ci/run')).toMatch(/ npm run test:gate\n$/);
+  expect(named(['gate']).map((slice) => slice.steps[0])).toEqual([
+    'lint',
+    'test --clean-root --stranger',
+    'test --clean-root --slow --project=!cluster',
+    'test --clean-root --slow --project=cluster',
+  ]);
 });
 
 test('each pattern of the long and the essential files names one', () => {

@@ -1,0 +1,149 @@
+/** All tests, in slices of at most 20 minutes. suite.test.ts fails for a test that has none. */
+
+import {neighbourCommit} from '../upgrade/version.ts';
+
+/** On two idle cores. */
+export const minutesMax = 20;
+/** A slice is ended after so many minutes. Its first run may have to build a machine. */
+export const deadlineMinutes = 3 * minutesMax;
+
+export interface Slice {
+  /** `SUITE` or `SUITE/PART`. The suite has the name of its folder in test/, if it has one. */
+  readonly name: string;
+  /** Each is a script of package.json with its arguments. */
+  readonly steps: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
+  /** Each run plays `count` seeds that no earlier run has played. Its steps get `--from`. */
+  readonly seeds?: {readonly first: number; readonly count: number};
+  /**
+   * - idle: it only computes, so it runs beside the others, in the time that they leave
+   * - alone: it measures, or fills the machine
+   */
+  readonly runs?: 'idle' | 'alone';
+}
+
+export const suiteOf = ({name}: Slice): string => name.split('/')[0]!;
+export const scriptOf = (step: string): string => step.split(' ')[0]!;
+
+const alone = (slice: Slice): Slice => ({...slice, runs: 'alone'});
+
+/** `count` slices, with the step that `stepOf` makes for each number from 1 on. */
+function numbered(name: string, count: number, stepOf: (number: number) => string): Slice[] {
+  return Array.from({length: count}, (_, index) => ({
+    name: `${name}${index + 1}`,
+    steps: [stepOf(index + 1)],
+  }));
+}
+
+/** A slice for each part. A part has the files of the suite's folder that begin with its words. */
+function byFiles(suite: string, parts: Readonly<Record<string, string>>): Slice[] {
+  return Object.entries(parts).map(([part, words]) => {
+    const files = words.split(' ').map((word) => `test/${suite}/${word}`);
+    return {name: `${suite}/${part}`, steps: [`test:${suite} ${files.join(' ')}`]};
+  });
+}
+
+function simulated(part: string, first: number, count: number, more = ''): Slice {
+  const steps = [`sim --keep-going --seeds ${count}${more}`];
+  return {name: `seeds/${part}`, steps, seeds: {first, count}, runs: 'idle'};
+}
+
+function chaos(name: string, options: string, count: number, first = 1): Slice {
+  const unit = options.includes('postgresql') ? 'rounds' : 'seeds';
+  return {name, steps: [`chaos ${options} --${unit} ${count}`], seeds: {first, count}};
+}
+
+/** 100 rounds for each stage. The seeds of its five slices are a million apart. */
+function postgresqlChaos(stage: string): Slice[] {
+  return [1, 2, 3, 4, 5].map((number) =>
+    chaos(`${stage}-chaos/${number}`, `--stage ${stage}`, 20, (number - 1) * 1_000_000 + 1),
+  );
+}
+
+const slow = 'test --clean-root --slow';
+/** Fast tests whose daemons do more as root: they make cgroups. */
+const alsoAsRoot = 'test/promises/surroundings test/demo';
+
+export const slices: readonly Slice[] = [
+  ...[
+    {name: 'gate/lint', steps: ['lint']},
+    {name: 'gate/fast', steps: ['test --clean-root --stranger']},
+    {name: 'gate/programs', steps: [`${slow} --project=!cluster`, `${slow} ${alsoAsRoot}`]},
+    {name: 'gate/cluster', steps: [`${slow} --project=cluster`]},
+  ].map(alone),
+
+  simulated('storms', 200_000, 200),
+  simulated('dense', 600_000, 40, ' --dense'),
+  simulated('clones', 2_200_000, 200),
+  simulated('hiccups', 3_200_000, 400),
+  simulated('edits', 4_200_000, 400),
+  simulated('copies', 5_200_000, 400),
+  ...byFiles('search', {proofs: 'etcd fence quorum', promises: 'power-cut seeds'}),
+  ...numbered('planted/', 3, (number) => `sim:planted --slow --shard ${number}/3`),
+  {name: 'mutants/machine', steps: ['mutants fsm/']},
+  {name: 'mutants/judge', steps: ['mutants judge/judge']},
+  {name: 'mutants/leases', steps: ['mutants judge/leases judge/signs']},
+  {name: 'mutants/arbitration', steps: ['mutants arbitration/']},
+  ...[1, 2].map((number) => ({name: `fuzz/${number}`, steps: [`fuzz --shard ${number}/2`]})),
+
+  {name: 'upgrade', steps: ['test:upgrade']},
+  ...byFiles('documents', {
+    freebsd: 'freebsd hast-carp',
+    illumos: 'zfs-iscsi',
+    arrays: 'array-proxy clones remote-copy',
+    guides: 'getting-started openha opensvc restore standby-storage',
+  }),
+  ...byFiles('replicas', {
+    postgresql: 'postgresql',
+    others: 'clone mariadb order pgsqlms redis role-screens',
+  }),
+  {name: 'versions/14', steps: ['test:versions 14']},
+  {name: 'versions/18', steps: ['test:versions 18']},
+  {name: 'versions/upgrade', steps: ['test:versions upgrade']},
+  ...numbered('recipes/', 4, (number) => `test:recipes --shard=${number}/4`),
+  ...['placement', 'failures'].map((part) => ({
+    name: `pacemaker/${part}`,
+    steps: [`test:slow test/import/pacemaker-${part}.test.ts`],
+    env: {CLUSTERS: '1-200'},
+  })),
+
+  ...['disk', 'etcd', 'fence', 'majority'].map((stage) =>
+    chaos(`chaos/${stage}`, `--stage ${stage} --parallel 2`, 4),
+  ),
+  ...[1, 2].map((number) =>
+    chaos(`chaos/mixed-${number}`, `--old ${neighbourCommit} --parallel 2`, 4, number * 1_000_000),
+  ),
+  ...['postgresql', 'postgresql-witness', 'postgresql-three'].flatMap(postgresqlChaos),
+
+  ...byFiles('packages', {
+    install: 'content install npm rpm',
+    operations: 'ansible patch',
+  }),
+  ...[
+    ...byFiles('vm', {
+      watchdogs: 'daemons udev watchdog',
+      disks: 'disks nfs reservation rsync-snap targets',
+      drbd: 'drbd',
+      openzfs: 'openzfs',
+    }),
+    {name: 'load', steps: ['test:load 18']},
+    {name: 'bench/address', steps: ['bench keepalived clients']},
+    {name: 'bench/daemon', steps: ['bench engine codec journal cli daemon starts ready parallel']},
+    {name: 'bench/takeover', steps: ['bench cluster many proof guard web']},
+    {name: 'bench/storage', steps: ['bench arrays luns replication hast carp']},
+    {name: 'bench/growth', steps: ['bench growth reload']},
+    {name: 'bench/hiccups', steps: ['bench hiccups']},
+  ].map(alone),
+];
+
+/** The slices with these names, or of these suites. */
+export function named(names: readonly string[]): readonly Slice[] {
+  const isCalled = (slice: Slice, name: string): boolean =>
+    [slice.name, suiteOf(slice)].includes(name);
+  const unknown = names.find((name) => !slices.some((slice) => isCalled(slice, name)));
+  if (unknown !== undefined) {
+    const expected = [...new Set(slices.map(suiteOf))].join(', ');
+    throw new Error(`expected a slice, or one of ${expected}, found "${unknown}"`);
+  }
+  return slices.filter((slice) => names.some((name) => isCalled(slice, name)));
+}

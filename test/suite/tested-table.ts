@@ -1,0 +1,89 @@
+/** "How far it is tested" of the README, made from the evidence. */
+
+import {readFileSync, writeFileSync} from 'node:fs';
+import {join} from 'node:path';
+import {projectRoot} from '../tidy/files.ts';
+import type {Evidence} from './evidence.ts';
+import {slices} from './slices.ts';
+
+interface Row {
+  readonly platform: string;
+  readonly tests: string;
+  /** Of the names of its slices. A slice belongs to the last row that matches. */
+  readonly slices?: RegExp;
+}
+
+const rows: readonly Row[] = [
+  {
+    platform: 'Debian 12 on x86-64',
+    tests: 'Real daemons, programs and packages, in namespaces and containers on one machine.',
+    slices: /./,
+  },
+  {
+    platform: 'its kernel',
+    tests: 'DRBD 8.4, OpenZFS and SCSI reservations in virtual machines. DRBD 9 only emulated.',
+    slices: /^vm\//,
+  },
+  {
+    platform: 'RHEL, SUSE, Ubuntu',
+    tests:
+      'Never run there. The rpm was installed on Debian, without its dependencies and without ' +
+      'starting the daemon.',
+  },
+  {platform: 'Linux on ARM', tests: 'The package is built and inspected, but was never run.'},
+  {
+    platform: 'FreeBSD, illumos',
+    tests: 'Never on a real kernel. Parts run against emulators on Linux.',
+    slices: /^documents\/(?:freebsd|illumos)$/,
+  },
+  {
+    platform: 'fence devices, watchdogs, storage arrays',
+    tests:
+      "Never real hardware. Debian's fence agents run against simulated IPMI, libvirt and " +
+      'Proxmox. The watchdogs are `softdog` and that of QEMU. Arrays are emulated.',
+    slices: /^documents\/arrays$/,
+  },
+  {
+    platform: 'the rules, in memory',
+    tests: 'Simulated clusters, planted defects, mutations and spoiled input.',
+    slices: /^(?:seeds|search|planted|mutants|fuzz)\//,
+  },
+];
+
+/** `passed on 2026-12-30`, or how many of the slices have. The date is that of the oldest pass. */
+export function cellOf(names: readonly string[], evidence: Evidence): string {
+  const runs = names.flatMap((name) => evidence[name] ?? []);
+  const dates = runs.filter(({outcome}) => outcome === 'passed').map(({date}) => date.slice(0, 10));
+  const [oldest] = dates.toSorted();
+  const [failed, unrun] = [runs.length - dates.length, names.length - runs.length];
+  if (runs.length === 0) return names.length === 0 ? 'none' : 'none on record';
+  if (dates.length === names.length) return `passed, ${oldest}`;
+  return [
+    `${dates.length} of ${names.length} passed${oldest === undefined ? '' : `, ${oldest}`}`,
+    ...(failed > 0 ? [`**${failed} failed**`] : []),
+    ...(unrun > 0 ? [`${unrun} not on record`] : []),
+  ].join('; ');
+}
+
+const rowOf = (name: string): Row | undefined => rows.findLast((row) => row.slices?.test(name));
+
+export function testedTable(evidence: Evidence): string {
+  const lines = rows.map((row) => {
+    const names = slices.map(({name}) => name).filter((name) => rowOf(name) === row);
+    if (row.slices !== undefined && names.length === 0) {
+      throw new Error(`expected a slice for the row "${row.platform}"`);
+    }
+    return `| ${row.platform} | ${row.tests} | ${cellOf(names, evidence)} |\n`;
+  });
+  return lines.join('');
+}
+
+export const tableHead = '| platform | tests | their last runs |\n|---|---|---|\n';
+
+export function writeTable(evidence: Evidence, root = projectRoot): void {
+  const path = join(root, 'README.md');
+  const [before, after] = readFileSync(path, 'utf8').split(tableHead);
+  if (after === undefined) throw new Error(`expected in README.md: ${tableHead}`);
+  const rest = after.replace(/^(?:\|.*\n)*/, '');
+  writeFileSync(path, `${before}${tableHead}${testedTable(evidence)}${rest}`);
+}
