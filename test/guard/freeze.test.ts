@@ -1,5 +1,14 @@
 import {spawn} from 'node:child_process';
-import {mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync} from 'node:fs';
+import {randomUUID} from 'node:crypto';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {describe, expect, onTestFinished, test} from 'vitest';
 import {
@@ -7,7 +16,13 @@ import {
   joinKillTargets,
   type KillTarget,
 } from '../../src/base/common/kill-target.ts';
-import {hasFreezer, isToldToFreeze, setFrozen} from '../../src/base/host/freezer.ts';
+import {
+  hasFreezer,
+  isFrozen,
+  isPopulated,
+  isToldToFreeze,
+  setFrozen,
+} from '../../src/base/host/freezer.ts';
 import {killAll, membersOf} from '../../src/base/host/process-set.ts';
 import {ownGroups} from '../../src/base/os/linux/cgroups.ts';
 import {kill} from '../../src/base/host/kill.ts';
@@ -21,8 +36,8 @@ const unified = homes.find(({way}) => way === 'cgroup2')?.group;
 const freezer = homes.find(({group}) => group.includes('freezer'))?.group;
 
 /** A group, and below it a process that appends to a file without a pause. */
-async function writerIn(home: string) {
-  const set = {group: mkdtempSync(`${home}/ha-freeze-`)};
+async function writerIn(home: string, suffix = '') {
+  const set = {group: `${home}/ha-freeze-${randomUUID()}${suffix}`};
   const folder = mkdtempSync(`${tmpdir()}/ha-freeze-`);
   onTestFinished(async () => {
     killAll(set);
@@ -83,6 +98,82 @@ describe.each(['cgroup2', 'cgroup1'])('a frozen group of %s', (way) => {
     await expect.poll(() => removeGroups(set.group)).toBeUndefined();
     await start();
     expect(check()).toContain(`${membersOf(set)[0]}`);
+  });
+});
+
+describe.skipIf(unified === undefined)('the group of a unit', () => {
+  /** With the check of its suspension, after the call that shelters its processes. */
+  async function suspendedUnit() {
+    const unit = await writerIn(unified!, '.service');
+    const check = await frozen(unit.killTarget);
+    expect([check(), isToldToFreeze(unit.set.group)]).toEqual([null, false]);
+    return {...unit, check, inside: `${unit.set.group}/ha-frozen`, size: unit.written()};
+  }
+
+  /** As systemd starts a command. */
+  function startIn(group: string): number {
+    const {pid} = spawn('sleep', ['1000'], {stdio: 'ignore'});
+    writeFileSync(`${group}/cgroup.procs`, `${pid}`);
+    return pid!;
+  }
+
+  const procsOf = (group: string): string => readFileSync(`${group}/cgroup.procs`, 'latin1');
+
+  test('is thawed while its processes are not, and gets each back where it was', async () => {
+    const {set, killTarget, written, inside, size} = await suspendedUnit();
+    const pids = membersOf(set);
+    expect([isFrozen(inside), membersOf({group: inside}), written()]).toEqual([true, pids, size]);
+    thaw(killTarget);
+    await until('it writes again', () => written() > size);
+    expect([procsOf(`${set.group}/below`), existsSync(inside)]).toEqual([`${pids[0]}\n`, false]);
+  });
+
+  test('keeps a group frozen that the service itself has frozen', async () => {
+    const {set, killTarget} = await writerIn(unified!, '.service');
+    setFrozen(`${set.group}/below`, true);
+    expect((await frozen(killTarget))()).toBeNull();
+    thaw(killTarget);
+    expect(isToldToFreeze(`${set.group}/below`)).toBe(true);
+    expect(procsOf(`${set.group}/below`)).not.toBe('');
+  });
+
+  test('has a later command wait with the others, also for the next guard', async () => {
+    const {set, killTarget, check, inside} = await suspendedUnit();
+    const reload = startIn(set.group);
+    expect([check(), procsOf(inside)]).toEqual([null, `${reload}\n`]);
+    await until('the command stands still', () => isFrozen(inside));
+    expect([(await frozen(killTarget))(), isToldToFreeze(set.group)]).toEqual([null, false]);
+    thaw(killTarget);
+    expect(procsOf(set.group)).toBe(`${reload}\n`);
+  });
+
+  test('is missed if a process is started in place of a frozen one', async () => {
+    const {set, check} = await suspendedUnit();
+    process.kill(membersOf(set)[0]!, 'SIGKILL');
+    await until('it has ended', () => !isPopulated(set.group));
+    expect(check()).toBeNull();
+    const successor = startIn(set.group);
+    expect(check()).toContain(`${successor}`);
+  });
+
+  test('is missed if somebody thaws its processes', async () => {
+    const {set, check, inside} = await suspendedUnit();
+    setFrozen(inside, false);
+    expect(check()).toContain(`${membersOf(set)[0]}`);
+  });
+
+  test.each([
+    ['whose processes are sheltered', 2],
+    ['that is frozen as a whole, as by release 0.4', 1],
+  ])('%s is thawed for the order to stop, and nothing of it runs', async (_, checks) => {
+    const {set, killTarget, written} = await writerIn(unified!, '.service');
+    const check = await frozen(killTarget);
+    if (checks === 2) check();
+    const size = written();
+    const order = 'grep -qx 0 "$0/cgroup.freeze" && grep -qx "populated 1" "$0/cgroup.events"';
+    const left = kill({...killTarget, commands: [['sh', '-c', order, set.group]]});
+    await expect.poll(left).toBeNull();
+    expect([written(), membersOf(set)]).toEqual([size, []]);
   });
 });
 

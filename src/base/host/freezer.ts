@@ -4,7 +4,6 @@
  */
 
 import {existsSync, readdirSync, readFileSync, writeFileSync} from 'node:fs';
-import {mkdir, readdir, readFile, writeFile} from 'node:fs/promises';
 import type {KillTarget, ProcessSet} from '../common/kill-target.ts';
 
 /** The file that orders it, and its words. Version 2 comes first. */
@@ -26,13 +25,17 @@ export function byFreezing(set: ProcessSet | undefined): Pick<KillTarget, 'suspe
 
 /** Does nothing if the group is gone, or has no freezer. Only `isFrozen` tells the result. */
 export function setFrozen(group: string, isOn: boolean): void {
-  for (const {file, on, off} of switches) {
-    try {
-      return writeFileSync(`${group}/${file}`, isOn ? on : off, {flag: 'r+'});
-    } catch {
-      // It may be a group of the other version.
-    }
+  try {
+    writeFrozen(group, isOn);
+  } catch {
+    // The check that follows finds the processes that still run.
   }
+}
+
+/** The same, but throws if the order is not taken. */
+export function writeFrozen(group: string, isOn: boolean): void {
+  const {file, on, off} = switches.find((one) => existsSync(`${group}/${one.file}`)) ?? switches[0];
+  writeFileSync(`${group}/${file}`, isOn ? on : off, {flag: 'r+'});
 }
 
 /** Also thaws the groups below it that were frozen by themselves. */
@@ -59,21 +62,9 @@ export function isFrozen(group: string): boolean {
   );
 }
 
-/** With version 1 a frozen process can not be killed, so its manager would wait for it. */
-export function canShelter(group: string): boolean {
-  return read(group, 'cgroup.freeze') === '1' && isFrozen(group);
-}
-
-/** Keeps the processes frozen also if the group is thawed: in frozen groups below it. */
-export async function shelter(group: string): Promise<void> {
-  await mkdir(`${group}/ha-frozen`, {recursive: true});
-  for (const one of await readdir(group, {withFileTypes: true})) {
-    if (one.isDirectory()) await writeFile(`${group}/${one.name}/cgroup.freeze`, '1');
-  }
-  const pids = (await readFile(`${group}/cgroup.procs`, 'latin1')).split('\n').filter(Boolean);
-  // 0 is a process of another pid namespace, but to write it would move this process.
-  if (pids.includes('0')) throw new Error(`${group} has processes that can not be moved`);
-  for (const pid of pids) await writeFile(`${group}/ha-frozen/cgroup.procs`, pid);
+/** True if a group of version 2, or one below it, has a process. */
+export function isPopulated(group: string): boolean {
+  return /^populated 1$/m.test(read(group, 'cgroup.events'));
 }
 
 function read(group: string, file: string): string {

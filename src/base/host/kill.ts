@@ -1,10 +1,10 @@
 /** Applies a kill target. Only its commands need a disk, and nothing waits for one. */
 
 import type {KillTarget, ProcessSet} from '../common/kill-target.ts';
-import {canShelter, isToldToFreeze, shelter} from './freezer.ts';
 import {killAll, membersOf} from './process-set.ts';
 import {hasAddress, removeAddress} from './remove-address.ts';
 import {launch} from './reset.ts';
+import {canShelter, frozenPart, shelter} from './shelter.ts';
 
 /** Says what is not yet as it should be, or null. */
 export type Check = () => string | null;
@@ -21,27 +21,32 @@ export function kill({addresses = [], commands = [], processes = []}: KillTarget
 }
 
 /**
- * A manager must have its order before the kill, or it may start the program again. But it answers
- * that order by thawing. So frozen processes are sheltered from that, or else killed first.
+ * A manager must have its order before the kill, or it may start the program again. But for that
+ * order it thaws the group, or needs it thawed. So frozen processes are sheltered, or else killed
+ * first.
  */
 function endPrograms(
   commands: NonNullable<KillTarget['commands']>,
   sets: readonly ProcessSet[],
 ): Check {
   const groups = sets.flatMap((set) => ('group' in set ? set.group : []));
-  const frozen = commands.length > 0 ? groups.filter(isToldToFreeze) : [];
   const killSets = (): Check => firstLeft(sets.map((set) => begin(() => killed(set))));
+  const frozen = commands.length > 0 ? groups.filter((one) => frozenPart(one) !== null) : [];
   if (frozen.length === 0) return firstLeft([order(commands), killSets()]);
-  const killFirst = (): Check => firstLeft([killSets(), order(commands)]);
-  if (!frozen.every(canShelter)) return killFirst();
-  let left: Check | null = null;
+  if (!frozen.every(isSheltered)) return firstLeft([killSets(), order(commands)]);
   let rest: Check | null = null;
-  const pending = 'its frozen processes are not killed yet';
-  Promise.all(frozen.map(shelter)).then(
-    () => (left = firstLeft([order(commands, () => (rest = killSets())), () => rest?.() ?? null])),
-    () => (left = killFirst()),
-  );
-  return () => (left === null ? pending : left());
+  return firstLeft([order(commands, () => (rest = killSets())), () => rest?.() ?? null]);
+}
+
+/** Shelters the processes of the group, if that can be done. */
+function isSheltered(group: string): boolean {
+  try {
+    if (!canShelter(group)) return false;
+    shelter(group);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** Runs the commands side by side. `after` is called when all have ended, in whichever way. */

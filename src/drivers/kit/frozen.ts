@@ -7,9 +7,9 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import type {DriverContext, ProbeOutcome} from '../../failover/types.ts';
 import {unkillableMs} from '../../base/common/ending.ts';
 import type {KillTarget} from '../../base/common/kill-target.ts';
-import {isToldToFreeze} from '../../base/host/freezer.ts';
 import {pidsInGroup} from '../../base/host/process-set.ts';
 import {kill} from '../../base/host/kill.ts';
+import {frozenPart} from '../../base/host/shelter.ts';
 import {answer} from './verdict.ts';
 import {Deadline} from '../../base/os/deadline.ts';
 
@@ -20,7 +20,8 @@ const endMsMax = 3_000 + unkillableMs;
 const pollMs = 10;
 
 function frozenGroups({processes = []}: Held): readonly string[] {
-  return processes.flatMap((set) => ('group' in set ? set.group : [])).filter(isToldToFreeze);
+  const groups = processes.flatMap((set) => ('group' in set ? set.group : []));
+  return groups.filter((group) => frozenPart(group) !== null);
 }
 
 /** What a probe says of frozen processes: no check could reach them. Null if there are none. */

@@ -8,6 +8,7 @@ import {join} from 'node:path';
 import {isFrozen, setFrozen} from '../../base/host/freezer.ts';
 import {membersOf} from '../../base/host/process-set.ts';
 import {resetMachine} from '../../base/host/reset.ts';
+import {watchUnit, isUnitGroup, release} from '../../base/host/shelter.ts';
 import {firstLeft, kill, type Check} from '../../base/host/kill.ts';
 import type {KillTarget, ProcessSet} from '../../base/common/kill-target.ts';
 import type {GuardHost} from '../host.ts';
@@ -30,8 +31,8 @@ export function guardHost(state: string, nowMs: () => number): GuardHost {
 
 /**
  * Freezes the processes of a kill target, and does not wait. The check says what is not frozen at
- * that moment, or null. It changes nothing, so it also tells of a group that somebody else has
- * thawed.
+ * that moment, or null. It does not freeze those again, so it also tells of a group that somebody
+ * else has thawed. Call it for as long as the suspension lasts: it gives systemd its groups back.
  */
 export function freeze({processes = []}: KillTarget): Check {
   for (const set of processes) if ('group' in set) setFrozen(set.group, true);
@@ -39,16 +40,24 @@ export function freeze({processes = []}: KillTarget): Check {
 }
 
 export function thaw({processes = []}: KillTarget): void {
-  for (const set of processes) if ('group' in set) setFrozen(set.group, false);
+  for (const set of processes) if ('group' in set) release(set.group);
+}
+
+function stillness(set: ProcessSet): Check {
+  const running = 'group' in set && isUnitGroup(set.group) ? watchUnit(set.group) : runningIn(set);
+  return () => {
+    const pids = running();
+    return pids.length === 0 ? null : `process ${pids.slice(0, 5).join(', ')} is not frozen`;
+  };
 }
 
 /** Processes without a cgroup can not be frozen. Once none is left, none can fork. */
-function stillness(set: ProcessSet): Check {
+function runningIn(set: ProcessSet): () => readonly number[] {
   let isGone = false;
   return () => {
     const pids = isGone || ('group' in set && isFrozen(set.group)) ? [] : membersOf(set);
     isGone = pids.length === 0 && !('group' in set);
-    return pids.length === 0 ? null : `process ${pids.slice(0, 5).join(', ')} is not frozen`;
+    return pids;
   };
 }
 

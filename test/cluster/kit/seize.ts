@@ -13,8 +13,11 @@ export async function seize(killTarget: KillTarget): Promise<'done' | 'failed'> 
   return patiently(kill(killTarget));
 }
 
+/** The guard goes on checking. Its second check shelters the processes of a unit. */
 export async function suspend(killTarget: KillTarget): Promise<'done' | 'failed'> {
-  return killTarget.suspend === 'freeze' ? patiently(freeze(killTarget)) : 'failed';
+  if (killTarget.suspend !== 'freeze') return 'failed';
+  const left = freeze(killTarget);
+  return (await patiently(left)) === 'done' && left() === null ? 'done' : 'failed';
 }
 
 async function patiently(left: () => string | null): Promise<'done' | 'failed'> {

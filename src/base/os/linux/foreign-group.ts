@@ -1,6 +1,8 @@
 /** Finds the cgroup in which another manager, such as systemd or podman, keeps a program. */
 
+import {readFileSync, readlinkSync} from 'node:fs';
 import {readFile, readlink} from 'node:fs/promises';
+import {readOr} from './file-text.ts';
 
 /**
  * The directory of the cgroup that contains the process and whose name passes `isIt`. That may be
@@ -34,6 +36,21 @@ export async function pidsAt(path: string): Promise<readonly number[]> {
     if (pids.length > 0) return pids;
   }
   return [];
+}
+
+/** PF_FORKNOEXEC of linux/sched.h. */
+const forkedFlag = 0x40;
+
+/**
+ * True for a child of process 1 that still runs the program of process 1. systemd waits until such
+ * a child has executed another one.
+ */
+export function isUnbornCommand(pid: number): boolean {
+  const stat = readOr(() => readFileSync(`/proc/${pid}/stat`, 'latin1'));
+  const [, parent, , , , , flags] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  if (parent !== '1' || (Number(flags) & forkedFlag) === 0) return false;
+  const [own, first] = [pid, 1].map((one) => readOr(() => readlinkSync(`/proc/${one}/exe`)));
+  return own !== '' && own === first;
 }
 
 /** The kernel makes these in each network namespace. */

@@ -26,6 +26,7 @@ import {leaderOf} from '../../../base/host/find-processes.ts';
 import {isSame} from '../../../base/host/process-facts.ts';
 import {Deadline} from '../../../base/os/deadline.ts';
 import {byFreezing} from '../../../base/host/freezer.ts';
+import {shelterName} from '../../../base/host/shelter.ts';
 import {groupAround, pidsAt} from '../../../base/os/linux/foreign-group.ts';
 import {readEach} from '../../../base/os/read-each.ts';
 import {system} from '../../../base/os/system.ts';
@@ -256,8 +257,8 @@ function program({host}: UnitAct): string {
 const environment = {SYSTEMD_PAGER: '', SYSTEMD_COLORS: '0'};
 
 // How the guard ends a systemd unit: it kills the unit's cgroup, and orders a stop, because systemd
-// does not restart a unit that is to stop. It freezes the cgroup itself: `systemctl freeze` needs a
-// systemd that answers in time, which then refuses the stop.
+// does not restart a unit that is to stop. It freezes the processes itself: `systemctl freeze`
+// needs a systemd that answers in time, which then refuses the stop.
 
 /** Programs that only tell another manager what to run. To kill them does not end the work. */
 const clients = /^(?:(?:docker|podman)(?:-compose)?|conmon|nerdctl|ctr|lxc|incus|virsh)$/;
@@ -271,7 +272,7 @@ async function unitKillTarget(tool: string, unit: Unit): Promise<KillTarget> {
   const {name, mainPid, controlGroup} = unit;
   const last = controlGroup.split('/').at(-1);
   // The unit that systemd makes of an init script has no main process.
-  const pids = mainPid === 0 ? await pidsAt(controlGroup) : [mainPid];
+  const pids = mainPid === 0 ? await pidsOfUnit(controlGroup) : [mainPid];
   const group = pids[0] === undefined ? null : await groupAround(pids[0], (one) => one === last);
   const isWhole = unit.isAlone && (await isItsProcesses(unit, pids));
   if (group === null) return {commands: [['sh', '-c', throughSystemd, tool, name]], isWhole};
@@ -279,6 +280,12 @@ async function unitKillTarget(tool: string, unit: Unit): Promise<KillTarget> {
   // A start or a stop that is under way has a time limit too.
   const mayWait = isWhole && !unit.isTimed && unit.active === 'active';
   return {commands: [command], processes: [{group}], isWhole, ...(mayWait && byFreezing({group}))};
+}
+
+/** During a suspension they are in the shelter. */
+async function pidsOfUnit(controlGroup: string): Promise<readonly number[]> {
+  const own = await pidsAt(controlGroup);
+  return [...own, ...(await pidsAt(`${controlGroup}/${shelterName}`))];
 }
 
 /** False for a unit that only sets something up, or that hands its work to another manager. */
