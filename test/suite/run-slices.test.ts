@@ -16,7 +16,6 @@ case $1 in
   fail) exit 1 ;;
   hang) trap '' TERM; flock lock sh -c 'touch hangs; sleep 100' ;;
   polite) trap 'exit 0' TERM; sleep 100 & wait ;;
-  free) flock --wait 20 lock true ;;
   meet) touch $2; until [ -e $3 ]; do sleep 0.01; done; echo $2 $(nice) ;;
 esac`;
 
@@ -42,6 +41,7 @@ function night(plan: readonly Planned[], deadlineMs = 60_000) {
     printed,
     ended,
     hangs: () => existsSync(join(folder, 'hangs')),
+    isFree: () => spawnSync('flock', ['--wait', '20', join(folder, 'lock'), 'true']).status === 0,
     steps: () => readFileSync(join(folder, 'steps'), 'utf8').trimEnd().split(/ *\n/),
   };
 }
@@ -58,9 +58,10 @@ test('the steps and slices after a failure still run, and may skip nothing', asy
 
 test('a slice is ended at its deadline with all that it started, and has not passed', async () => {
   const late = [slice('a', 'hang', 'pass'), slice('b', 'polite')];
-  const {results, ended} = night([...late, slice('c', 'free')], 3_000);
+  const {results, ended, isFree} = night(late, 1_800);
   await results;
-  expect(ended).toEqual(['a timed out', 'b timed out', 'c passed']);
+  expect(ended).toEqual(['a timed out', 'b timed out']);
+  expect(isFree()).toBe(true);
 });
 
 test('an interruption keeps the results so far, and no other slice starts', async () => {

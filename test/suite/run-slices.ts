@@ -64,6 +64,9 @@ async function runSlice(slice: Planned, runner: Runner): Promise<Result> {
   return {slice, outcome, tookMs: performance.now() - beginMs, failedSteps};
 }
 
+/** Linux may share the processors by sessions first, and each of those has its own nice value. */
+const atLowestPriority = '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 19 "$@"';
+
 /** In a process group of its own, so that what it leaves does not disturb the next slice. */
 async function runStep(
   slice: Planned,
@@ -71,7 +74,7 @@ async function runStep(
   stop: AbortSignal,
   {program, graceMs, printed}: Runner,
 ): Promise<number | null> {
-  const priority = slice.runs === 'idle' ? ['nice', '-n', '19'] : [];
+  const priority = slice.runs === 'idle' ? ['sh', '-c', atLowestPriority, 'sh'] : [];
   const [file = '', ...args] = [...priority, ...program, ...step.split(' ')];
   const child = spawn(file, args, {
     cwd: projectRoot,
