@@ -68,17 +68,23 @@ const file = (path: string, text: string): string => `cat >${path} <<'END'\n${te
 
 /**
  * It runs on both machines, as the guide's sshd does, and stores each number in the pool. A stop
- * ends it if it holds the file at that moment, so a loop starts it again.
+ * ends it if it holds the file at that moment, so a loop starts it again. The client writes at its
+ * own pace, so one flush serves all that wait: else a slow machine would never catch up.
  */
-const server = `const {constants, readFileSync, writeFileSync} = require('node:fs');
+const server = `const {constants, readFile, writeFile} = require('node:fs');
+const how = {flag: constants.O_WRONLY | constants.O_APPEND, flush: true};
+const answer = (reply, error, text) => reply.writeHead(error ? 500 : 200).end(error?.code ?? text);
+const waiting = [];
+function store() {
+  const count = waiting.length;
+  writeFile('/zhast/numbers', waiting.map(({line}) => line).join(''), how, (error) => {
+    for (const {reply} of waiting.splice(0, count)) answer(reply, error);
+    if (waiting.length > 0) store();
+  });
+}
 require('node:http').createServer(({url}, reply) => {
-  try {
-    const how = {flag: constants.O_WRONLY | constants.O_APPEND, flush: true};
-    if (url !== '/') writeFileSync('/zhast/numbers', url.slice(1) + '\\n', how);
-    reply.end(url === '/' ? readFileSync('/zhast/numbers') : '');
-  } catch (error) {
-    reply.writeHead(500).end(String(error));
-  }
+  if (url === '/') readFile('/zhast/numbers', (error, text) => answer(reply, error, text));
+  else if (waiting.push({line: url.slice(1) + '\\n', reply}) === 1) store();
 }).listen(8080);`;
 
 export const boot = [
