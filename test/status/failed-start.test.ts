@@ -9,7 +9,9 @@ import {cause, healthy, local, other, own, service} from './views.ts';
 
 function seen(change: Partial<LocalInstanceView>): {text: string; json: unknown} {
   const failed = own('START_FAILED', {local: local(change)});
-  const view = healthy({services: [service('web', {instances: [failed, other('STOPPED')]})]});
+  // The screen has the local time.
+  const at = new Date(2026, 10, 20, 22, 11, 17).toISOString();
+  const view = healthy({at, services: [service('web', {instances: [failed, other('STOPPED')]})]});
   const {services} = statusJson(view, null);
   const text = toText(abnormalLines(view), {colour: false});
   return {text, json: services['web']!.instances['node1']};
