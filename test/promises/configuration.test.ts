@@ -58,7 +58,7 @@ const tables: Readonly<Record<string, KeyTable>> = {
   ...Object.fromEntries(
     kindList.filter(({sections: own}) => own.length > 0).map((kind) => [kind.type, kind.keys]),
   ),
-  'app url': commonKeys,
+  'app.simple url': commonKeys,
   'sync.symclone symdg': kindOf('sync.symclone'),
   'task.snapshot btrfs': kindOf('task.snapshot'),
   'task': {...kindOf('task'), ...actionKeysOf(['run'])},

@@ -209,7 +209,7 @@ export const sections: Readonly<Record<string, Place>> = {
       'container.image': ['type = docker', 'image = docker.io/library/nginx:1.25'],
       'app.simple': ['type = simple', 'start = /opt/web/run'],
       'app': ['type = forking', 'script = /opt/web/other', 'start = yes', 'stop = yes'],
-      'app url': ['type = simple', 'start = /opt/web/run', 'check_url = tcp://192.0.2.7:25'],
+      'app.simple url': ['type = simple', 'start = /opt/web/run', 'check_url = tcp://192.0.2.7:25'],
       'app.ocf': ['type = heartbeat:nginx'],
       'app.postgresql': [
         'type = postgresql',
