@@ -8,7 +8,7 @@
  */
 
 import type {ServiceConfig} from '../config/types.ts';
-import type {GuardReport} from '../guard/types.ts';
+import type {GuardOrder, GuardReport} from '../guard/types.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {Engine} from './state.ts';
@@ -71,11 +71,18 @@ function effectWithNames(effect: Effect, names: Names): Effect {
   if (type === 'adopt') {
     return {...effect, from: named(effect.from, names), to: named(effect.to, names)};
   }
-  if (type !== 'guard') return effect;
-  const {order} = effect;
-  const terms = order.terms.map((term) => ({...term, services: term.services.map(names)}));
-  const released = order.released === 'others' ? order.released : order.released.map(names);
-  return {...effect, order: {...order, terms, released}};
+  return type === 'guard' ? {...effect, order: orderWithNames(effect.order, names)} : effect;
+}
+
+function orderWithNames(order: GuardOrder, names: Names): GuardOrder {
+  const {terms, resumed, released, ...rest} = order;
+  return {
+    // The compiler refuses a new list here, which could have names too.
+    ...(rest satisfies Record<string, number | boolean>),
+    terms: terms.map((term) => ({...term, services: term.services.map(names)})),
+    ...(resumed && {resumed: resumed.map(names)}),
+    released: released === 'others' ? released : released.map(names),
+  };
 }
 
 function named<Value extends {readonly service: ServiceName}>(value: Value, names: Names): Value {

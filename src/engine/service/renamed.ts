@@ -73,7 +73,7 @@ function renameNotes({guard, peers, standing}: Engine, {from, to}: Names): void 
     if (map.has(from)) map.set(to, map.get(from)).delete(from);
   }
   const guarded = [...peers.values()].map((peer) => peer.guarded);
-  for (const set of [guard.doomed, guard.unguarded, guard.changed, ...guarded]) {
+  for (const set of [guard.doomed, guard.unguarded, guard.changed, guard.resumed, ...guarded]) {
     if (set.delete(from)) set.add(to);
   }
 }
