@@ -147,6 +147,14 @@ function isLastWord({peerView}: Engine, peer: PeerRuntime): boolean {
 }
 
 /**
+ * True if the last that is known of the peer is a goodbye. Unlike `left`, it may be of any age: a
+ * new daemon finds it in a slot. The caller must know that no later life can have stayed unseen.
+ */
+export function endsWithGoodbye(engine: Engine, peer: PeerRuntime): boolean {
+  return peer.leaving && peer.keepingUntilMs === null && isLastWord(engine, peer);
+}
+
+/**
  * True if the peer's ending can not be relied on, because a later life could have taken the service
  * over unseen. To do that by a lease, it must write to the shared disks and to the arbiter, or be
  * heard by a majority. So an ending stays valid while this node sees one of these.

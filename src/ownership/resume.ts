@@ -4,13 +4,14 @@
  * since.
  */
 
-import {promiseMs} from '../config/times/inequalities.ts';
+import {isLeasedByMajority, promiseMs} from '../config/times/inequalities.ts';
 import {claimsToRun, hasHeard} from '../state/claims.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import {isHeld} from './arbiter-right.ts';
 import {hasForgotten} from './copies.ts';
+import {endsWithGoodbye} from './endings.ts';
 import type {Reading} from './evidence.ts';
 import {peersOf} from './instance.ts';
 import {passPeer} from './pass-peers.ts';
@@ -97,6 +98,7 @@ function doubtAbout(question: Question, peer: PeerRuntime): Refusal | null {
   ) {
     return no('outcome-unknown', `${peer.name} has lost its saved state, and may have run it`);
   }
+  if (hasLeftOnDisks(engine, peer, service)) return null;
   const passed = passPeer({...question, peer});
   if (!passed.ok) return passed;
   if (isAlive(peer) ? hasPromised(engine, peer, service) : peer.left && peer.complete) return null;
@@ -117,7 +119,7 @@ function hasPromised(engine: Engine, peer: PeerRuntime, service: ServiceRuntime)
  * needs: it must have written to the disks within their dead time, or be heard by a majority.
  */
 function wasAway(engine: Engine, peer: PeerRuntime, {lease}: ServiceRuntime): boolean {
-  const {config, media, peerView, peers, nowMs} = engine;
+  const {config, peerView, peers} = engine;
   const endMs = lease.suspension!.endMs;
   const others = [...peers.values()].filter(isAlive);
   const heardMs = others.map(({witness}) => witness.get(peer.name)?.advancedMs ?? -Infinity);
@@ -129,6 +131,23 @@ function wasAway(engine: Engine, peer: PeerRuntime, {lease}: ServiceRuntime): bo
     );
     return 2 * (told.length + 1) > config.nodes.length;
   }
+  return isReadSince(engine, peer, endMs);
+}
+
+/**
+ * True if the peer's slots end with a goodbye, and with its last report of the service. It does not
+ * matter when that was written: a later daemon takes nothing over before it has written there too.
+ */
+function hasLeftOnDisks(engine: Engine, peer: PeerRuntime, service: ServiceRuntime): boolean {
+  if (isAlive(peer) || peer.isSkewed || isLeasedByMajority(engine.config)) return false;
+  const isLastReport =
+    peer.complete && claimOf(service, peer) !== undefined && endsWithGoodbye(engine, peer);
+  return isLastReport && isReadSince(engine, peer, service.lease.suspension!.endMs);
+}
+
+/** True if the peer's slot was read on a majority of the disks, lately and after the deadline. */
+function isReadSince(engine: Engine, peer: PeerRuntime, endMs: number): boolean {
+  const {config, media, peerView, nowMs} = engine;
   const still = config.disks.filter(({id, leaseMs}) => {
     const readMs = media.find((medium) => medium.id === id)?.readMs ?? -Infinity;
     const {fault, watchedMs} = peerView.health(peer.name, id, nowMs);

@@ -27,6 +27,20 @@ export const guard: readonly Defect[] = [
     by: {scenario: 'suspension-taken-over-unheard'},
   },
   {
+    name: 'a new daemon takes any slot that stands still for a goodbye, and resumes',
+    file: 'ownership/resume.ts',
+    find: ' && endsWithGoodbye(engine, peer);',
+    replace: ';',
+    by: {scenario: 'suspension-goodbye-then-unheard-takeover'},
+  },
+  {
+    name: 'the guard is told to resume a renamed service by its new name',
+    file: 'state/host-names.ts',
+    find: 'resumed: resumed.map(names)',
+    replace: 'resumed',
+    by: {scenario: 'suspension-of-a-renamed-service'},
+  },
+  {
     name: 'the guard never resets',
     file: 'guard/guard.ts',
     find: 'this.#now.mayReset = mayReset;',

@@ -3,6 +3,7 @@
 import {describe, expect, it} from 'vitest';
 import {plainPlacement} from '../../src/config/options/placement.ts';
 import {step as engineStep} from '../../src/engine/index.ts';
+import {cedeOwnership} from '../../src/ownership/epoch.ts';
 import type {StepFunction} from '../../src/sim/daemon-ports.ts';
 import {runSchedule} from '../../src/sim/explore.ts';
 import {parseScenario} from '../../src/sim/scenario.ts';
@@ -114,6 +115,30 @@ describe('the rule about hiccups', () => {
 
   it('notices a service that is resumed late', () => {
     // The fault ends at 42 s, and the clock of a machine begins with its boot.
+  it.each([
+    [null, 'disks=0 quorum=stop', 'run 3s', 'node2'],
+    ['L6', 'disks=0 quorum=stop', 'ha node3 shutdown; run 3s', 'node2'],
+    [null, 'disks=0 quorum=stop', 'ha node3 shutdown; run 3s', 'node1'],
+    [null, 'disks=1', 'run 3s', 'node1 node2'],
+    ['L6', 'disks=1', 'ha node3 shutdown; run 3s', 'node1 node2'],
+    ['L6', 'disks=0 etcd=yes', 'run 3s', 'node1 node2'],
+  ])('breaks %s by a restart with %s, after "%s" and new daemons on %s', (broken, ...words) => {
+    const [proof, beforeCrash, nodes] = words;
+    const each = (verb: string): string => nodes.replaceAll(/(\w+) ?/g, `${verb} $1; `);
+    const away = `boot node3; ${up}; ${beforeCrash}; crash node3; run 30s`;
+    const fault = `${each('kill-daemon')}run 25s; ${each('start-daemon')}run 90s`;
+    // An engine that gives every suspended service up.
+    const wary: StepFunction = (engine, input, nowMs) => {
+      for (const service of engine.services) {
+        if (service.lease.suspension !== null) cedeOwnership(service, service.epoch);
+      }
+      return engineStep(engine, input, nowMs);
+    };
+    expect(play(`cluster nodes=3 ${proof}; service web; ${away}; ${fault}`, wary)).toEqual({
+      broken,
+    });
+  });
+
     const slow: StepFunction = (engine, input, nowMs) =>
       input.type === 'tick' || nowMs < 42_000 || nowMs > 45_000
         ? engineStep(engine, input, nowMs)

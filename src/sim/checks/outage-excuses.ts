@@ -28,6 +28,10 @@ export interface Hiccup {
   readonly owner: NodeName;
   /** True if all other nodes of the service had shut down cleanly. */
   readonly isAlone: boolean;
+  /** The nodes that had shut down cleanly. */
+  readonly left: ReadonlySet<NodeName>;
+  /** The nodes on which a daemon has started since the fault began. */
+  readonly restarted: ReadonlySet<NodeName>;
   readonly faultMs: number;
   /** The actions of which the fault consisted. */
   readonly verbs: ReadonlySet<Action['verb']>;
@@ -83,6 +87,18 @@ function isDaemonAway({verbs}: Hiccup): boolean {
   return verbs.has('pause') || verbs.has('suspend') || verbs.has('kill-daemon');
 }
 
+/**
+ * True if a node is off, and a daemon that knew since when has ended. Neither the saved state nor a
+ * heartbeat has that time, so the new daemon sees the same as after a takeover by that node.
+ */
+function isAbsenceForgotten({world, service, owner, left, restarted}: Hiccup): boolean {
+  const off = service.nodes.filter((node) => !world.machine(node).powered);
+  const hasCrashed = off.some((node) => !left.has(node));
+  if (off.length === 0 || world.config.arbiter !== null) return false;
+  if (!isLeasedByMajority(world.config)) return hasCrashed && restarted.has(owner);
+  return restarted.has(owner) || (hasCrashed && restarted.size > 0);
+}
+
 type OutageExcuse = Excuse<Hiccup> & {readonly costs: Harm};
 
 const ownExcuses: readonly OutageExcuse[] = [
@@ -100,6 +116,13 @@ const ownExcuses: readonly OutageExcuse[] = [
     when: 'A suspension lasts for longer than `suspend_timeout`.',
     costs: 'restart',
     covers: ({service, faultMs}) => faultMs > (service.suspendMs ?? suspendMsDefault),
+  },
+  {
+    when:
+      'A node is off, and after the restart of a daemon [nobody knows](#the-end-of-a-suspension) ' +
+      'since when.',
+    costs: 'restart',
+    covers: (hiccup) => isAbsenceForgotten(hiccup) && reachesReserve(hiccup),
   },
   {
     when: 'At the end of the lease a process waits for its storage, and neither freezes nor dies.',

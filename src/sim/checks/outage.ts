@@ -71,6 +71,7 @@ interface Episode extends Hiccup {
   isFenced: boolean;
   isClaimed: boolean;
   readonly verbs: Set<Action['verb']>;
+  readonly restarted: Set<NodeName>;
   readonly suffered: Set<Harm>;
   readonly resetFor: Set<ServiceName>;
   readonly moved: Set<ServiceName>;
@@ -118,7 +119,8 @@ export class Outage implements Observer {
       this.#episodes.clear();
       this.#changedMs = atMs;
     }
-    for (const {owner, suffered} of this.#episodes.values()) {
+    for (const {owner, suffered, restarted} of this.#episodes.values()) {
+      if (event === 'up') restarted.add(node);
       if (event === 'power-off' && node === owner) suffered.add('reset');
     }
     this.#lookSoon();
@@ -180,6 +182,8 @@ export class Outage implements Observer {
         service,
         owner,
         isAlone: service.nodes.every((node) => node === owner || this.#left.has(node)),
+        left: new Set(this.#left),
+        restarted: new Set(),
         faultMs: 0,
         isFenced: false,
         isClaimed: false,
