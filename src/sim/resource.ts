@@ -80,6 +80,8 @@ export class Resource {
   readonly behaviour: Behaviour;
   /** When its last start script began. */
   startedMs = -Infinity;
+  /** True if a probe has found its reservation gone since its last start. */
+  isLost = false;
   readonly #clock: VirtualClock;
   readonly #onChange: () => void;
   readonly #processes = new Set<Running>();
@@ -196,8 +198,11 @@ export class Resource {
       },
     };
     this.#processes.add(process);
-    if (action === 'start') this.#stoppedMs = Infinity;
-    if (action === 'start') this.startedMs = process.beganMs;
+    if (action === 'start') {
+      this.#stoppedMs = Infinity;
+      this.startedMs = process.beganMs;
+      this.isLost = false;
+    }
     this.#entered.push({process, isKnown: true, isOrphan: false});
     const works = mode === 'ok' || mode === 'slow' || mode === 'half';
     // A hanging start script still starts the resource. A hanging stop script does not stop it.

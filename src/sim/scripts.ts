@@ -52,6 +52,7 @@ export class SimScripts implements WorkDriver {
     const mode = resource.behaviour.probe;
     yield* sleep(this.#ports.life, mode === 'hang' ? deadlineMs : lookTakesMs);
     if (mode === 'lost' && resource.up) {
+      resource.isLost = true;
       return {state: 'unknown', verifiable: true, detail: 'held by another node', lost: true};
     }
     if (mode === 'unknown' || mode === 'hang') {

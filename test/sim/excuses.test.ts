@@ -8,13 +8,14 @@ import type {StepFunction} from '../../src/sim/daemon-ports.ts';
 import {runSchedule} from '../../src/sim/explore.ts';
 import {parseScenario} from '../../src/sim/scenario.ts';
 import type {TimedAction} from '../../src/sim/schedule.ts';
+import {writable} from '../../src/state/state.ts';
 
 interface Played {
   readonly broken: string | null;
 }
 
-/** Plays a scenario, and leaves out the checks at the end of a run. */
-function play(text: string, step: StepFunction = engineStep): Played {
+/** Plays a scenario. The checks at the end count only after `quietMs` more, without a fault. */
+function play(text: string, step: StepFunction = engineStep, quietMs = 0): Played {
   const scenario = parseScenario(text.replaceAll('; ', '\n'));
   if (!scenario.ok) throw new Error(scenario.error);
   const actions: TimedAction[] = [];
@@ -23,9 +24,10 @@ function play(text: string, step: StepFunction = engineStep): Played {
     if (line.step.kind === 'do') actions.push({atMs: endMs, action: line.step.action});
     else endMs += line.step.ms;
   }
-  const schedule = {seed: 1, shape: scenario.value.shape, actions, quietFromMs: endMs, endMs};
-  const violation = runSchedule(schedule, {step});
-  return {broken: violation !== null && violation.atMs < endMs ? violation.rule : null};
+  const schedule = {seed: 1, shape: scenario.value.shape, actions, quietFromMs: endMs};
+  const violation = runSchedule({...schedule, endMs: endMs + quietMs}, {step});
+  const counts = violation !== null && (quietMs > 0 || violation.atMs < endMs);
+  return {broken: counts ? violation.rule : null};
 }
 
 const up = 'boot node1; boot node2; run 20s';
@@ -113,9 +115,7 @@ describe('the rule about hiccups', () => {
     expect(play(text('suspend=0'))).toEqual({broken: null});
   });
 
-  it('notices a service that is resumed late', () => {
-    // The fault ends at 42 s, and the clock of a machine begins with its boot.
-  it.each([
+  it.each<[string | null, string, string, string]>([
     [null, 'disks=0 quorum=stop', 'run 3s', 'node2'],
     ['L6', 'disks=0 quorum=stop', 'ha node3 shutdown; run 3s', 'node2'],
     [null, 'disks=0 quorum=stop', 'ha node3 shutdown; run 3s', 'node1'],
@@ -139,12 +139,26 @@ describe('the rule about hiccups', () => {
     });
   });
 
+  it('notices a service that is resumed late', () => {
+    // The fault ends at 42 s, and the clock of a machine begins with its boot.
     const slow: StepFunction = (engine, input, nowMs) =>
       input.type === 'tick' || nowMs < 42_000 || nowMs > 45_000
         ? engineStep(engine, input, nowMs)
         : [];
     expect(play(text(''), slow)).toEqual({broken: 'L6'});
   });
+});
+
+it('excuses a wait for an operator only if the service has really lost its reservation', () => {
+  const text = (fault: string): string =>
+    `cluster; service web drp=2; ${up}; ${fault}; run 20s; repair-all`;
+  const timid: StepFunction = (engine, input, nowMs) => {
+    for (const {retry} of engine.services) writable(retry).isLost = true;
+    return engineStep(engine, input, nowMs);
+  };
+  expect(play(text('probe-answers node1 web lost'), engineStep, 60_000)).toEqual({broken: null});
+  expect(play(text('die node1 web'), engineStep, 60_000)).toEqual({broken: null});
+  expect(play(text('die node1 web'), timid, 60_000)).toEqual({broken: 'L1'});
 });
 
 describe('a rule with a time limit', () => {

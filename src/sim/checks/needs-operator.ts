@@ -3,6 +3,7 @@
  * this table, so rule L1 excuses nothing that the operator is not told.
  */
 
+import type {ReasonCode} from '../../base/common/reasons.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import {sectionOf} from '../../engine/proof/fence-test.ts';
 import {isUntilCleared} from '../../state/facts.ts';
@@ -60,6 +61,7 @@ export const holds: readonly Hold[] = [
   {
     what: 'A copy that has diverged, or `reservation-lost` while no other node runs the service',
     why: 'A start could destroy what another machine has written.',
+    covers: (lasting) => lasting.services.some((service) => hasNoHomeLeft(lasting, service)),
   },
   {
     what: 'A node that fencing has switched off',
@@ -148,6 +150,20 @@ export const holds: readonly Hold[] = [
     why: 'The service runs and is protected. Each further try would interrupt it.',
   },
 ];
+
+/** True if the service has lost its reservation on each node that may start it without an order. */
+function hasNoHomeLeft({world, own}: Lasting, {name}: ServiceConfig): boolean {
+  const hasLost = ({node, state}: InstanceView): boolean =>
+    state === 'START_FAILED' &&
+    world
+      .machine(node)
+      .resourcesOf(name)
+      .some(({isLost}) => isLost);
+  const isBarred = ({state, local}: InstanceView): boolean =>
+    state === 'STOPPED' && barring.has(local?.waiting?.reason);
+  return own(name).some(hasLost) && own(name).every((one) => hasLost(one) || isBarred(one));
+}
+const barring = new Set<ReasonCode | undefined>(['other-site', 'affinity', 'parent-down']);
 
 function lacksOnlyOptional({problem, services, own}: Lasting): boolean {
   const isOptionalDown = ({name, resources}: Lasting['services'][number]): boolean => {
