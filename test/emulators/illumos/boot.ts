@@ -11,7 +11,9 @@ export const illumosBoot = (ahead: string): readonly string[] => [
   'mkdir -p /run/linux/sbin /run/sshd /etc/svc/volatile /etc/programs',
   'mount --bind /usr/sbin /run/linux/sbin',
   `touch /run/linux/node; mount --bind ${process.execPath} /run/linux/node`,
-  'for folder in opt home usr/bin usr/sbin; do',
+  // Only this empty folder is made on the host.
+  'mkdir -p /var/svc',
+  'for folder in opt home usr/bin usr/sbin var/svc; do',
   '  own=/run/vda/$folder',
   '  mkdir -p $own/files $own/work',
   '  mount -t overlay -o lowerdir=/$folder,upperdir=$own/files,workdir=$own/work none /$folder',
