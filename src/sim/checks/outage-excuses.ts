@@ -40,7 +40,7 @@ export interface Hiccup {
   /** True if etcd had a takeover claim against the owner when its service was stopped. */
   readonly isClaimed: boolean;
   readonly suffered: ReadonlySet<Harm>;
-  /** The services for which the guard has reset the owner. */
+  /** The services for which its guard or its daemon has reset the owner. */
   readonly resetFor: ReadonlySet<ServiceName>;
   /** The services that were stopped on a node, or started on another one, since the fault began. */
   readonly moved: ReadonlySet<ServiceName>;
@@ -176,7 +176,7 @@ function hasRelativeMoved({service: {placement}, moved}: Hiccup): boolean {
 export const outageExcuses: readonly OutageExcuse[] = [
   ...ownExcuses,
   {
-    when: 'In one of these cases the guard resets the node for another service.',
+    when: 'In one of these cases the node is reset for another service.',
     costs: 'reset',
     covers: isResetForOther,
   },

@@ -10,7 +10,7 @@ import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {nodeName, type NodeName, type ServiceName} from '../../base/common/ids.ts';
 import type {GuardNews} from '../../guard/types.ts';
 import type {Action} from '../actions.ts';
-import type {DaemonEvent, Observer} from '../observer.ts';
+import type {DaemonEvent, Observer, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
 import {harms, outageExcuses, staysDown, type Harm, type Hiccup} from './outage-excuses.ts';
 import {flexService, isExcused, type Excuse, type Report} from './rule.ts';
@@ -131,8 +131,20 @@ export class Outage implements Observer {
   }
 
   onGuard(node: NodeName, {service, kind}: GuardNews): void {
+    if (kind === 'reset') this.#noteReset(node, service);
+  }
+
+  onDecision({node, effects}: Turn): void {
+    if (this.#episodes.size === 0) return;
+    for (const effect of effects) {
+      if (effect.type !== 'record' || effect.entry.cause.reason !== 'self-fenced') continue;
+      if (effect.entry.service !== null) this.#noteReset(node, effect.entry.service);
+    }
+  }
+
+  #noteReset(node: NodeName, service: ServiceName): void {
     for (const {owner, resetFor} of this.#episodes.values()) {
-      if (kind === 'reset' && node === owner) resetFor.add(service);
+      if (node === owner) resetFor.add(service);
     }
   }
 
