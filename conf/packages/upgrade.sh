@@ -11,6 +11,9 @@ safety_net=understudy-upgrade
 # Only for the first start of a new version: it must not try again and again.
 trial=/run/systemd/system/$unit.d/95-understudy-upgrade.conf
 
+# Debian's policy for SELinux does not let the scripts of a package run a Node that compiles.
+case $(id -Z 2>/dev/null || :) in *:dpkg_script_t:*) export NODE_OPTIONS=--jitless ;; esac
+
 say() {
 	printf 'understudy: %s\n' "$@" >&2
 }

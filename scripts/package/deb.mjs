@@ -81,6 +81,10 @@ async function layDebian(tree, {version, date}) {
   await writeFile(join(documents, 'copyright'), `${licence}\n${others}\n`);
   const overrides = join(tree, 'usr/share/lintian/overrides');
   await mkdir(overrides, {recursive: true});
+  await cp(
+    join(scripts, 'understudy.cil'),
+    join(tree, 'usr/share/selinux/packages/understudy.cil'),
+  );
   await cp(join(scripts, 'lintian.overrides'), join(overrides, 'understudy'));
 }
 
@@ -97,6 +101,7 @@ export async function makeDeb({work, target, cpu, version, date, level}) {
   await writeFile(join(control, 'control'), controlText({architecture, version, kib}));
   await writeFile(join(control, 'md5sums'), md5sums);
   await writeFile(join(control, 'conffiles'), conffiles(tree));
+  await writeFile(join(control, 'triggers'), 'interest-noawait /usr/share/selinux/default\n');
   await writeScripts(control);
   await bundleChecker({dist: join(root, 'dist'), file: join(control, 'checker')});
   await setModes(tree);
