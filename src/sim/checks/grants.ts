@@ -82,6 +82,16 @@ export const unstopped: readonly Excuse<Passed>[] = [
         .resourcesOf(service.name)
         .some((one) => one.isHidden),
   },
+  {
+    when: 'A duplicate has handed over, and the machine that runs the service is not heard.',
+    covers: ({ledger, node, other, service}) => {
+      const {machines, clock, config} = ledger.world;
+      const duplicates = machines.filter((one) => one.node === other && one.isClone);
+      const isHeard = clock.nowMs() - ledger.heardMs(node, other) < config.timing.deadMs;
+      const isStopped = duplicates.every((one) => !one.isActive(service.name));
+      return ledger.isCloneRemembered() && isStopped && !isHeard;
+    },
+  },
 ];
 
 export const pastFailedStop: readonly Excuse<Passed & {readonly latchedTurn: number}>[] = [
