@@ -70,11 +70,14 @@ const world: World = {
     const {actorName} = await import('./terminal/terminal.ts');
     return actorName(process.env);
   },
-  async machine() {
+  async machine(guardPid) {
     const {resetFault} = await import('../base/host/reset.ts');
     const {findTracking} = await import('../base/host/cgroup-place.ts');
-    const tracking = findTracking();
-    return {noReset: resetFault(), noCgroups: tracking.way === 'marks' ? tracking.detail : null};
+    const {tryCgroups} = await import('../base/host/try-cgroups.ts');
+    const tracking = findTracking(guardPid);
+    const noReset = await resetFault();
+    if (tracking.way === 'marks') return {noReset, noCgroups: tracking.detail};
+    return {noReset, ...(await tryCgroups(tracking.group))};
   },
   wallMs: () => Date.now(),
 };

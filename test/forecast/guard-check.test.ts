@@ -43,6 +43,7 @@ function check(cluster: string, web: string, given: Given = {}): ReturnType<type
 
 const noRoot = {noReset: 'the daemon does not run as root'};
 const noCgroups = {noCgroups: '/sys/fs/cgroup is read-only'};
+const noFreezer = {noFreezer: 'its cgroups have no freezer'};
 const rows: readonly (readonly [string, string, string, Given, string | null, string])[] = [
   ['an ordinary machine', withDisk, webService, {}, 'resets', ''],
   ['a stop within its reserve', withDisk, webService, {stopMs: 4_000}, 'resets', ''],
@@ -68,6 +69,8 @@ const rows: readonly (readonly [string, string, string, Given, string | null, st
   ],
   ['a mount, no root', withDisk, mount, noRoot, 'unguarded', 'NO_RESET UNGUARDED'],
   ['no cgroups', withDisk, webService, noCgroups, 'resets', 'NO_CGROUPS'],
+  ['no freezer', withDisk, webService, noFreezer, 'resets', 'NO_FREEZER'],
+  ['no freezer, and a mount', withDisk, mount, noFreezer, 'resets', 'RESETS'],
   ['one machine', oneMachine, webService, {}, 'trusted', 'ONE_MACHINE'],
   ['a node that is too old', withDisk, webService, {older: 'node2'}, 'resets', 'OLDER_NODE'],
   ['an address', twoLinks, `${head}class = address\n${address}`, noRoot, 'addresses', ''],

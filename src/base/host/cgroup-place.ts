@@ -11,10 +11,10 @@ import {pidsInGroup} from './process-set.ts';
 import type {Tracking} from '../os/parts/cgroups.ts';
 import {system} from '../os/system.ts';
 
-/** Tells how this process would track services. It changes nothing. */
-export function findTracking(): Tracking {
+/** Tells how this process, or the one with `pid`, would track services. It changes nothing. */
+export function findTracking(pid?: number): Tracking {
   const detail = 'this system has no cgroups';
-  return system.cgroups?.tracking() ?? {way: 'marks', reason: 'unsupported', detail};
+  return system.cgroups?.tracking(pid) ?? {way: 'marks', reason: 'unsupported', detail};
 }
 
 export interface NodePlaces {

@@ -13,9 +13,10 @@ import {asOrdinary} from '../os/niceness.ts';
 const commandMsMax = 3_000;
 
 /** Why this process can not reset the machine, or null if it can. */
-export function resetFault(): string | null {
+export async function resetFault(): Promise<string | null> {
   if (process.getuid?.() !== 0) return 'the daemon does not run as root';
-  return system.machine.reset.fault();
+  const {reset} = system.machine;
+  return reset.fault() ?? (await reset.denial?.()) ?? null;
 }
 
 /** Tries each way in turn. Resolves only if all have failed, with their faults. */

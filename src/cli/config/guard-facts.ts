@@ -26,7 +26,10 @@ export async function guardFacts(
   node: NodeName,
   view: DaemonView | null,
 ): Promise<GuardFacts> {
-  const own = (await world.machine?.()) ?? {noReset: null, noCgroups: null};
+  const own = (await world.machine?.(view?.guard?.pid ?? undefined)) ?? {
+    noReset: null,
+    noCgroups: null,
+  };
   if (view === null) return {node, machine: own};
   const machine = view.guard === undefined ? own : {...own, noReset: view.guard.resetFault};
   return {node, machine, reported: reportedIn(view)};

@@ -46,8 +46,11 @@ export interface World {
   onInterrupt(listener: () => void): () => void;
   /** Returns who runs the command, for example `root@pts/1`. The journal records it. */
   actor(): Promise<string>;
-  /** What a daemon that this user starts here would lack. If absent, nothing. */
-  readonly machine?: () => Promise<Machine>;
+  /**
+   * What a daemon that this user starts here would lack. If absent, nothing. With the pid of a
+   * guard its cgroups are tried instead of ours, because its unit may be denied more.
+   */
+  readonly machine?: (guardPid?: number) => Promise<Machine>;
   /** Wall clock, ms since 1970. */
   wallMs(): number;
   /**

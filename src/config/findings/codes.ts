@@ -427,7 +427,7 @@ const fenceCodes = {
   ),
   HA_CONF_FENCE_PROGRAM: warning(
     'The fence agent or fence command can not run on this host, so this fence level will fail.',
-    'Install the package fence-agents, or correct the path.',
+    'Install the package fence-agents-NAME (Debian 12: fence-agents), or correct the path.',
   ),
   HA_CONF_FENCE_PARAMETER: warning(
     'A section [fence#NODE] has a key that neither ha nor the fence agent knows.',

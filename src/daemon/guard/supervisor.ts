@@ -27,6 +27,7 @@ export interface SupervisorOptions extends Pick<SupervisorPorts, 'service' | 're
 export class GuardSupervisor {
   readonly #options: SupervisorOptions;
   readonly #supervisor: Supervisor;
+  #resetFault: string | null = 'the daemon has not tried yet';
 
   constructor(options: SupervisorOptions) {
     const {state, version} = options.setup;
@@ -50,7 +51,7 @@ export class GuardSupervisor {
       },
       prepare: () => apart('preparing the removal of addresses', prepareRemoval),
       start: (done) => void settled('starting the guard', start, err).then(done),
-      resetFault,
+      resetFault: () => this.#resetFault,
       dropNotes: () => dropNotes(state),
       report: (report) => options.report(report),
     });
@@ -59,6 +60,7 @@ export class GuardSupervisor {
   /** Reports what the guard has noted while no daemon listened, and finds or starts the guard. */
   async open(config: ClusterConfig): Promise<void> {
     const {state, run} = this.#options.setup;
+    this.#resetFault = await resetFault();
     const notes = await readNotes(state);
     if (notes !== null) dropNotes(state);
     for (const note of notes ?? []) this.#options.report({kind: 'news', ...note});

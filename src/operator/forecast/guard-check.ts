@@ -130,7 +130,7 @@ const clusterFile = {file: 'cluster.conf', line: 0};
 
 /** Warns of what weakens the guard for all services. */
 function checkMachine(question: GuardQuestion, leased: readonly Leased[], report: Report): void {
-  const {config, node, machine} = question;
+  const {config, node} = question;
   if (leased.length === 0) return;
   if (sharesMachine(config)) {
     const message =
@@ -147,11 +147,27 @@ function checkMachine(question: GuardQuestion, leased: readonly Leased[], report
       'SIGKILL there outlives its lease';
     report('HA_CONF_GUARD_NO_RESET', clusterFile, message);
   }
-  if (machine.noCgroups === null || !nodes.has(node)) return;
-  const message =
-    `the services of ${node} get no cgroups, because ${machine.noCgroups}: the guard misses a ` +
-    'process that has left its session and cleared its environment';
-  report('HA_CONF_GUARD_NO_CGROUPS', clusterFile, message);
+  if (nodes.has(node)) checkCgroups(question, leased, report);
+}
+
+function checkCgroups(
+  {node, machine}: GuardQuestion,
+  leased: readonly Leased[],
+  report: Report,
+): void {
+  const {noCgroups, noFreezer = null} = machine;
+  const names = leased.filter(({one}) => one.suspends).map(({service}) => service.name);
+  if (noCgroups !== null) {
+    const message =
+      `the services of ${node} get no cgroups, because ${noCgroups}: the guard misses a ` +
+      'process that has left its session and cleared its environment';
+    report('HA_CONF_GUARD_NO_CGROUPS', clusterFile, message);
+  } else if (noFreezer !== null && names.length > 0) {
+    const message =
+      `the guard of ${node} can not rely on suspending ${names.join(', ')}, because ` +
+      `${noFreezer}: a short fault may cost a restart`;
+    report('HA_CONF_GUARD_NO_FREEZER', clusterFile, message);
+  }
 }
 
 function whyNoReset({config, node, machine}: GuardQuestion, of: NodeName): string | null {

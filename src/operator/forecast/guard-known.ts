@@ -16,6 +16,8 @@ import {tooOldText} from '../../base/common/too-old.ts';
 export interface Machine {
   readonly noReset: string | null;
   readonly noCgroups: string | null;
+  /** Why the cgroups that it has can not be frozen or killed. */
+  readonly noFreezer?: string | null;
 }
 
 /** What the local daemon knows of the nodes. */

@@ -14,14 +14,17 @@ export const cgroups: OwnCgroups = {
   namespace: () => readOr(() => readlinkSync('/proc/self/ns/pid')),
 };
 
-function tracking(): Tracking {
-  const mounts = readOr(() => readFileSync('/proc/self/mountinfo', 'utf8'));
-  const own = cgroups.paths();
+function tracking(pid?: number): Tracking {
+  // Another user can not look into that process, and then speaks for itself.
+  const isOther = pid !== undefined && readOr(() => readlinkSync(`/proc/${pid}/root`)) !== '';
+  const [of, root] = isOther ? [pid, `/proc/${pid}/root`] : ['self', ''];
+  const read = (name: string): string => readOr(() => readFileSync(`/proc/${of}/${name}`, 'utf8'));
   let refusal: Tracking | null = null;
-  for (const one of ownGroups(mounts, own)) {
+  for (const one of ownGroups(read('mountinfo'), read('cgroup'))) {
+    const group = `${root}${one.group}`;
     try {
-      for (const path of [one.group, `${one.group}/cgroup.procs`]) accessSync(path, constants.W_OK);
-      return one;
+      for (const path of [group, `${group}/cgroup.procs`]) accessSync(path, constants.W_OK);
+      return {...one, group};
     } catch (error) {
       refusal ??= refusalOf(one.group, (error as NodeJS.ErrnoException).code);
     }

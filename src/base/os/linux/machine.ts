@@ -5,6 +5,7 @@ import {readFileSync, readlinkSync, writeFileSync} from 'node:fs';
 import {createServer} from 'node:net';
 import {err, messageOf, ok, type Result} from '../../common/result.ts';
 import type {Lock, Machine} from '../parts/machine.ts';
+import {rebootDenial} from './reboot-trial.ts';
 import {autoboot, openTimer} from './reset-timer.ts';
 import {readOr} from './file-text.ts';
 
@@ -17,7 +18,7 @@ const bootCapability = 22n;
 export const machine: Machine = {
   bootId,
   lock,
-  reset: {fault, byKernel, command: ['reboot', '-f', '-f'], openTimer},
+  reset: {fault, denial: rebootDenial, byKernel, command: ['reboot', '-f', '-f'], openTimer},
   swapFree: () => swapFreeIn(readOr(() => readFileSync('/proc/meminfo', 'utf8'))),
   terminalName: () => readOr(() => readlinkSync('/proc/self/fd/0')).replace(/^\/dev\//, '') || null,
   shutdownLimits: [],

@@ -10,7 +10,8 @@ export type Tracking =
     };
 
 export interface OwnCgroups {
-  tracking(): Tracking;
+  /** With `pid`: as that process finds it, with a directory that leads through its mounts. */
+  tracking(pid?: number): Tracking;
   /** A text with the paths of its groups. Empty if they are unknown. */
   paths(): string;
   /** Names its process namespace. Empty if that is unknown. */

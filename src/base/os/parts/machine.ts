@@ -19,6 +19,8 @@ export interface Lock {
 export interface Reset {
   /** Why even root can not reset the machine, or null. */
   fault(): string | null;
+  /** Why the call of `byKernel` is denied all the same, or null. It resets nothing. */
+  denial?(): Promise<string | null>;
   /** Asks the kernel. Returns or rejects only if the machine still runs. */
   byKernel(): Promise<void>;
   /** Stops nothing and flushes nothing. */
