@@ -21,11 +21,11 @@ interface Package {
   readonly needs: readonly (readonly string[])[];
 }
 
-/** What the page installs on that machine. */
+/** What the page installs on that machine, also the names that only another release has. */
 export function packagesOf(blocks: readonly PageBlock[], machine: string): readonly string[] {
   return blocks
     .filter(({places}) => places.includes(machine) || places.includes('both'))
-    .flatMap(({text}) => [...text.matchAll(/^apt install (.+)$/gm)])
+    .flatMap(({text}) => [...text.matchAll(/(?:^|\|\| )apt install ([^|\n]*\w)/gm)])
     .flatMap(([, names]) => names!.split(' '));
 }
 
