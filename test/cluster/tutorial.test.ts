@@ -5,34 +5,11 @@
 
 import {cpSync} from 'node:fs';
 import {describe, expect} from 'vitest';
-import {blocksOf, page} from '../docs/pages.ts';
 import {clusterTest} from './harness/cluster-test.ts';
 import type {Cluster} from './harness/cluster.ts';
 import {diskPath, projectRoot, type ClusterNode} from './harness/node.ts';
-import {waitFor} from './harness/wait-for.ts';
 import {joinNodes} from './kit/dialogue.ts';
-import {Terminal} from './kit/terminal.ts';
-
-const blocks = blocksOf(page('docs/install.md').text);
-/** The lease of the default profile is long, and the machine may be slow. */
-const takeoverMs = 150_000;
-
-function block(words: string): string {
-  const found = blocks.find((text) => text.includes(words));
-  if (found === undefined) throw new Error(`expected a block with "${words}" in the tutorial`);
-  return found;
-}
-
-/** The command of a block, typed at a terminal, and the answers that stand below it. */
-async function play(node: ClusterNode, words: string): Promise<Terminal> {
-  const [line = '', ...dialogue] = block(words).trimEnd().split('\n');
-  const terminal = await Terminal.type(node, line.replace(/^\$ /, ''));
-  for (const one of dialogue) {
-    const [, question = '', answer = ''] = /^(.*?\]:) ?(.*)$/.exec(one) ?? [];
-    await terminal.answers(question, answer);
-  }
-  return terminal;
-}
+import {block, play, takeoverMs, untilAnswer, untilStatus} from './kit/tutorial.ts';
 
 /** What the tutorial expects of a machine: the shared disk, the names of all nodes, and nginx. */
 async function prepare(node: ClusterNode, {nodes}: Cluster): Promise<void> {
@@ -47,12 +24,6 @@ touch /var/www/html/index.html`;
   cpSync('/etc/nginx', node.path('/etc/nginx'), {recursive: true, verbatimSymlinks: true});
 }
 
-function untilAnswer(client: ClusterNode, name: string, deadlineMs?: number): Promise<boolean> {
-  const ask = ['sh', '-c', `${block('curl http').trim()} --max-time 1`];
-  const look = async (): Promise<boolean> => (await client.exec(ask)).stdout === `${name}\n`;
-  return waitFor(`the web server of ${name} answers`, look, deadlineMs);
-}
-
 /** Types a block of "Remove". In place of apt: the package's own check, and the daemon's end. */
 async function remove(node: ClusterNode, words: string): Promise<void> {
   const source = `. ${projectRoot}/conf/packages/upgrade.sh; program=${projectRoot}`;
@@ -63,19 +34,6 @@ async function remove(node: ClusterNode, words: string): Promise<void> {
   expect(await obstacles()).toBe('');
   await node.must(['ha', 'daemon', 'stop', '--yes'], {deadlineMs: 60_000});
   expect(node.pidsOf('nginx')).toEqual([]);
-}
-
-async function status(node: ClusterNode): Promise<string> {
-  return (await node.exec(['ha', 'status'])).stdout;
-}
-
-function untilStatus(node: ClusterNode, pattern: RegExp, deadlineMs?: number): Promise<boolean> {
-  const look = async (): Promise<boolean> => {
-    const text = await status(node);
-    if (!pattern.test(text)) throw new Error(text);
-    return true;
-  };
-  return waitFor(`${node.name} shows ${String(pattern)}`, look, deadlineMs);
 }
 
 async function story(cluster: Cluster): Promise<void> {

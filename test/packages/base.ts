@@ -1,4 +1,4 @@
-/** A fresh Debian with systemd, made by debootstrap and kept between runs. */
+/** A fresh Debian with systemd, made by mmdebstrap and kept between runs. */
 
 import {execFile} from 'node:child_process';
 import {createHash} from 'node:crypto';
@@ -8,38 +8,44 @@ import {join} from 'node:path';
 import {promisify} from 'node:util';
 
 const folder = '/var/cache/understudy-tests';
-const release = 'bookworm';
-/** Beside the smallest system: what the machines and the commands of the manual need. */
-const packages = [
-  'systemd',
-  'systemd-sysv',
-  'dbus',
-  'udev',
-  'iproute2',
-  'openssh-client',
-  'openssh-server',
-  'man-db',
-  'needrestart',
-  'rpm',
-  'python3-apt',
-];
 const makeMs = 30 * 60_000;
+const booting = ['systemd', 'systemd-sysv', 'dbus', 'udev', 'iproute2'];
 
-export async function debianBase(): Promise<string> {
-  const mark = createHash('sha256')
-    .update([release, ...packages].join(' '))
-    .digest('hex');
-  const base = join(folder, `debian-${mark.slice(0, 12)}`);
+/** Debian 12, with what the machines and the commands of the manual need. */
+export function debianBase(): Promise<string> {
+  const more = ['openssh-client', 'openssh-server', 'man-db', 'needrestart', 'rpm', 'python3-apt'];
+  return made('bookworm', [`--include=${[...booting, ...more].join(',')}`]);
+}
+
+/**
+ * Debian 13. `installs` are lines of sh with `apt install`. Their packages are downloaded and not
+ * installed, so that the same lines work on a machine without a network.
+ */
+export function debian13Base(installs: readonly string[]): Promise<string> {
+  const download = 'apt-get --yes --download-only --install-recommends';
+  const apt = `apt() { APT_CONFIG=$MMDEBSTRAP_APT_CONFIG ${download} "$@"; }`;
+  return made('trixie', [
+    `--include=${booting.join(',')}`,
+    '--aptopt=APT::Get::Assume-Yes "true"',
+    '--dpkgopt=force-unsafe-io',
+    '--skip=cleanup/apt',
+    `--customize-hook=${['set -e', apt, ...installs].join('\n')}`,
+  ]);
+}
+
+async function made(release: string, options: readonly string[]): Promise<string> {
+  const mark = createHash('sha256').update(options.join(' ')).digest('hex');
+  const base = join(folder, `${release}-${mark.slice(0, 12)}`);
   if (existsSync(base)) return base;
   await mkdir(folder, {recursive: true});
   // Those of older lists, and one that was interrupted.
-  for (const name of (await readdir(folder)).filter((one) => one.startsWith('debian-'))) {
+  for (const name of (await readdir(folder)).filter((one) => one.startsWith(`${release}-`))) {
     await rm(join(folder, name), {recursive: true, force: true});
   }
   const making = `${base}.tmp`;
-  const words = ['--variant=minbase', `--include=${packages.join(',')}`, release, making];
+  const words = ['--variant=minbase', '--format=directory', ...options, release, making];
   // What it mounts there must end with it, also if it is killed.
-  const argv = ['--mount', '--propagation', 'private', 'debootstrap', ...words];
+  const argv = ['--mount', '--propagation', 'private', 'mmdebstrap', ...words];
   await promisify(execFile)('unshare', argv, {timeout: makeMs, maxBuffer: 1 << 26});
   await rename(making, base);
   return base;

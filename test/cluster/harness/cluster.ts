@@ -7,6 +7,7 @@ import {must} from './command.ts';
 import {createDisk, type DiskKind, type SharedDisk} from './disk.ts';
 import {Network} from './network.ts';
 import type {NodeCgroups} from './node-cgroups.ts';
+import type {NodeSystem} from './node-system.ts';
 import {ClusterNode, diskPath} from './node.ts';
 import {makePowerSwitch} from './power-switch.ts';
 import {claimRun} from './run-names.ts';
@@ -28,6 +29,8 @@ export interface ClusterOptions {
   readonly cgroups?: NodeCgroups;
   /** Each state directory is a small file system of its own, so that it can be full. */
   readonly smallState?: boolean;
+  /** What each node boots. Without it a node has the programs of the host, and no systemd. */
+  readonly system?: NodeSystem;
 }
 
 const smallMount = ['mount', '-t', 'tmpfs', '-o', 'size=4m,mode=700', 'small'];
@@ -107,6 +110,7 @@ export async function startCluster({
   bmcs: wantsBmcs = false,
   cgroups = 'v2',
   smallState = false,
+  system,
 }: ClusterOptions = {}): Promise<Cluster> {
   const run = claimRun();
   const witness = await startStallWitness(run);
@@ -126,6 +130,7 @@ export async function startCluster({
         directory: join(directory, name),
         links: network.links,
         cgroups,
+        system,
         disk: disk === null ? null : {device: disk.deviceOf(name), path},
         setCarrier: (on) => (on ? network.plugIn(name) : network.cut(name)),
       });

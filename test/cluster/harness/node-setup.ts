@@ -5,6 +5,7 @@
  */
 
 import {cgroupMounts, type NodeCgroups} from './node-cgroups.ts';
+import {bootLines, type NodeSystem} from './node-system.ts';
 
 export interface NodeFiles {
   readonly cgroups: NodeCgroups;
@@ -15,6 +16,7 @@ export interface NodeFiles {
   readonly keep: readonly string[];
   /** Loop device of the shared disk and where the node sees it, or null. */
   readonly disk: {readonly device: string; readonly path: string} | null;
+  readonly system?: NodeSystem | undefined;
 }
 
 /** Parts of the host's /etc that programs need to start. */
@@ -30,10 +32,12 @@ const etcParts = [
   'services',
 ];
 
+const idle = ['echo up', 'exec tini -- sleep infinity'];
+
 const quote = (text: string): string => `'${text.replaceAll("'", String.raw`'\''`)}'`;
 
 /** Lines for `sh`; the last one replaces the shell by the node's process 1. */
-export function setupScript({name, directory, keep, disk, cgroups}: NodeFiles): string {
+export function setupScript({name, directory, keep, disk, cgroups, system}: NodeFiles): string {
   const covered = keep.filter((path) => path.startsWith('/tmp/'));
   return [
     'set -e',
@@ -59,8 +63,7 @@ export function setupScript({name, directory, keep, disk, cgroups}: NodeFiles): 
     'mount -t tmpfs -o mode=755 none /var/lib',
     'mkdir /var/lib/ha',
     `mount --bind ${quote(`${directory}/state`)} /var/lib/ha`,
-    'echo up',
-    'exec tini -- sleep infinity',
+    ...(system === undefined ? idle : bootLines(system, name, directory)),
   ].join('\n');
 }
 

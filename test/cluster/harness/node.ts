@@ -15,12 +15,15 @@ import {freezer, type Freezer} from './freezer.ts';
 import {configureStation} from './network.ts';
 import {removeGroupsBelow, unifiedProcs, type NodeCgroups} from './node-cgroups.ts';
 import {setupScript} from './node-setup.ts';
+import {initScope, type NodeSystem} from './node-system.ts';
 import {waitFor} from './wait-for.ts';
 
 export const projectRoot = resolve(dirname(fileURLToPath(import.meta.url)), '../../..');
 
 /** Where each node sees the shared disk unless a test wants another name. Below /dev. */
 export const diskPath = '/dev/mapper/shared';
+
+const bootMs = 180_000;
 
 const lateness = join(projectRoot, 'test/cluster/harness/late.mjs');
 
@@ -35,6 +38,7 @@ export interface NodeOptions {
   /** Default v2. */
   readonly cgroups?: NodeCgroups;
   readonly disk: {readonly device: string; readonly path: string} | null;
+  readonly system?: NodeSystem | undefined;
   /** Carrier on all its cables, which a machine without power does not give. */
   readonly setCarrier: (on: boolean) => Promise<void>;
 }
@@ -66,6 +70,8 @@ export class ClusterNode {
   readonly #doors = new Set<ChildProcess>();
   #keeper: ChildProcess | null = null;
   #pid = 0;
+  /** The process whose namespaces a program enters: that one, or the systemd of its own system. */
+  #init = 0;
   #started = 0;
 
   constructor(options: NodeOptions) {
@@ -101,7 +107,7 @@ export class ClusterNode {
 
   /** Where a file of the node is for who is outside, also one in its memory; while it is on. */
   path(inside: string): string {
-    return `/proc/${this.#pid}/root${inside}`;
+    return `/proc/${this.#init}/root${inside}`;
   }
 
   /** It lost its power by another hand than `powerOff`. */
@@ -127,13 +133,13 @@ export class ClusterNode {
 
   /** Boots: a new boot id, empty memory file systems, network up. Nothing of ours runs yet. */
   async powerOn(): Promise<void> {
-    const {name, namespace, directory, disk, number, links, cgroups = 'v2'} = this.#options;
+    const {name, namespace, directory, disk, number, links, cgroups = 'v2', system} = this.#options;
     for (const file of this.#procsFiles) removeGroupsBelow(dirname(file));
     writeFileSync(join(directory, 'boot_id'), `${randomUUID()}\n`);
     await this.#options.setCarrier(true);
     await configureStation(namespace, number, links);
     const keep = [projectRoot, dirname(dirname(process.execPath))];
-    const script = setupScript({name, directory, keep, disk, cgroups});
+    const script = setupScript({name, directory, keep, disk, cgroups, system});
     const unshare = '--mount --pid --uts --ipc --cgroup --fork --kill-child --mount-proc';
     const enter = `ip netns exec ${namespace} unshare ${unshare} --propagation private sh`;
     const into = `${this.#join()} && exec ${enter} -c "$1"`;
@@ -150,6 +156,20 @@ export class ClusterNode {
     await waitFor(`${name} is up`, () => this.#keeper === null || printed === 'up\n');
     if (printed !== 'up\n') throw new Error(`${name}: ${readFileSync(setupLog, 'utf8')}`);
     this.#pid = await waitFor(`process 1 of ${name}`, () => childOf(keeper.pid));
+    this.#init = this.#pid;
+    if (system !== undefined) await this.#untilBooted();
+  }
+
+  async #untilBooted(): Promise<void> {
+    const look = async (): Promise<boolean> => {
+      this.#init = childOf(this.#pid) ?? this.#pid;
+      if (nameOf(this.#init) !== 'systemd') return false;
+      const {stdout} = await this.exec(['systemctl', 'is-system-running']);
+      return /^(?:running|degraded)$/m.test(stdout);
+    };
+    await waitFor(`${this.name} has booted`, look, bootMs).catch((error: Error) => {
+      throw new Error([error.message, ...this.logs().map(({text}) => text)].join('\n'));
+    });
   }
 
   /** Pulls the plug: everything inside ends at once, nothing is flushed or said. */
@@ -230,8 +250,11 @@ export class ClusterNode {
    */
   #enter(argv: readonly string[]): readonly string[] {
     if (this.#keeper === null) throw new Error(`${this.name} is off`);
-    const into = `${this.#join()} && exec nsenter --cgroup "$@"`;
-    const target = ['--target', String(this.#pid), '--mount', '--pid', '--uts', '--ipc', '--net'];
+    const {namespace, system} = this.#options;
+    const scope =
+      system && `echo $$ > ${dirname(unifiedProcs(namespace))}/${initScope}/cgroup.procs`;
+    const into = `${this.#join()} && ${scope ?? ':'} && exec nsenter --cgroup "$@"`;
+    const target = ['--target', String(this.#init), '--mount', '--pid', '--uts', '--ipc', '--net'];
     return ['sh', '-c', into, 'sh', ...target, '--', ...argv];
   }
 

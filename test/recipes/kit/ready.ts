@@ -5,8 +5,11 @@ import type {Machine} from './machine.ts';
 export const readyMs = 180_000;
 
 /** Waits until the service runs and can be taken over. Returns the active machine. */
-export function untilReady(machines: readonly Machine[], service: string): Promise<Machine> {
-  const look = (): Promise<Machine | undefined> => activeIfReady(machines, service);
+export function untilReady<One extends Pick<Machine, 'name' | 'node'>>(
+  machines: readonly One[],
+  service: string,
+): Promise<One> {
+  const look = (): Promise<One | undefined> => activeIfReady(machines, service);
   return waitFor(`${service} runs and can be taken over`, look, readyMs);
 }
 

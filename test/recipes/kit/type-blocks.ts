@@ -6,7 +6,7 @@ import type {PageBlock} from './blocks.ts';
 import type {Machine} from './machine.ts';
 
 export async function typeBlocks(
-  machines: readonly Machine[],
+  machines: readonly Pick<Machine, 'name' | 'node' | 'type'>[],
   blocks: readonly PageBlock[],
 ): Promise<void> {
   for (const {kind, places, text} of blocks) {

@@ -1,0 +1,41 @@
+/** docs/recipes/postgresql-replication.md on Debian 13, typed as printed, while a client writes. */
+
+import {expect} from 'vitest';
+import {recipeBlocks} from '../recipes/kit/blocks.ts';
+import {Client} from '../recipes/kit/client.ts';
+import {postgresqlTraffic} from '../recipes/kit/postgresql.ts';
+import {untilReady} from '../recipes/kit/ready.ts';
+import {typeBlocks} from '../recipes/kit/type-blocks.ts';
+import {debian13Test} from './debian13.ts';
+
+const section = (name: string) =>
+  recipeBlocks('postgresql-replication').filter((block) => block.section.startsWith(name));
+
+/** ipmitool first asks a controller for its ciphers, which the simulated one does not answer. */
+const chooseCipher = `dpkg-divert --no-rename --divert /usr/bin/ipmitool-itself /usr/bin/ipmitool
+printf '#!/bin/sh\\nexec ipmitool-itself -C 3 "$@"\\n' >/usr/bin/ipmitool
+chmod 755 /usr/bin/ipmitool`;
+
+debian13Test(
+  'the recipe leads to PostgreSQL 17 that loses no commit in a power cut',
+  {bmcs: true, disk: 'none'},
+  async (machines, cluster) => {
+    for (const machine of machines) await machine.type(chooseCipher);
+    await typeBlocks(machines, section('Set up'));
+    const first = await untilReady(machines, 'db');
+    const asked = `cd /; runuser -u postgres -- psql -XtAc 'show server_version'`;
+    expect(await first.type(asked)).toMatch(/^17\./);
+    const client = await Client.plug(cluster, postgresqlTraffic);
+    await client.start();
+    await client.served();
+    await typeBlocks(machines, section('Rehearse'));
+
+    const active = await untilReady(machines, 'db');
+    await client.served();
+    await active.node.powerOff();
+    await client.served();
+    await active.node.powerOn();
+    expect((await untilReady(machines, 'db')).name).not.toBe(active.name);
+    expect(await client.lost()).toEqual([]);
+  },
+);
