@@ -26,6 +26,8 @@ const events = {
   'go': proposal('propose'),
   'repair': proposal('repair'),
   'part': proposal('start.part'),
+  'suspend': {type: 'suspend', cause: why},
+  'resume': proposal('resume'),
   'stop': {type: 'stop', failed: false, cause: why},
   'die': {type: 'stop', failed: true, cause: why},
   'done': {type: 'plan.done', cause: why},
@@ -117,6 +119,7 @@ const ways: Readonly<Record<ServiceState, readonly Name[]>> = {
 /** Every arrow there is. What is absent is ignored, which the test checks as well. */
 const arrows: Readonly<Record<ServiceState, Partial<Record<Name, ServiceState>>>> = {
   UNKNOWN: {
+    'resume': 'STARTED',
     'up': 'STARTED',
     'down': 'STOPPED',
     'stop': 'STOPPING',
@@ -150,6 +153,7 @@ const arrows: Readonly<Record<ServiceState, Partial<Record<Name, ServiceState>>>
     'unknown': 'STOP_FAILED',
   },
   STARTED: {
+    'suspend': 'UNKNOWN',
     'stop': 'STOPPING',
     'die': 'STOPPING',
     'failed-clean': 'STOPPING',
@@ -194,6 +198,7 @@ const arrows: Readonly<Record<ServiceState, Partial<Record<Name, ServiceState>>>
     'declare-up': 'FROZEN_START',
   },
   FROZEN_START: {
+    'suspend': 'UNKNOWN',
     'down': 'FROZEN_STOP',
     'declare-down': 'FROZEN_STOP',
     'unfreeze-up': 'STARTED',
@@ -304,6 +309,10 @@ describe('the service machine', () => {
     expect(walk(['freeze', 'unfreeze-up', 'down']).state).toBe('STOPPED');
   });
 
+  it('a freeze outlives a suspension', () => {
+    expect(walk([...ways.FROZEN_START, 'suspend', 'resume']).state).toBe('FROZEN_START');
+  });
+
   it('a freeze on a failed stop is remembered until it is stopped', () => {
     expect(walk([...ways.STOP_FAILED, 'freeze', 'stop', 'done']).state).toBe('FROZEN_STOP');
   });
@@ -328,13 +337,15 @@ describe('the service machine', () => {
     'wanted',
     'probed',
     'fits',
+    'thingsFree',
     'peersOut',
+    'informed',
     'unrivalled',
     'awake',
     'copyWhole',
   ] as const;
   const ready = [...toStart, 'entitled', 'steady', 'undamped', 'first'] as const;
-  const ofPart = ['configured', 'alone', 'vouched', 'unshared', 'entitled'] as const;
+  const ofPart = ['configured', 'thingsFree', 'alone', 'vouched', 'unshared', 'entitled'] as const;
 
   it.each([
     [
