@@ -99,8 +99,7 @@ export const benchPackages = {
 
 /** For `npm run test:packages` beside the others. */
 export const packagePackages = {
-  'debootstrap': 'the system of the machines',
-  'mmdebstrap': 'the systems of other releases and processors',
+  'mmdebstrap': 'the systems of the machines',
   'lintian': 'checks the package for Debian',
   'rpm': 'rpmbuild, and rpm to install what it makes',
   'rpmlint': 'checks that package',

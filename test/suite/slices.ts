@@ -118,6 +118,7 @@ export const slices: readonly Slice[] = [
   ...byFiles('packages', {
     install: 'content install npm rpm',
     operations: 'ansible patch',
+    debian13: 'debian13',
   }),
   ...[
     ...byFiles('vm', {

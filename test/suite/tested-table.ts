@@ -25,6 +25,13 @@ const rows: readonly Row[] = [
     slices: /^vm\//,
   },
   {
+    platform: 'Debian 13',
+    tests:
+      'The package, the tutorial, PostgreSQL 17, the witness and a suspended unit, in containers ' +
+      'with systemd 257.',
+    slices: /^packages\/debian13$/,
+  },
+  {
     platform: 'RHEL, SUSE, Ubuntu',
     tests:
       'Never run there. The rpm was installed on Debian, without its dependencies and without ' +
