@@ -86,6 +86,9 @@ export const wanted = {
 /** For `npm run test:vm` beside the others. The kernel is fetched and unpacked, not installed. */
 export const machinePackages = {
   'qemu-system-x86': 'the virtual machines',
+  'qemu-system-arm': 'one with the processor ARM',
+  'mmdebstrap': 'the systems of those that do not use the files of the host',
+  'binutils-aarch64-linux-gnu': 'strip: the package for ARM as users get it',
   'cpio': 'packs their first file system',
   'open-iscsi': 'how they reach a disk of two nodes',
   'python3-rtslib-fb': 'what targetcli would save of the disks that the kernel serves',

@@ -56,10 +56,15 @@ export class Machine {
     const {name, folder, enter = [], devices = []} = options;
     const script = join(folder, `${name}.sh`);
     await writeFile(script, [...begin, ...options.script, ...end, ''].join('\n'));
+    return Machine.start(name, folder, [...enter, ...qemuWords(image, script), ...devices]);
+  }
+
+  /** `words`: the command line of qemu, without its console and its monitor. */
+  static async start(name: string, folder: string, words: readonly string[]): Promise<Machine> {
     const monitor = join(folder, `${name}.qmp`);
-    const words = [...enter, ...qemuWords(image, {script, monitor}), ...devices];
     const [program = '', ...args] = words;
-    const machine = new Machine(name, spawn(program, args, {stdio: 'pipe'}));
+    const own = ['-serial', 'stdio', '-qmp', `unix:${monitor},server=on,wait=off`];
+    const machine = new Machine(name, spawn(program, [...args, ...own], {stdio: 'pipe'}));
     await machine.#listen(monitor);
     return machine;
   }
@@ -148,10 +153,7 @@ export class Machine {
   }
 }
 
-function qemuWords(
-  image: Image,
-  files: {readonly script: string; readonly monitor: string},
-): readonly string[] {
+function qemuWords(image: Image, script: string): readonly string[] {
   const share = (id: string, path: string, tag: string): readonly string[] => [
     '-fsdev',
     `local,id=${id},path=${path},security_model=none,readonly=on,multidevs=remap`,
@@ -163,17 +165,13 @@ function qemuWords(
   return [
     'qemu-system-x86_64',
     ...machine.split(' '),
-    '-serial',
-    'stdio',
-    '-qmp',
-    `unix:${files.monitor},server=on,wait=off`,
     '-kernel',
     image.kernel,
     '-initrd',
     image.memory,
     '-append',
     // Where the host is busy the kernel finds its timer too slow, and gives up.
-    `console=ttyS0 panic=-1 quiet no_timer_check understudy.script=${files.script}`,
+    `console=ttyS0 panic=-1 quiet no_timer_check understudy.script=${script}`,
     ...share('root', '/', 'root'),
     ...share('modules', image.modules, 'modules'),
   ];
