@@ -126,6 +126,8 @@ export const slices: readonly Slice[] = [
       disks: 'disks nfs reservation rsync-snap targets',
       drbd: 'drbd',
       openzfs: 'openzfs',
+      selinux: 'selinux',
+      arm: 'arm',
     }),
     {name: 'load', steps: ['test:load 18']},
     {name: 'bench/address', steps: ['bench keepalived clients']},

@@ -37,7 +37,18 @@ const rows: readonly Row[] = [
       'Never run there. The rpm was installed on Debian, without its dependencies and without ' +
       'starting the daemon.',
   },
-  {platform: 'Linux on ARM', tests: 'The package is built and inspected, but was never run.'},
+  {
+    platform: 'SELinux',
+    tests:
+      "The package under Debian's policy, enforcing, in a virtual machine. Red Hat's policy was " +
+      'tried by hand, up to the start of the daemon.',
+    slices: /^vm\/selinux$/,
+  },
+  {
+    platform: 'Linux on ARM',
+    tests: 'The package in an emulated machine, through a failover.',
+    slices: /^vm\/arm$/,
+  },
   {
     platform: 'FreeBSD, illumos',
     tests: 'Never on a real kernel. Parts run against emulators on Linux.',
