@@ -377,6 +377,11 @@ function published(options: readonly string[]): readonly string[] {
   );
 }
 
+/** A port does not say what listens on it: two resources that claim it need not be the same. */
+export function isPort({id}: Thing): boolean {
+  return id.startsWith('port ');
+}
+
 /** Each has the form `[ADDRESS:]HOST_PORT:PORT[/PROTOCOL]`. Others name no port of the host. */
 function ports(mappings: readonly string[]): readonly Thing[] {
   return mappings.flatMap((text) => {

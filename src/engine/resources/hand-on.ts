@@ -4,6 +4,7 @@
  */
 
 import {isRetired, meet, stopsAlone} from '../../config/service/as-started.ts';
+import {isPort} from '../../drivers/things.ts';
 import {cause, notice, persistChanged} from '../../state/emit.ts';
 import type {Hold} from '../../state/inventory.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -39,7 +40,7 @@ function adopt(
   {holder, heir}: {readonly holder: ServiceRuntime; readonly heir: ServiceRuntime},
 ): boolean {
   const own = heir.inventory.items.find(({things}) => things.some((one) => meet(one, thing)));
-  if (own === undefined || !isUpState(heir.state)) return false;
+  if (own === undefined || isPort(thing) || !isUpState(heir.state)) return false;
   const to = {service: heir.config.name, rid: own.resource.rid};
   engine.out.push({type: 'adopt', from: {service: holder.config.name, rid}, to});
   release(engine, holder, ({resource}) => resource.rid === rid);
