@@ -120,18 +120,19 @@ export const safetyCodes = {
   ),
   HA_CONF_GUARD_NO_RESET: warning(
     'The guard can not reset a node, so a process that survives SIGKILL outlives its lease.',
-    'Run the daemon as root, let its unit and security policy allow reboot(2), and remove ' +
-      'guard_reset = no and self_fence = exit.',
+    'The daemon needs root, CAP_SYS_BOOT and the call reboot(2): see CapabilityBoundingSet= and ' +
+      'SystemCallFilter= of its unit. If cluster.conf has guard_reset = no or self_fence = exit, ' +
+      'remove that.',
   ),
   HA_CONF_GUARD_NO_CGROUPS: warning(
     'Services get no cgroups on this host, so the guard may miss some of their processes.',
-    'On Linux, run the daemon as root with a cgroup file system that its unit and security ' +
-      'policy let it write to.',
+    'On Linux, run the daemon as root, with /sys/fs/cgroup mounted for writing. Its unit needs ' +
+      'ProtectControlGroups=no.',
   ),
   HA_CONF_GUARD_NO_FREEZER: warning(
     'A trial could not freeze and kill a cgroup on this host, so services may not be suspended.',
-    'Use Linux 5.2 or newer with cgroup v2, and let the security policy allow writes to ' +
-      'cgroup.freeze and cgroup.kill. Or write suspend_timeout = 0.',
+    'Use Linux 5.2 or newer, with cgroup v2 mounted for writing. A security policy must allow ' +
+      'writes to cgroup.freeze and cgroup.kill. Or write suspend_timeout = 0.',
   ),
   HA_CONF_GUARD_ONE_MACHINE: warning(
     'The nodes share one machine, so the guard resets none of them, and a service may run twice.',

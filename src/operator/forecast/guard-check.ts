@@ -158,8 +158,9 @@ function checkCgroups(
   const {noCgroups, noFreezer = null} = machine;
   const names = leased.filter(({one}) => one.suspends).map(({service}) => service.name);
   if (noCgroups !== null) {
+    const ended = names.length > 0 ? `ends ${names.join(', ')} instead of suspending, and ` : '';
     const message =
-      `the services of ${node} get no cgroups, because ${noCgroups}: the guard misses a ` +
+      `the services of ${node} get no cgroups, because ${noCgroups}: the guard ${ended}misses a ` +
       'process that has left its session and cleared its environment';
     report('HA_CONF_GUARD_NO_CGROUPS', clusterFile, message);
   } else if (noFreezer !== null && names.length > 0) {
