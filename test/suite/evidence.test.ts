@@ -40,6 +40,12 @@ test('a run replaces the last one of its slice, and the table of the README', ()
   expect(readFileSync(join(root, 'README.md'), 'utf8')).toBe(`Before.\n\n${table}\nAfter.\n`);
 });
 
+test.each(['', '[]', '{"load": {}}', '{\n<<<<<<< HEAD\n}'])('the file %j is refused', (text) => {
+  const {root, write} = repository();
+  write('docs/evidence.json', text);
+  expect(() => readEvidence(root)).toThrow(/^docs\/evidence\.json: .*npm run docs$/);
+});
+
 test.each([
   ['src/a.ts', false],
   ['test/new.test.ts', false],

@@ -4,18 +4,20 @@ import {spawnSync} from 'node:child_process';
 import {existsSync, readFileSync, renameSync, writeFileSync} from 'node:fs';
 import {availableParallelism, machine, release} from 'node:os';
 import {join} from 'node:path';
+import {z} from 'zod';
 import {projectRoot} from '../tidy/files.ts';
 
-export interface Run {
-  readonly outcome: 'passed' | 'failed' | 'timed out';
-  readonly commit: string;
+const runShape = z.object({
+  outcome: z.enum(['passed', 'failed', 'timed out']),
+  commit: z.string(),
   /** Of its end, as `2026-12-30T14:05Z`. */
-  readonly date: string;
-  readonly minutes: number;
+  date: z.string(),
+  minutes: z.number().positive(),
   /** The first and the last, if the slice plays new ones each time. */
-  readonly seeds?: readonly [number, number];
-  readonly system: string;
-}
+  seeds: z.tuple([z.int(), z.int()]).readonly().optional(),
+  system: z.string(),
+});
+export type Run = Readonly<z.infer<typeof runShape>>;
 
 /** By the name of the slice. */
 export type Evidence = Readonly<Record<string, Run>>;
@@ -23,7 +25,14 @@ export type Evidence = Readonly<Record<string, Run>>;
 const evidenceFile = 'docs/evidence.json';
 
 export function readEvidence(root = projectRoot): Evidence {
-  return JSON.parse(readFileSync(join(root, evidenceFile), 'utf8')) as Evidence;
+  try {
+    const text = readFileSync(join(root, evidenceFile), 'utf8');
+    return z.record(z.string(), runShape).parse(JSON.parse(text));
+  } catch (cause) {
+    const why = cause instanceof z.ZodError ? z.prettifyError(cause) : (cause as Error).message;
+    const remedy = 'After a merge keep the later line of each slice, and type: npm run docs';
+    throw new Error(`${evidenceFile}: ${why.replaceAll(/\s+/g, ' ')}. ${remedy}`, {cause});
+  }
 }
 
 /** One line for each slice, so that git merges the runs of several machines. */

@@ -21,13 +21,14 @@ function slicesOf(command: string, names: readonly string[], evidence: Evidence)
   return command === 'release' ? all.filter(({name}) => !stillHolds(evidence[name])) : all;
 }
 
-function asked(evidence: Evidence): {readonly plan: readonly Planned[]; readonly lists: boolean} {
+function asked(): {readonly plan: readonly Planned[]; readonly lists: boolean} {
   try {
     const options = {list: {type: 'boolean'}, minutes: {type: 'string'}} as const;
     const {values, positionals} = parseArgs({options, allowPositionals: true});
     const [command = '', ...names] = positionals;
     const minutes = Number(values.minutes ?? Infinity);
     if (!(minutes > 0)) throw new Error(`expected --minutes above 0, found "${values.minutes}"`);
+    const evidence = readEvidence();
     const all = slicesOf(command, names, evidence).map((one) => planned(one, evidence[one.name]));
     return {plan: within(all, minutes), lists: values.list === true};
   } catch (error) {
@@ -84,8 +85,7 @@ async function runAll(plan: readonly Planned[]): Promise<number> {
   return results.every(({outcome}) => outcome === 'passed') ? 0 : 1;
 }
 
-const evidence = readEvidence();
-const {plan, lists} = asked(evidence);
+const {plan, lists} = asked();
 if (plan.length === 0) say('each of these slices has passed since the product last changed');
-if (lists) list(plan, evidence);
+if (lists) list(plan, readEvidence());
 else process.exitCode = await runAll(plan);

@@ -145,8 +145,9 @@ export function named(names: readonly string[]): readonly Slice[] {
     [slice.name, suiteOf(slice)].includes(name);
   const unknown = names.find((name) => !slices.some((slice) => isCalled(slice, name)));
   if (unknown !== undefined) {
-    const expected = [...new Set(slices.map(suiteOf))].join(', ');
-    throw new Error(`expected a slice, or one of ${expected}, found "${unknown}"`);
+    const parts = slices.filter((slice) => unknown.startsWith(`${suiteOf(slice)}/`));
+    const known = parts.length > 0 ? parts.map(({name}) => name) : slices.map(suiteOf);
+    throw new Error(`expected one of ${[...new Set(known)].join(', ')}, found "${unknown}"`);
   }
   return slices.filter((slice) => names.some((name) => isCalled(slice, name)));
 }
