@@ -1,10 +1,10 @@
-/** The seeds after those of the gate. */
+/** The seeds that have once broken a rule. The slices of the suite `seeds` play new ones. */
 
 import {seedsTest} from '../sim/seeds-test.ts';
 
-seedsTest(61, 200);
-seedsTest(1, 20, '--dense');
-// Clones, roles and parents.
-seedsTest(2_000_000, 2_000_039);
-// Hiccups.
-seedsTest(3_000_040, 3_000_299);
+const failedOnce = [
+  107, 130, 5_614, 5_620, 7_807, 71_074, 132_015, 2_000_071, 2_071_088, 2_130_006, 2_131_017,
+  3_071_083, 4_133_012,
+];
+
+for (const seed of failedOnce) seedsTest(seed, seed);
