@@ -146,15 +146,18 @@ async function startUnits(folder: string, restartsPort: boolean): Promise<string
   return null;
 }
 
-/** systemd calls a unit started before its program listens. */
+/**
+ * systemd calls a unit started before its program listens. The pauses grow, because on a small
+ * machine each question takes the processor from that program.
+ */
 async function untilPortAnswers(record: WitnessRecord): Promise<string | null> {
   const endMs = performance.now() + portStartMs;
-  for (;;) {
+  for (let pauseMs = 200; ; pauseMs = Math.min(2 * pauseMs, 3_000)) {
     const {fault} = await askPort(record);
     if (fault === null) return null;
     if (performance.now() > endMs) {
       return `the port can not be used (${fault}): look at "journalctl -u ha-witness"`;
     }
-    await delay(200);
+    await delay(pauseMs);
   }
 }
