@@ -40,7 +40,8 @@ test('a node with ARM takes a service over when the lease of a dead node has exp
   expect(await pair.serviceOnNode2()).toEqual({hasAddress: true, program: 'running'});
 });
 
-test('its guard suspends the service when its own lease ends', async () => {
+test('its guard can freeze, and takes the service out when its own lease ends', async () => {
+  expect(await pair.guardWarningsOnNode2()).toEqual(['HA_CONF_GUARD_NO_RESET']);
   await pair.cutOffNode2();
-  await pair.untilSuspendedOnNode2();
+  await pair.untilGuardHasActedOnNode2();
 });

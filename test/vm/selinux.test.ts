@@ -102,6 +102,7 @@ test('the daemon runs a service, with its guard', async () => {
   expect(await pair.serviceOnNode2()).toEqual({hasAddress: true, program: 'running'});
   expect(await domainOf(mainOf('ha'))).toBe(domain);
   expect(await domainOf('$(pgrep -x ha-guard)')).toBe(domain);
+  expect(await pair.guardWarningsOnNode2()).toEqual(['HA_CONF_GUARD_NO_RESET']);
   expect(await denials()).toEqual([]);
 });
 
@@ -116,10 +117,10 @@ test('after an upgrade whose daemon does not start, the old one runs again', asy
   expect(await denials()).toEqual([]);
 });
 
-test('the guard suspends the service when the lease ends, and node1 takes over', async () => {
+test('the guard takes the service out when the lease ends, and node1 takes over', async () => {
   await pair.cutOffNode2();
   await pair.untilState('node1', 'STARTED');
-  expect(await pair.serviceOnNode2()).toEqual({hasAddress: false, program: 'frozen'});
+  await pair.untilGuardHasActedOnNode2();
   expect(await denials()).toEqual([]);
 });
 

@@ -17,12 +17,16 @@ const patienceMs = 600_000;
 const address = '10.50.0.100';
 const program = 'sleep 99999';
 
-/** Long times: an emulated machine is slow, and its host may be busy. */
+/**
+ * An emulated machine is slow, and its host may be busy. So the times are long, and a guard that
+ * misses its 400 ms may not reset the node.
+ */
 const clusterConf = `[cluster]
 name = test
 nodes = node1 node2
 beat = 3s
 dead = 30s
+guard_reset = no
 [hb#1]
 type = multicast
 iface = eth0
@@ -142,13 +146,21 @@ grep -qx 'frozen 1' "$group/cgroup.events" && echo frozen || echo running`);
     await this.node2.sh('echo 1 >"$(readlink -f /sys/block/vdc/device/..)/remove"');
   }
 
-  async untilSuspendedOnNode2(): Promise<void> {
+  /** The guard kills what has not frozen within 300 ms. That is up to the speed of the host. */
+  async untilGuardHasActedOnNode2(): Promise<void> {
     const look = async (): Promise<boolean> => {
       const seen = await this.serviceOnNode2();
-      if (seen.program === 'frozen' && !seen.hasAddress) return true;
-      throw new Error(JSON.stringify(seen));
+      if (seen.program === 'running' || seen.hasAddress) throw new Error(JSON.stringify(seen));
+      await this.node2.sh('journalctl -u ha | grep -q guard-suspended');
+      return true;
     };
-    await waitFor('the service is suspended on node2', look, patienceMs);
+    await waitFor('the guard has suspended or ended the service on node2', look, patienceMs);
+  }
+
+  /** The codes of what `ha check` finds wrong with the guard of node2, after its trial. */
+  async guardWarningsOnNode2(): Promise<readonly string[]> {
+    const {stdout, stderr} = await this.node2.exec(['ha check --json']);
+    return [...new Set(`${stdout}${stderr}`.match(/HA_CONF_GUARD_\w+/g))];
   }
 
   /** The end of the journal of node2, for a test that has failed. */
