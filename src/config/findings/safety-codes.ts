@@ -126,8 +126,8 @@ export const safetyCodes = {
   ),
   HA_CONF_GUARD_NO_CGROUPS: warning(
     'Services get no cgroups on this host, so the guard may miss some of their processes.',
-    'On Linux, run the daemon as root, with /sys/fs/cgroup mounted for writing. Its unit needs ' +
-      'ProtectControlGroups=no.',
+    'On Linux, run the daemon as root, with the cgroup file system mounted for writing. Its unit ' +
+      'needs ProtectControlGroups=no.',
   ),
   HA_CONF_GUARD_NO_FREEZER: warning(
     'A trial could not freeze and kill a cgroup on this host, so services may not be suspended.',
