@@ -20,6 +20,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/time.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -188,6 +189,9 @@ static void serve_one(int client)
 {
   char line[LINE] = {0};
   size_t used = 0;
+  /* A client whose node was paused before it had asked must not block the session. */
+  struct timeval patience = {.tv_sec = 5};
+  setsockopt(client, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
   while (used < sizeof line - 1 && strchr(line, '\n') == NULL) {
     ssize_t got = read(client, line + used, sizeof line - 1 - used);
     if (got <= 0) return;
