@@ -94,7 +94,7 @@ bit twoOwners, staleResumed, epochSinks, epochNotHigher;
 #define step(condition, action) :: atomic { condition -> d_step { action } }
 #define asOther(action) n = 1 - n; action; n = 1 - n
 
-/* ---- The right to run it: src/ownership/rights.ts ---- */
+/* ---- The right to run it: src/ownership/node-lease.ts ---- */
 
 #define inForce(x) (x.conf == NEW -> NEW : OLD)
 #define diskOf(c) (change == MEDIA -> c : OLD)

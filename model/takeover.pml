@@ -199,7 +199,7 @@ inline useDisk(n, other) {
 #endif
 }
 
-/* src/ownership/rights.ts: by the disk, or by the promise of who hears us. */
+/* src/ownership/node-lease.ts: by the disk, or by the promise of who hears us. */
 #define leaseHolds(n) (written[n] < LEASE - STOP)
 #ifdef NEVER_STOPS    /* planted: a right that ran out is kept */
 #define rightHolds(n) true

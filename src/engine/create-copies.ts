@@ -10,7 +10,7 @@ import {Replica} from '../state/replica.ts';
 import type {ServiceFacts} from '../state/saved-state.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
-import {eachAlone} from './proof/copy-words.ts';
+import {eachAlone} from './proof/copy-reports.ts';
 
 const strictestFirst = ['awaited', 'mirror', 'agent', 'scheduled'] as const;
 const known = new WeakMap<ServiceConfig, Copying | null>();
@@ -67,7 +67,7 @@ export function savedCopies(
     replica: new Replica(node, copyingOf, {record, isUnsure: saved?.unsure === true}, unheard),
     copies: {
       heard: new Map(),
-      told: null,
+      sent: null,
       isAhead: false,
       follows: false,
       reports: new Map(),

@@ -40,7 +40,7 @@ import {createStanding} from '../state/standing.ts';
 import {createFailback} from '../state/failback.ts';
 import {createReady} from '../state/readiness.ts';
 import {savedCopies} from './create-copies.ts';
-import {tellCopies} from './proof/copy-words.ts';
+import {tellCopies} from './proof/copy-reports.ts';
 import {LeaseHold} from '../state/lease-hold.ts';
 import {Announcement} from '../state/announcement.ts';
 import {Holders} from '../state/holders.ts';
@@ -78,7 +78,7 @@ function emptyEngine(options: EngineOptions): Engine {
     dueMs: nowMs,
     peerView: createPeerView({...options, known: knownLives(options.facts.node)}),
     viewSinceMs: nowMs,
-    rightsLeft: null,
+    leasesLeft: null,
     longLease: null,
     load: options.load ?? null,
     peers: new Map(),
@@ -280,7 +280,7 @@ export function addPeer(engine: Engine, name: NodeName): void {
     leaving: false,
     decisionAgeMs: 0,
     configDigest: '',
-    configWord: null,
+    configReport: null,
     greeting: null,
     isSkewed: engine.facts.skewed?.includes(name) ?? false,
     leaseMs: 0,
@@ -299,7 +299,7 @@ export function addPeer(engine: Engine, name: NodeName): void {
     claimsTotal: 0,
     claimsDigest: 0,
     witness: new Map(),
-    lifeSinceMs: engine.nowMs,
+    daemonSinceMs: engine.nowMs,
     isYoung: false,
     claims: new Map(),
     judged: new Map(),
@@ -392,7 +392,7 @@ export function addService(
     checks: new Map(),
     restarts: new Map(),
     fallback: null,
-    told: new Announcement(),
+    announcement: new Announcement(),
     ordered: new StartOrder(),
     freezeAfterStart: null,
     isOf03: facts.of03 === true,

@@ -115,8 +115,8 @@ export function runOf(engine: Engine, name: ServiceName): LastRun | null {
 
 /** True if this node tells the others that it could take the service over. */
 export function saysReady(engine: Engine, name: ServiceName): boolean {
-  const told = engine.byName.get(name)?.ready.told;
-  return told?.word === 'ready' && !told.isUnproved;
+  const sent = engine.byName.get(name)?.ready.sent;
+  return sent?.word === 'ready' && !sent.isUnproved;
 }
 
 /**
@@ -156,7 +156,7 @@ export function skewedPeers({config, change, peers}: Engine): readonly NodeName[
   const {digest} = change.proposal?.config ?? config;
   const skewed = [...peers.values()]
     .filter((peer) => !isTooOld(peer))
-    .filter(({configWord: word}) => word !== null && (word.proposal ?? word).digest !== digest);
+    .filter(({configReport: word}) => word !== null && (word.proposal ?? word).digest !== digest);
   return skewed.map(({name}) => name);
 }
 

@@ -13,7 +13,7 @@ import {copyEngine} from './copy-engine.ts';
 import {Reading} from '../ownership/evidence.ts';
 import {chooseTarget} from './service/hand-over.ts';
 import {servicesMax} from '../base/common/limits.ts';
-import {confirmLooks} from './service/probe-freshness.ts';
+import {confirmProbes} from './service/probe-freshness.ts';
 import {sendEvent} from './service/machine.ts';
 import {lookAt} from './turn/decide-service.ts';
 import {onPlanResult} from './turn/plan-results.ts';
@@ -204,9 +204,9 @@ function assumeHeard(copy: Engine): void {
     peer.lacksClaims = false;
   }
   for (const service of copy.services) {
-    if (service.reprobe.request.isOpen && !service.probing) confirmLooks(copy, service);
+    if (service.reprobe.request.isOpen && !service.probing) confirmProbes(copy, service);
     if (service.state !== 'START_READY') continue;
-    service.told.noteSent(1);
+    service.announcement.noteSent(1);
     markDirty(copy, service);
   }
 }

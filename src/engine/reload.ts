@@ -20,7 +20,7 @@ import {reconsider} from './service/failed-start.ts';
 import {asRemoved, mayStillRun, standsBy} from './service/removed.ts';
 import {avoidTakenName, renameService} from './service/renamed.ts';
 import {knownLives} from './turn/peer-memory.ts';
-import {rightsLeft} from '../ownership/rights.ts';
+import {leasesLeft} from '../ownership/node-lease.ts';
 import {markAllDirty, type Engine} from '../state/state.ts';
 import {isAlive} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
@@ -34,7 +34,7 @@ import {followFile, presumeHolds} from './inventory/new-files.ts';
 export function onReload(engine: Engine, config: ClusterConfig): void {
   const before = engine.config;
   if (config.digest !== before.digest) endLongLease(engine);
-  engine.rightsLeft = rightsLeft(engine);
+  engine.leasesLeft = leasesLeft(engine);
   engine.config = config;
   engine.contests = contestsIn(config);
   if (mediaKey(before) !== mediaKey(config)) {

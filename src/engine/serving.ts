@@ -5,8 +5,8 @@
 
 import type {ClusterConfig} from '../config/types.ts';
 import type {Serving} from '../base/common/serving.ts';
-import {deadlineOf, type BothRights} from '../ownership/deadline.ts';
-import {Rights} from '../ownership/rights.ts';
+import {deadlineOf, type BothLeases} from '../ownership/deadline.ts';
+import {NodeLease} from '../ownership/node-lease.ts';
 import {willSuspend} from './proof/guard.ts';
 import {runnerOf} from './service/orders.ts';
 import {ordersAbout} from '../state/order-record.ts';
@@ -46,7 +46,7 @@ export function servingNow(
   const open = before.filter(({untilMs}) => untilMs > nowMs);
   const words = new Map(open.map(({service, word}) => [service, word]));
   const isStalled = hasStalled(engine, nowMs);
-  const rights = {presumed: new Rights(engine), proven: new Rights(engine, 'proven')};
+  const nodeLease = {presumed: new NodeLease(engine), proven: new NodeLease(engine, 'proven')};
   const {config, nextBeatMs} = engine;
   const unheldMs = keepEndMs(engine) ?? nextBeatMs - config.timing.beatMs + shortestDeadMs(config);
   return engine.services.flatMap((service) => {
@@ -54,7 +54,7 @@ export function servingNow(
     const {name} = service.config;
     const word = isStalled || service.state === 'UNKNOWN' ? words.get(name) : service.state;
     if (word === undefined) return [];
-    return [{service: name, word, untilMs: guardActsMs(engine, service, rights) ?? unheldMs}];
+    return [{service: name, word, untilMs: guardActsMs(engine, service, nodeLease) ?? unheldMs}];
   });
 }
 
@@ -71,9 +71,13 @@ function seemsWell(engine: Engine, service: ServiceRuntime): boolean {
 }
 
 /** When the guard begins to stop the service, or removes its addresses. Null if it does neither. */
-function guardActsMs(engine: Engine, service: ServiceRuntime, rights: BothRights): number | null {
+function guardActsMs(
+  engine: Engine,
+  service: ServiceRuntime,
+  nodeLease: BothLeases,
+): number | null {
   const lastMs = engine.guard.deadlines.get(service.config.name);
   if (lastMs === undefined) return null;
-  if (!rights.presumed.bind(service) || willSuspend(engine, service)) return lastMs;
-  return Math.min(lastMs, deadlineOf(engine, service, {rights, lastMs}).stopMs);
+  if (!nodeLease.presumed.bind(service) || willSuspend(engine, service)) return lastMs;
+  return Math.min(lastMs, deadlineOf(engine, service, {nodeLease, lastMs}).stopMs);
 }

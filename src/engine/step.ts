@@ -43,7 +43,7 @@ import {expectDueMs, tendExpectation} from './readiness/expect.ts';
 import {tendProofs} from './readiness/proofs.ts';
 import {onTransfers} from './commands/prepare-move.ts';
 import {onPeerChecks, tendReadiness} from './readiness/tell.ts';
-import type {Rights} from '../ownership/rights.ts';
+import type {NodeLease} from '../ownership/node-lease.ts';
 import {lookAt, serviceDueMs} from './turn/decide-service.ts';
 import {detectStall, endGraceEarly, isReviewing, onDrained} from './turn/stall.ts';
 import {markAllDirty, markDirty, type Engine} from '../state/state.ts';
@@ -55,7 +55,7 @@ import {onChangeNews, tendChange} from './change/change.ts';
 import {beginFailbacks} from './commands/failback.ts';
 import {tendPlannedMoves} from './commands/planned-moves.ts';
 import {checkInvariants} from '../ownership/invariants.ts';
-import {lapseCopies, wakeCopies} from './proof/copy-words.ts';
+import {lapseCopies, wakeCopies} from './proof/copy-reports.ts';
 import {onCopied} from './service/copy-record.ts';
 
 export function takeStep(engine: Engine, input: Input, nowMs: number): readonly Effect[] {
@@ -197,9 +197,9 @@ function act(engine: Engine): readonly ServiceRuntime[] {
   noteTold(engine);
   tendLongLease(engine);
   const reading = new Reading(engine);
-  if (beat) lapseCopies(engine, reading.rights);
+  if (beat) lapseCopies(engine, reading.nodeLease);
   if (beat || nowMs >= engine.serviceDueMs) {
-    markDueServices(engine, reading.rights, {all: beat});
+    markDueServices(engine, reading.nodeLease, {all: beat});
   }
   dropEndedHolds(engine);
   if (!isReviewing(engine)) handOn(engine);
@@ -234,10 +234,15 @@ function act(engine: Engine): readonly ServiceRuntime[] {
  * recomputed before it counts. With `all`, which is set at each heartbeat, all timers are
  * recomputed.
  */
-function markDueServices(engine: Engine, rights: Rights, {all}: {readonly all: boolean}): void {
+function markDueServices(
+  engine: Engine,
+  nodeLease: NodeLease,
+  {all}: {readonly all: boolean},
+): void {
   let laterMs = Infinity;
   for (const service of engine.services) {
-    if (all || service.dueMs <= engine.nowMs) service.dueMs = serviceDueMs(engine, service, rights);
+    if (all || service.dueMs <= engine.nowMs)
+      service.dueMs = serviceDueMs(engine, service, nodeLease);
     if (service.dueMs <= engine.nowMs) markDirty(engine, service);
     else laterMs = Math.min(laterMs, service.dueMs);
   }
@@ -264,7 +269,7 @@ function lookAtDirty(engine: Engine, reading: Reading): readonly ServiceRuntime[
   // is never moved later here, so the engine can wake when no service is due. That is harmless:
   // `markDueServices` then recomputes the time.
   for (const service of looked) {
-    service.dueMs = serviceDueMs(engine, service, reading.rights);
+    service.dueMs = serviceDueMs(engine, service, reading.nodeLease);
     engine.serviceDueMs = Math.min(engine.serviceDueMs, service.dueMs);
   }
   return looked;

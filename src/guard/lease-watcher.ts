@@ -4,7 +4,8 @@
  * A takeover needs the disks and etcd if there are both, so either is enough here.
  */
 
-import type {ArbiterAnswer, ArbiterQuestion, NodeEntry} from '../arbitration/arbiter.ts';
+import type {ArbiterAnswer, ArbiterQuestion, ArbiterRow} from '../arbitration/arbiter.ts';
+import type {MemberEntry, NodeEntry} from '../arbitration/arbiter.ts';
 import {lastStepsMs} from '../base/common/ending.ts';
 import type {DiskId, NodeName} from '../base/common/ids.ts';
 import {drive, sleep, type Timers, type Work} from '../base/common/work.ts';
@@ -126,17 +127,26 @@ function* watchArbiter(
     const {outcome: read} = yield* ask({kind: 'read'});
     if (!read.ok || read.rows.some((row) => row.node !== node && row.present !== null)) continue;
     const own = read.rows.find((row) => row.node === node);
-    if (own?.present?.nonce === entry.nonce) leaseId = own.present.leaseId;
+    leaseId = leaseOf(own, entry.nonce) ?? leaseId;
     if (leaseId === null) continue;
-    // The lease has expired in a stall. If no claim was written, nothing was taken over.
-    if (own?.present === null && own.mark === null && own.member !== null) {
-      const {revision: _, ...member} = own.member;
-      const absent = {nodeRevision: 0, markRevision: 0};
-      yield* ask({kind: 'acquire', leaseId, ttlMs, entry, member, ...absent});
-    }
+    const member = lapsedMember(own);
+    const absent = {nodeRevision: 0, markRevision: 0};
+    if (member !== null) yield* ask({kind: 'acquire', leaseId, ttlMs, entry, member, ...absent});
     const {issuedMs, outcome} = yield* ask({kind: 'renew', leaseId, member: null});
     if (!outcome.ok || !outcome.done) continue;
     const grantedMs = Math.min(ttlMs, outcome.grantedMs ?? ttlMs);
     keep(issuedMs + heldMs(grantedMs, config.timing.clockErrorRatio) - lastStepsMs);
   }
+}
+
+/** The lease that the daemon with this nonce holds. */
+function leaseOf(own: ArbiterRow | undefined, nonce: number): string | null {
+  return own?.present?.nonce === nonce ? own.present.leaseId : null;
+}
+
+/** Our entry, if the lease has expired in a stall. Without a claim, nothing was taken over. */
+function lapsedMember(own: ArbiterRow | undefined): MemberEntry | null {
+  if (own?.present !== null || own.mark !== null || own.member === null) return null;
+  const {revision: _, ...member} = own.member;
+  return member;
 }

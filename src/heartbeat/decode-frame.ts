@@ -18,14 +18,14 @@ import {
   type Frame,
   type FrameFlags,
   type Heard,
-  type LookNumber,
+  type ProbeNumber,
   type ServiceClaim,
 } from './types.ts';
-import {readOff} from './off-words.ts';
-import {readOrders} from './orders-word.ts';
+import {readOff} from './off-reports.ts';
+import {readOrders} from './orders-report.ts';
 import {readBids} from './bids.ts';
-import {readHeld} from './held-word.ts';
-import {readCopies} from './copy-words.ts';
+import {readHeld} from './held-report.ts';
+import {readCopies} from './copy-reports.ts';
 
 /**
  * The fields that can be read without a key. They can not be trusted until the signature was
@@ -226,7 +226,7 @@ interface Extensions {
 }
 
 const noRows: readonly number[] = [];
-const noLooks: readonly LookNumber[] = [];
+const noLooks: readonly ProbeNumber[] = [];
 
 function readClaims(
   view: DataView,
@@ -265,7 +265,7 @@ function readClaims(
  * belongs to one node and holds one number per service. The number 0 marks an empty entry, which is
  * skipped.
  */
-function readLooks(view: DataView, rows: readonly number[], index: number): readonly LookNumber[] {
+function readLooks(view: DataView, rows: readonly number[], index: number): readonly ProbeNumber[] {
   return rows.flatMap((rowAt) => {
     const number = view.getUint16(rowAt + layout.lookHeadBytes + index * layout.lookBytes);
     return number === 0 ? [] : [{node: view.getUint32(rowAt), number}];

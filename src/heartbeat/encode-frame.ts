@@ -12,13 +12,20 @@ import {readyBitsOf} from '../base/common/readiness.ts';
 import {serviceStates, type ServiceState} from '../base/common/words.ts';
 import {takePiece} from './arena.ts';
 import * as layout from './layout.ts';
-import type {Authenticator, Frame, FrameFlags, Heard, ServiceClaim, ProposalWord} from './types.ts';
+import type {
+  Authenticator,
+  Frame,
+  FrameFlags,
+  Heard,
+  ServiceClaim,
+  ProposalReport,
+} from './types.ts';
 import {proposalSteps} from './types.ts';
-import {bytesOfOff, writeOff} from './off-words.ts';
-import {bytesOfOrders, writeOrders} from './orders-word.ts';
+import {bytesOfOff, writeOff} from './off-reports.ts';
+import {bytesOfOrders, writeOrders} from './orders-report.ts';
 import {bytesOfBids, writeBids} from './bids.ts';
-import {bytesOfHeld, writeHeld} from './held-word.ts';
-import {bytesOfCopies, writeCopies} from './copy-words.ts';
+import {bytesOfHeld, writeHeld} from './held-report.ts';
+import {bytesOfCopies, writeCopies} from './copy-reports.ts';
 
 export interface EncodeOptions {
   /**
@@ -308,7 +315,7 @@ function writeLoad(start: number, {steps, score}: NodeLoad): number {
 }
 
 /** Writes the extension `proposal` and returns the position after it. */
-function writeProposal(start: number, {digest, step}: ProposalWord): number {
+function writeProposal(start: number, {digest, step}: ProposalReport): number {
   view.setUint16(start, layout.extensionProposal);
   view.setUint16(start + 2, layout.proposalBytes);
   const valueAt = start + layout.extensionHeadBytes;

@@ -96,24 +96,26 @@ export const extensionBids = 0x800a;
 export const bidBytes = 10;
 export const bidBit = {barred: 1, final: 2, standby: 4} as const;
 
-/** Extension `off`: for each `OffWord` the node (4 bytes), its incarnation (6) and the age (4). */
+/**
+ * Extension `off`: for each `OffReport` the node (4 bytes), its incarnation (6) and the age (4).
+ */
 export const extensionOff = 0x800b;
-export const offWordBytes = 14;
-export const offWordsMax = 8;
+export const offReportBytes = 14;
+export const offReportsMax = 8;
 
 /** Extension `held`: flags (1 byte), a digest of claims (4), pairs of heir and holder (4 each). */
 export const extensionHeld = 0x800c;
 export const heldBit = {whole: 1, asks: 2} as const;
 export const heldHeadBytes = 5;
-export const heldWordBytes = 8;
-export const heldWordsMax = 12;
+export const heldReportBytes = 8;
+export const heldReportsMax = 12;
 
 /**
- * Extension `copies`: for each claim with a `CopyWord`, its place, flags, `acks` and the number of
- * copies (1 byte each), then epoch, version, writer and each copy (4 each).
+ * Extension `copies`: for each claim with a `CopyReport`, its place, flags, `acks` and the number
+ * of copies (1 byte each), then epoch, version, writer and each copy (4 each).
  */
 export const extensionCopies = 0x800d;
-export const copyWordBytes = 16;
+export const copyReportBytes = 16;
 export const copyBit = {record: 1, unsure: 2, follows: 4, blank: 8} as const;
 
 /** Extension `keeps`: one bit per service, as in `unable`. */

@@ -59,7 +59,7 @@ export class PeerTrack {
   incarnation = 0;
   nonce = 0;
   /** When the other daemon was first heard after its last start. */
-  lifeSinceMs = never;
+  daemonSinceMs = never;
   /**
    * After the peer's daemon has restarted, we do not acknowledge its heartbeats until this time,
    * because the previous daemon may still be running.
@@ -136,7 +136,7 @@ export class PeerTrack {
     this.#former = {incarnation: this.incarnation, sequence};
     this.incarnation = life.incarnation;
     this.nonce = life.nonce;
-    this.lifeSinceMs = nowMs;
+    this.daemonSinceMs = nowMs;
     this.lifeCount += 1;
     this.provenSequence = 0;
     for (const track of this.tracks) track.forgetLife(nowMs);
@@ -175,7 +175,10 @@ export class PeerTrack {
   noteEarlier({incarnation, sequence}: KnownLife, beatMs: number, nowMs: number): void {
     const isNew = incarnation === this.#former.incarnation && sequence > this.#former.sequence;
     if (!isNew || nowMs >= this.youngUntilMs) return;
-    this.youngUntilMs = Math.max(this.youngUntilMs, this.lifeSinceMs + beatsToFallSilent * beatMs);
+    this.youngUntilMs = Math.max(
+      this.youngUntilMs,
+      this.daemonSinceMs + beatsToFallSilent * beatMs,
+    );
   }
 
   /** Records that another machine, or an earlier daemon, uses the name of the node. */

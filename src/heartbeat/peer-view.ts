@@ -205,8 +205,8 @@ export class PeerView {
 
   /** True if a second machine has used the name `node` since its current daemon was first heard. */
   hadStranger(node: NodeName): boolean {
-    const {strangerMs, lifeSinceMs} = this.#peerOf(node);
-    return strangerMs !== never && strangerMs >= lifeSinceMs;
+    const {strangerMs, daemonSinceMs} = this.#peerOf(node);
+    return strangerMs !== never && strangerMs >= daemonSinceMs;
   }
 
   /** For how many more ms a second machine with the name `node` can not be ruled out. */

@@ -284,7 +284,7 @@ export class Receiver {
   #isStillRunning({peer, mediumIndex, nowMs}: Seat, frame: Frame): boolean {
     const echoedMs = this.#readEchoes(frame, null);
     return (
-      echoedMs > peer.lifeSinceMs && nowMs - echoedMs < peer.tracks[mediumIndex]!.medium.deadMs
+      echoedMs > peer.daemonSinceMs && nowMs - echoedMs < peer.tracks[mediumIndex]!.medium.deadMs
     );
   }
 

@@ -87,7 +87,7 @@ export interface ServiceClaim {
    * number. This list holds the number of the sender's own request, and the numbers of the other
    * nodes' requests that the sender has answered. Empty if the sender runs an older version.
    */
-  readonly looks: readonly LookNumber[];
+  readonly looks: readonly ProbeNumber[];
   /**
    * Whether clients can reach the service on the sending node. `unknown` if that node runs an older
    * version, which does not send this field.
@@ -102,11 +102,11 @@ export interface ServiceClaim {
   /** Only for a service with a promotable resource. */
   readonly bid?: Bid;
   /** Only for a service with copies. Release 0.3 sends none. */
-  readonly copy?: CopyWord;
+  readonly copy?: CopyReport;
 }
 
 /** What the sender knows about the copies of a service. */
-export interface CopyWord {
+export interface CopyReport {
   /** Its newest `CopyRecord`, with hashName of each node. */
   readonly record: {
     readonly epoch: number;
@@ -127,7 +127,7 @@ export interface CopyWord {
  * request, and `number` identifies the request. If `node` is the sender of the heartbeat, the entry
  * is a request. Otherwise it is the sender's response to `node`.
  */
-export interface LookNumber {
+export interface ProbeNumber {
   /** hashName of the node. */
   readonly node: number;
   /** From 1 to 65,535. */
@@ -141,12 +141,12 @@ export interface LookNumber {
 export const proposalSteps = ['loaded', 'proposed', 'decided', 'ready'] as const;
 
 /** A configuration that a node has loaded, but that is not in force there yet. */
-export interface ProposalWord {
+export interface ProposalReport {
   readonly digest: string;
   readonly step: (typeof proposalSteps)[number];
 }
 
-export interface OrdersWord {
+export interface OrdersReport {
   /** 0 for an empty record. */
   readonly digest: number;
   readonly piece?: OrdersPiece;
@@ -188,7 +188,7 @@ export interface Frame {
   readonly decisionAgeMs: number;
   /** A checksum of the configuration: 16 hexadecimal digits. */
   readonly configDigest: string;
-  readonly proposal?: ProposalWord;
+  readonly proposal?: ProposalReport;
   /**
    * A checksum of the states of all the sender's services. The receiver computes the same checksum
    * from the states that it has received, and so finds out whether any are missing or outdated.
@@ -209,11 +209,11 @@ export interface Frame {
    */
   readonly guard?: 'whole' | 'partial';
   /** The sender's record of orders. Absent if it keeps none, as release 0.2. */
-  readonly orders?: OrdersWord;
+  readonly orders?: OrdersReport;
   /** The nodes that a fence device has shown to the sender as off. Absent if there are none. */
-  readonly off?: readonly OffWord[];
+  readonly off?: readonly OffReport[];
   /** Absent if the sender holds no thing for the wrong service, and has no doubt. */
-  readonly held?: HeldWord;
+  readonly held?: HeldReport;
   /** The TCP port on which the sender accepts connections from its peers. 0 if it has none. */
   readonly peerPort: number;
   /** The load of the sender. Null if no service needs it. */
@@ -222,7 +222,7 @@ export interface Frame {
   readonly claims: readonly ServiceClaim[];
 }
 
-export interface HeldWord {
+export interface HeldReport {
   /** False if the sender has more than these, or other claims than a node that asks. */
   readonly isWhole: boolean;
   /** The digest of the claims in the sender's files, if it asks whether others have the same. */
@@ -231,7 +231,7 @@ export interface HeldWord {
   readonly words: readonly {readonly heir: number; readonly holder: number}[];
 }
 
-export interface OffWord {
+export interface OffReport {
   /** hashName of the node's name. */
   readonly node: number;
   /** Its last incarnation that the sender knows. */

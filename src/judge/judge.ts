@@ -299,20 +299,26 @@ function gather(peer: PeerEvidence): Evidence[] {
  * fences, because it may be the one that is cut off. `disk` is the decision from all leases.
  */
 function judgeFence(question: JudgeQuestion, disk: Part | null): Part | null {
-  const {peer, own, serviceClass, takeover} = question;
+  const {peer} = question;
   const rest = disk?.decision === 'wait' && disk.waitMs !== undefined ? {waitMs: disk.waitMs} : {};
   const base = {decision: 'fence', reason: 'fencing', clauses: ['D10'], ...rest} as const;
   // The peer is already being fenced, perhaps by order of an operator. So this node waits for the
   // result.
   if (peer.fence === 'pending') return {...base, detail: `${peer.node} is being fenced`};
-  if (peer.fence !== 'none' || !peer.heardThisLife || takeover === 'manual') return null;
-  if (proofRank(proofNeeded[serviceClass]) < proofRank('P2')) return null;
-  const isCut = own.isolated || own.pingReachable === false;
-  if (peer.keepingMs !== null || isCut || disk?.reason === 'disk-unreadable') return null;
-  // A peer that renews its lease in the arbiter is alive, so it is not fenced. A node that cannot
-  // reach the arbiter may be cut off itself, so it must not fence others.
-  if (peer.arbiter?.present === true || disk?.reason === 'arbiter-unreachable') return null;
+  if (!isToBeFenced(question) || mayBeCutOff(question, disk)) return null;
   return {...base, detail: `${peer.node} is silent and will be fenced`};
+}
+
+function isToBeFenced({peer, serviceClass, takeover}: JudgeQuestion): boolean {
+  if (peer.fence !== 'none' || !peer.heardThisLife || takeover === 'manual') return false;
+  // A peer that renews its lease in the arbiter is alive.
+  if (peer.keepingMs !== null || peer.arbiter?.present === true) return false;
+  return proofRank(proofNeeded[serviceClass]) >= proofRank('P2');
+}
+
+function mayBeCutOff({own}: JudgeQuestion, disk: Part | null): boolean {
+  const lacksMedium = disk?.reason === 'disk-unreadable' || disk?.reason === 'arbiter-unreachable';
+  return own.isolated || own.pingReachable === false || lacksMedium;
 }
 
 /**

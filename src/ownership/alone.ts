@@ -4,7 +4,7 @@
 
 import type {PeerRuntime} from '../state/peer.ts';
 import type {Engine} from '../state/state.ts';
-import {leaseOf} from './arbiter-right.ts';
+import {leaseOf} from './arbiter.ts';
 import {isCountedOut} from './quorum.ts';
 import {slotDoubt} from './slot-trust.ts';
 

@@ -12,7 +12,7 @@ import type {Copying} from '../state/copies.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
-import {markOf} from './arbiter-right.ts';
+import {markOf} from './arbiter.ts';
 import {no, ours, type Refusal} from './refusal.ts';
 import {slotDoubt} from './slot-trust.ts';
 
@@ -59,8 +59,8 @@ function lackOf(question: Question, record: CopyRecord): Refusal | null {
   }
   if (isThere && copying.kind === 'scheduled') return null;
   const bids = [...(service.ready.election?.bids ?? [])].filter(([name]) => isLiving(engine, name));
-  const told = bids.filter(([, bid]) => bid.isFinal && bid.score > 0 && copying.isWhole);
-  if (isComplete(record, node, new Map(told.map(([name, {score}]) => [name, score])))) return null;
+  const sent = bids.filter(([, bid]) => bid.isFinal && bid.score > 0 && copying.isWhole);
+  if (isComplete(record, node, new Map(sent.map(([name, {score}]) => [name, score])))) return null;
   const way = isThere ? `start the service on ${writer}` : `bring ${writer} back online`;
   if (!record.copies.includes(node)) {
     return unsafe('copy-behind', `the local replica lacks the last writes of ${writer}: ${way}`);
@@ -75,15 +75,15 @@ function lackOf(question: Question, record: CopyRecord): Refusal | null {
 /** True if the node has lost its saved state, and so can not tell whether it has written. */
 export function hasForgotten(engine: Engine, service: ServiceRuntime, node: NodeName): boolean {
   const {copies, replica, config} = service;
-  const word = copies.heard.get(node);
+  const report = copies.heard.get(node);
   const copying = replica.copyingOf(config)!;
   // The two halves of a mirror compare themselves, by what is on their disks.
-  if (word === undefined || copying.kind === 'mirror') return false;
+  if (report === undefined || copying.kind === 'mirror') return false;
   if (!isSource({engine, service, copying}, node)) return false;
   // Only force can have promoted a copy that every record leaves out.
   const {writer = node, copies: named = []} = replica.record ?? {};
   if (writer !== node && !named.includes(node) && copies.open.length === 0) return false;
-  return word.isUnsure || (word.record === null && replica.record !== null);
+  return report.isUnsure || (report.record === null && replica.record !== null);
 }
 
 /** True if this copy would need the writes of that node. The other site has its own rule. */

@@ -3,32 +3,35 @@
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 import {isAlive} from '../state/peer.ts';
-import type {Rights} from './rights.ts';
+import type {NodeLease} from './node-lease.ts';
 import {guardStopMs, addressHoldMs} from '../config/times/inequalities.ts';
 
-export interface BothRights {
-  readonly presumed: Rights;
-  readonly proven: Rights;
+export interface BothLeases {
+  readonly presumed: NodeLease;
+  readonly proven: NodeLease;
 }
 
 /**
  * When the guard runs the stop of a leased service, and when it ends the service. `lastMs` is the
  * deadline that it holds now, or Infinity.
  *
- * Only a right that was really obtained moves the deadline later: a daemon that starts again and
- * again must not keep a service alive. If a right vanishes at once, time for a stop is left.
+ * Only a lease that was really obtained moves the deadline later: a daemon that starts again and
+ * again must not keep a service alive. If a lease vanishes at once, time for a stop is left.
  */
 export function deadlineOf(
   {nowMs}: Engine,
   service: ServiceRuntime,
-  {rights: {presumed, proven}, lastMs}: {readonly rights: BothRights; readonly lastMs: number},
+  {
+    nodeLease: {presumed, proven},
+    lastMs,
+  }: {readonly nodeLease: BothLeases; readonly lastMs: number},
 ): {readonly stopMs: number; readonly endMs: number} {
   const reserveMs = presumed.reserveMs(service);
   const provenMs = proven.endsMs(service);
   const isNew = lastMs === Infinity && service.state === 'STARTING';
   const graceMs = Math.max(presumed.endsMs(service), isNew ? -Infinity : nowMs + reserveMs);
   const endMs = Math.max(provenMs, Math.min(lastMs, graceMs));
-  // A new daemon gets half of the time for the stop to obtain a right of its own.
+  // A new daemon gets half of the time for the stop to obtain a lease of its own.
   if (endMs > provenMs) return {stopMs: endMs - reserveMs / 2, endMs};
   return {stopMs: guardStopMs({beginMs: proven.stopBeginsMs(service), endMs, reserveMs}), endMs};
 }
@@ -51,8 +54,9 @@ export function addressesEndMs(engine: Engine, {config}: ServiceRuntime): number
 }
 
 /**
- * True if a majority of the shared disks carries what our heartbeats have said since `sinceMs`. A
- * node must read one of them before it takes over. The first write may have waited with older data.
+ * True if a majority of the shared disks carries what our heartbeats have reported since `sinceMs`.
+ * A node must read one of them before it takes over. The first write may have waited with older
+ * data.
  */
 export function isWritten({config, media}: Engine, sinceMs: number): boolean {
   const written = config.disks.filter(({id, renewMs}) => {

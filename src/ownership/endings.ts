@@ -1,22 +1,22 @@
 /**
  * A goodbye, a fencing and an operator's confirmation each say that a node has ended. Each is about
- * one life of one machine: one incarnation of its daemon. This file keeps confirmations, cancels
- * all three when a later life shows itself, and says when one could exist unseen.
+ * one incarnation of the daemon on one machine. This file keeps confirmations, cancels
+ * all three when a later one shows itself, and says when one could exist unseen.
  */
 
 import {heardAgeMs, markAllDirty, writable, type Engine} from '../state/state.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {isOff, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceClass} from '../config/types.ts';
-import {hasQuorum, hearsayOf, isCountedOut, quorumRightMs} from './quorum.ts';
+import {hasQuorum, hearsayOf, isCountedOut, quorumLeaseEndMs} from './quorum.ts';
 import {
   isBoundByLease,
   isLeasedByMajority,
   leasesOf,
   promiseMs,
 } from '../config/times/inequalities.ts';
-import {isHeld, leaseLives} from './arbiter-right.ts';
-import {mayAttestP3} from './rights.ts';
+import {isHeld, leaseTtlsMax} from './arbiter.ts';
+import {mayAttestP3} from './node-lease.ts';
 import {remember} from './epoch.ts';
 import {slotDoubt} from './slot-trust.ts';
 import type {Confirmation} from '../state/saved-state.ts';
@@ -26,22 +26,25 @@ import {byAddition} from '../base/common/proof.ts';
 export function savedEnding(
   {facts}: Engine,
   node: NodeName,
-): Pick<PeerRuntime, 'state' | 'confirmedDead' | 'latestLife'> {
+): Pick<PeerRuntime, 'state' | 'confirmedDead' | 'latestIncarnation'> {
   const saved = facts.confirmed?.find((one) => one.node === node);
-  if (saved === undefined) return {state: 'joining', confirmedDead: null, latestLife: 0};
-  return {state: 'dead', confirmedDead: saved, latestLife: saved.incarnation};
+  if (saved === undefined) return {state: 'joining', confirmedDead: null, latestIncarnation: 0};
+  return {state: 'dead', confirmedDead: saved, latestIncarnation: saved.incarnation};
 }
 
 /** The last incarnation of the peer that this node knows. */
-export function lastLife({facts}: Engine, {name, latestLife, heardThisLife}: PeerRuntime): number {
+export function lastIncarnation(
+  {facts}: Engine,
+  {name, latestIncarnation, heardThisLife}: PeerRuntime,
+): number {
   // If this daemon has never heard the peer, the previous one may have.
   const known = facts.peers.find(({node}) => node === name)?.incarnation ?? 0;
-  return heardThisLife ? latestLife : Math.max(latestLife, known);
+  return heardThisLife ? latestIncarnation : Math.max(latestIncarnation, known);
 }
 
 /** Saves an operator's statement that the peer is off. The caller has looked for signs of life. */
 export function confirm(engine: Engine, peer: PeerRuntime, confirmation: Confirmation): void {
-  writable(peer).latestLife = confirmation.incarnation;
+  writable(peer).latestIncarnation = confirmation.incarnation;
   writable(peer).confirmedDead = confirmation;
   peer.state = 'dead';
   peer.stateSinceMs = engine.nowMs;
@@ -67,27 +70,27 @@ export function saveConfirmations(engine: Engine): void {
 
 /** Call this for each fresh heartbeat of the peer. */
 export function noteHeartbeat(engine: Engine, peer: PeerRuntime): void {
-  writable(peer).latestLife = peer.incarnation;
+  writable(peer).latestIncarnation = peer.incarnation;
   unconfirm(engine, peer);
 }
 
 /** Call this when a heartbeat that is known to be recent says goodbye. */
 export function noteGoodbye(engine: Engine, peer: PeerRuntime): void {
-  if (peer.left || !isLastWord(engine, peer)) return;
+  if (peer.left || !isLastReport(engine, peer)) return;
   writable(peer).left = true;
   markAllDirty(engine);
 }
 
-/** Drops a goodbye that is not the last word any more. That of an earlier daemon never is. */
-export function doubtGoodbye(engine: Engine, peer: PeerRuntime, {isNewLife = false} = {}): void {
-  writable(peer).left &&= !isNewLife && isLastWord(engine, peer);
+/** Drops a goodbye that is not the last report any more. That of an earlier daemon never is. */
+export function doubtGoodbye(engine: Engine, peer: PeerRuntime, {isNewDaemon = false} = {}): void {
+  writable(peer).left &&= !isNewDaemon && isLastReport(engine, peer);
 }
 
 /** Call this for each sign of life of the peer. It ends an operator's confirmation. */
 export function unconfirm(engine: Engine, peer: PeerRuntime): void {
   if (peer.confirmedDead === null) return;
   if (isCountedOut(engine, peer)) {
-    const quorumMs = quorumRightMs(engine, 'proven');
+    const quorumMs = quorumLeaseEndMs(engine, 'proven');
     writable(peer).spared = {promiseMs: engine.nowMs + promiseMs(engine.config), quorumMs};
   }
   writable(peer).confirmedDead = null;
@@ -100,8 +103,8 @@ export function unconfirm(engine: Engine, peer: PeerRuntime): void {
  * about the peer's end.
  */
 export function noteIncarnation(engine: Engine, peer: PeerRuntime, incarnation: number): void {
-  if (incarnation <= peer.latestLife) return;
-  writable(peer).latestLife = incarnation;
+  if (incarnation <= peer.latestIncarnation) return;
+  writable(peer).latestIncarnation = incarnation;
   cancelEnding(engine, peer);
 }
 
@@ -119,16 +122,24 @@ function cancelEnding(engine: Engine, peer: PeerRuntime): void {
  * that is said to be off is alive if it has a later incarnation there, or keeps renewing its lease.
  */
 export function noteArbiterRows(engine: Engine, gapMs: number): void {
-  const {arbiter, config, nowMs} = engine;
-  const ttlMs = config.arbiter?.ttlMs ?? 0;
-  const longestMs = leaseLives * ttlMs;
   for (const peer of engine.peers.values()) {
-    const {present = null, member = null} = arbiter.rows.get(peer.name) ?? {};
+    const {present, member} = engine.arbiter.rows.get(peer.name) ?? {};
     noteIncarnation(engine, peer, Math.max(present?.life ?? 0, member?.life ?? 0));
-    // An etcd that was down gives each lease a new TTL, so count again after a gap.
-    if (present === null || !isOff(peer) || gapMs > ttlMs) writable(peer).leaseSeenMs = null;
-    else if (nowMs - (writable(peer).leaseSeenMs ??= nowMs) > longestMs) cancelEnding(engine, peer);
+    noteLeaseOfOffPeer(engine, peer, {hasLease: present != null, gapMs});
   }
+}
+
+function noteLeaseOfOffPeer(
+  engine: Engine,
+  peer: PeerRuntime,
+  {hasLease, gapMs}: {readonly hasLease: boolean; readonly gapMs: number},
+): void {
+  const {config, nowMs} = engine;
+  const {ttlMs} = config.arbiter!;
+  // An etcd that was down gives each lease a new TTL, so count again after a gap.
+  if (!hasLease || !isOff(peer) || gapMs > ttlMs) writable(peer).leaseSeenMs = null;
+  else if (nowMs - (writable(peer).leaseSeenMs ??= nowMs) > leaseTtlsMax * ttlMs)
+    cancelEnding(engine, peer);
 }
 
 /** Call this when a third node reports a new heartbeat of the peer. */
@@ -140,24 +151,24 @@ export function noteHeardByOther(engine: Engine, peer: PeerRuntime): void {
 
 /**
  * True if the peer's goodbye is about the only machine with its name. That is not known if a second
- * one was heard during the life of the daemon that said goodbye, or if a later life exists.
+ * one was heard while the daemon ran that said goodbye, or if a later daemon exists.
  */
-function isLastWord({peerView}: Engine, peer: PeerRuntime): boolean {
-  return peer.incarnation >= peer.latestLife && !peerView.hadStranger(peer.name);
+function isLastReport({peerView}: Engine, peer: PeerRuntime): boolean {
+  return peer.incarnation >= peer.latestIncarnation && !peerView.hadStranger(peer.name);
 }
 
 /**
  * True if the last that is known of the peer is a goodbye. Unlike `left`, it may be of any age: a
- * new daemon finds it in a slot. The caller must know that no later life can have stayed unseen.
+ * new daemon finds it in a slot. The caller must know that no later one can have stayed unseen.
  */
 export function endsWithGoodbye(engine: Engine, peer: PeerRuntime): boolean {
-  return peer.leaving && peer.keepingUntilMs === null && isLastWord(engine, peer);
+  return peer.leaving && peer.keepingUntilMs === null && isLastReport(engine, peer);
 }
 
 /**
- * True if the peer's ending can not be relied on, because a later life could have taken the service
- * over unseen. To do that by a lease, it must write to the shared disks and to the arbiter, or be
- * heard by a majority. So an ending stays valid while this node sees one of these.
+ * True if the peer's ending can not be relied on, because a later daemon could have taken the
+ * service over unseen. To do that by a lease, it must write to the shared disks and to the arbiter,
+ * or be heard by a majority. So an ending stays valid while this node sees one of these.
  *
  * A confirmation needs no lease, because its purpose is to do without one. That holds until this
  * machine is rebooted: while it was off, the peer may have come back and taken over.
@@ -170,7 +181,7 @@ export function isOutdated(engine: Engine, peer: PeerRuntime, serviceClass: Serv
   const isFenced = peer.fence.state === 'confirmed';
   if (!peer.left && !isFenced) return true;
   if (leaseCount === 0) return false;
-  // A later life takes nothing over before it has listened for a dead time.
+  // A later daemon takes nothing over before it has listened for a dead time.
   const ageMs = isFenced ? nowMs - peer.fence.sinceMs : (heardAgeMs(engine, peer) ?? Infinity);
   if (ageMs < promiseMs(config)) return false;
   const leased = {

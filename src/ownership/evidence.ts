@@ -4,6 +4,7 @@
  * services of one class share the result.
  */
 
+import type {MemberEntry} from '../arbitration/arbiter.ts';
 import {judge} from '../judge/judge.ts';
 import type {
   ArbiterEvidence,
@@ -18,9 +19,9 @@ import type {OwnersNumbers} from '../config/times/inequalities.ts';
 import type {ServiceClass} from '../config/types.ts';
 import type {ServiceName, DiskId} from '../base/common/ids.ts';
 import type {Judged, PeerRuntime} from '../state/peer.ts';
-import {isHeld, markOf, leaseOf} from './arbiter-right.ts';
+import {isHeld, markOf, leaseOf} from './arbiter.ts';
 import {hasQuorum, quorumEvidence, hearsayOf} from './quorum.ts';
-import {Rights} from './rights.ts';
+import {NodeLease} from './node-lease.ts';
 import type {Engine, MediumRuntime} from '../state/state.ts';
 import {fencesOf, isSpent} from '../state/fences.ts';
 import {outlivesOn} from '../state/guard.ts';
@@ -32,14 +33,14 @@ import {hasOtherConfig} from './skew.ts';
 import {isFrozenThere} from './orders-rule.ts';
 
 /**
- * Caches the evidence on which the engine decides during one turn, such as this node's rights to
- * run services. Each part is computed when it is first needed.
+ * Caches the evidence on which the engine decides during one turn, such as this node's
+ * lease. Each part is computed when it is first needed.
  */
 export class Reading {
   readonly #engine: Engine;
   #judged: Map<string, Judged> | null = null;
   #own: Omit<OwnEvidence, 'configSkew'> | null = null;
-  #rights: Rights | null = null;
+  #nodeLease: NodeLease | null = null;
 
   constructor(engine: Engine) {
     this.#engine = engine;
@@ -50,9 +51,9 @@ export class Reading {
     return this.#own;
   }
 
-  get rights(): Rights {
-    this.#rights ??= new Rights(this.#engine);
-    return this.#rights;
+  get nodeLease(): NodeLease {
+    this.#nodeLease ??= new NodeLease(this.#engine);
+    return this.#nodeLease;
   }
 
   /**
@@ -150,30 +151,41 @@ function fenceEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence['fence']
 function arbiterEvidence(engine: Engine, peer: PeerRuntime): ArbiterEvidence | null {
   const {config, arbiter, nowMs} = engine;
   if (config.arbiter === null) return null;
-  const row = arbiter.rows.get(peer.name);
-  const member = row?.member ?? null;
-  const extraMs = member?.extraMs ?? 0;
+  const {member = null, present = null} = arbiter.rows.get(peer.name) ?? {};
   const mark = markOf(engine, peer.name);
-  const {clockErrorRatio} = config.timing;
-  const watchdogMs = Math.max(peer.watchdogMs, member?.watchdogMs ?? 0);
-  const owner = {leaseMs: member?.ttlMs ?? 0, watchdogMs, clockErrorRatio};
-  // Can we rely on the peer's watchdog? The peer announces its watchdog in two places: in its
-  // record in the arbiter, and in its heartbeats. One of the two can be outdated and still announce
-  // a watchdog that has failed since, so both must announce it. If we have never received a
-  // heartbeat from the peer, the record in the arbiter is enough.
-  const isAttested =
-    (member?.watchdogMs ?? 0) > 0 && (peer.incarnation === 0 || peer.watchdogMs > 0);
   const lease = leaseOf(engine, peer);
   return {
     medium: config.arbiter.id,
     // An arbiter fault is ignored if we have already marked the peer as dead in the arbiter. That
     // mark is valid until this node's own arbiter lease expires.
     fault: mark === null ? arbiterFault(engine) : null,
-    member: member && {keeping: member.keeping, ...(extraMs > 0 && {extraMs})},
-    present: (row?.present ?? null) !== null,
+    member: member && memberEvidence(member),
+    present: present !== null,
     ...(lease === null ? {} : {lease}),
     markedMs: mark === null ? null : nowMs - mark.atMs,
-    stopMs: ownerEndsMs(owner, config.arbiter.ttlMs),
+    ...timesAfterLease(engine, peer, member ?? {ttlMs: 0, watchdogMs: 0}),
+  };
+}
+
+function memberEvidence({keeping, extraMs = 0}: MemberEntry): ArbiterEvidence['member'] {
+  return {keeping, ...(extraMs > 0 && {extraMs})};
+}
+
+/** How long the peer needs to stop its services, and its watchdog to reset it. */
+function timesAfterLease(
+  {config}: Engine,
+  peer: PeerRuntime,
+  member: Pick<MemberEntry, 'ttlMs' | 'watchdogMs'>,
+): Pick<ArbiterEvidence, 'stopMs' | 'resetMs'> {
+  const {clockErrorRatio} = config.timing;
+  const watchdogMs = Math.max(peer.watchdogMs, member.watchdogMs);
+  const owner = {leaseMs: member.ttlMs, watchdogMs, clockErrorRatio};
+  // The peer announces its watchdog in the arbiter and in its heartbeats. One of the two can be
+  // outdated and still announce a watchdog that has failed since, so both must announce it. If we
+  // have never received a heartbeat from the peer, the arbiter is enough.
+  const isAttested = member.watchdogMs > 0 && (peer.incarnation === 0 || peer.watchdogMs > 0);
+  return {
+    stopMs: ownerEndsMs(owner, config.arbiter!.ttlMs),
     resetMs: isAttested ? watchedWaitMs(0, watchdogMs, clockErrorRatio) : 0,
   };
 }

@@ -21,7 +21,7 @@ const patienceDeads = 2;
  * True if `peer` has answered this node's request to probe the service again, or if no such request
  * is open. This node sends the request at the end of a freeze.
  */
-export function hasLooked({reprobe}: ServiceRuntime, peer: PeerRuntime): boolean {
+export function hasProbed({reprobe}: ServiceRuntime, peer: PeerRuntime): boolean {
   return reprobe.hasProbed(peer.name);
 }
 
@@ -35,7 +35,7 @@ export function patienceMs({nowMs, config}: Engine, {reprobe}: ServiceRuntime): 
  * After a freeze has ended, this node must probe the service before starting it. Returns a refusal
  * of the start if that probe is still missing, otherwise null.
  */
-export function owedLook({reprobe}: ServiceRuntime): Refusal | null {
+export function owedProbe({reprobe}: ServiceRuntime): Refusal | null {
   if (reprobe.owed === null) return null;
   const why = cause(
     'waiting-for-probe',
@@ -48,12 +48,12 @@ export function owedLook({reprobe}: ServiceRuntime): Refusal | null {
  * Refuses the start until `peer` has probed the service, because the service might have been moved
  * there by hand during a freeze. Returns null once `peer` has probed it.
  */
-export function awaitedLook(
+export function awaitedProbe(
   engine: Engine,
   service: ServiceRuntime,
   peer: PeerRuntime,
 ): Refusal | null {
-  if (hasLooked(service, peer)) return null;
+  if (hasProbed(service, peer)) return null;
   const {name} = service.config;
   const answer = `no clear answer about whether ${name} runs there`;
   const detail =
@@ -62,7 +62,7 @@ export function awaitedLook(
   const waitMs = patienceMs(engine, service);
   const exit = exitCodes.noProof;
   if (waitMs > 0) return {ok: false, exit, cause: cause('waiting-for-probe', detail), waitMs};
-  const whose = isLastToLook(engine, service, peer) ? ({isOurs: true} as const) : {};
+  const whose = isLastToProbe(engine, service, peer) ? ({isOurs: true} as const) : {};
   const way =
     `check whether ${name} is running on ${peer.name}. If it is not, type: ` +
     `ha clear ${name} --confirm-stopped`;
@@ -75,7 +75,7 @@ export function awaitedLook(
  * prevents a start on this node. It does not prevent a start on `peer`, which needs no answer from
  * itself. In that case `peer` should not wait for this node to start the service.
  */
-function isLastToLook(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
+function isLastToProbe(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const others = service.config.nodes.flatMap((node) => engine.peers.get(node) ?? []);
-  return others.every((other) => other === peer || hasLooked(service, other));
+  return others.every((other) => other === peer || hasProbed(service, other));
 }

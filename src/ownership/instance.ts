@@ -84,7 +84,8 @@ export function instanceAcknowledged(question: Question): Refusal | null {
   const {holders, ready} = censusOf(question);
   const isFull = holders.size + ready.length >= service.config.flex!.max;
   const late = peersOf(engine, service).filter(
-    (peer) => isAlive(peer) && peer.proven && !hasHeard(engine, peer, service.told.sequence),
+    (peer) =>
+      isAlive(peer) && peer.proven && !hasHeard(engine, peer, service.announcement.sequence),
   );
   if (!isFull && late.length === 0) return null;
   const who = (isFull ? ready : late).map(({name}) => name).join(', ');

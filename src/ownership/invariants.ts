@@ -12,8 +12,8 @@ import {activeStates} from '../base/common/words.ts';
 export function checkInvariants(engine: Engine, touched: readonly ServiceRuntime[]): void {
   engine.stall.check(engine.sequence);
   engine.arbiter.lease.check();
-  for (const {confirmedDead, latestLife} of engine.peers.values()) {
-    const isLatest = (confirmedDead?.incarnation ?? latestLife) === latestLife;
+  for (const {confirmedDead, latestIncarnation} of engine.peers.values()) {
+    const isLatest = (confirmedDead?.incarnation ?? latestIncarnation) === latestIncarnation;
     assert(isLatest, 'a confirmation has outlived the daemon that it is about');
   }
   for (const service of touched) checkService(engine, service);
@@ -22,12 +22,15 @@ export function checkInvariants(engine: Engine, touched: readonly ServiceRuntime
 function checkService(engine: Engine, service: ServiceRuntime): void {
   const {state, plan, epoch} = service;
   service.lease.check(engine.nowMs);
-  service.told.check(engine.sequence);
+  service.announcement.check(engine.sequence);
   service.ordered.check();
   service.reprobe.check();
   assert(state === stateOf(service.actor.getSnapshot()), 'a state is not that of its machine');
   const mayRun = state === 'UNKNOWN' || activeStates.includes(state);
-  assert(mayRun || plan?.kind !== 'start' || plan.repair, 'a service starts, but is told as down');
+  assert(
+    mayRun || plan?.kind !== 'start' || plan.repair,
+    'a service starts, but is reported as down',
+  );
   for (const peer of engine.peers.values()) {
     assert((claimOf(service, peer)?.epoch ?? 0) <= epoch, 'the epoch of a peer is ignored');
   }

@@ -1,6 +1,6 @@
 /**
  * While this daemon did not run, the cluster may have got other files, which give a service to a
- * node that ours do not list for it. So a start also waits for the word of such nodes about the
+ * node that ours do not list for it. So a start also waits until such nodes report their
  * configuration, for a bounded time (docs/reference/rules.md). The listed nodes need a proof
  * anyway.
  */
@@ -25,24 +25,32 @@ const portsMs: Readonly<Record<ServiceClass, number>> = {
 const connectMs = 5_000;
 
 export function uninformed(engine: Engine, {config}: ServiceRuntime): Refusal | null {
-  const {beatMs: waitMs} = engine.config.timing;
   for (const peer of engine.peers.values()) {
     if (peer.greeting === 'same' || isCountedOut(engine, peer)) continue;
-    const isListed = config.nodes.includes(peer.name);
     if (peer.greeting === 'turned-away') return ours(no('config-skew', turnedAwayText(peer)));
-    if (isListed) continue;
-    const isEnded = (peer.left || isOff(peer)) && !isOutdated(engine, peer, config.serviceClass);
-    const sign = isEnded ? null : signOfOtherFiles(engine, peer);
-    if (sign !== null) return ours({...no('config-skew', sign), waitMs});
-    if (peer.greeting !== null || hasSameWord(engine, peer)) continue;
-    const restMs = listensUntilMs(engine, peer, config.serviceClass) - engine.nowMs;
-    if (restMs <= 0) continue;
-    const detail =
-      `this daemon has just started, and listens a while for ${peer.name}, ` +
-      'which may have newer files';
-    return {...no('listening', detail), waitMs: Math.min(restMs, waitMs)};
+    if (config.nodes.includes(peer.name)) continue;
+    const refusal = mayHaveNewerFiles(engine, peer, config.serviceClass);
+    if (refusal !== null) return refusal;
   }
   return null;
+}
+
+function mayHaveNewerFiles(
+  engine: Engine,
+  peer: PeerRuntime,
+  serviceClass: ServiceClass,
+): Refusal | null {
+  const {beatMs: waitMs} = engine.config.timing;
+  const isEnded = (peer.left || isOff(peer)) && !isOutdated(engine, peer, serviceClass);
+  const sign = isEnded ? null : signOfOtherFiles(engine, peer);
+  if (sign !== null) return ours({...no('config-skew', sign), waitMs});
+  if (peer.greeting !== null || reportsSameConfig(engine, peer)) return null;
+  const restMs = listensUntilMs(engine, peer, serviceClass) - engine.nowMs;
+  if (restMs <= 0) return null;
+  const detail =
+    `this daemon has just started, and listens a while for ${peer.name}, ` +
+    'which may have newer files';
+  return {...no('listening', detail), waitMs: Math.min(restMs, waitMs)};
 }
 
 export function turnedAwayText({name}: PeerRuntime): string {
@@ -59,7 +67,7 @@ function signOfOtherFiles(engine: Engine, peer: PeerRuntime): string | null {
   const holdsLease = (arbiter.rows.get(name)?.present ?? null) !== null;
   if (peer.greeting === 'other' || (holdsLease && hasOtherConfig(engine, peer)))
     return `the configuration of ${name} differs from ours`;
-  if (hasSameWord(engine, peer)) return null;
+  if (reportsSameConfig(engine, peer)) return null;
   if (config.links.some(({id}) => peerView.health(name, id, nowMs).authFailing))
     return `the heartbeats of ${name} can not be read, so its configuration is unknown`;
   return peerView.drops['unknown-sender'] === 0
@@ -68,9 +76,9 @@ function signOfOtherFiles(engine: Engine, peer: PeerRuntime): string | null {
 }
 
 /** True if a link, a slot or etcd shows our configuration. A change would have left its mark. */
-function hasSameWord(engine: Engine, peer: PeerRuntime): boolean {
+function reportsSameConfig(engine: Engine, peer: PeerRuntime): boolean {
   const member = engine.arbiter.rows.get(peer.name)?.member ?? null;
-  return (peer.configWord !== null || member !== null) && !hasOtherConfig(engine, peer);
+  return (peer.configReport !== null || member !== null) && !hasOtherConfig(engine, peer);
 }
 
 /** One dead time after the network is known to work, or must be expected to. */
@@ -79,5 +87,5 @@ function listensUntilMs(engine: Engine, peer: PeerRuntime, serviceClass: Service
   const limitMs = isUnmet(engine, peer) ? 0 : change.hasBooted ? Infinity : connectMs;
   const heard = [...peers.values()].filter(({addresses}) => addresses.size > 0);
   const upMs = startedMs + Math.min(limitMs, portsMs[serviceClass]);
-  return Math.min(upMs, ...heard.map(({lifeSinceMs}) => lifeSinceMs)) + config.timing.deadMs;
+  return Math.min(upMs, ...heard.map(({daemonSinceMs}) => daemonSinceMs)) + config.timing.deadMs;
 }

@@ -58,7 +58,7 @@ export function awaitsOrder(engine: Engine, service: ServiceRuntime): Refusal | 
  * For a start, it would have needed either our acknowledgement or proof that the service is down at
  * the main site.
  */
-export function isDownByWord(
+export function isDownByReport(
   engine: Engine,
   service: ServiceRuntime,
   peer: PeerRuntime,
@@ -126,7 +126,7 @@ export function epochsUnheard(
   // a clean shutdown (`peer.left`), we know the peer's last epoch.
   const {config} = service;
   // The record of a forced start must also be newer than any that this node has missed.
-  const isOverruled = service.ordered.isForced && service.copies.told !== null;
+  const isOverruled = service.ordered.isForced && service.copies.sent !== null;
   const isUnheard = over.some(
     ({peer: {left, name}}) =>
       (!left && isAcross(config, engine.node, name)) ||

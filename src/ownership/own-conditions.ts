@@ -3,7 +3,7 @@
 import type {Cause} from '../base/common/words.ts';
 import type {Engine} from '../state/state.ts';
 import {no, ours, type Refusal} from './refusal.ts';
-import {Rights} from './rights.ts';
+import {NodeLease} from './node-lease.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {cause} from '../state/emit.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
@@ -59,9 +59,9 @@ function frozen(reason: Cause['reason'], detail: string): Refusal {
 export function withoutLease(
   engine: Engine,
   service: ServiceRuntime,
-  rights: Rights,
+  nodeLease: NodeLease,
 ): Refusal | null {
-  if (!service.lease.isLost && !rights.isOver(service)) return null;
+  if (!service.lease.isLost && !nodeLease.isOver(service)) return null;
   const others = `at least one other node does not acknowledge ${engine.node}'s heartbeats`;
   const detail =
     `${engine.node} does not hold a valid lease, and ${others}. To run this service, ` +
@@ -70,9 +70,13 @@ export function withoutLease(
 }
 
 /** An automatic start waits until a flapping lease has held for a while. */
-export function unsteady(engine: Engine, service: ServiceRuntime, rights: Rights): Refusal | null {
+export function unsteady(
+  engine: Engine,
+  service: ServiceRuntime,
+  nodeLease: NodeLease,
+): Refusal | null {
   const {nowMs, config} = engine;
-  if (!rights.bind(service)) return null;
+  if (!nodeLease.bind(service)) return null;
   if (service.ordered.kind !== null) return null;
   const restMs = service.lease.steadyAtMs(config.timing.deadMs) - nowMs;
   if (restMs <= 0) return null;
@@ -81,6 +85,6 @@ export function unsteady(engine: Engine, service: ServiceRuntime, rights: Rights
     'delayed until the lease or contact is stable';
   // Only `withoutLease` notices a break. So check again when the delay ends, or earlier if the
   // lease would expire before that.
-  const waitMs = Math.min(restMs, rights.stopBeginsMs(service) - nowMs);
+  const waitMs = Math.min(restMs, nodeLease.stopBeginsMs(service) - nowMs);
   return ours({...no('no-right', detail), waitMs});
 }

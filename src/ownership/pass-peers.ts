@@ -6,17 +6,18 @@
 import type {Verdict} from '../judge/types.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import type {NodeName} from '../base/common/ids.ts';
+import type {ServiceState} from '../base/common/words.ts';
 import {noteJudged, type Reading} from './evidence.ts';
 import {isDown} from '../state/claims.ts';
 import {cause} from '../state/emit.ts';
 import {isAlive, isOff, type Judged, type PeerRuntime, isTooOld} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
-import {isDownByWord, tooWeakAcross} from './other-site.ts';
+import {isDownByReport, tooWeakAcross} from './other-site.ts';
 import {ours, no, stalled, type Over, type Refusal} from './refusal.ts';
-import {isHeldThere, renewsLease, wantMark} from './arbiter-right.ts';
+import {isHeldThere, renewsLease, wantMark} from './arbiter.ts';
 import {spentMs} from '../state/fences.ts';
-import {awaitedLook} from './fresh-probe.ts';
+import {awaitedProbe} from './fresh-probe.ts';
 import {unlearnedOrders} from './orders-rule.ts';
 import {tooOldText} from '../base/common/too-old.ts';
 
@@ -84,7 +85,7 @@ export function unprovenPeers(
   return config.nodes.flatMap((node): readonly Unproven[] => {
     const peer = engine.peers.get(node);
     if (peer === undefined || isAlive(peer)) return [];
-    if (isDownByWord(engine, service, peer, target)) return [];
+    if (isDownByReport(engine, service, peer, target)) return [];
     const judged = reading.judged(peer, config.name, config.serviceClass);
     const {verdict} = judged;
     const weak = tooWeakAcross(engine, service, {peer, verdict, movesTo: target});
@@ -113,15 +114,12 @@ type PeerAnswer = Refusal | {readonly ok: true; readonly judged: Judged | null};
 /** Checks `peersOut` for one other node. */
 export function passPeer(question: PeerQuestion): PeerAnswer {
   const {engine, service, peer, reading} = question;
-  if (isAlive(peer)) return passAlive(question);
-  if (isDownByWord(engine, service, peer)) return {ok: true, judged: null};
-  // Get the service's last known state on the silent peer. The latch remembers a reported
-  // FROZEN_START or STOP_FAILED until a fresh report replaces it. It takes precedence here, because
-  // a report that still contradicts it must be an old record from a shared disk.
-  const last = latchOf(service, peer) ?? claimOf(service, peer)?.state;
+  const unjudged = {ok: true, judged: null} as const;
+  if (isAlive(peer)) return unreliable(question) ?? mayRunThere(question) ?? unjudged;
+  if (isDownByReport(engine, service, peer)) return unjudged;
   // If a service is frozen while running, no other node takes it over, whatever happened to its
   // node.
-  if (last === 'FROZEN_START') {
+  if (lastStateOn(service, peer) === 'FROZEN_START') {
     const hint = `to end the freeze: ha unfreeze ${service.config.name}`;
     return no('peer-frozen', `the service was frozen while it ran on ${peer.name}; ${hint}`);
   }
@@ -130,43 +128,46 @@ export function passPeer(question: PeerQuestion): PeerAnswer {
   noteVerdict(engine, {service, peer, judged});
   const {reason} = verdict.cause;
   if (reason === 'arbiter-wait' || reason === 'disk-wait') wantMark(engine, peer);
-  // Do not take over while this daemon recovers from a stall. `stalled()` returns a refusal with a
-  // wait time, after which the takeover is checked again. That timer is needed because a silent
-  // peer sends no heartbeat that would trigger the check.
+  // A silent peer sends no heartbeat that would trigger the next check, so `stalled` has a timer.
   if (reading.own.stalled) return stalled(engine);
-  if (verdict.decision !== 'take') {
-    const {cause: why} = verdict;
-    const waitMs = why.reason === 'fenced-recently' ? spentMs(engine, peer) : verdict.waitMs;
-    const refusal = {ok: false, cause: why, waitMs, exit: exitCodes.noProof} as const;
-    return isUnderWay(engine, peer, verdict) ? refusal : ours(refusal);
-  }
-  const weak = tooWeakAcross(engine, service, {peer, verdict});
-  if (weak !== null) return weak;
-  if (verdict.proof !== 'P4' && isHeldThere(engine, peer.name, service.config.name)) {
+  const refusal =
+    withoutProof(question, verdict) ??
+    tooWeakAcross(engine, service, {peer, verdict}) ??
+    outlivesProof(question, verdict);
+  return refusal ?? {ok: true, judged};
+}
+
+function withoutProof({engine, peer}: PeerQuestion, verdict: Verdict): Refusal | null {
+  if (verdict.decision === 'take') return null;
+  const {cause: why} = verdict;
+  const waitMs = why.reason === 'fenced-recently' ? spentMs(engine, peer) : verdict.waitMs;
+  const refusal = {ok: false, cause: why, waitMs, exit: exitCodes.noProof} as const;
+  return isUnderWay(engine, peer, verdict) ? refusal : ours(refusal);
+}
+
+/** An expired lease or a goodbye does not end a service that nobody stops. */
+function outlivesProof({engine, service, peer}: PeerQuestion, {proof}: Verdict): Refusal | null {
+  if (proof !== 'P4' && isHeldThere(engine, peer.name, service.config.name)) {
     return no(
       'peer-frozen',
       `according to the arbiter, the service may still run on ${peer.name}, ` +
         `because it was frozen or unguarded there, or failed to stop; ${wayIfOff(peer)}`,
     );
   }
-  // If the peer is known to be off (it was fenced, or an operator confirmed it), no further check
-  // is needed. Otherwise, an expired lease is not enough in the two cases below: the peer's daemon
-  // exited without stopping the service, or the service was STOP_FAILED there.
-  if (isOff(peer)) return {ok: true, judged};
+  if (isOff(peer)) return null;
+  const last = lastStateOn(service, peer);
   if (peer.left && !isDown(last)) {
     return no(
       'peer-state-unknown',
       `the daemon on ${peer.name} exited without stopping the service; ${wayIfOff(peer)}`,
     );
   }
-  if (last === 'STOP_FAILED') {
-    return no(
-      'peer-stop-failed',
-      `${peer.name} failed to stop the service and then became silent, ` +
-        `so the service may still run there; ${wayIfOff(peer)}`,
-    );
-  }
-  return {ok: true, judged};
+  if (last !== 'STOP_FAILED') return null;
+  return no(
+    'peer-stop-failed',
+    `${peer.name} failed to stop the service and then became silent, ` +
+      `so the service may still run there; ${wayIfOff(peer)}`,
+  );
 }
 
 /**
@@ -177,14 +178,17 @@ export function wayIfOff({name}: PeerRuntime): string {
   return `if ${name} is off, type: ha confirm-dead ${name} --i-have-checked`;
 }
 
-function latchOf(
-  service: ServiceRuntime,
-  peer: PeerRuntime,
-): 'FROZEN_START' | 'STOP_FAILED' | null {
-  return service.holders.latch?.node === peer.name ? service.holders.latch.state : null;
+/**
+ * The latch remembers a reported FROZEN_START or STOP_FAILED until a fresh report replaces it. It
+ * comes first, because a report that still contradicts it must be an old record from a shared disk.
+ */
+function lastStateOn(service: ServiceRuntime, peer: PeerRuntime): ServiceState | undefined {
+  const {latch} = service.holders;
+  return latch?.node === peer.name ? latch.state : claimOf(service, peer)?.state;
 }
 
-function passAlive({engine, service, peer}: PeerQuestion): PeerAnswer {
+/** Why the reports of a living peer can not be relied on, or null. */
+function unreliable({engine, peer}: PeerQuestion): Refusal | null {
   const name = peer.name;
   if (isTooOld(peer)) return no('config-skew', tooOldText(name));
   if (peer.configDigest !== engine.config.digest) {
@@ -209,30 +213,26 @@ function passAlive({engine, service, peer}: PeerQuestion): PeerAnswer {
   if (!peer.heardThisLife) {
     return ours(no('peer-unheard', `${name} has not answered this daemon yet`));
   }
-  if (!peer.proven) {
-    return ours(no('one-way', `${name} has not acknowledged this node's recent heartbeats`));
-  }
-  const claim = claimOf(service, peer);
-  switch (claim?.state) {
-    case undefined:
+  if (peer.proven) return null;
+  return ours(no('one-way', `${name} has not acknowledged this node's recent heartbeats`));
+}
+
+function mayRunThere({engine, service, peer}: PeerQuestion): Refusal | null {
+  const {name} = peer;
+  const state = claimOf(service, peer)?.state ?? 'UNKNOWN';
+  if (isDown(state) || state === 'START_READY') return awaitedProbe(engine, service, peer);
+  switch (state) {
     case 'UNKNOWN':
       return no(
         'peer-state-unknown',
         `${name} has not reported yet whether the service runs there`,
       );
-    case 'STARTING':
-    case 'STARTED':
-    case 'STOPPING':
-      return no('peer-runs-it', `${claim.state} on ${name}`);
     case 'STOP_FAILED':
       return no('peer-stop-failed', `STOP_FAILED on ${name}: the service may still run there`);
     case 'FROZEN_START':
       return no('peer-frozen', `STARTED (frozen) on ${name}`);
-    case 'START_READY':
-    case 'STOPPED':
-    case 'START_FAILED':
-    case 'FROZEN_STOP':
-      return awaitedLook(engine, service, peer) ?? {ok: true, judged: null};
+    default:
+      return no('peer-runs-it', `${state} on ${name}`);
   }
 }
 

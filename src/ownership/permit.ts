@@ -16,13 +16,13 @@ import {epochsUnheard} from './other-site.ts';
 import {isAlive} from '../state/peer.ts';
 import {keepQuestion} from '../arbitration/kept-question.ts';
 import {lastOwner, takeOwnership} from './epoch.ts';
-import {markOf} from './arbiter-right.ts';
+import {markOf} from './arbiter.ts';
 import {proofRank} from '../base/common/proof.ts';
 import {record} from '../state/emit.ts';
 import {rulesOf} from '../fsm/service-machine.ts';
 
 /**
- * The right to run one plan that starts resources. The private field keeps it from being forged.
+ * Allows one plan that starts resources. The private field keeps it from being forged.
  */
 class Permit {
   readonly scope: PermitScope;

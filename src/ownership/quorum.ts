@@ -6,7 +6,7 @@
  */
 
 import type {PeerEvidence} from '../judge/types.ts';
-import type {PeerRuntime} from '../state/peer.ts';
+import {isAlive, type PeerRuntime, type Witness} from '../state/peer.ts';
 import type {Engine} from '../state/state.ts';
 import type {NodeName} from '../base/common/ids.ts';
 
@@ -38,17 +38,19 @@ export function hearsayOf(
   {peers, config, nowMs}: Engine,
   peer: PeerRuntime,
 ): NonNullable<PeerEvidence['hearsay']> | null {
+  const {deadMs} = config.timing;
   let latest: {node: NodeName; ageMs: number} | null = null;
   for (const other of peers.values()) {
-    const {incarnation = 0, sequence = 0, heardMs = null} = other.witness.get(peer.name) ?? {};
-    const isLater =
-      incarnation > peer.incarnation ||
-      (incarnation === peer.incarnation && sequence > peer.appliedSequence);
-    if (heardMs === null || !isLater) continue;
-    const ageMs = nowMs - heardMs;
-    if (ageMs < (latest?.ageMs ?? config.timing.deadMs)) latest = {node: other.name, ageMs};
+    const report = other.witness.get(peer.name);
+    if (report?.heardMs == null || !isLaterThanOurs(report, peer)) continue;
+    const ageMs = nowMs - report.heardMs;
+    if (ageMs < (latest?.ageMs ?? deadMs)) latest = {node: other.name, ageMs};
   }
-  return latest === null ? null : {...latest, restMs: config.timing.deadMs - latest.ageMs};
+  return latest === null ? null : {...latest, restMs: deadMs - latest.ageMs};
+}
+
+function isLaterThanOurs({incarnation, sequence}: Witness, peer: PeerRuntime): boolean {
+  return (incarnation - peer.incarnation || sequence - peer.appliedSequence) > 0;
 }
 
 /** True if enough nodes answer, including this one. Null if no majority is configured. */
@@ -64,7 +66,10 @@ export function hasQuorum(engine: Engine): boolean | null {
  * majority. That time is one lease period after we sent the last heartbeat that a majority has
  * acknowledged. Returns -Infinity if no majority lease is configured.
  */
-export function quorumRightMs(engine: Engine, basis: 'presumed' | 'proven' = 'presumed'): number {
+export function quorumLeaseEndMs(
+  engine: Engine,
+  basis: 'presumed' | 'proven' = 'presumed',
+): number {
   const {config, peers, peerView, startedMs, nowMs} = engine;
   const {quorum} = config;
   if (quorum?.leaseMs == null) return -Infinity;
@@ -93,7 +98,7 @@ export function quorumEvidence(
   for (const other of peers.values()) {
     if (other === peer || !isAnswering(other)) continue;
     const sentMs = peerView.echoSentMs(other.name) ?? -Infinity;
-    const newsMs = other.witness.get(peer.name)?.advancedMs ?? other.lifeSinceMs;
+    const newsMs = other.witness.get(peer.name)?.advancedMs ?? other.daemonSinceMs;
     quietMs.push(sentMs - newsMs);
   }
   const {waitMs, leaseMs} = quorum;
@@ -101,6 +106,6 @@ export function quorumEvidence(
   return {needed, quietMs, waitMs, stopMs: leaseMs / 2, stepMs: config.timing.beatMs};
 }
 
-function isAnswering({state, proven}: PeerRuntime): boolean {
-  return proven && (state === 'alive' || state === 'degraded');
+function isAnswering(peer: PeerRuntime): boolean {
+  return peer.proven && isAlive(peer);
 }

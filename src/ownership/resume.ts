@@ -9,14 +9,14 @@ import {claimsToRun, hasHeard} from '../state/claims.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
-import {isHeld} from './arbiter-right.ts';
+import {isHeld} from './arbiter.ts';
 import {hasForgotten} from './copies.ts';
 import {endsWithGoodbye} from './endings.ts';
 import type {Reading} from './evidence.ts';
 import {peersOf} from './instance.ts';
 import {passPeer} from './pass-peers.ts';
 import {no, type Refusal} from './refusal.ts';
-import {contenders, Rights} from './rights.ts';
+import {contenders, NodeLease} from './node-lease.ts';
 import {slotDoubt} from './slot-trust.ts';
 
 interface Question {
@@ -34,7 +34,7 @@ export function takenOver({engine, service}: Question): Refusal | null {
 /** Refuses unless this node has really obtained a new lease, or all acknowledgements. */
 export function unrenewed({engine, service}: Question): Refusal | null {
   if (engine.duplicateNode) return no('duplicate-node', `another machine is called ${engine.node}`);
-  if (!new Rights(engine, 'proven').isOver(service)) return null;
+  if (!new NodeLease(engine, 'proven').isOver(service)) return null;
   return no('no-right', `${engine.node} has no lease, and not all other nodes acknowledge it`);
 }
 
@@ -111,7 +111,7 @@ function doubtAbout(question: Question, peer: PeerRuntime): Refusal | null {
 function hasPromised(engine: Engine, peer: PeerRuntime, service: ServiceRuntime): boolean {
   const echoMs = engine.peerView.echoSentMs(peer.name) ?? -Infinity;
   const isRecent = engine.nowMs < echoMs + promiseMs(engine.config) / 2;
-  return isRecent && peer.complete && hasHeard(engine, peer, service.told.sequence);
+  return isRecent && peer.complete && hasHeard(engine, peer, service.announcement.sequence);
 }
 
 /**
@@ -126,10 +126,10 @@ function wasAway(engine: Engine, peer: PeerRuntime, {lease}: ServiceRuntime): bo
   const deadMs = Math.max(config.timing.deadMs, ...config.disks.map((disk) => disk.deadMs));
   if (Math.max(peer.signMs, ...heardMs) + deadMs >= endMs) return false;
   if (config.quorum?.leaseMs != null) {
-    const told = others.filter(
-      ({name, lifeSinceMs}) => lifeSinceMs < endMs && (peerView.echoSentMs(name) ?? 0) > endMs,
+    const sent = others.filter(
+      ({name, daemonSinceMs}) => daemonSinceMs < endMs && (peerView.echoSentMs(name) ?? 0) > endMs,
     );
-    return 2 * (told.length + 1) > config.nodes.length;
+    return 2 * (sent.length + 1) > config.nodes.length;
   }
   return isReadSince(engine, peer, endMs);
 }

@@ -13,7 +13,7 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import {handedBy} from './epoch.ts';
 import type {Reading} from './evidence.ts';
-import {owedLook} from './fresh-probe.ts';
+import {owedProbe} from './fresh-probe.ts';
 import {peersOf} from './instance.ts';
 import {passPeer, wayIfOff} from './pass-peers.ts';
 import {no, ours, type Refusal} from './refusal.ts';
@@ -39,7 +39,7 @@ export function unrivalled(question: Question): Refusal | null {
     if (other.config.nodes.includes(engine.node)) {
       const isFree = isDown(other.state) || other.state === 'START_READY';
       const here = isFree
-        ? owedLook(other)
+        ? owedProbe(other)
         : held(`is ${plainStates(other.state)} on ${engine.node}`);
       if (here !== null) return isClusterWide(rival) ? here : ours(here);
     }
@@ -61,7 +61,7 @@ export function rivalsYield(question: Question): Refusal | null {
   const {engine, service} = question;
   return firstOf(question, (rival) => {
     const late = rival.peers.find(
-      (peer) => isAlive(peer) && !hasHeard(engine, peer, service.told.sequence),
+      (peer) => isAlive(peer) && !hasHeard(engine, peer, service.announcement.sequence),
     );
     if (late !== undefined)
       return no('unacknowledged', `${late.name} has yet to hear of this start`);
@@ -75,7 +75,7 @@ export function rivalsYield(question: Question): Refusal | null {
  * node. A rival on this node has found the same thing running, so the two only take turns.
  */
 export function unshared(question: Question): Refusal | null {
-  const {probe, told, lease} = question.service;
+  const {probe, announcement, lease} = question.service;
   const isSuspended = lease.suspension !== null;
   return firstOf(question, ({own, other, peers}) => {
     const isUp = probe?.resources.some(
@@ -86,7 +86,7 @@ export function unshared(question: Question): Refusal | null {
     // While this service held it, no rival could start.
     const mayRun = (peer: PeerRuntime): boolean =>
       isSuspended ||
-      told.isFound ||
+      announcement.isFound ||
       activeStates.includes(claimOf(other, peer)?.state ?? 'STOPPED');
     return peers
       .filter(mayRun)

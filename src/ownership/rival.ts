@@ -1,9 +1,10 @@
 /** Finds another node that also runs a service, and decides which of the two keeps it. */
 
 import {claimOf, type Engine} from '../state/state.ts';
-import type {PeerClaim, PeerRuntime} from '../state/peer.ts';
+import {claimsToRun} from '../state/claims.ts';
+import {isAlive, type PeerClaim, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {hasLooked, patienceMs} from './fresh-probe.ts';
+import {hasProbed, patienceMs} from './fresh-probe.ts';
 
 interface Rival {
   readonly peer: PeerRuntime;
@@ -15,17 +16,12 @@ interface Rival {
  * highest epoch. In a tie, the order of `nodes` decides.
  */
 export function findRival(engine: Engine, service: ServiceRuntime): Rival | null {
-  if (service.config.flex !== undefined) return null;
   let strongest: Rival | null = null;
   for (const peer of engine.peers.values()) {
-    if (peer.state !== 'alive' && peer.state !== 'degraded') continue;
-    const claim = claimOf(service, peer);
-    // FROZEN_START also counts as active: the service was running when it was frozen, and a freeze
-    // does not stop it.
-    const active =
-      claim?.state === 'STARTED' || claim?.state === 'STARTING' || claim?.state === 'FROZEN_START';
-    if (claim === undefined || !active || mayBeOld(engine, service, peer)) continue;
-    const rival = {peer, claim};
+    // FROZEN_START also counts: the service was running when it was frozen, and a freeze does not
+    // stop it.
+    if (!isAlive(peer) || !claimsToRun(service, peer) || mayBeOld(engine, service, peer)) continue;
+    const rival = {peer, claim: claimOf(service, peer)!};
     if (strongest === null || isStronger(service, rival, strongest)) strongest = rival;
   }
   return strongest;
@@ -36,7 +32,7 @@ export function findRival(engine: Engine, service: ServiceRuntime): Rival | null
  * probed the service since. A report of STARTING is never outdated.
  */
 function mayBeOld(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
-  if (claimOf(service, peer)?.state === 'STARTING' || hasLooked(service, peer)) return false;
+  if (claimOf(service, peer)?.state === 'STARTING' || hasProbed(service, peer)) return false;
   return patienceMs(engine, service) > 0;
 }
 

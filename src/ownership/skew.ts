@@ -21,31 +21,33 @@ export function hasOtherConfig({arbiter, config}: Engine, peer: PeerRuntime): bo
  * True if this node has never had a sign of the peer, as before the peer is installed. To such a
  * peer, other files here are the same as a new installation.
  */
-export function isUnmet({facts, arbiter}: Engine, {name, configWord}: PeerRuntime): boolean {
+export function isUnmet({facts, arbiter}: Engine, {name, configReport}: PeerRuntime): boolean {
   const isSaved = facts.peers.some(({node}) => node === name);
-  return configWord === null && !isSaved && (arbiter.rows.get(name)?.member ?? null) === null;
+  return configReport === null && !isSaved && (arbiter.rows.get(name)?.member ?? null) === null;
 }
 
 /**
- * Call this when a configuration or a node's word about it has changed. The result is saved,
+ * Call this when a configuration or a node's report of it has changed. The result is saved,
  * because the node may rely on our knowing it. `unheard`: nodes that are skewed until they speak.
  */
 export function refreshSkew(engine: Engine, unheard: readonly NodeName[] = []): void {
-  const {config, change, facts, peers} = engine;
-  const saved = facts.skewed ?? [];
+  const {change, facts, peers} = engine;
   const skewed: NodeName[] = [];
   for (const peer of peers.values()) {
-    const {name, configWord: word} = peer;
-    const differs =
-      word === null
-        ? saved.includes(name) || (unheard.includes(name) && !isUnmet(engine, peer))
-        : word.digest !== config.digest || word.hasDecided;
-    if (differs) skewed.push(name);
-    const isSkewed = differs || (word === null && change.doubtsUnheard);
+    const differs = mayDiffer(engine, peer, unheard);
+    if (differs) skewed.push(peer.name);
+    const isSkewed = differs || (peer.configReport === null && change.doubtsUnheard);
     if (isSkewed !== peer.isSkewed) markAllDirty(engine);
     peer.isSkewed = isSkewed;
   }
-  if (skewed.join() !== saved.join()) remember(engine, {skewed});
+  if (skewed.join() !== (facts.skewed ?? []).join()) remember(engine, {skewed});
+}
+
+function mayDiffer(engine: Engine, peer: PeerRuntime, unheard: readonly NodeName[]): boolean {
+  const {name, configReport: report} = peer;
+  if (report !== null) return report.digest !== engine.config.digest || report.hasDecided;
+  if (engine.facts.skewed?.includes(name) === true) return true;
+  return unheard.includes(name) && !isUnmet(engine, peer);
 }
 
 /**
@@ -54,5 +56,5 @@ export function refreshSkew(engine: Engine, unheard: readonly NodeName[] = []): 
  */
 export function doubtUnheard(engine: Engine): void {
   engine.change.doubtsUnheard = true;
-  for (const peer of engine.peers.values()) peer.isSkewed ||= peer.configWord === null;
+  for (const peer of engine.peers.values()) peer.isSkewed ||= peer.configReport === null;
 }

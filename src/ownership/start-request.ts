@@ -10,7 +10,7 @@ import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {Preference, Rule} from '../fsm/types.ts';
 import {Reading} from './evidence.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {awaitedLook, owedLook} from './fresh-probe.ts';
+import {awaitedProbe, owedProbe} from './fresh-probe.ts';
 import {awaitsWatchdog} from './watchdog-rule.ts';
 import {claimsToRun, hasHeard} from '../state/claims.ts';
 import {forbidden, frozenBy, removed, unsteady, withoutLease} from './own-conditions.ts';
@@ -33,7 +33,7 @@ const rules: Readonly<Record<Exclude<Rule, Preference>, Check>> = {
   configured: ({service}) => (service.config.removed === true ? removed : null),
   allowed: ({engine, service}) => forbidden(engine, service),
   unfrozen: ({engine, service}) => frozenBy(engine, service) ?? unlearnedOrders(engine),
-  probed: ({service}) => owedLook(service),
+  probed: ({service}) => owedProbe(service),
   thingsFree: heldThing,
   peersOut,
   informed: ({engine, service}) => uninformed(engine, service),
@@ -42,12 +42,12 @@ const rules: Readonly<Record<Exclude<Rule, Preference>, Check>> = {
   unshared,
   alone,
   peersProbed: ({engine, service}) =>
-    firstOfLiving(engine, service, (peer) => awaitedLook(engine, service, peer)),
+    firstOfLiving(engine, service, (peer) => awaitedProbe(engine, service, peer)),
   vouched,
   awake: ({engine, reading}) => (reading.own.stalled ? stalled(engine) : null),
   copyWhole,
-  entitled: ({engine, service, reading}) => withoutLease(engine, service, reading.rights),
-  steady: ({engine, service, reading}) => unsteady(engine, service, reading.rights),
+  entitled: ({engine, service, reading}) => withoutLease(engine, service, reading.nodeLease),
+  steady: ({engine, service, reading}) => unsteady(engine, service, reading.nodeLease),
   acknowledged,
   armed,
   untaken: takenOver,
@@ -124,7 +124,7 @@ function alone({engine, service}: StartRequest): Refusal | null {
  * silent node. Its resources start only if that is ruled out.
  */
 function vouched(request: StartRequest): Refusal | null {
-  return request.service.told.isFound ? peersOut(request) : null;
+  return request.service.announcement.isFound ? peersOut(request) : null;
 }
 
 function copyWhole({engine, service, over}: StartRequest): Refusal | null {
@@ -142,11 +142,11 @@ function copyWhole({engine, service, over}: StartRequest): Refusal | null {
 function acknowledged({engine, service, over}: StartRequest): Refusal | null {
   // A node that has only lost its lease looks there for what it has missed.
   const isByLease = over.some(({verdict: {proof}}) => proof === 'P2' || proof === 'P3');
-  if (isByLease && service.copies.told?.stored === 'no') {
+  if (isByLease && service.copies.sent?.stored === 'no') {
     return no('unacknowledged', 'the disk or the arbiter does not know of this start yet');
   }
   const late = livingPeers(engine, service).filter(
-    (peer) => !hasHeard(engine, peer, service.told.sequence),
+    (peer) => !hasHeard(engine, peer, service.announcement.sequence),
   );
   if (late.length === 0) return null;
   const who = `${late.map(({name}) => name).join(', ')} ${late.length === 1 ? 'has' : 'have'}`;

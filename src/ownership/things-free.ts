@@ -38,8 +38,10 @@ export function heldThing(question: Question): Refusal | null {
     const peer = engine.peers.get(hold.node);
     if (peer === undefined || serviceOf(engine, hold.heir) !== service) continue;
     if (hasEnded(question, peer, hold)) continue;
-    const look = hold.isAsked ? 'to give it these files' : `to see which, type on ${peer.name}`;
-    const way = isAlive(peer) ? `${look}: ha ${hold.isAsked ? 'apply' : 'status'}` : wayIfOff(peer);
+    const purpose = hold.isAsked ? 'to give it these files' : `to see which, type on ${peer.name}`;
+    const way = isAlive(peer)
+      ? `${purpose}: ha ${hold.isAsked ? 'apply' : 'status'}`
+      : wayIfOff(peer);
     const holder = hold.holder ?? 'a removed service';
     return held(`${peer.name} may still run a resource of ${name} as part of ${holder}; ${way}`);
   }

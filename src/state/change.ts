@@ -3,7 +3,7 @@
 import type {OwnLink} from '../config/cluster/own-link.ts';
 import type {ClusterConfig} from '../config/types.ts';
 import type {NodeName} from '../base/common/ids.ts';
-import type {ProposalWord} from '../heartbeat/types.ts';
+import type {ProposalReport} from '../heartbeat/types.ts';
 
 export interface ChangeRuntime {
   proposal: Proposal | null;
@@ -44,7 +44,7 @@ export interface Proposal {
 }
 
 /** What a node has last said about its configuration. */
-export interface ConfigWord {
+export interface ConfigReport {
   readonly incarnation: number;
   readonly sequence: number;
   readonly atMs: number;
@@ -53,7 +53,7 @@ export interface ConfigWord {
   /** When it was last heard on a link that is not in force. */
   readonly besideMs: number;
   readonly digest: string;
-  readonly proposal: ProposalWord | null;
+  readonly proposal: ProposalReport | null;
   /** True if it has decided for its proposal, perhaps before its daemon was restarted. */
   readonly hasDecided: boolean;
 }

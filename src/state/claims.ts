@@ -46,11 +46,11 @@ export function isSameSaid(left: Said, right: Said): boolean {
 export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim {
   const {said} = service;
   const unable = isUnable(engine, service);
-  const looks = service.reprobe.told;
+  const looks = service.reprobe.sent;
   const reach = reachTold(service);
-  const ready = service.ready.told;
+  const ready = service.ready.sent;
   const bid = service.ready.election?.bids.get(engine.node);
-  const copy = service.copies.told?.word;
+  const copy = service.copies.sent?.word;
   const keeps = !service.isOf03 && service.config.placement.parents.length > 0;
   const isSame =
     said?.unable === unable &&

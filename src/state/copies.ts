@@ -2,7 +2,7 @@
 
 import type {CopyRecord, Quorum} from '../base/common/copy-record.ts';
 import type {NodeName, ResourceId} from '../base/common/ids.ts';
-import type {CopyWord} from '../heartbeat/types.ts';
+import type {CopyReport} from '../heartbeat/types.ts';
 
 /**
  * - `awaited`: a write waits for the copies, until the driver is told that it need not.
@@ -43,8 +43,8 @@ export interface CopiesRuntime {
   /** The last word of each node. A node of release 0.3 has none. */
   readonly heard: Map<NodeName, HeardCopies>;
   /** What this node tells. Null if the service has no copies. */
-  told: {
-    readonly word: CopyWord;
+  sent: {
+    readonly word: CopyReport;
     /** True from the announcement of a start until its end. */
     readonly starts: boolean;
     /** The first heartbeat with this word. 0 if none was sent yet. */

@@ -20,7 +20,7 @@ export interface FailbackRuntime {
   /** When to look again, even if no event arrives. */
   lookMs: number | null;
   /** The reason of the last record in the journal, and their number since the service came. */
-  told: {readonly reason: Cause['reason']; readonly count: number} | null;
+  sent: {readonly reason: Cause['reason']; readonly count: number} | null;
 }
 
 export interface FailbackWord {
@@ -39,7 +39,7 @@ export function createFailback(facts?: FailbackFacts): FailbackRuntime {
     refused: null,
     word: null,
     lookMs: null,
-    told: null,
+    sent: null,
   };
 }
 

@@ -43,9 +43,9 @@ export interface GuardRuntime {
   /** When the last regular heartbeat was sent, which may be later than it was due. */
   beatMs: number;
   /** False while a renewal can change no term: none depends on it, and there was no news. */
-  followsRights: boolean;
+  followsLeases: boolean;
   /** Set while this node is frozen or leaves with `--keep`: when its heartbeats began to say so. */
-  told: {readonly isKeep: boolean; readonly sequence: number; readonly atMs: number} | null;
+  sent: {readonly isKeep: boolean; readonly sequence: number; readonly atMs: number} | null;
   /** When the daemon wanted to exit, and began to wait for the release of its services. */
   leavesMs: number | null;
   last: {readonly news: GuardNews; readonly atMs: number} | null;
@@ -70,8 +70,8 @@ export function createGuard(): GuardRuntime {
     isStale: true,
     stamp: 0,
     beatMs: -Infinity,
-    followsRights: false,
-    told: null,
+    followsLeases: false,
+    sent: null,
     leavesMs: null,
     last: null,
   };

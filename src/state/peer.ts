@@ -7,7 +7,7 @@ import type {NodeLoad} from '../base/common/node-load.ts';
 import type {ServiceState} from '../base/common/words.ts';
 import type {NodeState} from './view.ts';
 import type {Confirmation} from './saved-state.ts';
-import type {ConfigWord} from './change.ts';
+import type {ConfigReport} from './change.ts';
 import type {Answered} from './readiness.ts';
 import type {Means} from '../config/times/takeover.ts';
 
@@ -37,7 +37,7 @@ export interface PeerRuntime {
    * the arbiter. A goodbye, a fencing and a confirmation only count until this number grows.
    * Only ownership/endings.ts changes it, and the `readonly` fields of an ending below.
    */
-  readonly latestLife: number;
+  readonly latestIncarnation: number;
   /** True if the last daemon on the other node has announced its shutdown. */
   readonly left: boolean;
   keepingUntilMs: number | null;
@@ -62,7 +62,7 @@ export interface PeerRuntime {
   /** `digestOf` its last heartbeat. */
   configDigest: string;
   /** Null until the peer is heard on any link or disk, also one that is not in force. */
-  configWord: ConfigWord | null;
+  configReport: ConfigReport | null;
   /**
    * What this daemon has learned from a living daemon of the peer. `same` is final: this node takes
    * part in each later change. `turned-away`: it does not accept this node.
@@ -105,7 +105,7 @@ export interface PeerRuntime {
   /** What the peer has heard from the other nodes: for each, the newest heartbeat it received. */
   readonly witness: Map<NodeName, Witness>;
   /** When the peer's current daemon was first heard. */
-  lifeSinceMs: number;
+  daemonSinceMs: number;
   /**
    * True for a short time after we first hear a new daemon on the peer. The peer's previous daemon
    * might still be running during this time, so we do not yet acknowledge the heartbeats of the new
@@ -205,7 +205,7 @@ export interface FenceRuntime {
    */
   incarnation: number;
   /** The same for the incarnation that other sources have shown. */
-  latestLife: number;
+  latestIncarnation: number;
   sinceMs: number;
   /** When the last attempt or reading began. If it gave a proof, the node was off after that. */
   begunMs: number;
@@ -270,7 +270,7 @@ export interface PowerLook {
     readonly attempt: number;
     readonly test: FenceTest;
     readonly atMs: number;
-    readonly latestLife: number;
+    readonly latestIncarnation: number;
   } | null;
   /** Counts the tests and the readings, so that each answer finds its question. */
   attempt: number;

@@ -29,7 +29,7 @@ export interface ReadyRuntime {
   /** Null unless the resources were told to expect a start. */
   expected: {readonly holder?: NodeName; readonly againMs: number} | null;
   /** What our heartbeats say. */
-  told: ReadyClaim;
+  sent: ReadyClaim;
   /** What each other node said last. A node that does not check has no entry. */
   readonly heard: Map<NodeName, Heard>;
   /** Only for a service with a promotable resource. */
@@ -93,7 +93,7 @@ export function createReady(): ReadyRuntime {
     asks: false,
     transfers: null,
     expected: null,
-    told: readyClaimOf(1),
+    sent: readyClaimOf(1),
     heard: new Map(),
   };
 }

@@ -6,7 +6,7 @@
 import {assert} from '../base/common/assert.ts';
 import {hashName} from '../base/common/hash.ts';
 import type {NodeName} from '../base/common/ids.ts';
-import type {LookNumber} from '../heartbeat/types.ts';
+import type {ProbeNumber} from '../heartbeat/types.ts';
 
 /** The id of a request has two bytes: `lifts` and `asks`. Each counts from 1 to this value. */
 const countMax = 0xfe;
@@ -40,7 +40,7 @@ export class Reprobe {
   /** The `lifts` in the last request of each peer. */
   #liftsOf = new Map<NodeName, number>();
   #owed: Owed | null;
-  #told: readonly LookNumber[] = [];
+  #sent: readonly ProbeNumber[] = [];
 
   /** `hash` is that of this node. A request that the last daemon left open is sent again. */
   constructor({hash, nowMs}: {readonly hash: number; readonly nowMs: number}, isOpen: boolean) {
@@ -64,8 +64,8 @@ export class Reprobe {
   }
 
   /** Our request and our answers, for the heartbeats. The same object until `tell`. */
-  get told(): readonly LookNumber[] {
-    return this.#told;
+  get sent(): readonly ProbeNumber[] {
+    return this.#sent;
   }
 
   /** True if no answer of this node is missing. */
@@ -130,7 +130,7 @@ export class Reprobe {
       node: hashName(node),
       number: isAnswered ? id : notYet,
     }));
-    this.#told = isOpen
+    this.#sent = isOpen
       ? [{node: this.#hash, number: lifts * liftStep + asks}, ...answers]
       : answers;
   }
@@ -148,7 +148,7 @@ export class Reprobe {
     copy.#asked = new Map(this.#asked);
     copy.#liftsOf = new Map(this.#liftsOf);
     copy.#owed = this.#owed;
-    copy.#told = this.#told;
+    copy.#sent = this.#sent;
     return copy;
   }
 

@@ -148,7 +148,7 @@ export interface ServiceRuntime {
    * and failed.
    */
   fallback: MonitorAction | null;
-  readonly told: Announcement;
+  readonly announcement: Announcement;
   /**
    * Describes a planned move away from this node. `handTo` is the target node's position in
    * `nodes`, counted from 1, or 0 if there is no move. `handUntilMs` is when this node stops

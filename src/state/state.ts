@@ -15,10 +15,10 @@ import type {Cause} from '../base/common/words.ts';
 import type {
   ArbiterRuntime,
   WatchdogRuntime,
-  RightsLeft,
+  LeasesLeft,
   PingRuntime,
   LongLease,
-} from './own-rights.ts';
+} from './own-leases.ts';
 import type {PeerClaim, PeerRuntime} from './peer.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {NodeFacts, ServiceFacts} from './saved-state.ts';
@@ -130,7 +130,7 @@ export interface Engine {
    * The expiry times of the leases that this node held at the last reload. Null if the
    * configuration has not changed since the daemon started.
    */
-  rightsLeft: RightsLeft | null;
+  leasesLeft: LeasesLeft | null;
   longLease: LongLease | null;
   readonly peers: Map<NodeName, PeerRuntime>;
   readonly peersByHash: Map<number, PeerRuntime>;
@@ -275,7 +275,7 @@ export function markDirty(engine: Engine, service: ServiceRuntime): void {
 }
 
 export function markAllDirty(engine: Engine): void {
-  engine.guard.followsRights = true;
+  engine.guard.followsLeases = true;
   for (const service of engine.services) markDirty(engine, service);
 }
 

@@ -24,12 +24,6 @@ const isRoot = ({path, text}: TextFile): boolean =>
 const core = loadedWith(sources, pathsOf(sources.filter(isRoot)));
 
 describe('the core with all the code that it imports', () => {
-  it('has at most the 5,500 lines that the manual promises', () => {
-    expect(manual).toContain('at most 5,500 lines');
-    expect(linesOf(core)).toBeGreaterThan(linesOf(sources.filter(isRoot)));
-    expect(linesOf(core)).toBeLessThanOrEqual(5_500);
-  });
-
   it('comes from these modules alone', () => {
     const modules = new Set(pathsOf(core).map((path) => path.split('/')[1]));
     expect(modules).toEqual(

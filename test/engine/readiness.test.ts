@@ -189,7 +189,7 @@ describe.each(moves)('$verb', (command) => {
     expect(replies(one)).toMatchObject([{text: naming('node2', '/dev/sdb')}]);
     expect(replies(one)[0]?.exit).not.toBe(exitCodes.done);
     expect(one.state()).toBe('STARTED');
-    expect(one.engine.services[0]!.ready.told.asks).toBe(false);
+    expect(one.engine.services[0]!.ready.sent.asks).toBe(false);
   });
 
   it('waits for a copy that catches up, and shows its progress', () => {

@@ -122,7 +122,7 @@ describe('a required check', () => {
     live(15_000);
     one.fails = two.fails = true;
     expect(live(20_000)).toBe(nowhere);
-    expect(two.desk.engine.byName.get(web)!.ready.told?.word).toBe('not-ready');
+    expect(two.desk.engine.byName.get(web)!.ready.sent?.word).toBe('not-ready');
     two.fails = false;
     expect(live(1_000)).toBe(nowhere);
     expect(live(3_000)).toBe(second);

@@ -38,13 +38,13 @@ const defects: readonly [string, (service: ServiceRuntime, engine: Engine) => un
   ['a lease was lost in the future', ({lease}) => lease.noteStopped({nowMs: 9e9, deadMs: 1})],
   [
     'a state is told by no heartbeat',
-    ({told}) => {
-      told.begin();
-      told.noteSent(9e9);
+    ({announcement}) => {
+      announcement.begin();
+      announcement.noteSent(9e9);
     },
   ],
   ['a state is not that of its machine', (service) => (writable(service).state = 'FROZEN_STOP')],
-  ['a service starts, but is told as down', (service) => (service.plan = plan)],
+  ['a service starts, but is reported as down', (service) => (service.plan = plan)],
   [
     'the epoch of a peer is ignored',
     (service, {peers}) => keepClaim(peers.get(node2)!, service, claim),
@@ -62,7 +62,7 @@ const defects: readonly [string, (service: ServiceRuntime, engine: Engine) => un
     'a confirmation has outlived the daemon that it is about',
     (_, {peers}) => {
       const confirmedDead = {node: node2, by: 'root', incarnation: 1, bootId: ''};
-      Object.assign(peers.get(node2)!, {confirmedDead, latestLife: 2});
+      Object.assign(peers.get(node2)!, {confirmedDead, latestIncarnation: 2});
     },
   ],
 ];

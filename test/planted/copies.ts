@@ -7,7 +7,7 @@ const file = 'ownership/copies.ts';
 export const copies: readonly Defect[] = [
   {
     name: 'an old primary does not learn from the witness that another node has written',
-    file: 'engine/proof/copy-words.ts',
+    file: 'engine/proof/copy-reports.ts',
     find: 'if (record !== undefined) take(engine, service, record, {});',
     replace: '',
     by: {seeds: 600, from: 5_000_000},
@@ -22,7 +22,7 @@ export const copies: readonly Defect[] = [
   {
     name: 'a node that has lost its saved state counts as heard',
     file,
-    find: 'return word.isUnsure || (word.record === null && replica.record !== null);',
+    find: 'return report.isUnsure || (report.record === null && replica.record !== null);',
     replace: 'return false;',
     by: {scenario: 'copy-last-writer-reinstalled'},
   },

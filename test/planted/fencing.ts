@@ -71,7 +71,7 @@ export const fencing: readonly Defect[] = [
   {
     name: 'who renews its lease in the arbiter is fenced',
     file: 'judge/judge.ts',
-    find: 'peer.arbiter?.present === true || ',
+    find: ' || peer.arbiter?.present === true',
     replace: '',
     by: {scenario: 'fence-withheld-by-etcd'},
   },

@@ -53,13 +53,13 @@ export const memory: readonly Defect[] = [
   {
     name: 'a failed stop is forgotten when its node falls silent',
     file: 'ownership/pass-peers.ts',
-    find: "if (last === 'STOP_FAILED') {",
-    replace: "if (last === 'STOP_FAILED' && verdict.proof === 'P0') {",
+    find: "if (last !== 'STOP_FAILED') return null;",
+    replace: "if (last !== 'STOP_FAILED' || proof !== 'P0') return null;",
     by: {scenario: 'stop-failed-then-silent'},
   },
   {
     name: 'a promise survives too long',
-    file: 'ownership/rights.ts',
+    file: 'ownership/node-lease.ts',
     find: 'const untilMs = (echoMs ?? engine.viewSinceMs) + deadMs;',
     replace: 'const untilMs = (echoMs ?? engine.viewSinceMs) + 3 * deadMs;',
     by: {scenario: 'total-partition'},
@@ -67,8 +67,8 @@ export const memory: readonly Defect[] = [
   {
     name: 'a reload begins each right anew',
     file: 'engine/reload.ts',
-    find: 'engine.rightsLeft = rightsLeft(engine);',
-    replace: 'rightsLeft(engine);',
+    find: 'engine.leasesLeft = leasesLeft(engine);',
+    replace: 'leasesLeft(engine);',
     by: {scenario: 'reload-after-cut'},
   },
   {

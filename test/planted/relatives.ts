@@ -5,7 +5,7 @@ import type {Defect} from './defect.ts';
 export const relatives: readonly Defect[] = [
   {
     name: 'a primary is bound by no lease, like its standby (S19)',
-    file: 'ownership/rights.ts',
+    file: 'ownership/node-lease.ts',
     find: 'const leaseCount = this.#leaseCount;',
     replace: 'const leaseCount = service.config.resources[0]?.standby ? 0 : this.#leaseCount;',
     by: {scenario: 'one-primary'},

@@ -50,15 +50,15 @@ export const starts: readonly Defect[] = [
   {
     name: 'what was found running is restarted like what was started',
     file: 'ownership/start-request.ts',
-    find: 'request.service.told.isFound ? peersOut(request) : null',
+    find: 'request.service.announcement.isFound ? peersOut(request) : null',
     replace: 'request.service.dirty === null ? peersOut(request) : null',
     by: {scenario: 'found-running-dies'},
   },
   {
     name: 'a node starts what it has no right to run',
     file: 'ownership/own-conditions.ts',
-    find: 'if (!rights.bind(service)) return null;',
-    replace: 'if (!rights.bind(service) || engine.config.arbiter === null) return null;',
+    find: 'if (!nodeLease.bind(service)) return null;',
+    replace: 'if (!nodeLease.bind(service) || engine.config.arbiter === null) return null;',
     by: {scenario: 'partition-one-of-two-disks'},
   },
   {

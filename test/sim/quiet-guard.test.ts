@@ -24,7 +24,7 @@ it('an order that is left out would give the same deadlines', {timeout: 300_000}
   const bothWays: StepFunction = (engine, input, nowMs) => {
     const effects = step(engine, input, nowMs);
     const {guard, stall, fenced} = engine;
-    if (input.type !== 'packet' || guard.followsRights || stall.isDraining || fenced !== null) {
+    if (input.type !== 'packet' || guard.followsLeases || stall.isDraining || fenced !== null) {
       return effects;
     }
     const deadlines = new Map(guard.deadlines);

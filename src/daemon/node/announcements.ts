@@ -70,7 +70,7 @@ function isCurrent(engine: Engine, nowMs: number): boolean {
   if (engine.stall.isDraining || nowMs - engine.dueMs > stallMs) return false;
   if (nowMs < engine.stall.graceEndsMs) return false;
   return [...engine.peers.values()].every((peer) => {
-    const isNew = isAlive(peer) && !peer.complete && nowMs - peer.lifeSinceMs < deadMs;
+    const isNew = isAlive(peer) && !peer.complete && nowMs - peer.daemonSinceMs < deadMs;
     return peer.state !== 'joining' && !isNew;
   });
 }

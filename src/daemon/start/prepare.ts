@@ -160,8 +160,8 @@ async function remember(options: DaemonOptions, life: Life): Promise<Result<Memo
     return err(failure(foreign ? exitCodes.configuration : exitCodes.failed, reading.error));
   }
   const stored = reading.kind === 'read' ? reading.facts : null;
-  const lastLife = Math.max(stored?.incarnation ?? 0, stored?.nodeFacts.life ?? 0);
-  const incarnation = nextIncarnation(lastLife, now.wallMs);
+  const lastIncarnation = Math.max(stored?.incarnation ?? 0, stored?.nodeFacts.life ?? 0);
+  const incarnation = nextIncarnation(lastIncarnation, now.wallMs);
   const opened = await openJournal({
     directory: journalDirectory,
     incarnation,

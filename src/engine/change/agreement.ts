@@ -8,7 +8,7 @@
 
 import {overlaps, ownLinks} from '../../config/cluster/own-link.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import {proposalSteps, type ProposalWord} from '../../heartbeat/types.ts';
+import {proposalSteps, type ProposalReport} from '../../heartbeat/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {hasMedium} from '../../ownership/alone.ts';
 import {isWritten} from '../../ownership/deadline.ts';
@@ -23,7 +23,7 @@ import {claimOf, type Engine} from '../../state/state.ts';
 import type {Awaited} from '../../state/view.ts';
 import {isUnmet} from '../../ownership/skew.ts';
 
-export function stepOf({isTried, decidedMs, isReady}: Proposal): ProposalWord['step'] {
+export function stepOf({isTried, decidedMs, isReady}: Proposal): ProposalReport['step'] {
   if (decidedMs === null) return isTried ? 'proposed' : 'loaded';
   return isReady ? 'ready' : 'decided';
 }
@@ -46,9 +46,9 @@ export function awaited(
 function lackOf(
   engine: Engine,
   peer: PeerRuntime,
-  {proposal, step}: {readonly proposal: Proposal; readonly step: ProposalWord['step']},
+  {proposal, step}: {readonly proposal: Proposal; readonly step: ProposalReport['step']},
 ): Awaited['why'] | null {
-  const {configWord: word} = peer;
+  const {configReport: word} = peer;
   const {config, sinceMs, newsMs} = proposal;
   const isBeside = word !== null && engine.nowMs - word.besideMs < engine.config.timing.deadMs;
   if (isUnmet(engine, peer)) return peer.state === 'joining' ? 'answer' : null;
@@ -106,7 +106,7 @@ export function mayBeDropped(engine: Engine, peer: PeerRuntime, files: ClusterCo
   if (peer.heardThisLife || isAlive(peer)) return false;
   return engine.change.inStep.some((name) => {
     const other = engine.peers.get(name);
-    return other !== undefined && isAlive(other) && other.configWord?.digest === files.digest;
+    return other !== undefined && isAlive(other) && other.configReport?.digest === files.digest;
   });
 }
 

@@ -107,7 +107,7 @@ export function refusalOf(engine: Engine, proposal: Proposal): readonly [string,
  */
 function considerGoingBack(engine: Engine, former: ClusterConfig): void {
   const {config, change, services} = engine;
-  const words = [...engine.peers.values()].flatMap(({configWord}) => configWord ?? []);
+  const words = [...engine.peers.values()].flatMap(({configReport}) => configReport ?? []);
   const isUsed =
     words.some(({digest}) => digest === config.digest) ||
     services.some(({state}) => activeStates.includes(state));
@@ -116,7 +116,7 @@ function considerGoingBack(engine: Engine, former: ClusterConfig): void {
     return keepDigest(engine);
   }
   // A slot may be of any age, and the disks of the former configuration may hold other data by now.
-  const usesFormer = ({configWord: word, heardThisLife}: PeerRuntime): boolean =>
+  const usesFormer = ({configReport: word, heardThisLife}: PeerRuntime): boolean =>
     word?.digest === former.digest &&
     word.proposal?.digest !== config.digest &&
     (heardThisLife || word.besideMs > -Infinity);
@@ -139,13 +139,13 @@ function keepDigest(engine: Engine): void {
 }
 
 /** What our heartbeats say of a change. */
-export function proposalWord({change: {proposal}}: Engine): Pick<Frame, 'proposal'> {
+export function proposalReport({change: {proposal}}: Engine): Pick<Frame, 'proposal'> {
   if (proposal === null) return {};
   return {proposal: {digest: proposal.config.digest, step: stepOf(proposal)}};
 }
 
 /** True if the frame says something else about the configuration than the peer has said before. */
-export function isConfigNews({configWord: word}: PeerRuntime, frame: Frame): boolean {
+export function isConfigNews({configReport: word}: PeerRuntime, frame: Frame): boolean {
   return (
     word?.digest !== digestOf(frame) ||
     word.proposal?.digest !== frame.proposal?.digest ||
@@ -158,7 +158,7 @@ export function hearConfig(engine: Engine, peer: PeerRuntime, frame: Frame): voi
   const {incarnation, sequence, proposal = null} = frame;
   const digest = digestOf(frame);
   const {nowMs: atMs, change} = engine;
-  const old = peer.configWord;
+  const old = peer.configReport;
   if (old?.incarnation === incarnation && old.sequence >= sequence) return;
   const isNews = isConfigNews(peer, frame);
   const isSameProposal = old?.proposal?.digest === proposal?.digest;
@@ -166,7 +166,7 @@ export function hearConfig(engine: Engine, peer: PeerRuntime, frame: Frame): voi
   const hasDecided = isDecided || (proposal !== null && isSameProposal && old!.hasDecided);
   const sinceMs = isSameProposal ? (old?.sinceMs ?? atMs) : atMs;
   const times = {atMs, sinceMs, besideMs: old?.besideMs ?? -Infinity};
-  peer.configWord = {incarnation, sequence, ...times, digest, proposal, hasDecided};
+  peer.configReport = {incarnation, sequence, ...times, digest, proposal, hasDecided};
   if (!isNews) return;
   if (!isSameProposal && proposal !== null) {
     if (change.proposal?.decidedMs === null) change.proposal.newsMs = atMs;
@@ -199,15 +199,15 @@ function onPacketBeside(engine: Engine, bytes: Uint8Array): void {
   const peer = decoded.ok ? engine.peersByHash.get(decoded.value.sender) : undefined;
   if (!decoded.ok || peer === undefined) return;
   const frame = decoded.value;
-  const known = peer.configWord ?? engine.facts.peers.find(({node}) => node === peer.name);
+  const known = peer.configReport ?? engine.facts.peers.find(({node}) => node === peer.name);
   const {incarnation = 0, sequence = 0} = known ?? {};
   // Its copies on the links in force have the next numbers, and may have arrived first.
   const isRecent = frame.incarnation === incarnation && frame.sequence > sequence - 2 * mediaMax;
   if (frame.incarnation <= incarnation && !isRecent) return;
-  if (peer.configWord === null && isRecent && frame.sequence < sequence) return;
+  if (peer.configReport === null && isRecent && frame.sequence < sequence) return;
   noteIncarnation(engine, peer, frame.incarnation);
   hearConfig(engine, peer, frame);
-  peer.configWord = {...peer.configWord!, besideMs: engine.nowMs};
+  peer.configReport = {...peer.configReport!, besideMs: engine.nowMs};
 }
 
 function saveFormerLinks(engine: Engine, links: readonly OwnLink[]): void {

@@ -7,7 +7,7 @@
 import type {NodeName} from '../../base/common/ids.ts';
 import {isPlacedByLoad} from '../../config/options/placement.ts';
 import type {Reading} from '../../ownership/evidence.ts';
-import {hasLooked} from '../../ownership/fresh-probe.ts';
+import {hasProbed} from '../../ownership/fresh-probe.ts';
 import {peersOf} from '../../ownership/instance.ts';
 import type {StartRequest, Preferences} from '../../ownership/start-request.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';
@@ -80,9 +80,9 @@ function probeWaitMs(engine: Engine, service: ServiceRuntime, peer: PeerRuntime)
   if (!isAlive(peer)) return 0;
   const {state = 'UNKNOWN', sinceMs} = claimOf(service, peer) ?? {};
   const isKnown = state !== 'UNKNOWN' && peer.heardThisLife;
-  if (isKnown && hasLooked(service, peer)) return 0;
+  if (isKnown && hasProbed(service, peer)) return 0;
   const beganMs = Math.max(
-    isKnown ? 0 : (sinceMs ?? peer.lifeSinceMs),
+    isKnown ? 0 : (sinceMs ?? peer.daemonSinceMs),
     service.reprobe.request.askedMs,
   );
   return beganMs + patienceDeads * engine.config.timing.deadMs - engine.nowMs;
@@ -153,7 +153,7 @@ export function isSurplus(engine: Engine, service: ServiceRuntime): boolean {
   const {target} = config.flex!;
   const others = stayingOthers(engine, service).filter((node) => {
     const peer = engine.peers.get(node)!;
-    return hasLooked(service, peer) && peer.configDigest === engine.config.digest;
+    return hasProbed(service, peer) && peer.configDigest === engine.config.digest;
   });
   if (config.orchestrate !== 'ha' || others.length < target) return false;
   const weight = (node: NodeName): number => {

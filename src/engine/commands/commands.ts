@@ -17,7 +17,7 @@ import {onShutdown, onSwitch} from './planned-moves.ts';
 import {busy, isNeeded, redirect} from './refusals.ts';
 import {forgetFailbacks} from '../service/failback.ts';
 import {moveAway} from '../service/companions.ts';
-import {confirmLooks, noteLift} from '../service/probe-freshness.ts';
+import {confirmProbes, noteLift} from '../service/probe-freshness.ts';
 import {sendEvent} from '../service/machine.ts';
 import {
   isOneTooMany,
@@ -346,7 +346,7 @@ function clear(
   service.ready.dueMs = 0;
   if (confirmStopped) {
     forgetSilentPeers(engine, service);
-    confirmLooks(engine, service);
+    confirmProbes(engine, service);
     forgetRetired(engine, service);
   } else noteLift(engine, service);
   sendEvent(engine, service, {type: 'clear', confirmStopped, cause: why});

@@ -8,9 +8,9 @@ import type {Asked, Command} from '../../state/types.ts';
 import {dateOf, heardAgeMs, type Engine} from '../../state/state.ts';
 import type {Confirmation, StandingOrder} from '../../state/saved-state.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
-import {Rights} from '../../ownership/rights.ts';
+import {NodeLease} from '../../ownership/node-lease.ts';
 import {answer, reply} from '../../state/emit.ts';
-import {confirm, lastLife, noteIncarnation, unconfirm} from '../../ownership/endings.ts';
+import {confirm, lastIncarnation, noteIncarnation, unconfirm} from '../../ownership/endings.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {peerEvidence} from '../../ownership/evidence.ts';
 import {signOfLife} from '../../judge/signs-of-life.ts';
@@ -34,9 +34,9 @@ export function confirmDead(
     reply(engine, asked.id, answer(exitCodes.unsafe, refused));
     return;
   }
-  const rights = new Rights(engine);
-  const lacksLease = engine.services.some((service) => rights.isOver(service));
-  const incarnation = lastLife(engine, peer);
+  const nodeLease = new NodeLease(engine);
+  const lacksLease = engine.services.some((service) => nodeLease.isOver(service));
+  const incarnation = lastIncarnation(engine, peer);
   const since = dateOf(engine, engine.nowMs);
   const info = {by: asked.actor, why: '', since, untilMs: null, until: null};
   giveOrder(engine, {kind: 'confirm-dead', node, incarnation, info});
@@ -84,7 +84,7 @@ function heed(engine: Engine, peer: PeerRuntime, order: StandingOrder): boolean 
     return ageMs <= Math.min(heardAgeMs(engine, peer) ?? Infinity, patienceMs(engine));
   }
   // It says nothing about a later daemon.
-  if (incarnation < lastLife(engine, peer)) return true;
+  if (incarnation < lastIncarnation(engine, peer)) return true;
   // It replaces the lease only if it came from a node that has watched for a return ever since.
   const isWhole = learned.isVouched || isCountedOut(engine, peer);
   standing.learned.delete(id);

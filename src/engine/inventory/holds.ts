@@ -7,7 +7,7 @@ import {hashName} from '../../base/common/hash.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {isRetired} from '../../config/service/as-started.ts';
 import {claimsDigest, heirsOf} from '../../config/service/heirs.ts';
-import {heldWordsMax} from '../../heartbeat/layout.ts';
+import {heldReportsMax} from '../../heartbeat/layout.ts';
 import type {Frame} from '../../heartbeat/types.ts';
 import type {Hold, HoldElsewhere} from '../../state/inventory.ts';
 import {isOff, type PeerRuntime} from '../../state/peer.ts';
@@ -67,18 +67,18 @@ function holdsOf({config}: Engine, service: ServiceRuntime): readonly Hold[] {
  * What our heartbeats say. If there are too many holds, each heartbeat has another part of them. A
  * node that asks with other claims than ours is told that our list settles nothing.
  */
-export function heldWord(engine: Engine): Pick<Frame, 'held'> {
+export function heldReport(engine: Engine): Pick<Frame, 'held'> {
   const {holds, sequence, config, facts, holdQuestions} = engine;
   if (holds.length + holdQuestions.heard.size + (facts.holds?.length ?? 0) === 0) return {};
-  const told = holds.filter(({thing}) => thing.scope !== 'node');
-  const pairs = [...new Map(told.map((one) => [`${one.heir} ${one.holder}`, one])).values()];
+  const sent = holds.filter(({thing}) => thing.scope !== 'node');
+  const pairs = [...new Map(sent.map((one) => [`${one.heir} ${one.holder}`, one])).values()];
   const differs = [...holdQuestions.heard.values()].some((one) => one !== claimsDigest(config));
   const asks = facts.holds?.some(({isAsked}) => isAsked) === true && {asks: claimsDigest(config)};
   if (pairs.length === 0 && !differs && asks === false) return {};
-  const isWhole = pairs.length <= heldWordsMax && !differs;
-  const from = pairs.length <= heldWordsMax ? 0 : hashName(`${sequence}`) % pairs.length;
+  const isWhole = pairs.length <= heldReportsMax && !differs;
+  const from = pairs.length <= heldReportsMax ? 0 : hashName(`${sequence}`) % pairs.length;
   const words = [...pairs.slice(from), ...pairs.slice(0, from)]
-    .slice(0, heldWordsMax)
+    .slice(0, heldReportsMax)
     .map(({heir, holder}) => ({heir: hashName(heir), holder: hashName(holder)}));
   return {held: {isWhole, ...asks, words}};
 }

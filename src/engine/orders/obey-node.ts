@@ -44,7 +44,7 @@ export function obeyNodeOrders(engine: Engine): void {
   if (fields.every((field) => facts[field] === next[field])) return;
   if (next.frozen === null && next.clusterFrozen === null) {
     for (const service of engine.services) service.lease.spare(false);
-    if (engine.guard.told?.isKeep === false) engine.guard.told = null;
+    if (engine.guard.sent?.isKeep === false) engine.guard.sent = null;
   }
   const isLifted = fields.some((field) => facts[field] !== null && next[field] === null);
   if (isLifted) for (const service of engine.services) noteLift(engine, service);
@@ -63,7 +63,7 @@ export function obeyKeeps(engine: Engine): void {
     const isOurKeep = kind === 'keep' && engine.leaving === 'keeping';
     if (node === engine.node && !isOurKeep) writeRows(engine, [liftOf(engine, order)]);
     const peer = kind === 'keep' ? engine.peers.get(node) : undefined;
-    if (peer === undefined || peer.keepingUntilMs !== null || incarnation < peer.latestLife)
+    if (peer === undefined || peer.keepingUntilMs !== null || incarnation < peer.latestIncarnation)
       continue;
     peer.keepingUntilMs = info.untilMs;
     markAllDirty(engine);

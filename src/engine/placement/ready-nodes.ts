@@ -19,7 +19,7 @@ export function readyOn(
   {ready}: ServiceRuntime,
   node: NodeName,
 ): ReadyClaim | null {
-  return node === engine.node ? ready.told : (ready.heard.get(node)?.claim ?? null);
+  return node === engine.node ? ready.sent : (ready.heard.get(node)?.claim ?? null);
 }
 
 /** The score of the node's promotable instances. Null if it has told none. */

@@ -10,7 +10,7 @@ import {isDown} from '../../state/claims.ts';
 import type {Engine} from '../../state/state.ts';
 import {arbiterExtraMs} from './long-lease.ts';
 import {attestedMs} from './watchdog.ts';
-import {storedCopies} from './copy-words.ts';
+import {storedCopies} from './copy-reports.ts';
 
 /**
  * Maximum length of the list `held` in the record. `held` names the services that would keep
@@ -23,7 +23,7 @@ export function memberOf(engine: Engine, {ttlMs}: ArbiterConfig): MemberEntry {
   const held = engine.services
     .filter(({state, config}) => {
       const isFrozen =
-        state === 'FROZEN_START' || (engine.guard.told?.isKeep === false && !isDown(state));
+        state === 'FROZEN_START' || (engine.guard.sent?.isKeep === false && !isDown(state));
       const stays = isFrozen || state === 'STOP_FAILED' || engine.guard.unguarded.has(config.name);
       return stays && config.nodes.length > 1;
     })

@@ -20,16 +20,16 @@ import type {ArbiterConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {isSameMember, memberOf} from './arbiter-member.ts';
 import {noteLeaseHeld} from './long-lease.ts';
-import {isHeld} from '../../ownership/arbiter-right.ts';
+import {isHeld} from '../../ownership/arbiter.ts';
 import {cause, notice, record} from '../../state/emit.ts';
-import type {ArbiterRuntime} from '../../state/own-rights.ts';
+import type {ArbiterRuntime} from '../../state/own-leases.ts';
 import {markAllDirty, markDirty, type Engine} from '../../state/state.ts';
 import {mayRun} from './watchdog.ts';
 import {noteArbiterRows} from '../../ownership/endings.ts';
 import {needsNoProof} from '../../state/instances.ts';
 import {ArbiterLease} from '../../state/arbiter-lease.ts';
-import {Rights} from '../../ownership/rights.ts';
-import {hearStoredCopies, lapseCopies} from './copy-words.ts';
+import {NodeLease} from '../../ownership/node-lease.ts';
+import {hearStoredCopies, lapseCopies} from './copy-reports.ts';
 
 /** How many ms after its timeout a response is still accepted. */
 const lateMs = 2_000;
@@ -336,7 +336,7 @@ function noteMarkAgainstUs(engine: Engine): void {
   if (revision === undefined) arbiter.markedUs = null;
   else if (arbiter.markedUs?.revision !== revision) {
     arbiter.markedUs = {revision, seenMs: nowMs};
-    lapseCopies(engine, new Rights(engine));
+    lapseCopies(engine, new NodeLease(engine));
     // A peer has newly marked this node as dead. If services run here, we can request a new lease
     // only after every peer has acknowledged a heartbeat that was sent from now on (see
     // `mayAcquire`). So send a heartbeat at once.

@@ -39,7 +39,7 @@ export function createFence(known: FenceFact | undefined, nowMs: number): FenceR
     state: lied ? 'failed' : 'none',
     attempt: 0,
     incarnation: 0,
-    latestLife: 0,
+    latestIncarnation: 0,
     sinceMs: nowMs,
     begunMs: nowMs,
     toldBy: null,
@@ -124,7 +124,7 @@ export function beginFence(engine: Engine, peer: PeerRuntime, why: Cause): void 
   const looksAgain = fence.automatic && peer.state === 'silent';
   fence.secondLook = looksAgain ? {goMs: Infinity, isSent: false, isRecalled: false} : null;
   fence.incarnation = peer.incarnation;
-  fence.latestLife = peer.latestLife;
+  fence.latestIncarnation = peer.latestIncarnation;
   fence.sinceMs = engine.nowMs;
   fence.begunMs = engine.nowMs;
   fence.toldBy = null;
@@ -238,7 +238,8 @@ function onFenceResult(
   }
   if (!off) for (const test of fence.look.tests) test.error ??= detail;
   const newLife =
-    off && (fence.incarnation !== peer.incarnation || fence.latestLife < peer.latestLife);
+    off &&
+    (fence.incarnation !== peer.incarnation || fence.latestIncarnation < peer.latestIncarnation);
   fence.state = newLife ? 'none' : off ? 'confirmed' : 'failed';
   fence.sinceMs = engine.nowMs;
   fence.failures = off ? 0 : fence.failures + 1;

@@ -15,10 +15,10 @@ import type {Frame} from '../../heartbeat/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {hasMedium, isAlone, isBeyondLease} from '../../ownership/alone.ts';
-import {addressesEndMs, deadlineOf, type BothRights} from '../../ownership/deadline.ts';
+import {addressesEndMs, deadlineOf, type BothLeases} from '../../ownership/deadline.ts';
 import {isCountedOut} from '../../ownership/quorum.ts';
 import type {Reading} from '../../ownership/evidence.ts';
-import {isLeased, mayAttestP3, Rights} from '../../ownership/rights.ts';
+import {isLeased, mayAttestP3, NodeLease} from '../../ownership/node-lease.ts';
 import {announceService, isDown} from '../../state/claims.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import {isAlive} from '../../state/peer.ts';
@@ -33,7 +33,7 @@ export function noResetWhy({config, node, guard}: Engine): string | null {
 }
 
 /** What our heartbeats say about the guard. */
-export function guardWord({guard, config}: Engine): Pick<Frame, 'guard'> {
+export function guardFlags({guard, config}: Engine): Pick<Frame, 'guard'> {
   if (guard.state === 'off' || sharesMachine(config)) return {};
   return {guard: guard.unguarded.size === 0 ? 'whole' : 'partial'};
 }
@@ -72,22 +72,22 @@ export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void
   if (beat) guard.beatMs = nowMs;
   if (guard.state === 'off') return;
   const {beatMs, stallMs} = engine.config.timing;
-  let proven = guard.followsRights ? new Rights(engine, 'proven') : null;
+  let proven = guard.followsLeases ? new NodeLease(engine, 'proven') : null;
   const isRenewed = proven !== null && Math.abs(proven.stamp - guard.stamp) >= beatMs / 2;
   const alone = guard.state === 'holding' && isAlone(engine);
   if (alone !== guard.isAlone) guard.isStale = true;
   guard.isAlone = alone;
   const isAll = beat || isRenewed || guard.isStale || engine.leaving === 'keeping';
   if (!isAll && guard.changed.size === 0) return;
-  proven ??= new Rights(engine, 'proven');
-  const rights = {presumed: reading.rights, proven};
-  if (isAll) guard.followsRights = false;
+  proven ??= new NodeLease(engine, 'proven');
+  const nodeLease = {presumed: reading.nodeLease, proven};
+  if (isAll) guard.followsLeases = false;
   noteTold(engine);
   const changed = () => [...guard.changed].flatMap((name) => engine.byName.get(name) ?? []);
   const terms: (Term & {readonly services: ServiceName[]})[] = [];
   const released: ServiceName[] = [];
   for (const service of isAll ? engine.services : changed()) {
-    const term = tend(engine, service, rights);
+    const term = tend(engine, service, nodeLease);
     if (term === null) released.push(service.config.name);
     else {
       const same = terms.findLast((one) => termFields.every((key) => one[key] === term[key]));
@@ -131,11 +131,11 @@ type TermField = Exclude<keyof Term, 'services'>;
 function tend(
   engine: Engine,
   service: ServiceRuntime,
-  rights: BothRights,
+  nodeLease: BothLeases,
 ): Omit<Term, 'services'> | null {
   const {guard} = engine;
   const {name} = service.config;
-  const isBound = rights.presumed.bind(service);
+  const isBound = nodeLease.presumed.bind(service);
   if (isDown(service.state) || service.state === 'START_READY') {
     if (guard.doomed.has(name)) markDirty(engine, service);
     for (const known of [guard.spent, guard.doomed, guard.measured]) known.delete(name);
@@ -146,11 +146,11 @@ function tend(
     markDirty(engine, service);
   }
   // The term of running addresses follows from our beats alone, unless a freeze is on its way.
-  const isPlain = !isBound && service.state === 'STARTED' && guard.told === null;
-  guard.followsRights ||= !isPlain && !isDown(service.state);
+  const isPlain = !isBound && service.state === 'STARTED' && guard.sent === null;
+  guard.followsLeases ||= !isPlain && !isDown(service.state);
   noteUnguarded(engine, service, isBound);
   if (service.lease.suspension?.endedBy === null) return suspendedTerm(engine, service);
-  const term = isNeeded(engine, service) ? termOf(engine, service, {rights, isBound}) : null;
+  const term = isNeeded(engine, service) ? termOf(engine, service, {nodeLease, isBound}) : null;
   if (term === null || isSpent(engine, name, term)) {
     guard.deadlines.delete(name);
     return null;
@@ -195,7 +195,7 @@ function isSpent({guard, nowMs}: Engine, name: ServiceName, term: Omit<Term, 'se
 function termOf(
   engine: Engine,
   service: ServiceRuntime,
-  {rights, isBound}: {readonly rights: BothRights; readonly isBound: boolean},
+  {nodeLease, isBound}: {readonly nodeLease: BothLeases; readonly isBound: boolean},
 ): Omit<Term, 'services'> | null {
   const {state, plan, config} = service;
   const isStopping = (state === 'STOPPING' && plan?.isHeld !== true) || plan?.aborted === true;
@@ -203,7 +203,7 @@ function termOf(
     if (isBeyondLease(engine)) return null;
     const {deadlines, spent} = engine.guard;
     const lastMs = deadlines.get(config.name) ?? spent.get(config.name) ?? Infinity;
-    const times = deadlineOf(engine, service, {rights, lastMs});
+    const times = deadlineOf(engine, service, {nodeLease, lastMs});
     return times.endMs === Infinity
       ? null
       : {scope: 'service', isStopping, ...times, ...fateOf(engine, service)};
@@ -246,19 +246,19 @@ function isNeeded(engine: Engine, service: ServiceRuntime): boolean {
   const {state, freeze, failed, interrupted} = service;
   const wasHeld = guard.deadlines.has(service.config.name);
   if (isDown(state) || state === 'START_READY') return false;
-  const {told} = guard;
-  if (told?.isKeep === true && (isKeepKnown(engine) || isOnMedium(engine, told.atMs))) return false;
+  const {sent} = guard;
+  if (sent?.isKeep === true && (isKeepKnown(engine) || isOnMedium(engine, sent.atMs))) return false;
   if (state === 'UNKNOWN') {
-    const isForbidden = freeze !== null || failed === 'stop' || told !== null;
+    const isForbidden = freeze !== null || failed === 'stop' || sent !== null;
     return wasHeld || (!isForbidden && (interrupted !== null || mayRun(engine, service)));
   }
   if (state === 'FROZEN_START' || state === 'STOP_FAILED') {
-    const said = {sequence: service.told.sequence, atMs: service.sinceMs};
+    const said = {sequence: service.announcement.sequence, atMs: service.sinceMs};
     return wasHeld && !isKnown(engine, service, said);
   }
 
-  if (told?.isKeep !== false || !allHeedFreeze(engine)) return true;
-  return (wasHeld || state === 'STARTING') && !isKnown(engine, service, told);
+  if (sent?.isKeep !== false || !allHeedFreeze(engine)) return true;
+  return (wasHeld || state === 'STARTING') && !isKnown(engine, service, sent);
 }
 
 /**

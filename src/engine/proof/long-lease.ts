@@ -9,7 +9,7 @@
 import {formatDuration} from '../../base/common/duration.ts';
 import type {DiskId} from '../../base/common/ids.ts';
 import {extraLeaseMs, heldMs} from '../../config/times/inequalities.ts';
-import {isLeased, Rights} from '../../ownership/rights.ts';
+import {isLeased, NodeLease} from '../../ownership/node-lease.ts';
 import {remember} from '../../ownership/epoch.ts';
 import {isDown} from '../../state/claims.ts';
 import {cause, notice, record} from '../../state/emit.ts';
@@ -22,7 +22,7 @@ export function tendLongLease(engine: Engine): void {
   if (!isWanted(engine)) {
     if (engine.longLease === null) return;
     // A node that comes back during an outage must first acknowledge our heartbeats.
-    const ordinary = new Rights({...engine, longLease: null}, 'proven');
+    const ordinary = new NodeLease({...engine, longLease: null}, 'proven');
     if (!services.some((one) => !isDown(one.state) && ordinary.isOver(one))) endLongLease(engine);
     return;
   }
@@ -64,14 +64,14 @@ function isWanted(engine: Engine): boolean {
 /** Unlike the proof P4, this may rest on an old goodbye in a slot or in etcd. */
 function hasShutDown(engine: Engine, peer: PeerRuntime): boolean {
   if (isAlive(peer)) return false;
-  const isLastWord = peer.incarnation >= peer.latestLife && peer.keepingUntilMs === null;
-  return (peer.leaving && isLastWord) || hasLeftArbiter(engine, peer);
+  const isLastReport = peer.incarnation >= peer.latestIncarnation && peer.keepingUntilMs === null;
+  return (peer.leaving && isLastReport) || hasLeftArbiter(engine, peer);
 }
 
 /** Only a release that understands `extraMs` writes `left`. */
-function hasLeftArbiter({arbiter}: Engine, {name, latestLife}: PeerRuntime): boolean {
+function hasLeftArbiter({arbiter}: Engine, {name, latestIncarnation}: PeerRuntime): boolean {
   const member = arbiter.rows.get(name)?.member;
-  return member?.left === true && member.life >= latestLife;
+  return member?.left === true && member.life >= latestIncarnation;
 }
 
 /** The disk lease that our heartbeats announce. Every release waits for that time (rule I5). */

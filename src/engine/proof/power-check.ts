@@ -53,7 +53,7 @@ export function lookAtPower(engine: Engine, peer: PeerRuntime): void {
   look.testing = null;
   look.attempt += 1;
   const {attempt} = look;
-  look.asked = {attempt, test, atMs: engine.nowMs, latestLife: peer.latestLife};
+  look.asked = {attempt, test, atMs: engine.nowMs, latestIncarnation: peer.latestIncarnation};
   engine.out.push({type: 'look-power', node: peer.name, attempt, level: test.device.level});
 }
 
@@ -70,7 +70,7 @@ export function onPower(
   if (answer.attempt !== asked?.attempt) return;
   look.asked = null;
   const changedMs = Math.max(peer.stateSinceMs, engine.stall.history.lastMs ?? -Infinity);
-  const isSame = changedMs <= asked.atMs && peer.latestLife === asked.latestLife;
+  const isSame = changedMs <= asked.atMs && peer.latestIncarnation === asked.latestIncarnation;
   if (!isSame || !lacksProof(engine, peer) || !look.tests.includes(asked.test)) return;
   asked.test.error = errorOf(answer);
   look.vain += 1;
@@ -106,10 +106,10 @@ function mayLackNodes({peerView}: Engine, {fence: {look}, heardThisLife}: PeerRu
 /** Keeps a proof that needed no fencing by this node. */
 export function noteOff(
   engine: Engine,
-  {fence, incarnation, latestLife}: PeerRuntime,
+  {fence, incarnation, latestIncarnation}: PeerRuntime,
   proof: Pick<PeerRuntime['fence'], 'begunMs' | 'detail' | 'toldBy'>,
 ): void {
-  Object.assign(fence, proof, {incarnation, latestLife, secondLook: null, failures: 0});
+  Object.assign(fence, proof, {incarnation, latestIncarnation, secondLook: null, failures: 0});
   fence.state = 'confirmed';
   fence.sinceMs = proof.toldBy === null ? engine.nowMs : proof.begunMs;
   engine.peerDueMs = engine.nowMs;

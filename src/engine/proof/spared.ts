@@ -16,21 +16,21 @@ import {isMemberWritten} from './arbiter.ts';
 export function noteTold(engine: Engine): void {
   const {guard, facts} = engine;
   const isKeep = engine.leaving === 'keeping';
-  if (!isKeep && facts.frozen === null && facts.clusterFrozen === null) guard.told = null;
-  else if (guard.told?.isKeep !== isKeep) {
-    guard.told = {isKeep, sequence: engine.sequence + 1, atMs: engine.nowMs};
+  if (!isKeep && facts.frozen === null && facts.clusterFrozen === null) guard.sent = null;
+  else if (guard.sent?.isKeep !== isKeep) {
+    guard.sent = {isKeep, sequence: engine.sequence + 1, atMs: engine.nowMs};
   }
 }
 
 /** Updates `isSpared`. It is saved, because the next daemon may be unable to ask the others. */
 export function noteSpared(engine: Engine, service: ServiceRuntime): void {
-  const {told, doomed} = engine.guard;
+  const {sent, doomed} = engine.guard;
   const {state, lease, config} = service;
   const {isSpared} = lease;
-  if (told === null && !isSpared) return;
-  if (told === null || isDown(state) || doomed.has(config.name)) service.lease.spare(false);
-  else if (state === 'STARTED' && !isSpared && !told.isKeep) {
-    service.lease.spare(allHeedFreeze(engine) && isKnown(engine, service, told));
+  if (sent === null && !isSpared) return;
+  if (sent === null || isDown(state) || doomed.has(config.name)) service.lease.spare(false);
+  else if (state === 'STARTED' && !isSpared && !sent.isKeep) {
+    service.lease.spare(allHeedFreeze(engine) && isKnown(engine, service, sent));
   }
   if (service.lease.isSpared !== isSpared) persistChanged(engine, service);
 }

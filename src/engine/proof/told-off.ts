@@ -6,22 +6,26 @@
  * node that has come back since, has found this node off, and has taken its services.
  */
 
-import type {Frame, OffWord} from '../../heartbeat/types.ts';
-import {offWordsMax} from '../../heartbeat/layout.ts';
-import {lastLife} from '../../ownership/endings.ts';
+import type {Frame, OffReport} from '../../heartbeat/types.ts';
+import {offReportsMax} from '../../heartbeat/layout.ts';
+import {lastIncarnation} from '../../ownership/endings.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
 import {whyNotSilent} from './fencing.ts';
 import {lacksProof, noteOff} from './power-check.ts';
 
-export function offWords(engine: Engine): Pick<Frame, 'off'> {
+export function offReports(engine: Engine): Pick<Frame, 'off'> {
   if (engine.peers.size < 2) return {};
-  const off: OffWord[] = [];
+  const off: OffReport[] = [];
   for (const peer of engine.peers.values()) {
     const {state, toldBy, begunMs} = peer.fence;
-    if (state !== 'confirmed' || toldBy !== null || off.length >= offWordsMax) continue;
-    off.push({node: peer.hash, incarnation: lastLife(engine, peer), ageMs: engine.nowMs - begunMs});
+    if (state !== 'confirmed' || toldBy !== null || off.length >= offReportsMax) continue;
+    off.push({
+      node: peer.hash,
+      incarnation: lastIncarnation(engine, peer),
+      ageMs: engine.nowMs - begunMs,
+    });
   }
   return off.length === 0 ? {} : {off};
 }
@@ -31,7 +35,7 @@ export function hearOff(engine: Engine, teller: PeerRuntime, {off = []}: Frame):
   for (const {node, incarnation, ageMs} of engine.stall.isDraining ? [] : off) {
     const peer = engine.peersByHash.get(node);
     if (peer === undefined || !lacksProof(engine, peer)) continue;
-    if (incarnation < lastLife(engine, peer)) continue;
+    if (incarnation < lastIncarnation(engine, peer)) continue;
     // The heartbeat was made after the one that it acknowledges was sent.
     const madeMs = engine.peerView.echoSentMs(teller.name) ?? -Infinity;
     const begunMs = madeMs - ageMs * (1 + 2 * engine.config.timing.clockErrorRatio);

@@ -13,10 +13,10 @@ import {formatDuration} from '../../base/common/duration.ts';
 import type {Cause, ServiceState} from '../../base/common/words.ts';
 import {hasHeard} from '../../state/claims.ts';
 import {cause, notice, record} from '../../state/emit.ts';
-import type {WatchdogRuntime} from '../../state/own-rights.ts';
+import type {WatchdogRuntime} from '../../state/own-leases.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {Rights} from '../../ownership/rights.ts';
+import {NodeLease} from '../../ownership/node-lease.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
 import {isCountedOut} from '../../ownership/quorum.ts';
 import {needsP3, watchdogOf} from '../../ownership/watchdog-rule.ts';
@@ -34,7 +34,7 @@ export function createWatchdog(): WatchdogRuntime {
     fedMs: null,
     nextFeedMs: Infinity,
     retryMs: 0,
-    rightEndsMs: Infinity,
+    leaseEndsMs: Infinity,
     isLeft: false,
     withdrawnSequence: 0,
   };
@@ -56,14 +56,14 @@ export function attestedMs({watchdog, leaving}: Engine): number {
 export function watchdogDueMs({watchdog, nowMs}: Engine): number {
   // A feed that is overdue waits for the right to run services. Only an input can bring that back.
   const feedMs = watchdog.nextFeedMs > nowMs ? watchdog.nextFeedMs : Infinity;
-  const dueMs = Math.min(feedMs, watchdog.rightEndsMs);
+  const dueMs = Math.min(feedMs, watchdog.leaseEndsMs);
   return watchdog.state === 'failed' ? Math.min(dueMs, watchdog.retryMs) : dueMs;
 }
 
 /** Arms, feeds or disarms the watchdog. Called once per turn, before the heartbeats are sent. */
 export function tendWatchdog(
   engine: Engine,
-  reading: {readonly rights: Rights},
+  reading: {readonly nodeLease: NodeLease},
   beat: boolean,
 ): void {
   const {watchdog, nowMs} = engine;
@@ -78,7 +78,7 @@ export function tendWatchdog(
     else watchdog.state = 'off';
   }
   const isDue = nowMs >= Math.min(watchdog.nextFeedMs, watchdogDueMs(engine));
-  if (beat || mayForfeit || isDue) feedOrFence(engine, reading.rights);
+  if (beat || mayForfeit || isDue) feedOrFence(engine, reading.nodeLease);
   if (isWanted) watchdog.withdrawnSequence = 0;
   else if (watchdog.state === 'armed' && watchdog.mayRelease && isWithdrawn(engine)) {
     watchdog.state = 'releasing';
@@ -95,7 +95,7 @@ export function tendWatchdog(
  * that it has obtained itself.
  */
 function mayProlong(engine: Engine): boolean {
-  const proven = new Rights(engine, 'proven');
+  const proven = new NodeLease(engine, 'proven');
   return engine.services.every(
     (service) =>
       !needsP3(service) ||
@@ -216,20 +216,20 @@ function arm(engine: Engine, config: WatchdogConfig): void {
  * request to feed carries a deadline (`untilMs`), which is checked again right before the write to
  * the device. Otherwise a delayed write would postpone a reset on which other nodes rely.
  */
-function feedOrFence(engine: Engine, rights: Rights): void {
+function feedOrFence(engine: Engine, nodeLease: NodeLease): void {
   const {watchdog, nowMs} = engine;
-  const proven = new Rights(engine, 'proven');
+  const proven = new NodeLease(engine, 'proven');
   let untilMs = nowMs + watchdog.timeoutMs;
-  watchdog.rightEndsMs = Infinity;
+  watchdog.leaseEndsMs = Infinity;
   for (const service of engine.services) {
-    if (!rights.bind(service) || isSpared(service)) continue;
+    if (!nodeLease.bind(service) || isSpared(service)) continue;
     const isGuarded = needsP3(service) && mayRun(engine, service);
     if (!isGuarded && !isBusy(service.state)) continue;
-    const endMs = rights.untilMs(service);
-    if (isForfeit(engine, service, rights)) return fence(engine, service, nowMs);
+    const endMs = nodeLease.untilMs(service);
+    if (isForfeit(engine, service, nodeLease)) return fence(engine, service, nowMs);
     const mayOverrun = isBusy(service.state) && !isLeftToGuard(engine, service);
     if (nowMs >= endMs && mayOverrun) return fence(engine, service, endMs);
-    if (mayOverrun) watchdog.rightEndsMs = Math.min(watchdog.rightEndsMs, endMs);
+    if (mayOverrun) watchdog.leaseEndsMs = Math.min(watchdog.leaseEndsMs, endMs);
     if (isGuarded) untilMs = Math.min(untilMs, proven.untilMs(service));
   }
   if (watchdog.state !== 'armed' || nowMs < watchdog.nextFeedMs || nowMs >= untilMs) return;
@@ -248,9 +248,13 @@ function isLeftToGuard({guard, config}: Engine, service: ServiceRuntime): boolea
  * True if this node must now reset itself instead of stopping the service. This is the policy
  * `no_quorum = self-fence`: the reset happens at the time when the stop would otherwise begin.
  */
-function isForfeit({config, nowMs}: Engine, service: ServiceRuntime, rights: Rights): boolean {
+function isForfeit(
+  {config, nowMs}: Engine,
+  service: ServiceRuntime,
+  nodeLease: NodeLease,
+): boolean {
   if (config.quorum?.policy !== 'self-fence' || !isBusy(service.state)) return false;
-  return nowMs >= rights.stopBeginsMs(service);
+  return nowMs >= nodeLease.stopBeginsMs(service);
 }
 
 function fence(engine: Engine, service: ServiceRuntime, endMs: number): void {
@@ -377,7 +381,7 @@ export function mayRun(engine: Engine, service: ServiceRuntime): boolean {
  * a service.
  */
 function isFreezeKnown(engine: Engine, service: ServiceRuntime): boolean {
-  return isKnown(engine, service, service.told.sequence);
+  return isKnown(engine, service, service.announcement.sequence);
 }
 
 /** True if all other nodes of the service have received our heartbeat number `sequence`. */

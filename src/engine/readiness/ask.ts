@@ -44,8 +44,8 @@ export function askResources(engine: Engine, service: ServiceRuntime): void {
   if (ready.asked !== null || !mayAsk(service)) return;
   const only = retry.obstacle?.isAsked === true ? retry.obstacle.refusedBy : null;
   if (only === null && engine.nowMs < ready.dueMs) return;
-  const told = ready.election && {roles: ready.election.roles};
-  ready.asked = {sinceMs: engine.nowMs, planCount, only, ...told};
+  const sent = ready.election && {roles: ready.election.roles};
+  ready.asked = {sinceMs: engine.nowMs, planCount, only, ...sent};
   // An event during the check makes another one due.
   if (only === null) ready.dueMs = Infinity;
   const peers = [...engine.peers.values()];
@@ -53,7 +53,7 @@ export function askResources(engine: Engine, service: ServiceRuntime): void {
     type: 'check-ready',
     service: config.name,
     ...(only !== null && {only}),
-    ...told,
+    ...sent,
     ...(ready.wantedMs !== null && {isForMove: true}),
     isElsewhere: only === null || peers.some((peer) => isAlive(peer) && claimsToRun(service, peer)),
   });
@@ -168,7 +168,7 @@ export function readyDueMs(service: ServiceRuntime): number {
 }
 
 function checkDueMs(service: ServiceRuntime): number {
-  const {asked, dueMs, told} = service.ready;
+  const {asked, dueMs, sent} = service.ready;
   if (asked === null) return mayAsk(service) ? dueMs : Infinity;
-  return told.word === 'ready' && isDown(service.state) ? overdueMs(service) : Infinity;
+  return sent.word === 'ready' && isDown(service.state) ? overdueMs(service) : Infinity;
 }

@@ -16,7 +16,7 @@ import {isOff, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {heardAgeMs, markDirty, type Engine} from '../../state/state.ts';
 import {isBlind} from '../../config/times/fence-seen.ts';
-import {isHeld} from '../../ownership/arbiter-right.ts';
+import {isHeld} from '../../ownership/arbiter.ts';
 import {slotDoubt} from '../../ownership/slot-trust.ts';
 import {sectionOf} from '../proof/fence-test.ts';
 import {pingText} from '../proof/ping.ts';
@@ -159,7 +159,7 @@ export function tendProofs(engine: Engine): void {
   }
   if (!isChanged) return;
   for (const service of engine.services) {
-    if (lacksProof(engine, service) !== service.ready.told.isUnproved) markDirty(engine, service);
+    if (lacksProof(engine, service) !== service.ready.sent.isUnproved) markDirty(engine, service);
   }
 }
 

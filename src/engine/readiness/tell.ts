@@ -41,11 +41,11 @@ export function tendReadiness(engine: Engine, service: ServiceRuntime): void {
   const isUnproved = isAsked && (needsMove(engine, service) || lacksProof(engine, service));
   const isFresh = ready.wantedMs !== null && ready.beganMs >= ready.wantedMs;
   const hasFailed = isAsked && service.retry.mark !== null;
-  const told = readyClaimOf(readyBitsOf({word, isUnproved, asks: ready.asks, isFresh, hasFailed}));
-  if (told === ready.told) return;
+  const sent = readyClaimOf(readyBitsOf({word, isUnproved, asks: ready.asks, isFresh, hasFailed}));
+  if (sent === ready.sent) return;
   // The word counts for placement, which this turn has already decided.
-  if (told.word !== ready.told.word && service.state === 'STOPPED') markDirty(engine, service);
-  ready.told = told;
+  if (sent.word !== ready.sent.word && service.state === 'STOPPED') markDirty(engine, service);
+  ready.sent = sent;
   announceService(engine, service);
 }
 
@@ -67,15 +67,15 @@ export function hearReady(
 
 export function onPeerChecks(
   engine: Engine,
-  told: {
+  report: {
     readonly node: NodeName;
     readonly service: ServiceName;
     readonly checks: readonly AgedCheck[];
   },
 ): void {
-  const service = engine.byName.get(told.service);
-  const known = service?.ready.heard.get(told.node);
+  const service = engine.byName.get(report.service);
+  const known = service?.ready.heard.get(report.node);
   if (service === undefined || known === undefined) return;
-  service.ready.heard.set(told.node, {...known, checks: told.checks, atMs: engine.nowMs});
+  service.ready.heard.set(report.node, {...known, checks: report.checks, atMs: engine.nowMs});
   markDirty(engine, service);
 }

@@ -26,7 +26,7 @@ export function checkDue(engine: Engine, service: ServiceRuntime): void {
   const isDue = (one: ResourceConfig): boolean => dueMsOf(service, one) <= engine.nowMs;
   if (!enabled.some(isDue)) return;
   // Whether a service that was only found running may be repaired depends on all of it.
-  if (enabled.length === 1 || (isRunning(service) && service.told.isFound)) {
+  if (enabled.length === 1 || (isRunning(service) && service.announcement.isFound)) {
     return requestProbe(engine, service);
   }
   // No repair may begin on a disk that another node has taken.

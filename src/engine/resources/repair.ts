@@ -143,7 +143,7 @@ function restart(engine: Engine, service: ServiceRuntime, failure: Failure): voi
   const {tried, probe, detail} = failure;
   // A service that this daemon only found running has no recorded proof. If it is down as a whole
   // and needs one, it is stopped, and the usual rules decide where it starts.
-  const isUnproven = service.told.isFound && probe.state === 'down';
+  const isUnproven = service.announcement.isFound && probe.state === 'down';
   const waitMs = Math.max(...tried.map((one) => one.dueMs)) - engine.nowMs;
   const early = no(
     'restarting-resource',

@@ -252,8 +252,8 @@ function sharedWith({services}: Engine, {name}: PeerRuntime): readonly ServiceRu
 }
 
 /** True if the peer has acknowledged a heartbeat with the service's current state. */
-function isTold({told}: ServiceRuntime, {ackSequence}: PeerRuntime): boolean {
-  return told.sequence > 0 && ackSequence >= told.sequence;
+function isTold({announcement}: ServiceRuntime, {ackSequence}: PeerRuntime): boolean {
+  return announcement.sequence > 0 && ackSequence >= announcement.sequence;
 }
 
 function isActive(state: ServiceState | undefined): boolean {

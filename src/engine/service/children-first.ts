@@ -89,7 +89,7 @@ export function awaitChildren(engine: Engine, service: ServiceRuntime, look: Loo
     return;
   }
   service.lease.endSuspension();
-  const {rights} = look.reading;
+  const {nodeLease} = look.reading;
   const children = awaitedChildren(engine, service, look.reading);
   const limitOf = ({state}: Child): number =>
     plan.startedMs + (state === 'STARTED' ? beginWaitMs : plan.budgetMs);
@@ -101,7 +101,7 @@ export function awaitChildren(engine: Engine, service: ServiceRuntime, look: Loo
       `its child ${awaited.name} on ${awaited.node} stops first`,
     );
     service.waitUntilMs = limitOf(awaited);
-    const leaseMs = rights.bind(service) ? rights.stopBeginsMs(service) : Infinity;
+    const leaseMs = nodeLease.bind(service) ? nodeLease.stopBeginsMs(service) : Infinity;
     service.relativesDueMs = Math.min(leaseMs, nowMs + engine.config.timing.beatMs);
     const isDue = (service.nextProbeMs ?? Infinity) <= nowMs;
     if (isDue) requestProbe(engine, service);
@@ -124,7 +124,7 @@ function dangerOf(
   {leaseLost, reading}: Look,
 ): string | null {
   const isDoomed = engine.guard.doomed.has(service.config.name);
-  if (leaseLost || isDoomed || reading.rights.isOver(service)) return 'its lease ends';
+  if (leaseLost || isDoomed || reading.nodeLease.isOver(service)) return 'its lease ends';
   if (findRival(engine, service) !== null) return 'another node runs it too';
   const isLost = service.probe?.resources.some(({lost}) => lost === true) === true;
   return isLost ? 'another node has taken one of its resources' : null;

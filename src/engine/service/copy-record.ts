@@ -15,14 +15,14 @@ import {isLeasedByMajority, leavesByLease} from '../../config/times/inequalities
 import {isAcross} from '../../config/times/sites.ts';
 import type {Grounds} from '../../failover/grounds.ts';
 import type {PlanOutcome, PlanProgress, ServiceProbe} from '../../failover/types.ts';
-import {Rights} from '../../ownership/rights.ts';
+import {NodeLease} from '../../ownership/node-lease.ts';
 import {announceService, hasHeard, isDown} from '../../state/claims.ts';
 import type {Copying, Feed} from '../../state/copies.ts';
 import {persistChanged} from '../../state/emit.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, markDirty, type Engine} from '../../state/state.ts';
-import {eachAlone, noteStored, otherNodes, runs, tellCopies} from '../proof/copy-words.ts';
+import {eachAlone, noteStored, otherNodes, runs, tellCopies} from '../proof/copy-reports.ts';
 
 const nobody = allOf([]);
 
@@ -226,8 +226,8 @@ function write(engine: Engine, service: ServiceRuntime, copying: Copying): boole
     const version = isNewRun ? 1 : record.version + 1;
     publish(engine, service, {...run, version, copies: quorum.copies, acks: quorum.acks}, open);
   }
-  const isSure = owner && !service.told.isFound && service.lease.suspension === null;
-  if (isSure && replica.doubts.size > 0 && !new Rights(engine).isOver(service))
+  const isSure = owner && !service.announcement.isFound && service.lease.suspension === null;
+  if (isSure && replica.doubts.size > 0 && !new NodeLease(engine).isOver(service))
     replica.hearWriter();
   return true;
 }
@@ -248,7 +248,7 @@ function runOf(
     isLiving(engine, node) && isDown(claimOf(service, engine.peers.get(node)!)?.state);
   const isLeft = service.state === 'STARTED' && otherNodes(engine, service).every(yields);
   if (record.writer === writer && !(isContested && isLeft)) return {epoch: record.epoch, writer};
-  if (!isLeft || new Rights(engine).isOver(service)) return null;
+  if (!isLeft || new NodeLease(engine).isOver(service)) return null;
   service.copies.start = null;
   service.copies.reports.clear();
   return {epoch: record.epoch + 1, writer};
@@ -318,16 +318,16 @@ function settle(engine: Engine, service: ServiceRuntime): void {
   const isStored =
     (isLeasedByMajority(engine.config)
       ? 2 * (peers.filter(tells).length + 1) > peers.length + 1
-      : copies.told?.stored === 'yes') &&
+      : copies.sent?.stored === 'yes') &&
     leavesByLease(engine.config, service.config, engine.node) &&
     // A write that has hung may have arrived after a takeover.
-    !new Rights(engine).isOver(service);
+    !new NodeLease(engine).isOver(service);
   const knows = (peer: PeerRuntime): boolean => {
     // A node that is out comes back with a new daemon, which needs the word of this node.
     if (isOut(engine, peer.name)) return true;
     if (copies.heard.has(peer.name)) return isStored || tells(peer);
     // peer 0.3: it reads nothing but the flag.
-    const isTold = copies.isAhead && hasHeard(engine, peer, copies.told?.sequence ?? 0);
+    const isTold = copies.isAhead && hasHeard(engine, peer, copies.sent?.sequence ?? 0);
     return isComplete(record, peer.name) || (isAlive(peer) && isTold);
   };
   const unaware = peers.filter((peer) => !knows(peer)).map(({name}) => name);

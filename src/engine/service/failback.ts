@@ -58,7 +58,7 @@ export function tendFailback(engine: Engine, service: ServiceRuntime): void {
   if ('cause' in found) failback.word = found;
   else {
     const sinceMs = fit?.node === found.name ? fit.sinceMs : engine.nowMs;
-    failback.fit = {node: found.name, sinceMs: Math.max(sinceMs, found.lifeSinceMs)};
+    failback.fit = {node: found.name, sinceMs: Math.max(sinceMs, found.daemonSinceMs)};
     failback.word = timed(engine, service, found);
   }
   // Not all that counts here is a change of this service, which would wake it.
@@ -173,9 +173,9 @@ function opensMs({localOffsetMs}: Engine, {window}: FailbackConfig, atMs: number
 function tell(engine: Engine, service: ServiceRuntime, word: FailbackWord): void {
   const {failback, config} = service;
   const {cause: why, to, dueMs} = word;
-  const count = failback.told?.count ?? 0;
-  if (failback.told?.reason === why.reason || count >= recordsMax) return;
-  writable(failback).told = {reason: why.reason, count: count + 1};
+  const count = failback.sent?.count ?? 0;
+  if (failback.sent?.reason === why.reason || count >= recordsMax) return;
+  writable(failback).sent = {reason: why.reason, count: count + 1};
   const leftMs = dueMs === null ? null : Math.round(dueMs - engine.nowMs);
   const data = {to, leftMs, tries: failback.tries};
   record(engine, {kind: 'failback', service: config.name, cause: why, data});
@@ -219,7 +219,7 @@ export function noteArrival(engine: Engine, service: ServiceRuntime, from: NodeN
     forgetFailbacks(service);
   }
   failback.isChosen = false;
-  failback.refused = failback.told = null;
+  failback.refused = failback.sent = null;
   if (isChosen) chooseHere(engine, service);
   persistChanged(engine, service);
 }

@@ -146,7 +146,7 @@ function enter(
   // Mark the new state as not yet sent in a heartbeat, so that the peers must acknowledge it. This
   // is not needed for the change from STARTING to STARTED, because the peers already treat a
   // STARTING service as running.
-  if (from !== 'STARTING' || to !== 'STARTED') service.told.begin();
+  if (from !== 'STARTING' || to !== 'STARTED') service.announcement.begin();
   if (to === 'STARTING') service.deferredMs = null;
   if (to === 'STOPPING') service.freezeAfterStart = null;
   else if (to !== 'STOP_FAILED') service.fallback = null;
@@ -175,11 +175,11 @@ export function ranHere(engine: Engine, service: ServiceRuntime): boolean {
 
 function noteFound(engine: Engine, service: ServiceRuntime, from: ServiceState): void {
   if (from === 'UNKNOWN') {
-    service.told.noteFound(!ranHere(engine, service));
+    service.announcement.noteFound(!ranHere(engine, service));
     service.byHand = !wasStartedHere(engine, service);
   } else if (from !== 'FROZEN_START') {
     service.byHand = from === 'STOPPED';
-    service.told.noteFound(service.byHand);
+    service.announcement.noteFound(service.byHand);
   }
 }
 

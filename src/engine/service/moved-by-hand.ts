@@ -18,7 +18,7 @@ import {owesStop, wasStartedHere} from './owed-stop.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
-import {hasLooked} from '../../ownership/fresh-probe.ts';
+import {hasProbed} from '../../ownership/fresh-probe.ts';
 import {takeOwnership} from '../../ownership/epoch.ts';
 
 /**
@@ -56,7 +56,7 @@ export function leaveMoved(engine: Engine, service: ServiceRuntime): void {
   if (state !== 'STARTED' && state !== 'FROZEN_START') return;
   if (plan !== null || reprobe.owed !== null || probe === null || !isDownForSure(probe)) return;
   const owner = [...engine.peers.values()].find(
-    (peer) => isAlive(peer) && claimsToRun(service, peer) && hasLooked(service, peer),
+    (peer) => isAlive(peer) && claimsToRun(service, peer) && hasProbed(service, peer),
   );
   if (owner === undefined) return;
   const why = cause('found-stopped', `the service is down here, and runs on ${owner.name}`);

@@ -8,7 +8,7 @@
  * all of the service's nodes have answered, even across a restart of the daemon.
  */
 
-import type {Frame, LookNumber} from '../../heartbeat/types.ts';
+import type {Frame, ProbeNumber} from '../../heartbeat/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {announceService} from '../../state/claims.ts';
 import {persistChanged} from '../../state/emit.ts';
@@ -44,8 +44,8 @@ function discardProbe(engine: Engine, service: ServiceRuntime): void {
 }
 
 /** Starts the probe that is owed, if it is due. Called before each decision about the service. */
-export function tendLook(engine: Engine, service: ServiceRuntime): void {
-  if (engine.nowMs < lookDueMs(service)) return;
+export function tendReprobe(engine: Engine, service: ServiceRuntime): void {
+  if (engine.nowMs < reprobeDueMs(service)) return;
   service.reprobe.postpone(engine.nowMs + againMs);
   requestProbe(engine, service);
 }
@@ -54,12 +54,12 @@ export function tendLook(engine: Engine, service: ServiceRuntime): void {
  * Returns when the service's pending probe is due. Returns Infinity if no probe is pending, or if
  * the probe must wait, for example for a running start or stop.
  */
-export function lookDueMs({reprobe: {owed}, probing, plan, leftover}: ServiceRuntime): number {
+export function reprobeDueMs({reprobe: {owed}, probing, plan, leftover}: ServiceRuntime): number {
   return owed !== null && !probing && plan === null && leftover === null ? owed.dueMs : Infinity;
 }
 
 /** Call this when a probe has ended and the state of the service was updated. */
-export function noteLooked(engine: Engine, service: ServiceRuntime): void {
+export function noteReprobed(engine: Engine, service: ServiceRuntime): void {
   if (service.reprobe.owed === null) return;
   service.reprobe.noteProbed();
   tell(engine, service);
@@ -70,7 +70,7 @@ export function noteLooked(engine: Engine, service: ServiceRuntime): void {
  * Handles one service's probe requests and responses in a peer's heartbeat. `heard` is the sequence
  * number of the last heartbeat that the peer has received from us.
  */
-export function hearLooks(
+export function hearProbeRequests(
   engine: Engine,
   service: ServiceRuntime,
   word: {
@@ -99,9 +99,9 @@ export function hearLooks(
  * Treats all probe requests for the service as answered. Call this when an operator confirms that
  * the service is stopped on all nodes. This is the way out if a probe never gives a clear result.
  */
-export function confirmLooks(engine: Engine, service: ServiceRuntime): void {
+export function confirmProbes(engine: Engine, service: ServiceRuntime): void {
   noteAnswers(engine, service, service.config.nodes);
-  noteLooked(engine, service);
+  noteReprobed(engine, service);
 }
 
 function noteAnswers(engine: Engine, service: ServiceRuntime, answered: readonly NodeName[]): void {
@@ -111,7 +111,7 @@ function noteAnswers(engine: Engine, service: ServiceRuntime, answered: readonly
   persistChanged(engine, service);
 }
 
-function numberOf(looks: readonly LookNumber[], node: number): number {
+function numberOf(looks: readonly ProbeNumber[], node: number): number {
   return looks.find((one) => one.node === node)?.number ?? 0;
 }
 

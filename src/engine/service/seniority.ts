@@ -28,13 +28,13 @@ export function endAbsence(engine: Engine, service: ServiceRuntime, reading: Rea
   service.wasAway &&= isAway(engine, service, reading) || ![...peers.values()].every(isCurrent);
 }
 
-function isAway(engine: Engine, service: ServiceRuntime, {own, rights}: Reading): boolean {
+function isAway(engine: Engine, service: ServiceRuntime, {own, nodeLease}: Reading): boolean {
   const {config, nowMs, peers} = engine;
   const {sinceMs, lastMs} = engine.stall.history;
   const wasPaused = own.stalled && (lastMs ?? 0) - sinceMs >= config.timing.deadMs / 2;
   const silent = [...peers.values()].filter(({state}) => state === 'silent');
   const isOutnumbered = 2 * silent.length > peers.size + 1;
-  const lacksLease = leasesOf(config).length > 0 && nowMs >= rights.stopBeginsMs(service);
+  const lacksLease = leasesOf(config).length > 0 && nowMs >= nodeLease.stopBeginsMs(service);
   const isCut = own.isolated || own.pingReachable === false || service.reach.isOut;
   return wasPaused || isOutnumbered || lacksLease || isCut;
 }
@@ -75,6 +75,6 @@ export function isSenior(
   if (hasData || hasRoles(config) || claim.sinceMs <= sinceMs) return false;
   // A daemon that is first heard with the service came later if it has sent clearly fewer frames.
   const {deadMs, beatMs} = engine.config.timing;
-  const wasKnown = claim.sinceMs - peer.lifeSinceMs >= deadMs;
+  const wasKnown = claim.sinceMs - peer.daemonSinceMs >= deadMs;
   return wasKnown || engine.sequence - peer.appliedSequence >= deadMs / beatMs;
 }

@@ -7,7 +7,7 @@ import {alarmOf, alarms, type Alarm} from '../../base/common/problem-codes.ts';
 import {doubleText} from '../../config/service/claims.ts';
 import {rivalriesOf} from '../../config/service/rivals.ts';
 import {healthOf, isToBlame} from './link-losses.ts';
-import {isHeld} from '../../ownership/arbiter-right.ts';
+import {isHeld} from '../../ownership/arbiter.ts';
 import {removalAlarms} from '../resources/removed-addresses.ts';
 import {healthAlarms, roleAlarms} from './health-alarms.ts';
 import {turnedAwayText} from '../../ownership/listening.ts';
@@ -262,7 +262,7 @@ function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRunti
   }
   if (alive ? !agreesOnFiles(engine, peer) : peer.state === 'silent' && peer.isSkewed) {
     const how =
-      peer.configWord === null
+      peer.configReport === null
         ? `this daemon has not heard from ${peer.name} yet, ` +
           `and ${peer.name} might have a different configuration`
         : `the configuration of ${peer.name} differs from ours`;

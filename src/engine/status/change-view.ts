@@ -19,13 +19,13 @@ export function pendingAlarms(engine: Engine): readonly AlarmView[] {
   const {proposal} = change;
   if (proposal === null) {
     const first = [...peers.values()].find(
-      (peer) => isAlive(peer) && !peer.isSkewed && peer.configWord?.proposal != null,
+      (peer) => isAlive(peer) && !peer.isSkewed && peer.configReport?.proposal != null,
     );
     if (first === undefined) return [];
     const text =
       `a new configuration on ${first.name} waits for ${node}: type "ha apply" on ${first.name}, ` +
       'or copy its files here and reload';
-    const ageMs = nowMs - first.configWord!.sinceMs;
+    const ageMs = nowMs - first.configReport!.sinceMs;
     return [{...alarmOf('CONFIG_PENDING', text, ['ha daemon reload']), ageMs}];
   }
   const ageMs = nowMs - proposal.sinceMs;
@@ -62,7 +62,10 @@ function remedyOf({node, why}: Awaited): string {
 }
 
 /** True if the peer has our configuration, or one of us is just putting the other's in force. */
-export function agreesOnFiles({config, change}: Engine, {configWord: word}: PeerRuntime): boolean {
+export function agreesOnFiles(
+  {config, change}: Engine,
+  {configReport: word}: PeerRuntime,
+): boolean {
   if (word === null || word.digest === config.digest) return true;
   return word.proposal?.digest === config.digest || word.digest === change.proposal?.config.digest;
 }

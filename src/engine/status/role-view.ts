@@ -80,10 +80,10 @@ function peerRole(
   const heard = ready.heard.get(peer.name);
   const isCurrent = heard !== undefined && nowMs - heard.atMs <= Math.min(toldMsMax, stateAgeMs);
   const checks = isCurrent ? heardChecks(heard, nowMs) : [];
-  const {detail: told, copy} = checks.find(isRoleCheck) ?? {};
-  if (told === 'standby') return {word: told, ...(copy && {lag: copy.lacks})};
-  if (told === 'primary' || told === 'down') return {word: told};
-  if (told !== undefined) return {word: 'unknown'};
+  const {detail: role, copy} = checks.find(isRoleCheck) ?? {};
+  if (role === 'standby') return {word: role, ...(copy && {lag: copy.lacks})};
+  if (role === 'primary' || role === 'down') return {word: role};
+  if (role !== undefined) return {word: 'unknown'};
   if (isUpState(state)) return {word: 'primary'};
   // A node whose instance is down says neither of these in its heartbeats.
   const isUp = heard?.claim.word === 'ready' || heard?.claim.word === 'behind';

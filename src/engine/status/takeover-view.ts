@@ -116,12 +116,12 @@ function forecastOf(
   const isShutHere = (engine.facts.frozen ?? engine.facts.drained) !== null;
   if (isShutHere && isActiveHere(service)) return null;
   const own = isShutHere ? null : takeoverWith(engine, config, {means, unguarded, unwatched});
-  const told = toldUnproved(service, peers);
+  const reported = toldUnproved(service, peers);
   // What the active node can prove about the others does not help when it has failed.
-  if (isActiveHere(service) && told.length > 0 && told.every(Boolean)) return null;
+  if (isActiveHere(service) && reported.length > 0 && reported.every(Boolean)) return null;
   if (own === null || (owner !== undefined && needsMove(engine, service))) {
     const takeover = takeoverWith(engine, config, {means: allMeans, unguarded});
-    return takeover !== null && told.includes(false) ? {takeover, damping: null} : null;
+    return takeover !== null && reported.includes(false) ? {takeover, damping: null} : null;
   }
   if (owner === undefined) return {takeover: own, damping: null};
   const byFence = {

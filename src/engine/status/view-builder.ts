@@ -10,7 +10,7 @@ import {cause} from '../../state/emit.ts';
 import {fenceView} from '../proof/fencing.ts';
 import {
   guardKeepRisk,
-  guardWord,
+  guardFlags,
   looseOf,
   noResetWhy,
   suspendMsOf,
@@ -46,7 +46,7 @@ import {byAddition} from '../../base/common/proof.ts';
 import {countInstances} from '../../state/instances.ts';
 import {roleView} from './role-view.ts';
 import type {ArbiterRow} from '../../arbitration/arbiter.ts';
-import {isHeld} from '../../ownership/arbiter-right.ts';
+import {isHeld} from '../../ownership/arbiter.ts';
 import type {ArbiterView} from '../../state/view.ts';
 import {parentsDownOf} from '../placement/parents-down.ts';
 import {preferredTo} from '../placement/preferred.ts';
@@ -155,7 +155,7 @@ function ownNodeView(engine: Engine): NodeView {
     decisionAgeMs: 0,
     addresses: {},
     peerPort: engine.config.peerPort.get(engine.node) ?? 0,
-    ...guardWord(engine),
+    ...guardFlags(engine),
   };
 }
 

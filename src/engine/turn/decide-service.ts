@@ -17,7 +17,7 @@ import {tendFailback} from '../service/failback.ts';
 import {followClients} from '../service/follow-clients.ts';
 import {endHandOver, withdrawHandOver} from '../service/hand-over.ts';
 import {keepHolders} from '../service/former-nodes.ts';
-import {lookDueMs, tendLook} from '../service/probe-freshness.ts';
+import {reprobeDueMs, tendReprobe} from '../service/probe-freshness.ts';
 import {sendEvent} from '../service/machine.ts';
 import {runnerOf, settleOrders} from '../service/orders.ts';
 import {leaveMoved} from '../service/moved-by-hand.ts';
@@ -34,7 +34,7 @@ import {tendRole} from '../service/role-commands.ts';
 import {stopIfUnfit, tendChecks, trackingDueMs} from '../service/track-checks.ts';
 import {tendSuspension} from '../resources/suspension.ts';
 import {willSuspend} from '../proof/guard.ts';
-import type {Rights} from '../../ownership/rights.ts';
+import type {NodeLease} from '../../ownership/node-lease.ts';
 import {claimOf, markDirty, type Engine} from '../../state/state.ts';
 import {keepStandby} from '../resources/standby.ts';
 import {isAlive, isShut} from '../../state/peer.ts';
@@ -60,7 +60,7 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
   obeyOrders(engine, service);
   noteSpared(engine, service);
   keepHolders(engine, service);
-  tendLook(engine, service);
+  tendReprobe(engine, service);
   leaveMoved(engine, service);
   tendChecks(engine, service);
   tendRole(engine, service);
@@ -88,7 +88,7 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
       // Undo the running start if this node has lost the lease for the service. A start that was
       // already aborted needs nothing more.
       if (service.plan?.aborted === true) break;
-      if (leaseLost || reading.rights.isOver(service))
+      if (leaseLost || reading.nodeLease.isOver(service))
         giveUp(engine, service, {leaseLost, reading});
       followParents(engine, service, reading);
       break;
@@ -202,7 +202,7 @@ function freezeOnceStarted(engine: Engine, service: ServiceRuntime): void {
 /** A service that the guard will suspend needs no time for a stop, and uses its whole lease. */
 function mustStop(engine: Engine, service: ServiceRuntime, {leaseLost, reading}: Look): boolean {
   if (service.lease.isSpared || willSuspend(engine, service)) return false;
-  return leaseLost || reading.rights.isOver(service);
+  return leaseLost || reading.nodeLease.isOver(service);
 }
 
 /**
@@ -211,7 +211,7 @@ function mustStop(engine: Engine, service: ServiceRuntime, {leaseLost, reading}:
  * There is no such wait if the cause was a stall of this daemon (`leaseLost`).
  */
 function giveUp(engine: Engine, service: ServiceRuntime, {leaseLost, reading}: Look): void {
-  const leftMs = Math.round(reading.rights.untilMs(service) - engine.nowMs);
+  const leftMs = Math.round(reading.nodeLease.untilMs(service) - engine.nowMs);
   const why = cause(
     'lease-lost',
     'stopping the service, because this node has no valid lease and the other nodes do not ' +
@@ -260,7 +260,11 @@ function expireHandOver(engine: Engine, service: ServiceRuntime): void {
 /**
  * Returns when this service must next be evaluated, even if no event arrives. Infinity if never.
  */
-export function serviceDueMs(engine: Engine, service: ServiceRuntime, rights: Rights): number {
+export function serviceDueMs(
+  engine: Engine,
+  service: ServiceRuntime,
+  nodeLease: NodeLease,
+): number {
   const due = Math.min(
     service.waitUntilMs ?? Infinity,
     service.nextProbeMs ?? Infinity,
@@ -270,12 +274,12 @@ export function serviceDueMs(engine: Engine, service: ServiceRuntime, rights: Ri
     service.reach.dueMs ?? Infinity,
     service.failback.lookMs ?? Infinity,
     readyDueMs(service),
-    lookDueMs(service),
+    reprobeDueMs(service),
     conflictDueMs(engine, service),
     trackingDueMs(service),
   );
   const holds =
     (service.state === 'STARTED' && !service.lease.isSpared) || service.state === 'STARTING';
-  if (!holds || service.plan?.aborted === true || !rights.bind(service)) return due;
-  return willSuspend(engine, service) ? due : Math.min(due, rights.stopBeginsMs(service));
+  if (!holds || service.plan?.aborted === true || !nodeLease.bind(service)) return due;
+  return willSuspend(engine, service) ? due : Math.min(due, nodeLease.stopBeginsMs(service));
 }

@@ -7,22 +7,22 @@
 import {encodeFrame} from '../../heartbeat/encode-frame.ts';
 import {claimsMax, recordBytes} from '../../heartbeat/layout.ts';
 import {encodeSlot} from '../../heartbeat/slot.ts';
-import type {Frame, OrdersPiece, OrdersWord, ServiceClaim} from '../../heartbeat/types.ts';
+import type {Frame, OrdersPiece, OrdersReport, ServiceClaim} from '../../heartbeat/types.ts';
 import type {DiskId, LinkId} from '../../base/common/ids.ts';
 import {frameBytesMax} from '../../base/common/limits.ts';
 import {ownClaim, ownDigest} from '../../state/claims.ts';
 import {isInGrace} from './stall.ts';
 import type {Engine, MediumRuntime, NewsRuntime} from '../../state/state.ts';
-import {guardWord} from '../proof/guard.ts';
+import {guardFlags} from '../proof/guard.ts';
 import {announcedLeaseMs} from '../proof/long-lease.ts';
-import {offWords} from '../proof/told-off.ts';
+import {offReports} from '../proof/told-off.ts';
 import {attestedMs} from '../proof/watchdog.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {isDiskless} from '../../ownership/slot-trust.ts';
-import {proposalWord} from '../change/change.ts';
+import {proposalReport} from '../change/change.ts';
 import {hashName} from '../../base/common/hash.ts';
 import {nextPiece, notePieceSent, parcelDue} from '../orders/exchange.ts';
-import {heldWord} from '../inventory/holds.ts';
+import {heldReport} from '../inventory/holds.ts';
 
 /**
  * After a change, the heartbeat is repeated at these offsets (in ms). If the first packet is lost,
@@ -126,7 +126,7 @@ function sendOnLinks(engine: Engine, all: boolean): void {
   const due = engine.config.links.length === 0 ? null : parcelDue(engine);
   const parcel = due?.isUrgent === true ? due.parcel : null;
   for (let round = 1; round <= count + fullFramesMax; round += 1) {
-    const orders = ordersWord(engine, parcel === null ? null : nextPiece(parcel, 'links'));
+    const orders = ordersReport(engine, parcel === null ? null : nextPiece(parcel, 'links'));
     let pieceSent = 0;
     // Once a heartbeat has left services out, the peers know that one may lack them.
     const isBare = round > count && engine.isPartial;
@@ -135,7 +135,7 @@ function sendOnLinks(engine: Engine, all: boolean): void {
     let written = 0;
     for (const medium of engine.media) {
       if (medium.kind !== 'link') continue;
-      const frame = Object.assign(frameOf(engine, medium, claims), {orders}, offWords(engine));
+      const frame = Object.assign(frameOf(engine, medium, claims), {orders}, offReports(engine));
       const options = {budgetBytes: frameBytesMax, auth: engine.auth};
       const {bytes, claimsWritten, pieceWritten} = encodeFrame(frame, options);
       written = claimsWritten;
@@ -150,7 +150,7 @@ function sendOnLinks(engine: Engine, all: boolean): void {
   }
 }
 
-function ordersWord({standing}: Engine, piece: OrdersPiece | null): OrdersWord {
+function ordersReport({standing}: Engine, piece: OrdersPiece | null): OrdersReport {
   return {digest: standing.record.digest, ...(piece !== null && {piece})};
 }
 
@@ -217,14 +217,14 @@ function frameOf(
     // then carries the duration of the maintenance instead.
     leaseMs: engine.leaving === 'keeping' ? engine.keepMs : announcedLeaseMs(engine),
     watchdogMs: attestedMs(engine),
-    orders: ordersWord(engine, null),
+    orders: ordersReport(engine, null),
     peerPort: config.peerPort.get(engine.node) ?? 0,
     load: engine.load,
     heard: engine.peerView.heardList(engine.nowMs),
     claims,
-    ...guardWord(engine),
-    ...proposalWord(engine),
-    ...heldWord(engine),
+    ...guardFlags(engine),
+    ...proposalReport(engine),
+    ...heldReport(engine),
   };
 }
 
@@ -274,8 +274,8 @@ function noteClaimsSent(
     const service = services[index]!;
     if (service.announceLeft > 0) service.announceLeft -= 1;
     else engine.rotation = (service.index + 1) % engine.services.length;
-    service.told.noteSent(engine.sequence);
-    if (service.copies.told !== null) service.copies.told.sequence ||= engine.sequence;
+    service.announcement.noteSent(engine.sequence);
+    if (service.copies.sent !== null) service.copies.sent.sequence ||= engine.sequence;
   }
   if (engine.services.some((service) => service.announceLeft > 0) && engine.burst.length === 0) {
     engine.burst = burstOffsetsMs.map((offsetMs) => engine.nowMs + offsetMs);

@@ -9,12 +9,12 @@ import type {DiskId, LinkId, NodeName} from '../../base/common/ids.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import {noteArbiterLife} from '../proof/arbiter.ts';
 import {digestPart, forgetClaim, forgetClaims, isSameSaid, keepClaim} from '../../state/claims.ts';
-import {hearCopies} from '../proof/copy-words.ts';
+import {hearCopies} from '../proof/copy-reports.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import {doubtFence, forgetFence} from '../proof/fencing.ts';
 import {hearOff} from '../proof/told-off.ts';
 import {forgetJudged} from '../proof/verdict-log.ts';
-import {hearLooks} from '../service/probe-freshness.ts';
+import {hearProbeRequests} from '../service/probe-freshness.ts';
 import {keepingMsMax, keptUntilMs, rememberPeer} from './peer-memory.ts';
 import {forgetReach, hearReach} from '../placement/reach.ts';
 import {wakeRelated} from '../placement/relations.ts';
@@ -159,7 +159,7 @@ function beginLife(engine: Engine, peer: PeerRuntime, incarnation: number): void
   peer.incarnation = incarnation;
   peer.appliedSequence = 0;
   peer.ackSequence = 0;
-  doubtGoodbye(engine, peer, {isNewLife: true});
+  doubtGoodbye(engine, peer, {isNewDaemon: true});
   // The peer's daemon may have announced maintenance earlier, so restore the end time of that
   // maintenance from our saved data. The heartbeat being handled is not enough: it can be a record
   // on a shared disk that was written before the announcement.
@@ -172,7 +172,7 @@ function beginLife(engine: Engine, peer: PeerRuntime, incarnation: number): void
   forgetReach(engine, peer.name);
   peer.witness.clear();
   peer.guarded.clear();
-  peer.lifeSinceMs = engine.nowMs;
+  peer.daemonSinceMs = engine.nowMs;
   for (const {verdicts, reprobe} of engine.services) {
     verdicts.delete(peer.name);
     reprobe.forget(peer.name);
@@ -217,8 +217,8 @@ function noteHeard(engine: Engine, peer: PeerRuntime, frame: Frame): void {
     if (heard.sequence <= peer.ackSequence) continue;
     peer.ackSequence = heard.sequence;
     for (const service of engine.services) {
-      const waits = service.state === 'START_READY' && service.told.sequence > 0;
-      if (waits && heard.sequence >= service.told.sequence) markDirty(engine, service);
+      const waits = service.state === 'START_READY' && service.announcement.sequence > 0;
+      if (waits && heard.sequence >= service.announcement.sequence) markDirty(engine, service);
       if (service.lease.suspension !== null) markDirty(engine, service);
     }
   }
@@ -289,7 +289,7 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
     const report = {node, isCurrent, state: claim.state, isClone: config.flex !== undefined};
     if (holders.hearLatch(report)) persistChanged(engine, service);
     const isNewHolder = holders.hearHolder(report);
-    hearLooks(engine, service, {peer, claim, heard});
+    hearProbeRequests(engine, service, {peer, claim, heard});
     hearCopies(engine, service, {peer, claim, isCurrent});
     if (isCurrent) hearKeeps(engine, service, {peer, claim});
     hearReach(engine, service, {peer, word: claim.reach});
@@ -309,7 +309,7 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
     const {state, epoch, owner, handTo, unable} = claim;
     const sinceMs = known?.state === state ? known.sinceMs : engine.nowMs;
     keepClaim(peer, service, {state, epoch, owner, handTo, unable, sinceMs});
-    engine.guard.followsRights = true;
+    engine.guard.followsLeases = true;
     const isNewEpoch = epoch > service.epoch;
     if (isNewEpoch) {
       cedeOwnership(service, epoch);

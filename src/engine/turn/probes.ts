@@ -17,7 +17,7 @@ import {cause, notice} from '../../state/emit.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {noteHealth} from '../resources/health.ts';
 import {mustTakeDown} from '../service/leftovers.ts';
-import {noteLooked} from '../service/probe-freshness.ts';
+import {noteReprobed} from '../service/probe-freshness.ts';
 import {ranHere, sendEvent} from '../service/machine.ts';
 import {isRunning} from '../service/check-times.ts';
 import {checkDue, noteChecks} from '../resources/checks.ts';
@@ -110,7 +110,7 @@ export function onProbeResult(
   if (service.side !== null && resting && hasRoles(config)) return;
   if (isWhole || !resting) judgeProbe(engine, service, probe);
   noteHealth(engine, service, probe);
-  if (isWhole && tellsState(engine, service, probe)) noteLooked(engine, service);
+  if (isWhole && tellsState(engine, service, probe)) noteReprobed(engine, service);
   if (service.state !== 'UNKNOWN') return;
   const untilMs = service.interrupted?.untilMs ?? Infinity;
   service.nextProbeMs = Math.min(engine.nowMs + unclearProbeMs, Math.max(untilMs, engine.nowMs));
@@ -148,7 +148,8 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
     case 'STARTED':
       if (onResourceLost(engine, service, probe)) return;
       if (isFoundStopped(engine, service, probe)) return;
-      if (service.told.isFound) service.told.noteFound(!isKnownToAll(engine, service));
+      if (service.announcement.isFound)
+        service.announcement.noteFound(!isKnownToAll(engine, service));
       if (restoreAddresses(engine, service, probe)) return;
       if (needsRepair(service, probe, believed.state)) onResourceDown(engine, service, probe);
       else service.waiting = heldCause(service);

@@ -8,7 +8,7 @@
 
 import {leasesOf} from '../../config/times/inequalities.ts';
 import {cause, notice, record} from '../../state/emit.ts';
-import {Rights} from '../../ownership/rights.ts';
+import {NodeLease} from '../../ownership/node-lease.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
 import {isAlive} from '../../state/peer.ts';
 
@@ -42,13 +42,13 @@ export function onDrained(engine: Engine): void {
   // time ends early once all peers have acknowledged a new heartbeat, so send one now.
   engine.nextBeatMs = engine.nowMs;
   engine.announce = true;
-  const rights = new Rights(engine);
+  const nodeLease = new NodeLease(engine);
   const {deadlines, isAlone} = engine.guard;
   for (const service of engine.services) {
     // A start must not go on for even a moment after its deadline.
     const hasLapsed = !isAlone && engine.nowMs >= (deadlines.get(service.config.name) ?? Infinity);
-    const isLate = service.plan !== null && hasLapsed && rights.bind(service);
-    service.lease.noteLost(isLate || rights.isOver(service));
+    const isLate = service.plan !== null && hasLapsed && nodeLease.bind(service);
+    service.lease.noteLost(isLate || nodeLease.isOver(service));
   }
   markAllDirty(engine);
   engine.reviewLeft = engine.dirty.length;

@@ -5,7 +5,7 @@
  * because the peer uses it to decide when to stop its services.
  */
 
-import {isLeased, Rights} from '../../ownership/rights.ts';
+import {isLeased, NodeLease} from '../../ownership/node-lease.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Observer, ScriptCall} from '../observer.ts';
@@ -79,7 +79,7 @@ export class LeaseMonotony implements Observer {
     const sight = start?.sights.get(machine);
     const found = {ledger: this.#ledger, service: service.config, node: holder, sight};
     if (isExcused(earlyStart, found)) return;
-    const restMs = machine.virtualMs(new Rights(engine).untilMs(service)) - call.atMs;
+    const restMs = machine.virtualMs(new NodeLease(engine).untilMs(service)) - call.atMs;
     if (restMs <= 0) return;
     this.#report({
       rule: 'S5',

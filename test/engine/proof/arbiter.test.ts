@@ -4,7 +4,7 @@ import {beforeEach, describe, expect, it} from 'vitest';
 import type {ArbiterOutcome, ArbiterRow} from '../../../src/arbitration/arbiter.ts';
 import type {ArbiterConfig} from '../../../src/config/types.ts';
 import {arbiterChecks} from '../../../src/engine/readiness/proofs.ts';
-import {isHeld, markOf, wantMark} from '../../../src/ownership/arbiter-right.ts';
+import {isHeld, markOf, wantMark} from '../../../src/ownership/arbiter.ts';
 import {Desk, clusterConfig, exchange, node1, node2} from '../rig.ts';
 import {naming} from '../../naming.ts';
 

@@ -44,10 +44,10 @@ describe('what is standby', () => {
     const pauses = times.slice(1).map((atMs, index) => (atMs - times[index]!) / 1_000);
     expect(pauses).toEqual([0, 10, 20, 40]);
     see('');
-    expect(service.ready.told.word).toBe('not-ready');
+    expect(service.ready.sent.word).toBe('not-ready');
     desk.command({verb: 'probe', service: web});
     see('s');
-    expect(service.ready.told.word).toBe('ready');
+    expect(service.ready.sent.word).toBe('ready');
   });
 
   it('is tried twice at once, and again at once after ha clear', () => {

@@ -108,7 +108,7 @@ export const files: readonly Defect[] = [
   {
     name: 'the silence of a node counts that may go by newer files',
     file: 'ownership/skew.ts',
-    find: 'peer.isSkewed ||= peer.configWord === null;',
+    find: 'peer.isSkewed ||= peer.configReport === null;',
     replace: 'peer.isSkewed ||= false;',
     by: {test: 'test/engine/proof/unheard-nodes.test.ts', title: 'never heard'},
     fast: true,
@@ -116,8 +116,8 @@ export const files: readonly Defect[] = [
   {
     name: 'the old lease of a node counts that has decided for a change',
     file: 'ownership/skew.ts',
-    find: 'word.digest !== config.digest || word.hasDecided',
-    replace: 'word.digest !== config.digest',
+    find: 'report.digest !== config.digest || report.hasDecided',
+    replace: 'report.digest !== config.digest',
     by: {test: 'test/sim/change.test.ts', title: 'lease node1'},
   },
   {

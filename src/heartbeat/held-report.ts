@@ -1,12 +1,12 @@
 /** Writes and reads the extension `held`: the services whose things the sender has for another. */
 
 import * as layout from './layout.ts';
-import type {Frame, HeldWord} from './types.ts';
+import type {Frame, HeldReport} from './types.ts';
 
 export function bytesOfHeld({held}: Frame): number {
   if (held === undefined) return 0;
   return (
-    layout.extensionHeadBytes + layout.heldHeadBytes + held.words.length * layout.heldWordBytes
+    layout.extensionHeadBytes + layout.heldHeadBytes + held.words.length * layout.heldReportBytes
   );
 }
 
@@ -24,16 +24,16 @@ export function writeHeld(view: DataView, start: number, frame: Frame): number {
   for (const {heir, holder} of words) {
     view.setUint32(at, heir);
     view.setUint32(at + 4, holder);
-    at += layout.heldWordBytes;
+    at += layout.heldReportBytes;
   }
   return at;
 }
 
 /** Reads the value of the extension. An incomplete entry is ignored. */
-export function readHeld(view: DataView, start: number, bytes: number): HeldWord {
-  const length = Math.floor((bytes - layout.heldHeadBytes) / layout.heldWordBytes);
+export function readHeld(view: DataView, start: number, bytes: number): HeldReport {
+  const length = Math.floor((bytes - layout.heldHeadBytes) / layout.heldReportBytes);
   const words = Array.from({length}, (_, index) => {
-    const at = start + layout.heldHeadBytes + index * layout.heldWordBytes;
+    const at = start + layout.heldHeadBytes + index * layout.heldReportBytes;
     return {heir: view.getUint32(at), holder: view.getUint32(at + 4)};
   });
   const has = (bit: number): boolean => (view.getUint8(start) & bit) !== 0;

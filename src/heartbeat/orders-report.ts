@@ -1,7 +1,7 @@
 /** Writes and reads what a heartbeat says about the orders of its sender: two extensions. */
 
 import * as layout from './layout.ts';
-import type {OrdersWord} from './types.ts';
+import type {OrdersReport} from './types.ts';
 
 /** A piece gets this many bytes before the states of the services get theirs. */
 const pieceBytesMin = 160;
@@ -10,7 +10,7 @@ const digestBytes = layout.extensionHeadBytes + layout.ordersDigestBytes;
 const pieceBytes = layout.extensionHeadBytes + layout.pieceHeadBytes;
 
 /** The room that the word needs at least. */
-export function bytesOfOrders(word: OrdersWord | undefined): number {
+export function bytesOfOrders(word: OrdersReport | undefined): number {
   if (word === undefined || word.digest === 0) return 0;
   const {piece} = word;
   return digestBytes + (piece ? pieceBytes + Math.min(piece.bytes.length, pieceBytesMin) : 0);
@@ -19,7 +19,7 @@ export function bytesOfOrders(word: OrdersWord | undefined): number {
 /** Returns the position after the word, and how many bytes of its piece had room before `end`. */
 export function writeOrders(
   view: DataView,
-  word: OrdersWord | undefined,
+  word: OrdersReport | undefined,
   {start, end}: {readonly start: number; readonly end: number},
 ): {readonly position: number; readonly pieceWritten: number} {
   if (word === undefined || word.digest === 0) return {position: start, pieceWritten: 0};
@@ -39,10 +39,10 @@ export function writeOrders(
   return {position: at + pieceBytes + bytes.length, pieceWritten: bytes.length};
 }
 
-const empty: OrdersWord = {digest: 0};
+const empty: OrdersReport = {digest: 0};
 
 /** Reads the word from the extensions, whose lengths were checked. */
-export function readOrders(view: DataView, start: number, end: number): OrdersWord {
+export function readOrders(view: DataView, start: number, end: number): OrdersReport {
   let word = empty;
   for (let at = start; at < end; at += layout.extensionHeadBytes + view.getUint16(at + 2)) {
     const [type, length] = [view.getUint16(at), view.getUint16(at + 2)];

@@ -21,7 +21,7 @@ export function isHeld({arbiter, nowMs}: Engine): boolean {
  * - The arbiter is a different etcd than before, or has conflicting entries (fault `foreign`).
  * - The caller counts only a lease that was really obtained (`basis` is `proven`).
  */
-export function arbiterRightMs(
+export function arbiterLeaseEndMs(
   {arbiter, config}: Engine,
   basis: 'presumed' | 'proven' = 'presumed',
 ): number {
@@ -63,7 +63,7 @@ export function isHeldThere(engine: Engine, peer: string, service: ServiceName):
  * The lease of a dead node can take up to this many TTLs to expire, because etcd restarts the TTL
  * of every lease when it elects a new leader.
  */
-export const leaseLives = 2;
+export const leaseTtlsMax = 2;
 
 /**
  * True if a silent peer is evidently alive, because it still renews its lease in the arbiter. We
@@ -73,7 +73,7 @@ export const leaseLives = 2;
 export function renewsLease({arbiter, config, nowMs}: Engine, peer: NodeName): boolean {
   if (config.arbiter === null || arbiter.rows.get(peer)?.present == null) return false;
   const lifeMs = arbiter.lifeMs.get(peer) ?? arbiter.bornMs;
-  return nowMs - lifeMs > leaseLives * config.arbiter.ttlMs;
+  return nowMs - lifeMs > leaseTtlsMax * config.arbiter.ttlMs;
 }
 
 /** Returns the peer's lease as a sign of life, or null if no recent response has shown one. */

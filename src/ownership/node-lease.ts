@@ -26,10 +26,10 @@ import {
 import type {DiskConfig} from '../config/types.ts';
 import {siteNodes} from '../config/times/sites.ts';
 import type {NodeName} from '../base/common/ids.ts';
-import type {Leases, RightsLeft} from '../state/own-rights.ts';
+import type {Leases, LeasesLeft} from '../state/own-leases.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {arbiterRightMs} from './arbiter-right.ts';
-import {quorumRightMs, isCountedOut} from './quorum.ts';
+import {arbiterLeaseEndMs} from './arbiter.ts';
+import {quorumLeaseEndMs, isCountedOut} from './quorum.ts';
 import type {Engine} from '../state/state.ts';
 
 /**
@@ -38,17 +38,17 @@ import type {Engine} from '../state/state.ts';
  * - `presumed`: assume that the daemon obtained both at the moment of its start.
  * - `proven`: count only what the daemon has really obtained.
  */
-export type RightBasis = 'presumed' | 'proven';
+export type LeaseBasis = 'presumed' | 'proven';
 /**
  * Captures when this node's leases expire under the current configuration, and until when its peers
  * have promised not to take over. Call this before a reload applies a new configuration, because
  * these times still matter after the reload.
  */
-export function rightsLeft(engine: Engine): RightsLeft {
+export function leasesLeft(engine: Engine): LeasesLeft {
   const {config, nowMs} = engine;
   return {
     atMs: nowMs,
-    disksMs: new Map(config.disks.map((disk) => [disk.id, rightOnDiskMs(engine, disk)])),
+    disksMs: new Map(config.disks.map((disk) => [disk.id, leaseEndOnDiskMs(engine, disk)])),
     promisesMs: promisesOf(engine),
     promisedMs: promiseMs(config),
     leases: leasesOf(config),
@@ -87,7 +87,7 @@ export function mayAttestP3({config, node, watchdog}: Engine): boolean {
  * acknowledgements yet. `presumed` assumes that the daemon obtained both when it started. `proven`
  * counts only those that it has really obtained.
  */
-export class Rights {
+export class NodeLease {
   readonly #engine: Engine;
   readonly #leaseCount: number;
   readonly #mayAttest: boolean;
@@ -109,7 +109,7 @@ export class Rights {
    */
   readonly #promisesMs: ReadonlyMap<NodeName, number>;
 
-  constructor(engine: Engine, basis: RightBasis = 'presumed') {
+  constructor(engine: Engine, basis: LeaseBasis = 'presumed') {
     this.#engine = engine;
     const leases = leasesOf(engine.config);
     const former = formerTimes(engine);
@@ -118,7 +118,7 @@ export class Rights {
     this.#byMajority = isLeasedByMajority(engine.config);
     this.#leases = [...leases, ...former.leases];
     this.#linkDeadMs = Math.min(promiseMs(engine.config), former.promisedMs);
-    this.#diskMs = diskRightMs(engine, basis);
+    this.#diskMs = diskLeaseEndMs(engine, basis);
     this.#arbiterMs = Math.max(arbiterMs(engine, basis), engine.longLease?.arbiterMs ?? -Infinity);
     this.#quorumMs = quorumMs(engine, basis);
     this.#trustedMs = basis === 'presumed' ? engine.guard.trustedMs : -Infinity;
@@ -216,9 +216,9 @@ const noTimes = {promisedMs: Infinity, leases: []} as const;
  * once.
  */
 function formerTimes({
-  rightsLeft: before,
+  leasesLeft: before,
   nowMs,
-}: Engine): Pick<RightsLeft, 'promisedMs' | 'leases'> {
+}: Engine): Pick<LeasesLeft, 'promisedMs' | 'leases'> {
   if (before === null) return noTimes;
   const longestMs = Math.max(before.promisedMs, ...before.leases.map(({leaseMs}) => leaseMs));
   return nowMs - before.atMs < longestMs ? before : noTimes;
@@ -228,12 +228,12 @@ function formerTimes({
  * Returns the time until which this node's disk leases allow it to run services. With several
  * disks, the node needs a valid lease on a majority of them.
  */
-function diskRightMs(engine: Engine, basis: RightBasis): number {
+function diskLeaseEndMs(engine: Engine, basis: LeaseBasis): number {
   const {disks} = engine.config;
   if (disks.length === 0) return leasesOf(engine.config).length === 0 ? Infinity : -Infinity;
   const ends = disks.map((disk) =>
     Math.max(
-      rightOnDiskMs(engine, disk, basis),
+      leaseEndOnDiskMs(engine, disk, basis),
       engine.longLease?.disksMs.get(disk.id) ?? -Infinity,
     ),
   );
@@ -241,13 +241,17 @@ function diskRightMs(engine: Engine, basis: RightBasis): number {
   return ends[Math.floor(ends.length / 2)]!;
 }
 
-function rightOnDiskMs(engine: Engine, disk: DiskConfig, basis: RightBasis = 'presumed'): number {
+function leaseEndOnDiskMs(
+  engine: Engine,
+  disk: DiskConfig,
+  basis: LeaseBasis = 'presumed',
+): number {
   const medium = engine.media.find(({id}) => id === disk.id);
   if (medium === undefined) return disk.leaseMs;
   // A daemon that has just started gets one lease period for its first write to the disk. Its
   // services keep running meanwhile, because stopping them would cause a needless outage.
-  const rightMs = (medium.writeMs ?? medium.bornMs) + disk.leaseMs;
-  return atMost(engine, rightMs, {
+  const endMs = (medium.writeMs ?? medium.bornMs) + disk.leaseMs;
+  return atMost(engine, endMs, {
     renewedMs: medium.writeMs,
     basis,
     left: ({disksMs}) => disksMs.get(disk.id),
@@ -260,14 +264,14 @@ function rightOnDiskMs(engine: Engine, disk: DiskConfig, basis: RightBasis = 'pr
  * listed. It could have restarted without our knowledge and, unable to hear this node, take over.
  * Only an operator's confirmation replaces the promise.
  */
-function promisesOf(engine: Engine, basis: RightBasis = 'presumed'): ReadonlyMap<NodeName, number> {
+function promisesOf(engine: Engine, basis: LeaseBasis = 'presumed'): ReadonlyMap<NodeName, number> {
   const deadMs = promiseMs(engine.config);
   const promises = new Map<NodeName, number>();
   for (const peer of engine.peers.values()) {
     const {name, spared} = peer;
     const echoMs = engine.peerView.echoSentMs(name);
     const untilMs = (echoMs ?? engine.viewSinceMs) + deadMs;
-    const left = ({promisesMs}: RightsLeft): number | undefined => promisesMs.get(name);
+    const left = ({promisesMs}: LeasesLeft): number | undefined => promisesMs.get(name);
     const givenMs = atMost(engine, untilMs, {renewedMs: echoMs, basis, left});
     const sparedMs = isCountedOut(engine, peer) ? engine.nowMs + deadMs : spared?.promiseMs;
     promises.set(name, Math.max(givenMs, sparedMs ?? -Infinity));
@@ -279,33 +283,33 @@ function promisesOf(engine: Engine, basis: RightBasis = 'presumed'): ReadonlyMap
  * Returns the time until which a majority lets this node run services. After a reload, the majority
  * must be established again. Meanwhile the expiry time from before the reload applies.
  */
-function quorumMs(engine: Engine, basis: RightBasis = 'presumed'): number {
-  return Math.max(quorumRightMs(engine, basis), engine.rightsLeft?.quorumMs ?? -Infinity);
+function quorumMs(engine: Engine, basis: LeaseBasis = 'presumed'): number {
+  return Math.max(quorumLeaseEndMs(engine, basis), engine.leasesLeft?.quorumMs ?? -Infinity);
 }
 
-function arbiterMs(engine: Engine, basis: RightBasis = 'presumed'): number {
-  const rightMs = arbiterRightMs(engine, basis);
-  const leftMs = engine.rightsLeft?.arbiterMs ?? null;
-  if (!engine.arbiter.lease.isPresumed || leftMs === null) return rightMs;
-  return basis === 'proven' ? leftMs : Math.min(rightMs, leftMs);
+function arbiterMs(engine: Engine, basis: LeaseBasis = 'presumed'): number {
+  const endMs = arbiterLeaseEndMs(engine, basis);
+  const leftMs = engine.leasesLeft?.arbiterMs ?? null;
+  if (!engine.arbiter.lease.isPresumed || leftMs === null) return endMs;
+  return basis === 'proven' ? leftMs : Math.min(endMs, leftMs);
 }
 
 function atMost(
-  {rightsLeft: before}: Engine,
-  rightMs: number,
+  {leasesLeft: before}: Engine,
+  endMs: number,
   {
     renewedMs,
     basis,
     left,
   }: {
     readonly renewedMs: number | null;
-    readonly basis: RightBasis;
-    readonly left: (before: RightsLeft) => number | undefined;
+    readonly basis: LeaseBasis;
+    readonly left: (before: LeasesLeft) => number | undefined;
   },
 ): number {
   if (renewedMs === null && basis === 'proven') {
     return before === null ? -Infinity : (left(before) ?? -Infinity);
   }
-  if (before === null || (renewedMs !== null && renewedMs > before.atMs)) return rightMs;
-  return Math.min(rightMs, left(before) ?? Infinity);
+  if (before === null || (renewedMs !== null && renewedMs > before.atMs)) return endMs;
+  return Math.min(endMs, left(before) ?? Infinity);
 }

@@ -87,7 +87,7 @@ export interface WatchdogRuntime {
    * The earliest deadline by which a running service must have stopped. If the service still runs
    * then, this node resets itself. Infinity if there is no deadline.
    */
-  rightEndsMs: number;
+  leaseEndsMs: number;
   /**
    * True if the previous daemon may have left the watchdog armed. Then this daemon must feed or
    * disarm it.
@@ -109,7 +109,7 @@ export type Leases = ReturnType<typeof leasesOf>;
  * each old expiry time applies until that lease or acknowledgement is renewed under the new
  * configuration.
  */
-export interface RightsLeft {
+export interface LeasesLeft {
   readonly atMs: number;
   readonly disksMs: ReadonlyMap<DiskId, number>;
   readonly promisesMs: ReadonlyMap<NodeName, number>;

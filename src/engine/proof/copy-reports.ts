@@ -11,9 +11,9 @@ import {readOrNull} from '../../base/common/fields.ts';
 import {hashName, hex32} from '../../base/common/hash.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {isLeasedByMajority} from '../../config/times/inequalities.ts';
-import type {CopyWord, ServiceClaim} from '../../heartbeat/types.ts';
+import type {CopyReport, ServiceClaim} from '../../heartbeat/types.ts';
 import {hasForgotten} from '../../ownership/copies.ts';
-import type {Rights} from '../../ownership/rights.ts';
+import type {NodeLease} from '../../ownership/node-lease.ts';
 import {announceService, isDown} from '../../state/claims.ts';
 import type {HeardCopies} from '../../state/copies.ts';
 import {persistChanged} from '../../state/emit.ts';
@@ -39,7 +39,7 @@ export function tellCopies(engine: Engine, service: ServiceRuntime): boolean {
   const {replica, copies, state, config} = service;
   const copying = replica.copyingOf(config);
   if (copying === null) {
-    copies.told = null;
+    copies.sent = null;
     copies.isAhead = false;
     return false;
   }
@@ -50,21 +50,21 @@ export function tellCopies(engine: Engine, service: ServiceRuntime): boolean {
   const isMisled = (node: NodeName): boolean =>
     !copies.heard.has(node) && (record === null || !isComplete(record, node));
   const isAhead = copying.isWhole && otherNodes(engine, service).some(isMisled);
-  const {told} = copies;
-  const isSame = told?.starts === starts && JSON.stringify(told.word) === JSON.stringify(word);
+  const {sent} = copies;
+  const isSame = sent?.starts === starts && JSON.stringify(sent.word) === JSON.stringify(word);
   if (isSame && isAhead === copies.isAhead) return false;
-  copies.told = {word, starts, sequence: 0, stored: 'no'};
+  copies.sent = {word, starts, sequence: 0, stored: 'no'};
   copies.isAhead = isAhead;
   return true;
 }
 
-function toWire(record: CopyRecord): CopyWord['record'] {
+function toWire(record: CopyRecord): CopyReport['record'] {
   const hashOf = (node: NodeName): number =>
     /^removed-[\da-f]{8}$/.test(node) ? Number.parseInt(node.slice(-8), 16) : hashName(node);
   return {...record, writer: hashOf(record.writer), copies: record.copies.map(hashOf)};
 }
 
-function fromWire(engine: Engine, service: ServiceRuntime, word: CopyWord): HeardCopies {
+function fromWire(engine: Engine, service: ServiceRuntime, word: CopyReport): HeardCopies {
   const {record: own} = service.replica;
   const known = [engine.node, ...(own === null ? [] : [own.writer, ...own.copies])];
   const nameOf = (hash: number): string =>
@@ -166,7 +166,7 @@ export function hearStoredCopies(engine: Engine): void {
   for (const {node, member} of engine.arbiter.rows.values()) {
     for (const [name, {record}] of Object.entries(member?.copies ?? {})) {
       const service = engine.byName.get(name as never) ?? engine.byOldName.get(name as never);
-      if (service === undefined || service.copies.told === null) continue;
+      if (service === undefined || service.copies.sent === null) continue;
       if (record !== undefined) take(engine, service, record, {});
       const isUnmet = engine.peers.get(node)?.incarnation === 0;
       const word = {record: record ?? null, isUnsure: false, follows: false};
@@ -180,7 +180,7 @@ export function hearStoredCopies(engine: Engine): void {
 export function wakeCopies(engine: Engine): void {
   for (const service of engine.services) {
     const {copies, waiting} = service;
-    if (copies.told?.stored === 'no' || waiting?.reason === 'copy-unheard')
+    if (copies.sent?.stored === 'no' || waiting?.reason === 'copy-unheard')
       markDirty(engine, service);
   }
 }
@@ -190,9 +190,9 @@ export function storedCopies(engine: Engine): Readonly<Record<string, StoredCopi
   const stored: Record<string, StoredCopies> = {};
   let chars = 0;
   for (const {copies, replica, config} of engine.services) {
-    if (copies.told === null || !config.nodes.includes(engine.node)) continue;
+    if (copies.sent === null || !config.nodes.includes(engine.node)) continue;
     const {record} = replica;
-    const entry = {...(record && {record}), ...(copies.told.starts && {starts: true as const})};
+    const entry = {...(record && {record}), ...(copies.sent.starts && {starts: true as const})};
     chars += config.name.length + JSON.stringify(entry).length;
     if (chars <= entryCharsMax) stored[config.name] = entry;
   }
@@ -200,31 +200,31 @@ export function storedCopies(engine: Engine): Readonly<Record<string, StoredCopi
 }
 
 /** Finds out whether what this node tells is on a majority of its disks, and in the arbiter. */
-export function noteStored(engine: Engine, {copies: {told}, config}: ServiceRuntime): void {
-  if (told?.stored !== 'no') return;
+export function noteStored(engine: Engine, {copies: {sent}, config}: ServiceRuntime): void {
+  if (sent?.stored !== 'no') return;
   const {disks, arbiter} = engine.config;
   const slots = engine.media.filter(({kind}) => kind === 'disk');
   const entry = arbiter === null ? null : storedCopies(engine)[config.name];
   const isNone = (disks.length === 0 && arbiter === null) || isLeasedByMajority(engine.config);
   if (isNone || entry === undefined || slots.some(({isCramped}) => isCramped === true)) {
-    told.stored = 'never';
+    sent.stored = 'never';
     return;
   }
   const written = slots.filter(
-    ({writeSequence = 0}) => writeSequence >= (told.sequence || Infinity),
+    ({writeSequence = 0}) => writeSequence >= (sent.sequence || Infinity),
   );
   const isOnDisks = disks.length === 0 || 2 * written.length > disks.length;
   const there = engine.arbiter.written?.copies?.[config.name];
   const isInArbiter = entry === null || JSON.stringify(there) === JSON.stringify(entry);
-  if (isOnDisks && isInArbiter) told.stored = 'yes';
+  if (isOnDisks && isInArbiter) sent.stored = 'yes';
 }
 
 /** Without a lease, another node may take a service over and tell this one nothing. */
-export function lapseCopies(engine: Engine, rights: Rights): void {
+export function lapseCopies(engine: Engine, nodeLease: NodeLease): void {
   const isMarked = engine.arbiter.markedUs !== null;
   for (const service of engine.services) {
-    if (service.copies.told === null || !rights.bind(service)) continue;
-    if (isMarked || engine.nowMs >= rights.untilMs(service))
+    if (service.copies.sent === null || !nodeLease.bind(service)) continue;
+    if (isMarked || engine.nowMs >= nodeLease.untilMs(service))
       service.replica.lapse(engine.peers.keys());
   }
 }

@@ -1,12 +1,12 @@
 /** Writes and reads the extension `copies`. */
 
-import {copyBit, copyWordBytes, extensionCopies, extensionHeadBytes} from './layout.ts';
+import {copyBit, copyReportBytes, extensionCopies, extensionHeadBytes} from './layout.ts';
 import type {ServiceClaim} from './types.ts';
 
 export function bytesOfCopies(claims: readonly ServiceClaim[]): number {
   let bytes = 0;
   for (const {copy} of claims) {
-    if (copy !== undefined) bytes += copyWordBytes + 4 * (copy.record?.copies.length ?? 0);
+    if (copy !== undefined) bytes += copyReportBytes + 4 * (copy.record?.copies.length ?? 0);
   }
   return bytes === 0 ? 0 : extensionHeadBytes + bytes;
 }
@@ -43,16 +43,16 @@ export function writeCopies(
 /** Adds the words to their claims. The length before `valueAt` must have been checked. */
 export function readCopies(view: DataView, valueAt: number, claims: ServiceClaim[]): void {
   const end = valueAt + view.getUint16(valueAt - 2);
-  for (let position = valueAt; position + copyWordBytes <= end;) {
+  for (let position = valueAt; position + copyReportBytes <= end;) {
     const at = position;
     const [index, bits, length] = [view.getUint8(at), view.getUint8(at + 1), view.getUint8(at + 3)];
-    position += copyWordBytes + 4 * length;
+    position += copyReportBytes + 4 * length;
     if (position > end || index >= claims.length) return;
     const record = {
       epoch: view.getUint32(at + 4),
       version: view.getUint32(at + 8),
       writer: view.getUint32(at + 12),
-      copies: Array.from({length}, (_, place) => view.getUint32(at + copyWordBytes + 4 * place)),
+      copies: Array.from({length}, (_, place) => view.getUint32(at + copyReportBytes + 4 * place)),
       acks: view.getUint8(at + 2),
       ...((bits & copyBit.blank) !== 0 && {isBlank: true as const}),
     };
