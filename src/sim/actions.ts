@@ -52,7 +52,7 @@ export type Action =
     }
   /** Sets the quality of the connection to etcd for one node, or for all nodes (`*`). */
   | {readonly verb: 'etcd'; readonly node: string; readonly mode: ArbiterMode}
-  /** The members of etcd lose their majority, regain it, or elect a new leader. */
+  /** The members of etcd lose their majority, regain it, elect a new leader, or are made anew. */
   | {readonly verb: 'etcd-members'; readonly state: EtcdState}
   /** Sets how the fence device of a node behaves. */
   | {readonly verb: 'bmc'; readonly node: string; readonly mode: BmcMode}
@@ -79,6 +79,7 @@ export type Action =
    * previous or the next release.
    */
   | {readonly verb: 'speaks'; readonly node: string; readonly version: Version}
+  /** A disk, or `etcd`, gets the content that it had `ageMs` ago. */
   | {readonly verb: 'rollback'; readonly disk: string; readonly ageMs: number}
   | {readonly verb: 'storage'; readonly node: string; readonly mode: StorageMode}
   | {
@@ -96,8 +97,11 @@ export type Action =
     }
   /** `hang`: the processes of the service wait in the kernel for their storage, and can not end. */
   | {readonly verb: 'io'; readonly node: string; readonly service: string; readonly mode: IoMode}
-  /** `die`: the resources of the service fail. `appear`: somebody starts the resources by hand. */
-  | {readonly verb: 'die' | 'appear'; readonly node: string; readonly service: string}
+  /**
+   * `die`: the resources of the service fail. `appear`: somebody starts them by hand. `restart`:
+   * somebody restarts its programs, which then run outside their cgroups.
+   */
+  | {readonly verb: 'die' | 'appear' | 'restart'; readonly node: string; readonly service: string}
   | {readonly verb: 'inject'; readonly kind: ForgeryKind; readonly node: string}
   | {readonly verb: 'skew'; readonly node: string; readonly kind: SkewKind}
   | {readonly verb: 'unskew'; readonly node: string}
@@ -142,7 +146,7 @@ export type PingMode = (typeof pingModes)[number];
 export const clientsModes = ['ok', 'cut'] as const;
 export type ClientsMode = (typeof clientsModes)[number];
 
-export const etcdStates = ['minority', 'majority', 'new-leader'] as const;
+export const etcdStates = ['minority', 'majority', 'new-leader', 'empty'] as const;
 export type EtcdState = (typeof etcdStates)[number];
 
 export const forgeryKinds = [
@@ -211,6 +215,7 @@ export function formatAction(action: Action): string {
       return `${action.verb} ${action.node} ${action.service} ${action.mode}`;
     case 'die':
     case 'appear':
+    case 'restart':
       return `${action.verb} ${action.node} ${action.service}`;
     case 'inject':
       return `inject ${action.kind} ${action.node}`;

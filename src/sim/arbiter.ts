@@ -40,6 +40,14 @@ interface Row {
   mark: Read<MarkEntry> | null;
 }
 
+interface Image {
+  readonly untilMs: number;
+  readonly revision: number;
+  readonly rows: ReadonlyMap<NodeName, Row>;
+}
+
+const imagesMax = 1_000;
+
 export class SimEtcd {
   readonly #config: ArbiterConfig;
   readonly #clock: VirtualClock;
@@ -48,6 +56,12 @@ export class SimEtcd {
   readonly #modes = new Map<NodeName, ArbiterMode>();
   /** The time at which each lease expires. etcd removes the lease up to `expiryMsMax` later. */
   readonly #leases = new Map<string, number>();
+  /** What it held before each change. */
+  readonly #images: Image[] = [];
+  /** The revision of the last answer to each node. */
+  readonly #readRevisions = new Map<NodeName, number>();
+  /** The nodes that had read no entry which the last rollback has undone. */
+  unaware: readonly NodeName[] = [];
   #revision = 1;
   #hasMajority = true;
 
@@ -82,6 +96,27 @@ export class SimEtcd {
     this.#hasMajority = hasMajority;
   }
 
+  /** Restores a backup. Without an age it is an empty etcd at the same address. */
+  rollBack(ageMs = Infinity): void {
+    const image = this.#images.find(({untilMs}) => untilMs > this.#clock.nowMs() - ageMs);
+    if (image === undefined) return;
+    const lost = [...this.#images.slice(this.#images.indexOf(image)), {rows: this.#rows}]
+      .flatMap(({rows}) => [...rows])
+      .filter(([, {member}]) => (member?.revision ?? 0) > image.revision);
+    this.unaware = [...this.#readRevisions]
+      .filter(([reader, read]) =>
+        lost.every(([node, {member}]) => node === reader || member!.revision > read),
+      )
+      .map(([reader]) => reader);
+    this.#images.length = this.#images.indexOf(image);
+    this.#revision = image.revision;
+    this.#leases.clear();
+    for (const [node, row] of image.rows) {
+      Object.assign(this.#row(node), row);
+      if (row.present !== null) this.#prolong(row.present.leaseId);
+    }
+  }
+
   changeLeader(): void {
     for (const leaseId of this.#leases.keys()) this.#prolong(leaseId);
   }
@@ -114,6 +149,7 @@ export class SimEtcd {
     this.#later(delayMs, () => {
       if (!this.#hasMajority) return;
       const outcome = this.#carryOut(node, question);
+      if (!isDeaf) this.#readRevisions.set(node, this.#revision);
       if (!isDeaf) this.#later(travelMs / 2, () => answer(outcome));
     });
   }
@@ -160,8 +196,8 @@ export class SimEtcd {
         if (own.present?.leaseId !== question.leaseId) return true;
         if (question.member !== undefined)
           own.member = {...question.member, revision: this.#next()};
-        own.present = null;
         this.#next();
+        own.present = null;
         return true;
       case 'mark': {
         const row = this.#row(question.peer);
@@ -185,13 +221,17 @@ export class SimEtcd {
       this.#leases.delete(leaseId);
       for (const row of this.#rows.values()) {
         if (row.present?.leaseId !== leaseId) continue;
-        row.present = null;
         this.#next();
+        row.present = null;
       }
     });
   }
 
+  /** Call it before a change. */
   #next(): number {
+    const rows = new Map([...this.#rows].map(([node, row]) => [node, {...row}]));
+    this.#images.push({untilMs: this.#clock.nowMs(), revision: this.#revision, rows});
+    if (this.#images.length > imagesMax) this.#images.splice(1, 1);
     this.#revision += 1;
     return this.#revision;
   }

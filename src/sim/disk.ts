@@ -47,6 +47,10 @@ export class SharedDisk {
   /** The volumes that the files have named, by `Files.disks`. */
   readonly #volumes = new Map<number, Volume>();
   readonly #paths = new Map<NodeName, Path>();
+  /** For each reader: when each slot that it has last read was written. */
+  readonly #readMs = new Map<NodeName, Map<NodeName, number>>();
+  /** The nodes that had read nothing which the last rollback has undone. */
+  unaware: readonly NodeName[] = [];
   readonly #images: {readonly atMs: number; readonly slots: Volume}[] = [];
 
   constructor(config: DiskConfig, clock: VirtualClock, chance: Chance) {
@@ -95,11 +99,21 @@ export class SharedDisk {
     const dueMs = this.#clock.nowMs() - ageMs;
     const image = this.#images.findLast((one) => one.atMs <= dueMs) ?? this.#images[0];
     if (image === undefined) return;
+    this.unaware = [...this.#readMs]
+      .filter(([reader, read]) =>
+        [...image.slots].every(
+          ([node, {writtenMs}]) => node === reader || (writtenMs ?? -1) >= (read.get(node) ?? -1),
+        ),
+      )
+      .map(([reader]) => reader);
     for (const [node, {bytes}] of image.slots) this.#volume(0).set(node, {bytes, writtenMs: null});
   }
 
   slot(node: NodeName, reader: NodeName): SlotImage {
-    return this.#path(reader).volume.get(node)!;
+    const slot = this.#path(reader).volume.get(node)!;
+    const read = this.#readMs.get(reader) ?? new Map<NodeName, number>();
+    if (slot.writtenMs !== null) this.#readMs.set(reader, read.set(node, slot.writtenMs));
+    return slot;
   }
 
   /**

@@ -22,7 +22,10 @@ export interface Files {
 }
 
 export type Edit =
-  | {readonly key: 'ports' | 'disks'}
+  /** `no-media` takes the disks and the arbiter out. */
+  | {readonly key: 'ports' | 'disks' | 'no-media'}
+  /** The nodes of the cluster and of each service, as in `nodes`. */
+  | {readonly key: 'members'; readonly to: string}
   /** Multiplies the dead times and the disk leases. */
   | {readonly key: 'times'; readonly factor: number}
   /** `to` is a list such as `node2+node1`. */
@@ -37,6 +40,7 @@ export type Edit =
 export function formatEdit(edit: Edit): string {
   if (edit.key === 'text') return edit.words.join(' ');
   if (edit.key === 'times') return `times ${edit.factor}`;
+  if (edit.key === 'members') return `members ${edit.to}`;
   if (!('service' in edit)) return edit.key;
   return `${edit.key} ${edit.service}${'to' in edit ? ` ${edit.to}` : ''}`;
 }
@@ -46,9 +50,10 @@ export function parseEdit(words: readonly string[]): Edit | null {
   const [key = '', first = '', second = ''] = words;
   const isOfService = key === 'remove' || key === 'rename';
   if ((isRewrite(key) && !isOfService) || key === 'rollback') return {key: 'text', words};
-  if (key === 'ports' || key === 'disks') return {key};
+  if (key === 'ports' || key === 'disks' || key === 'no-media') return {key};
   if (key === 'times') return Number(first) > 0 ? {key, factor: Number(first)} : null;
   if (first === '') return null;
+  if (key === 'members') return {key, to: first};
   if (key === 'timeout' || key === 'remove') return {key, service: first};
   if ((key === 'rename' || key === 'nodes') && second !== '')
     return {key, service: first, to: second};
@@ -107,6 +112,12 @@ function changeOf({config, ports}: Files, edit: Edit): Partial<ClusterConfig> {
         device: mapped(disk.device, (path) => `${path}b`),
       }));
       return {disks};
+    }
+    case 'no-media':
+      return {disks: [], arbiter: null};
+    case 'members': {
+      const nodes = edit.to.split('+').map(nodeName);
+      return {nodes, services: config.services.map((service) => ({...service, nodes}))};
     }
     case 'times':
       return withTimesScaled(config, edit.factor);

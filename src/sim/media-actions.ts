@@ -27,9 +27,10 @@ export function applyToNetwork(
 }
 
 export function applyToDisks(
-  disks: readonly SharedDisk[],
+  {disks, etcd}: {readonly disks: readonly SharedDisk[]; readonly etcd: SimEtcd | null},
   action: Action & {readonly verb: 'disk' | 'rollback'},
 ): void {
+  if (action.verb === 'rollback' && action.disk === 'etcd') etcd?.rollBack(action.ageMs);
   for (const disk of disks) {
     if (action.disk !== '*' && disk.config.id !== action.disk) continue;
     if (action.verb === 'rollback') disk.rollBack(action.ageMs);
@@ -48,6 +49,7 @@ export function applyToEtcd(
       if (action.node === '*' || action.node === node) etcd?.setMode(node, action.mode);
     }
   } else if (action.state === 'new-leader') etcd?.changeLeader();
+  else if (action.state === 'empty') etcd?.rollBack();
   else etcd?.setMajority(action.state === 'majority');
 }
 

@@ -8,9 +8,10 @@ import {exitCodes} from '../base/common/exit-codes.ts';
 import type {Daemon} from './daemon.ts';
 import type {Answer, Command, Scope} from '../state/types.ts';
 import {assert} from '../base/common/assert.ts';
-import {nodeName, serviceName, type NodeName, type ServiceName} from '../base/common/ids.ts';
+import {nodeName, serviceName, type NodeName} from '../base/common/ids.ts';
 import type {Selection} from '../base/common/selection.ts';
 import type {VirtualClock} from '../base/common/virtual-clock.ts';
+import type {Machine} from './machine.ts';
 import type {Observer} from './observer.ts';
 import type {FreezeInfo} from '../state/saved-state.ts';
 
@@ -18,7 +19,7 @@ import type {FreezeInfo} from '../state/saved-state.ts';
 interface Cluster {
   readonly clock: VirtualClock;
   readonly nodes: readonly NodeName[];
-  machine(node: NodeName): {readonly powered: boolean; isActive(service: ServiceName): boolean};
+  machine(node: NodeName): Pick<Machine, 'powered' | 'isActive' | 'resourcesOf'>;
   /** True if a link works between the two nodes. */
   connects(left: NodeName, right: NodeName): boolean;
   /** The daemon of the node. Null if none runs. */
@@ -55,6 +56,7 @@ export class SimOperator {
     const daemon = this.#cluster.daemon(node);
     if (daemon === null) return;
     if (!text.includes('--unchecked') && !isHonest(this.#cluster, command)) return;
+    if (command.verb === 'declare' && !isSo(this.#cluster.machine(node), command)) return;
     this.#orderCount += 1;
     const id = this.#orderCount;
     this.#asked.set(id, {text, onDone});
@@ -123,6 +125,15 @@ export function isHonest(cluster: Cluster, command: Command): boolean {
   return !cluster.nodes.some((node) => cluster.machine(node).isActive(command.service));
 }
 
+/** A suspended service looks started to one operator, and stopped to another. */
+function isSo(
+  machine: ReturnType<Cluster['machine']>,
+  {service, running}: Command & {readonly verb: 'declare'},
+): boolean {
+  if (!running) return !machine.isActive(service);
+  return machine.resourcesOf(service).every(({up}) => up);
+}
+
 // Parses the operator's commands in a scenario into engine commands, as `ha` does.
 
 const freeze: FreezeInfo = {
@@ -169,6 +180,9 @@ export function parseCommand(text: string): Command | null {
       return {verb, service, freeze};
     case 'clear':
       return {verb, service, confirmStopped: rest.includes('--confirm-stopped')};
+    case 'force-start':
+    case 'force-stop':
+      return {verb: 'declare', service, running: verb === 'force-start'};
     case 'drain':
       return {verb, freeze};
     case 'undrain':

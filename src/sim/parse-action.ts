@@ -52,6 +52,7 @@ export function parseAction(line: string): Action | null {
       return {verb, node: first, link: second};
     case 'die':
     case 'appear':
+    case 'restart':
       return {verb, node: first, service: second};
     case 'clock':
       return {verb, node: first, ppm: Number(second)};

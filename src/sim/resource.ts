@@ -90,6 +90,7 @@ export class Resource {
   #primary: Resource | null = null;
   #up = false;
   #isFrozen = false;
+  #isStray = false;
   /** What happens when the storage is back. Null unless the processes wait for it. */
   #blocked: (() => void)[] | null = null;
   #foreignSinceMs: number | null = null;
@@ -146,7 +147,11 @@ export class Resource {
 
   /** What a status script with a clear answer says now, if it began in `mode`. */
   ask(mode: ProbeMode): 'up' | 'down' {
-    if (this.#up && mode !== 'down') return 'up';
+    if (this.#up && mode !== 'down') {
+      // The driver finds the new process, and takes it into the cgroup.
+      this.#isStray = false;
+      return 'up';
+    }
     if (this.#afterStop === 'survived') this.#afterStop = 'hidden';
     return 'down';
   }
@@ -173,8 +178,19 @@ export class Resource {
     return this.#isFrozen && this.#up && this.behaviour.nature === 'program' && !this.isBlocked;
   }
 
+  /** True if it runs outside its cgroup, where the guard neither freezes nor kills it. */
+  get isStray(): boolean {
+    return this.#isStray;
+  }
+
+  restartByHand(): void {
+    const isPlain =
+      this.behaviour.nature === 'program' && (this.#instance ?? this.#primary) === null;
+    this.#isStray ||= isPlain && this.#up && !this.#isFrozen && this.#processes.size === 0;
+  }
+
   freeze(isFrozen: boolean): void {
-    this.#isFrozen = isFrozen;
+    this.#isFrozen = isFrozen && !this.#isStray;
     this.#onChange();
   }
 
@@ -319,7 +335,7 @@ export class Resource {
     this.#instance?.kill();
     for (const process of this.#processes) if (!process.stuck) process.release();
     this.#isFrozen = false;
-    if (this.#up && (nature === 'program' || nature === 'address')) {
+    if (this.#up && !this.#isStray && (nature === 'program' || nature === 'address')) {
       this.#unblocked(() => this.#set(false));
     }
     return !this.survivesKill;
@@ -336,7 +352,7 @@ export class Resource {
     this.#processes.clear();
     this.#blocked?.splice(0);
     this.#entered = [];
-    this.#up = this.#isFrozen = false;
+    this.#up = this.#isFrozen = this.#isStray = false;
     this.#afterStop = null;
     this.#foreignSinceMs = null;
     this.#onChange();
@@ -378,6 +394,7 @@ export class Resource {
     if (up && this.#instance?.up === false) return;
     if (!up && this.#primary !== null) this.#primary.#set(false);
     this.#up = up;
+    this.#isStray &&= up;
     this.#afterStop = null;
     if (!up) this.#foreignSinceMs = null;
     this.#onChange();

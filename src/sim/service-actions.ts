@@ -10,7 +10,7 @@ import type {Machine} from './machine.ts';
 
 export type ServiceAction = Extract<
   Action,
-  {readonly verb: 'script' | 'io' | 'probe-answers' | 'die' | 'appear'}
+  {readonly verb: 'script' | 'io' | 'probe-answers' | 'die' | 'appear' | 'restart'}
 >;
 
 /** Only a reservation can be lost, and a clone with one is refused (docs/clones.md). */
@@ -25,6 +25,7 @@ export function applyToService(machine: Machine, action: ServiceAction): void {
     if (action.verb === 'script') resource.behaviour[action.action] = action.mode;
     else if (action.verb === 'probe-answers') resource.setProbe(action.mode);
     else if (action.verb === 'io') resource.block(action.mode === 'hang');
+    else if (action.verb === 'restart') resource.restartByHand();
     else if (machine.powered) resource.set(action.verb === 'appear');
   }
 }

@@ -249,7 +249,7 @@ export class World {
         return this.#plug(nodeName(action.node), action.link, action.verb === 'plug');
       case 'disk':
       case 'rollback':
-        return applyToDisks(this.disks, action);
+        return applyToDisks(this, action);
       case 'etcd':
       case 'etcd-members':
         return applyToEtcd(this.etcd, this.nodes, action);
@@ -262,12 +262,11 @@ export class World {
       case 'probe-answers':
       case 'die':
       case 'appear':
+      case 'restart':
         if (!canHappen(this.firstConfig, action)) return;
         return applyToService(this.machine(nodeName(action.node)), action);
-      case 'inject':
-        return this.#inject(action);
       default:
-        return this.#maintain(action);
+        return action.verb === 'inject' ? this.#inject(action) : this.#maintain(action);
     }
   }
 

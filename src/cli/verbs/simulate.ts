@@ -1,7 +1,7 @@
 /**
  * `ha simulate` runs clusters in memory with random faults. Each seed gives two runs: a storm of
- * short faults, and a workday of an operator amid lasting faults. Two ranges of seeds give a run of
- * hiccups or of edits instead. After every step it checks the rules of
+ * short faults, and a workday of an operator amid lasting faults. Some ranges of seeds give runs of
+ * other kinds instead. After every step it checks the rules of
  * docs/internals/safety-evidence.md. If a run breaks a rule, it searches for the shortest list of
  * faults that still breaks this rule, and prints the list as a scenario. With `--keep-going`
  * it plays all seeds instead, and counts. No real cluster is touched.
@@ -15,6 +15,7 @@ import type {Violation} from '../../sim/checks/index.ts';
 import {drawEdits, isEditSeed} from '../../sim/edits/draw.ts';
 import {optionsOf, runSchedule, shrink} from '../../sim/explore.ts';
 import {drawHiccups, isHiccupSeed} from '../../sim/hiccups.ts';
+import {drawMeddling, isMeddlingSeed} from '../../sim/meddling.ts';
 import {parseScenario, playScenario} from '../../sim/scenario.ts';
 import {drawCopies, isCopySeed} from '../../sim/copy-faults.ts';
 import {formatSchedule, type Schedule} from '../../sim/schedule.ts';
@@ -159,6 +160,7 @@ function commandFor({density, nodes}: Plan, seed: number): string {
 function runsOf(seed: number, plan: Plan): readonly Schedule[] {
   if (isEditSeed(seed)) return [drawEdits(seed, plan)];
   if (isHiccupSeed(seed)) return [drawHiccups(seed, plan)];
+  if (isMeddlingSeed(seed)) return [drawMeddling(seed, plan)];
   if (isCopySeed(seed)) return [drawCopies(seed, plan)];
   return [drawSchedule(seed, plan), drawWorkday(seed, plan)];
 }

@@ -16,7 +16,7 @@ import {cause, notice, record} from '../../state/emit.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
 
-/** Begins or ends the long lease. Called in each turn, before anything reads this node's rights. */
+/** Begins or ends the long lease. Called in each turn, before anything reads this node's lease. */
 export function tendLongLease(engine: Engine): void {
   const {config, peers, services} = engine;
   if (!isWanted(engine)) {
@@ -26,7 +26,8 @@ export function tendLongLease(engine: Engine): void {
     if (!services.some((one) => !isDown(one.state) && ordinary.isOver(one))) endLongLease(engine);
     return;
   }
-  const inArbiter = [...peers.values()].every((peer) => hasLeftArbiter(engine, peer));
+  const inArbiter =
+    config.arbiter !== null && [...peers.values()].every((peer) => hasLeftArbiter(engine, peer));
   if (engine.longLease !== null) engine.longLease.inArbiter ||= inArbiter;
   else if (inArbiter || config.disks.length > 0) {
     const sequence = engine.sequence + 1;

@@ -13,8 +13,8 @@ import type {Report} from './rule.ts';
 /** The longest pause before a stop is repeated, then that before a start, then the mark. */
 const patienceMs = 15 * 60_000;
 const strideMs = 5_000;
-/** How long the operator waits after a command. */
-const commandMs = 10_000;
+/** How long the operator waits after a command: for its end, and for the next probe. */
+const commandMs = 15_000;
 const stepsMax = 20;
 
 /** UNPROTECTED follows from the hardware of the cluster, and from no fault. */

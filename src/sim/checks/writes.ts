@@ -7,6 +7,7 @@
 
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Command} from '../../state/types.ts';
+import type {Action} from '../actions.ts';
 import type {Copy} from '../copies/copy.ts';
 import {commonOf, lackOf, origin, type Point} from '../copies/history.ts';
 import type {Client, Replication} from '../replication.ts';
@@ -45,12 +46,25 @@ const forgotten: Excuse<ReadonlySet<NodeName>> = {
 
 type Loss = 'old' | 'empty' | undefined;
 
-export const untraced: readonly Excuse<{readonly writer: Loss; readonly heir: Loss}>[] = [
+interface Traces {
+  readonly writer: Loss;
+  readonly heir: Loss;
+  /** True if the promoted node can not have noticed the last rollback of the disk or witness. */
+  readonly isUnaware: boolean;
+}
+
+export const untraced: readonly Excuse<Traces>[] = [
   {
     when:
       'The node that confirmed the write has since got an old state directory, or both it and ' +
       'the promoted node have lost theirs. No trace of that write may be left.',
     covers: ({writer, heir}) => writer === 'old' || (writer !== undefined && heir !== undefined),
+  },
+  {
+    when:
+      'The disk or witness was restored from a backup that is as new as what the promoted node ' +
+      'had last read there.',
+    covers: ({isUnaware}) => isUnaware,
   },
 ];
 
@@ -82,6 +96,7 @@ class Writes implements Observer, Client {
   #confirmedBy: NodeName | null = null;
   #confirmedMs = 0;
   #isForceGiven = false;
+  #isMediumLost = false;
   #writer: Copy | null = null;
   /** What has become of the state directory of a node since it last confirmed a write. */
   readonly #losses = new Map<NodeName | null, Loss>();
@@ -99,6 +114,13 @@ class Writes implements Observer, Client {
 
   onAsked(_node: NodeName, _id: number, command: Command): void {
     if ('force' in command && command.force) this.#isForceGiven = true;
+  }
+
+  onAction(_atMs: number, action: Action): void {
+    this.#isMediumLost ||=
+      action.verb === 'rollback' ||
+      (action.verb === 'etcd-members' && action.state === 'empty') ||
+      (action.verb === 'edit' && ['disks', 'no-media'].includes(action.edit.key));
   }
 
   onStateReplaced(node: NodeName): void {
@@ -148,8 +170,14 @@ class Writes implements Observer, Client {
 
   #check(copy: Copy, deed: string): void {
     const lack = lackOf(copy.head, this.#confirmed);
-    const losses = {writer: this.#losses.get(this.#confirmedBy), heir: this.#losses.get(copy.node)};
-    if (lack === 0 || isExcused(untraced, losses)) return;
+    if (lack === 0) return;
+    const {disks, etcd} = this.#world;
+    const traces = {
+      writer: this.#losses.get(this.#confirmedBy),
+      heir: this.#losses.get(copy.node),
+      isUnaware: [...disks, etcd].some((medium) => medium?.unaware.includes(copy.node) === true),
+    };
+    if (isExcused(untraced, traces)) return;
     const lacked = `${lack} writes that ${this.#confirmedBy} has confirmed`;
     const text = `${copy.node} ${deed}, and lacks ${lacked}`;
     this.#complain('S23', copy.node, text);
@@ -173,7 +201,7 @@ class Writes implements Observer, Client {
   #isFit({kind, node, isPromoted, answers}: Copy): boolean {
     const world = this.#world;
     if (kind !== 'postgresql' && kind !== 'script') return false;
-    if (world.nodes.length > 2 || !isPromoted || !answers) return false;
+    if (world.nodes.length > 2 || this.#isMediumLost || !isPromoted || !answers) return false;
     if (world.daemon(node)?.paused !== false || world.machine(node).storage.mode === 'full') {
       return false;
     }

@@ -20,7 +20,8 @@ export function killTargetOf(
   const reach = reachOf(config);
   if (nature === 'address') return {addresses: [{address: key}], isWhole: true, suspend: 'end'};
   if (reach === 'never') return noKillTarget;
-  const isSeen = nature !== 'loose' && resource.up && resource.running('start') === 0;
+  const isSeen =
+    nature !== 'loose' && !resource.isStray && resource.up && resource.running('start') === 0;
   const isWhole = reach === 'always' || isSeen;
   return {processes: [{group: key}], isWhole, ...(isWhole && {suspend: 'freeze'})};
 }
@@ -43,7 +44,8 @@ export function resourcePorts(machine: Machine): ResourcePorts {
     freeze(killTarget) {
       const resources = resourcesOf(groupsOf(killTarget));
       for (const one of resources) one.freeze(true);
-      return () => (resources.some((one) => one.active) ? 'it is not frozen' : null);
+      return () =>
+        resources.some((one) => one.active && !one.isStray) ? 'it is not frozen' : null;
     },
     thaw(killTarget) {
       for (const one of resourcesOf(groupsOf(killTarget))) one.freeze(false);
