@@ -130,7 +130,7 @@ export function epochsUnheard(
   const isUnheard = over.some(
     ({peer: {left, name}}) =>
       (!left && isAcross(config, engine.node, name)) ||
-      (isOverruled && service.replica.doubts.has(name)),
+      (isOverruled && service.replica.mayHaveMissed(name)),
   );
   return isUnheard ? startsUnheardMax : 0;
 }

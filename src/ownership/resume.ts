@@ -10,7 +10,7 @@ import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import {isHeld} from './arbiter.ts';
-import {hasForgotten} from './copies.ts';
+import {hasForgotten} from './doubts.ts';
 import {endsWithGoodbye} from './endings.ts';
 import type {Reading} from './evidence.ts';
 import {peersOf} from './instance.ts';

@@ -6,7 +6,8 @@
  */
 
 import type {DiskId, NodeName} from '../base/common/ids.ts';
-import {markAllDirty, type Engine} from '../state/state.ts';
+import type {DiskConfig} from '../config/types.ts';
+import {markAllDirty, type Engine, type MediumRuntime} from '../state/state.ts';
 import type {PeerRuntime, SlotTrust} from '../state/peer.ts';
 import {cause, notice, record} from '../state/emit.ts';
 import {remember} from './epoch.ts';
@@ -26,6 +27,25 @@ export function slotDoubt({name, slots}: PeerRuntime, disk: DiskId): string | nu
     `the slot of ${name} did not change while ${name} was heard, so the two nodes may not have ` +
     'the same disk'
   );
+}
+
+/** True if a majority of the disks passes the test, and has nothing wrong in the peer's slot. */
+export function readsSlotOf(
+  {config, media, peerView, nowMs}: Engine,
+  peer: PeerRuntime,
+  test: (medium: MediumRuntime, disk: DiskConfig) => boolean,
+): boolean {
+  const good = config.disks.filter((disk) => {
+    const fault = peerView.health(peer.name, disk.id, nowMs).fault ?? slotDoubt(peer, disk.id);
+    return (
+      fault === null &&
+      test(
+        media.find(({id}) => id === disk.id)!,
+        disk,
+      )
+    );
+  });
+  return 2 * good.length > config.disks.length;
 }
 
 /** Call this when a new daemon of the peer is heard. It may have another disk than the last one. */

@@ -15,11 +15,19 @@ export interface Belief {
 }
 
 /**
- * Why a node may have written without the knowledge of this one.
- * - `unheard`: this daemon has heard neither it nor a writer.
- * - `lapsed`: this node has lost its lease since it last did.
+ * Why a node may have made a record that this one does not know. It is kept as it arose, so that no
+ * later edit or repair ends it. A new daemon doubts each node, so it needs no file.
  */
-type Doubt = 'unheard' | 'lapsed';
+export interface Doubt {
+  /**
+   * - `unheard`: this daemon has heard neither it nor a writer.
+   * - `lapsed`: this node has lost its lease since it last did.
+   * - `leased`: as the writer it may go on alone at any time, once a medium has the record.
+   */
+  readonly cause: 'unheard' | 'lapsed' | 'leased';
+  /** Only the disks, the arbiter and the majority of that time can tell what it has done since. */
+  readonly sinceMs: number;
+}
 
 export class Replica {
   /** Told by the types, and no field of a resource: the settings that 0.3 has saved lack it. */
@@ -32,7 +40,7 @@ export class Replica {
     this.copyingOf = copyingOf;
     this.#node = node;
     this.#belief = belief;
-    this.#doubts = new Map(unheard.map((name) => [name, 'unheard']));
+    this.#doubts = new Map(unheard.map((name) => [name, {cause: 'unheard', sinceMs: -Infinity}]));
   }
 
   get record(): CopyRecord | null {
@@ -58,18 +66,37 @@ export class Replica {
     this.#belief = belief;
   }
 
-  lapse(nodes: Iterable<NodeName>): void {
-    for (const node of nodes) if (!this.#doubts.has(node)) this.#doubts.set(node, 'lapsed');
+  /** True if a node may have started the service unseen. Without a name: any node. */
+  mayHaveMissed(node?: NodeName): boolean {
+    return [...this.#doubts].some(
+      ([name, {cause}]) => cause !== 'leased' && name === (node ?? name),
+    );
   }
 
-  hear(node: NodeName): void {
+  lapse(nodes: readonly NodeName[], nowMs: number): void {
+    for (const node of nodes) {
+      const {cause, sinceMs = nowMs} = this.#doubts.get(node) ?? {};
+      const isOfWriter = cause === 'lapsed' || node === this.record?.writer;
+      if (cause === 'unheard') continue;
+      this.#doubts.set(node, {cause: 'lapsed', sinceMs: isOfWriter ? sinceMs : nowMs});
+    }
+  }
+
+  /** Call this for each new report of the node. It may be the last one that arrives. */
+  hear(node: NodeName, {nowMs, isLeased}: {nowMs: number; isLeased: boolean}): void {
+    if (isLeased) this.#doubts.set(node, {cause: 'leased', sinceMs: nowMs});
+    else this.#doubts.delete(node);
+  }
+
+  /** The node is off, and its last report is known. */
+  settle(node: NodeName): void {
     this.#doubts.delete(node);
   }
 
   /** A writer that runs has the newest record. Call this once that is believed. */
   hearWriter(): void {
-    this.#doubts.clear();
-    if (this.isUnsure) this.#belief = {record: this.record, isUnsure: false};
+    for (const [node, {cause}] of this.#doubts) if (cause !== 'leased') this.#doubts.delete(node);
+    if (this.isUnsure) this.#belief = {...this.#belief, isUnsure: false};
   }
 
   copy(): Replica {

@@ -2,7 +2,7 @@
 
 import type {Defect} from './defect.ts';
 
-const file = 'ownership/copies.ts';
+const file = 'ownership/doubts.ts';
 
 export const copies: readonly Defect[] = [
   {
@@ -15,8 +15,8 @@ export const copies: readonly Defect[] = [
   {
     name: 'an agent goes by a record that no other node has learned',
     file,
-    find: ' && isAlone && service.copies.open.length === 0) return null;',
-    replace: ' && isAlone) return null;',
+    find: ' && isAlone && copies.open.length === 0;',
+    replace: ' && isAlone;',
     by: {scenario: 'copy-of-agent-alone-unheard'},
   },
   {
@@ -25,5 +25,19 @@ export const copies: readonly Defect[] = [
     find: 'return report.isUnsure || (report.record === null && replica.record !== null);',
     replace: 'return false;',
     by: {scenario: 'copy-last-writer-reinstalled'},
+  },
+  {
+    name: 'the doubt about a writer ends when it is removed from the cluster',
+    file,
+    find: 'if (removed !== undefined) return',
+    replace: 'if (removed === null) return',
+    by: {seeds: 40, from: 6_000_000},
+  },
+  {
+    name: 'a witness or a disk that was replaced is asked for the last record',
+    file,
+    find: 'if (Math.max(viewSinceMs, arbiter.bornMs) > sinceMs)',
+    replace: 'if (Math.max(viewSinceMs, arbiter.bornMs) < sinceMs - Infinity)',
+    by: {scenario: 'copy-witness-restored'},
   },
 ];

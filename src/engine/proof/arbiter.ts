@@ -326,8 +326,15 @@ function strangeness({arbiter}: Engine, outcome: Answered['outcome']): string | 
       `its cluster id changed from ${clusterId} to ${outcome.clusterId}`
     );
   }
-  if (outcome.revision >= revision) return null;
-  return `etcd has lost data: its revision went back from ${revision} to ${outcome.revision}`;
+  if (outcome.revision < revision) {
+    return `etcd has lost data: its revision went back from ${revision} to ${outcome.revision}`;
+  }
+  // After a restore the revision catches up as the leases of the backup expire.
+  const older = outcome.rows.find(
+    ({node, member}) =>
+      (member?.revision ?? Infinity) < (arbiter.rows.get(node)?.member?.revision ?? 0),
+  );
+  return older ? `etcd has lost data: the entry of ${older.node} is older than before` : null;
 }
 
 function noteMarkAgainstUs(engine: Engine): void {

@@ -10,9 +10,9 @@ import type {CopyRecord} from '../../base/common/copy-record.ts';
 import {readOrNull} from '../../base/common/fields.ts';
 import {hashName, hex32} from '../../base/common/hash.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {isLeasedByMajority} from '../../config/times/inequalities.ts';
+import {isLeasedByMajority, leavesByLease} from '../../config/times/inequalities.ts';
 import type {CopyReport, ServiceClaim} from '../../heartbeat/types.ts';
-import {hasForgotten} from '../../ownership/copies.ts';
+import {hasForgotten, settleDoubts} from '../../ownership/doubts.ts';
 import type {NodeLease} from '../../ownership/node-lease.ts';
 import {announceService, isDown} from '../../state/claims.ts';
 import type {HeardCopies} from '../../state/copies.ts';
@@ -88,24 +88,29 @@ export function hearCopies(
 ): void {
   const {peer, claim, isCurrent} = said;
   const {replica, copies, config} = service;
-  const before = {doubtCount: replica.doubts.size, word: copies.heard.get(peer.name)};
-  if (replica.copyingOf(config) === null) return isCurrent ? replica.hear(peer.name) : undefined;
-  const word = claim.copy && fromWire(engine, service, claim.copy);
-  if (word === undefined) copies.heard.delete(peer.name);
-  else copies.heard.set(peer.name, word);
-  const record = word === undefined ? recordOfOld(engine, service, said) : word.record;
+  const before = {isInDoubt: replica.mayHaveMissed(), report: copies.heard.get(peer.name)};
+  // A slot that stands still is read again and again.
+  const isNews = isCurrent && peer.signMs === engine.nowMs;
+  const report = claim.copy && fromWire(engine, service, claim.copy);
+  const mayWrite = report !== undefined && config.nodes.includes(peer.name);
+  const isLeased = mayWrite && leavesByLease(engine.config, config, peer.name);
+  const heard = {nowMs: engine.nowMs, isLeased};
+  if (replica.copyingOf(config) === null)
+    return isNews ? replica.hear(peer.name, heard) : undefined;
+  if (report === undefined) copies.heard.delete(peer.name);
+  else copies.heard.set(peer.name, report);
+  const record = report === undefined ? recordOfOld(engine, service, said) : report.record;
   const isWriter = isCurrent && record?.writer === peer.name;
   const isLive = isWriter && (runs(claim.state) || claim.state === 'STARTING');
-  if (record !== null) take(engine, service, record, {isLive, isDerived: word === undefined});
-  if (isCurrent && !hasForgotten(engine, service, peer.name)) replica.hear(peer.name);
-  const isNewest = isWriter && runs(claim.state) && !isNewer(replica.record!, record);
+  if (record !== null) take(engine, service, record, {isLive, isDerived: report === undefined});
+  if (isNews && !hasForgotten(engine, service, peer.name)) replica.hear(peer.name, heard);
+  const isNewest = isNews && isWriter && runs(claim.state) && !isNewer(replica.record!, record);
   const wasUnsure = replica.isUnsure;
   if (isNewest && !isRival(replica.record!, record)) replica.hearWriter();
   if (wasUnsure !== replica.isUnsure) persistChanged(engine, service);
-  const isSame = JSON.stringify(before.word) === JSON.stringify(word);
-  if (!isSame || before.doubtCount !== replica.doubts.size || copies.open.length > 0 || wasUnsure) {
+  const isSame = JSON.stringify(before.report) === JSON.stringify(report);
+  if (!isSame || before.isInDoubt || copies.open.length > 0 || wasUnsure)
     markDirty(engine, service);
-  }
 }
 
 /** peer 0.3: while it runs the service, its flag `unable` says that the other copies are behind. */
@@ -145,8 +150,10 @@ function take(
     !isLive &&
     !isNext &&
     record.isBlank !== true &&
-    [...replica.doubts.values()].includes('unheard');
-  replica.believe({record, isUnsure: replica.isUnsure || (isNamed && isGap)});
+    [...replica.doubts.values()].some(({cause}) => cause === 'unheard');
+  // A node that knows no record may have lost one that it held for a majority.
+  const isVoter = own === null && isLeasedByMajority(engine.config) && awaitsCopies(service);
+  replica.believe({record, isUnsure: replica.isUnsure || ((isNamed || isVoter) && isGap)});
   copies.open = record.writer === engine.node ? eachAlone(otherNodes(engine, service)) : [];
   // The drivers judge their copies by the last writer.
   if (!isLive && own?.epoch !== record.epoch) service.ready.dueMs = 0;
@@ -154,6 +161,10 @@ function take(
   // The writer waits until this node tells the record too.
   if (tellCopies(engine, service)) announceService(engine, service);
   markDirty(engine, service);
+}
+
+function awaitsCopies({replica, config}: ServiceRuntime): boolean {
+  return replica.copyingOf(config)?.kind === 'awaited';
 }
 
 /** Stands for earlier records that are not known: any node may take itself for complete. */
@@ -180,6 +191,7 @@ export function hearStoredCopies(engine: Engine): void {
 export function wakeCopies(engine: Engine): void {
   for (const service of engine.services) {
     const {copies, waiting} = service;
+    if (copies.sent !== null) settleDoubts(engine, service);
     if (copies.sent?.stored === 'no' || waiting?.reason === 'copy-unheard')
       markDirty(engine, service);
   }
@@ -225,6 +237,6 @@ export function lapseCopies(engine: Engine, nodeLease: NodeLease): void {
   for (const service of engine.services) {
     if (service.copies.sent === null || !nodeLease.bind(service)) continue;
     if (isMarked || engine.nowMs >= nodeLease.untilMs(service))
-      service.replica.lapse(engine.peers.keys());
+      service.replica.lapse(otherNodes(engine, service), engine.nowMs);
   }
 }

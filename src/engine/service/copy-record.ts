@@ -15,6 +15,7 @@ import {isLeasedByMajority, leavesByLease} from '../../config/times/inequalities
 import {isAcross} from '../../config/times/sites.ts';
 import type {Grounds} from '../../failover/grounds.ts';
 import type {PlanOutcome, PlanProgress, ServiceProbe} from '../../failover/types.ts';
+import {settleDoubts} from '../../ownership/doubts.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
 import {announceService, hasHeard, isDown} from '../../state/claims.ts';
 import type {Copying, Feed} from '../../state/copies.ts';
@@ -166,6 +167,7 @@ export function onCopied(engine: Engine, copied: Copied): void {
 export function tendRecord(engine: Engine, service: ServiceRuntime): boolean {
   const copying = copyingOf(service);
   const {copies} = service;
+  if (copying !== null) settleDoubts(engine, service);
   const wasOpen = copies.open.length > 0;
   const before = service.replica.record;
   if (isDown(service.state)) copies.start = null;
@@ -227,7 +229,7 @@ function write(engine: Engine, service: ServiceRuntime, copying: Copying): boole
     publish(engine, service, {...run, version, copies: quorum.copies, acks: quorum.acks}, open);
   }
   const isSure = owner && !service.announcement.isFound && service.lease.suspension === null;
-  if (isSure && replica.doubts.size > 0 && !new NodeLease(engine).isOver(service))
+  if (isSure && replica.mayHaveMissed() && !new NodeLease(engine).isOver(service))
     replica.hearWriter();
   return true;
 }

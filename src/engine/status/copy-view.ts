@@ -3,7 +3,7 @@
 import {isRival} from '../../base/common/copy-record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {AgedCheck} from '../../base/common/readiness.ts';
-import {unheardOf, type Question} from '../../ownership/copies.ts';
+import {unheardOf, type Question} from '../../ownership/doubts.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
 import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
 import {heardChecks} from '../../state/readiness.ts';
