@@ -68,8 +68,13 @@ typedef Node {
   /* A suspended service does not run. As its state, STARTED stands for any that is not down. */
   bit suspended;
   bit outdone;    /* a frame has shown an epoch after that of its own start */
-  bit still;      /* the slot of the other one has not changed since the last renewal before it */
   bit overtaken;  /* not known to the node: the other one has started since */
+
+  /* The claim on the disk: src/ownership/claim.ts. A read counts until the own lease ends. */
+  bit inSlot;     /* its slot shows a start: announced, running, or as a later epoch */
+  bit stored;     /* its slot shows this READY */
+  bit sawOut;     /* a read has shown that the lease of the other one has expired */
+  bit sawNone;    /* a read has shown no start in the slot of the other one */
 
   /* A statement that the other one has ended. */
   byte ending;
@@ -94,7 +99,7 @@ bit twoOwners, staleResumed, epochSinks, epochNotHigher;
 #define step(condition, action) :: atomic { condition -> d_step { action } }
 #define asOther(action) n = 1 - n; action; n = 1 - n
 
-/* ---- The right to run it: src/ownership/node-lease.ts ---- */
+/* ---- The lease: src/ownership/node-lease.ts ---- */
 
 #define inForce(x) (x.conf == NEW -> NEW : OLD)
 #define diskOf(c) (change == MEDIA -> c : OLD)
@@ -133,8 +138,21 @@ bit twoOwners, staleResumed, epochSinks, epochNotHigher;
 #define leaseExpired (isSameInForce && me.announced < DECIDED && expiredUnder(inForce(me)))
 #endif
 
-/* The wait is longer than a lease, so the contender has renewed its own later than the owner. */
-#define byLease (!signOfLife && !me.listens && leaseExpired && !it.still)
+#ifndef SUSPEND
+#define byLease (!signOfLife && !me.listens && leaseExpired)
+#elif defined(NO_CLAIM) /* planted: a takeover is not stored before it begins */
+#define byLease (!signOfLife && !me.listens && me.sawOut)
+#else
+#define byLease (!signOfLife && !me.listens && me.sawOut && me.stored)
+#endif
+
+#ifdef EARLY_READ /* planted: a node that takes over reads before it claims */
+#define mayRead (me.st == READY)
+#elif defined(NO_CLAIM)
+#define mayRead (me.st == READY)
+#else
+#define mayRead me.stored
+#endif
 
 /* ---- Endings: src/ownership/endings.ts ---- */
 
@@ -222,7 +240,7 @@ inline arrive() {
 #endif
 
 inline become(state) {
-  me.st = state; me.told = 0; me.agreed = 0
+  me.st = state; me.told = 0; me.agreed = 0; me.stored = 0; me.sawOut = 0; me.sawNone = 0
 }
 
 inline setEpoch(value) {
@@ -263,17 +281,16 @@ inline start(leap, isTakeover) {
 #define isLatest (!me.outdone && me.claim != STARTED)
 #endif
 
-/* A node may take over and lose its power before its slot tells of that. */
 #ifdef OUT_IS_ENOUGH /* planted: a node that is out has used no epoch but those that it has told */
 #define isOutUnused (!isHeard && !isOn(it) && holds(me) && !me.outdone)
 #else
-#define isOutUnused (!isHeard && holds(me) && me.still)
+#define isOutUnused (!isHeard && holds(me) && me.sawNone)
 #endif
 
 #ifdef NO_PERMIT /* planted: the own right is enough */
 #define mayResume hasRight(me)
-#elif defined(NO_RIGHT) /* planted: a slot that stands still is enough, without an own lease */
-#define mayResume (!isHeard && me.still)
+#elif defined(NO_RIGHT) /* planted: a slot without a claim is enough, without an own lease */
+#define mayResume (!isHeard && !it.inSlot)
 #else
 #define mayResume (hasRight(me) && (hasAcknowledged && isLatest || isOutUnused))
 #endif
@@ -291,14 +308,15 @@ inline resume() {
 inline renew(disk) {
   me.lease[disk] = 1; me.slot[disk] = me.life;
 #ifdef SUSPEND
-  it.still = 0;
-  me.still = me.still || me.runs
+  me.inSlot = (me.st != STOPPED || it.overtaken);
+  me.stored = (me.st == READY)
 #endif
 }
 
 /* ---- What happens to a node ---- */
 
 inline hear() {
+  me.sawOut = 0;
   me.listens = 1; me.latest = it.life; me.claim = it.st; me.handed = it.hands;
   me.announced = it.conf;
   me.agreed = me.told;
@@ -323,7 +341,7 @@ inline powerOff() {
   become(OFF);
   silence();
   endSuspension();
-  me.runs = 0; me.hands = 0; me.promised = 0; me.still = 0;
+  me.runs = 0; me.hands = 0; me.promised = 0;
   me.seesLease = 0; me.latest = 0; me.announced = OLD;
   it.told = 0;
 #ifdef EPOCH_NOT_SAVED /* planted: the epoch ends with the daemon */
@@ -351,7 +369,7 @@ inline boot() {
 /* It is renewed, or it ends: only when another right holds, or what ran by it has stopped. */
 #define leaseOn(disk) \
   step(isOn(me) && mayUse(disk), renew(disk)) \
-  step(me.lease[disk] && mayLose(disk), me.lease[disk] = 0)
+  step(me.lease[disk] && mayLose(disk), me.lease[disk] = 0; me.sawOut = 0; me.sawNone = 0)
 
 #ifdef QUICK_BOOT /* planted: a new daemon takes over before it has listened for a dead time */
 #define hasListened true
@@ -389,7 +407,7 @@ end:
   step(me.st == STOPPED && !me.hands, become(READY))
   step(me.st == READY, become(STOPPED))
   step(mayStart && byAgreement, start(1, false))
-  step(me.st == STARTED, me.runs = 0; me.still = 0; endSuspension(); become(STOPPED))
+  step(me.st == STARTED, me.runs = 0; endSuspension(); become(STOPPED))
 
 #ifndef NO_LEASE
   leaseOn(OLD)
@@ -421,6 +439,8 @@ end:
 
 #ifdef SUSPEND /* The stop above is also the kill of a suspended service. */
   step(me.runs, me.runs = 0; me.suspended = 1; become(STARTED))
+  step(mayRead && !me.listens && leaseExpired, me.sawOut = 1)
+  step(me.suspended && holds(me) && !it.inSlot, me.sawNone = 1)
   step(me.suspended && mayResume && isHeard, resume())
   step(me.suspended && mayResume && !isHeard, resume())
 #endif

@@ -286,6 +286,7 @@ export function addPeer(engine: Engine, name: NodeName): void {
     leaseMs: 0,
     watchdogMs: 0,
     guard: null,
+    storesClaims: false,
     guarded: new Set(),
     peerPort: 0,
     load: null,
@@ -333,6 +334,7 @@ const nothingSeen = {
 } as const;
 
 const nothingAdrift = {
+  stopAll: false,
   rest: null,
   severedMs: null,
   byHand: false,
@@ -380,8 +382,8 @@ export function addService(
     side: null,
     ...savedCopies(engine, entry.service, facts),
     holders: new Holders(facts),
+    isUnseen: entry.facts === undefined || facts.unseen === true,
     held: new Set(facts.held),
-    stopAll: false,
     planCount: 0,
     startGrounds: {},
     progress: null,

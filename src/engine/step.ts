@@ -331,6 +331,8 @@ function onDiskState(engine: Engine, input: Input & {readonly type: 'disk-state'
       medium.writeSequence = input.sequence ?? 0;
       noteSlotWritten(engine, input);
     } else {
+      if (input.issuedMs >= (medium.writeMs ?? Infinity))
+        medium.readSequence = medium.writeSequence!;
       noteSlotsRead(engine, input.disk, input.issuedMs);
       wakeWhoWaitsForDisk(engine);
     }
@@ -356,7 +358,8 @@ function wakeWhoWaitsForDisk(engine: Engine): void {
   for (const service of engine.services) {
     const reason = service.waiting?.reason;
     const waits = reason === 'disk-wait' || reason === 'disk-unreadable' || reason === 'fencing';
-    if (waits || service.lease.suspension !== null) markDirty(engine, service);
+    const isClaiming = service.state === 'START_READY';
+    if (waits || isClaiming || service.lease.suspension !== null) markDirty(engine, service);
   }
 }
 

@@ -60,7 +60,7 @@ const startRules: readonly Rule[] = [
 /** What each permit needs. `issuePermit` demands the same of the request that it is given. */
 export const rulesOf: Readonly<Record<PermitScope, readonly Rule[]>> = {
   service: [...startRules, 'acknowledged', 'rivalsYield', 'armed', 'room'],
-  resume: ['untaken', 'renewed', 'unchanged', 'unshared'],
+  resume: ['untaken', 'simple', 'renewed', 'unchanged'],
   repair: [
     'configured',
     'unfrozen',

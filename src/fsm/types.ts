@@ -24,6 +24,7 @@ export type Rule =
   | 'acknowledged'
   | 'armed'
   | 'untaken'
+  | 'simple'
   | 'renewed'
   | 'unchanged'
   | Preference;

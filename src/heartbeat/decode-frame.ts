@@ -174,6 +174,7 @@ export function parseFrame(header: FrameHeader): Frame | DropReason {
     claims,
     ...extensions.ofNode,
     ...readGuard(view.getUint16(at.flags)),
+    ...((view.getUint16(at.flags) & layout.flagBit.claims) !== 0 && {storesClaims: true}),
     ...((view.getUint16(at.flags) & layout.flagBit.orders) !== 0 && {
       orders: readOrders(view, extensionsAt, end),
     }),
@@ -218,6 +219,7 @@ interface Extensions {
   readonly unableAt: number | null;
   readonly unguardedAt: number | null;
   readonly keepsAt: number | null;
+  readonly unseenAt: number | null;
   readonly reachAt: number | null;
   readonly readyAt: number | null;
   readonly bidsAt: number | null;
@@ -231,7 +233,7 @@ const noLooks: readonly ProbeNumber[] = [];
 function readClaims(
   view: DataView,
   {start, count}: {start: number; count: number},
-  {unableAt, unguardedAt, keepsAt, reachAt, readyAt, looksAt}: Extensions,
+  {unableAt, unguardedAt, keepsAt, unseenAt, reachAt, readyAt, looksAt}: Extensions,
 ): ServiceClaim[] | null {
   const claims: ServiceClaim[] = [];
   const checks = (view.getUint16(layout.at.flags) & layout.flagBit.checks) !== 0;
@@ -253,6 +255,7 @@ function readClaims(
       reach: reachAt === null ? 'unknown' : readReach(view, reachAt, index),
       ...(unguardedAt !== null && hasBit(view, unguardedAt, index) && {unguarded: true}),
       ...(keepsAt !== null && hasBit(view, keepsAt, index) && {keeps: true}),
+      ...(unseenAt !== null && hasBit(view, unseenAt, index) && {unseen: true}),
       ...(checks && {ready: readyClaimOf(readyAt === null ? 0 : view.getUint8(readyAt + index))}),
     });
     position += layout.claimBytes;
@@ -304,6 +307,7 @@ function readExtensions(
   let unableAt: number | null = null;
   let unguardedAt: number | null = null;
   let keepsAt: number | null = null;
+  let unseenAt: number | null = null;
   let reachAt: number | null = null;
   let readyAt: number | null = null;
   let bidsAt: number | null = null;
@@ -323,6 +327,7 @@ function readExtensions(
     if (type === layout.extensionUnable && bytes * 8 >= claimsCount) unableAt = valueAt;
     else if (type === layout.extensionUnguarded && bytes * 8 >= claimsCount) unguardedAt = valueAt;
     else if (type === layout.extensionKeeps && bytes * 8 >= claimsCount) keepsAt = valueAt;
+    else if (type === layout.extensionUnseen && bytes * 8 >= claimsCount) unseenAt = valueAt;
     else if (type === layout.extensionReady && bytes >= claimsCount) readyAt = valueAt;
     else if (type === layout.extensionBids) bidsAt = valueAt;
     else if (type === layout.extensionCopies) copiesAt = valueAt;
@@ -342,7 +347,8 @@ function readExtensions(
     } else if ((type & layout.extensionOptionalBit) === 0) mandatory = true;
   }
   if (mandatory) return 'unknown-mandatory-field';
-  return {unableAt, unguardedAt, keepsAt, reachAt, readyAt, bidsAt, copiesAt, looksAt, ofNode};
+  const bitmaps = {unableAt, unguardedAt, keepsAt, unseenAt};
+  return Object.assign(bitmaps, {reachAt, readyAt, bidsAt, copiesAt, looksAt, ofNode});
 }
 
 /**

@@ -170,8 +170,9 @@ function writeHeader(frame: Frame, auth: Authenticator): void {
   view.setUint16(at.keyId, auth.signingKeyId);
   const ordersBit = frame.orders === undefined ? 0 : layout.flagBit.orders;
   const checksBit = frame.claims[0]?.ready === undefined ? 0 : layout.flagBit.checks;
-  const told = ordersBit | checksBit | guardBits[frame.guard ?? 'none'];
-  view.setUint16(at.flags, flagsToBits(frame.flags) | told);
+  const claimsBit = frame.storesClaims === true ? layout.flagBit.claims : 0;
+  const abilities = ordersBit | checksBit | claimsBit | guardBits[frame.guard ?? 'none'];
+  view.setUint16(at.flags, flagsToBits(frame.flags) | abilities);
   view.setUint32(at.sender, frame.sender);
   view.setUint32(at.medium, frame.medium);
   view.setUint32(at.nonce, frame.nonce);
@@ -258,6 +259,7 @@ const bitmaps = [
   {type: layout.extensionUnable, isSet: ({unable}: ServiceClaim) => unable},
   {type: layout.extensionUnguarded, isSet: ({unguarded}: ServiceClaim) => unguarded === true},
   {type: layout.extensionKeeps, isSet: ({keeps}: ServiceClaim) => keeps === true},
+  {type: layout.extensionUnseen, isSet: ({unseen}: ServiceClaim) => unseen === true},
 ] as const;
 
 /** Writes one of them, and returns the position after it. */

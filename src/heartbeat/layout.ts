@@ -116,10 +116,13 @@ export const heldReportsMax = 12;
  */
 export const extensionCopies = 0x800d;
 export const copyReportBytes = 16;
-export const copyBit = {record: 1, unsure: 2, follows: 4, blank: 8} as const;
+export const copyBit = {record: 1, unsure: 2, follows: 4, blank: 8, reloaded: 16} as const;
 
 /** Extension `keeps`: one bit per service, as in `unable`. */
 export const extensionKeeps = 0x800e;
+
+/** Extension `unseen`: one bit per service, as in `unable`. */
+export const extensionUnseen = 0x800f;
 
 /** Maximum number of entries in the list of heard nodes: every other node on every link or disk. */
 export const heardMax = nodesMax * mediaMax;
@@ -175,6 +178,7 @@ export const flagBit = {
   unguarded: 0x0100,
   orders: 0x0200,
   checks: 0x0400,
+  claims: 0x0800,
 } as const;
 
 /** One row of the table of fields. */
@@ -197,7 +201,7 @@ export const headerFields: readonly FieldDoc[] = [
     bytes: 2,
     meaning:
       'sum of: leaving=1, keeping=2, frozen=4, drained=8, wantAll=16, unfit=32, ' +
-      'diskless=64, guard=128, unguarded=256, orders=512, checks=1024',
+      'diskless=64, guard=128, unguarded=256, orders=512, checks=1024, claims=2048',
   },
   {name: 'sender', bytes: 4, meaning: 'FNV-1a hash of the node name'},
   {

@@ -97,6 +97,8 @@ export interface ServiceClaim {
   readonly unguarded?: true;
   /** Set if the service has `parents`, and the sender knows of no daemon of 0.3 that has had it. */
   readonly keeps?: true;
+  /** Set if the sender has not seen the service run since it has got its state directory. */
+  readonly unseen?: true;
   /** Whether the sender could take the service. Absent if it does not check, as release 0.2. */
   readonly ready?: ReadyClaim;
   /** Only for a service with a promotable resource. */
@@ -208,6 +210,8 @@ export interface Frame {
    * says `unguarded`. Absent if the sender promises nothing, as release 0.2.
    */
   readonly guard?: 'whole' | 'partial';
+  /** Set if the sender stores a takeover on the disks before it starts. Release 0.4 does not. */
+  readonly storesClaims?: true;
   /** The sender's record of orders. Absent if it keeps none, as release 0.2. */
   readonly orders?: OrdersReport;
   /** The nodes that a fence device has shown to the sender as off. Absent if there are none. */

@@ -4,20 +4,20 @@
  * since.
  */
 
+import {isClusterWide, rivalriesOf} from '../config/service/rivals.ts';
 import {isLeasedByMajority, promiseMs} from '../config/times/inequalities.ts';
 import {claimsToRun, hasHeard} from '../state/claims.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import {isHeld} from './arbiter.ts';
+import {findsNoClaim} from './claim.ts';
 import {hasForgotten} from './doubts.ts';
-import {endsWithGoodbye} from './endings.ts';
 import type {Reading} from './evidence.ts';
 import {peersOf} from './instance.ts';
+import {contenders, NodeLease} from './node-lease.ts';
 import {passPeer} from './pass-peers.ts';
 import {no, type Refusal} from './refusal.ts';
-import {contenders, NodeLease} from './node-lease.ts';
-import {slotDoubt} from './slot-trust.ts';
 
 interface Question {
   readonly engine: Engine;
@@ -29,6 +29,23 @@ interface Question {
 export function takenOver({engine, service}: Question): Refusal | null {
   const taken = takenBy(engine, service);
   return taken === null ? null : no('higher-epoch', taken);
+}
+
+/**
+ * Refuses for good if another service may have started one of its things meanwhile. Only the
+ * service itself is known to have stayed down on the other nodes.
+ */
+export function notSimple({engine, service: {config}}: Question): Refusal | null {
+  const isChanged = config.resources.some(({older}) => older !== undefined && older !== 'renamed');
+  const isAwaited = engine.holds.some(({holder}) => holder === config.name);
+  if (config.removed === true || isChanged || isAwaited)
+    return no('outcome-unknown', 'it runs by an older definition');
+  const rivalry = [...rivalriesOf(engine.contests, config.name)].find(isClusterWide);
+  if (rivalry === undefined) return null;
+  return no(
+    'outcome-unknown',
+    `${rivalry.theirs.service.name} also claims ${rivalry.own.thing.text}`,
+  );
 }
 
 /** Refuses unless this node has really obtained a new lease, or all acknowledgements. */
@@ -89,70 +106,45 @@ function keepsInstance(engine: Engine, service: ServiceRuntime, peer: PeerRuntim
 
 function doubtAbout(question: Question, peer: PeerRuntime): Refusal | null {
   const {engine, service} = question;
-  // Each takeover by a lease leaves a claim in etcd, and no new lease is granted beside one.
-  const isUnclaimed = isHeld(engine) && engine.arbiter.markedUs === null;
-  if (!isAlive(peer) && (isUnclaimed || wasAway(engine, peer, service))) return null;
-  if (
-    service.replica.copyingOf(service.config) !== null &&
-    hasForgotten(engine, service, peer.name)
-  ) {
+  if (!isAlive(peer) && hasNotClaimed(question, peer)) return null;
+  if (claimOf(service, peer)?.unseen === true || hasForgotten(engine, service, peer.name))
     return no('outcome-unknown', `${peer.name} has lost its saved state, and may have run it`);
-  }
-  if (hasLeftOnDisks(engine, peer, service)) return null;
   const passed = passPeer({...question, peer});
   if (!passed.ok) return passed;
-  if (isAlive(peer) ? hasPromised(engine, peer, service) : peer.left && peer.complete) return null;
-  return isAlive(peer)
-    ? no('unacknowledged', `${peer.name} has not yet acknowledged the suspension`)
-    : no('outcome-unknown', `${peer.name} is out now, but may have run the service meanwhile`);
+  if (isAlive(peer)) return unacknowledged(question, peer);
+  if (peer.left && peer.complete) return null;
+  return no('outcome-unknown', `${peer.name} is out now, but may have run the service meanwhile`);
 }
 
-/** True if the peer has told its state after it heard of the suspension, and its promise holds. */
-function hasPromised(engine: Engine, peer: PeerRuntime, service: ServiceRuntime): boolean {
+/** A takeover by a lease needs the disks and etcd if there are both, so either is enough here. */
+function hasNotClaimed({engine, service}: Question, peer: PeerRuntime): boolean {
+  if (isLeasedByMajority(engine.config)) return wasUnheardByMajority(engine, service, peer);
+  // No new lease is granted beside a claim.
+  if (isHeld(engine) && engine.arbiter.markedUs === null) return true;
+  return findsNoClaim(engine, service, peer);
+}
+
+/** Null if the peer has reported after it heard of the suspension, and its promise holds. */
+function unacknowledged({engine, service}: Question, peer: PeerRuntime): Refusal | null {
   const echoMs = engine.peerView.echoSentMs(peer.name) ?? -Infinity;
   const isRecent = engine.nowMs < echoMs + promiseMs(engine.config) / 2;
-  return isRecent && peer.complete && hasHeard(engine, peer, service.announcement.sequence);
+  if (isRecent && peer.complete && hasHeard(engine, peer, service.announcement.sequence))
+    return null;
+  return no('unacknowledged', `${peer.name} has not yet acknowledged the suspension`);
 }
 
 /**
- * True if the peer was silent before the deadline, and has left no trace since on what a takeover
- * needs: it must have written to the disks within their dead time, or be heard by a majority.
+ * A majority stores no claim. But a takeover needs one that hears the peer, and nobody has heard it
+ * since a dead time before the deadline. Only a daemon that ran at that time can tell.
  */
-function wasAway(engine: Engine, peer: PeerRuntime, {lease}: ServiceRuntime): boolean {
+function wasUnheardByMajority(engine: Engine, {lease}: ServiceRuntime, peer: PeerRuntime): boolean {
   const {config, peerView, peers} = engine;
-  const endMs = lease.suspension!.endMs;
+  const {endMs} = lease.suspension!;
   const others = [...peers.values()].filter(isAlive);
   const heardMs = others.map(({witness}) => witness.get(peer.name)?.advancedMs ?? -Infinity);
-  const deadMs = Math.max(config.timing.deadMs, ...config.disks.map((disk) => disk.deadMs));
-  if (Math.max(peer.signMs, ...heardMs) + deadMs >= endMs) return false;
-  if (config.quorum?.leaseMs != null) {
-    const sent = others.filter(
-      ({name, daemonSinceMs}) => daemonSinceMs < endMs && (peerView.echoSentMs(name) ?? 0) > endMs,
-    );
-    return 2 * (sent.length + 1) > config.nodes.length;
-  }
-  return isReadSince(engine, peer, endMs);
-}
-
-/**
- * True if the peer's slots end with a goodbye, and with its last report of the service. It does not
- * matter when that was written: a later daemon takes nothing over before it has written there too.
- */
-function hasLeftOnDisks(engine: Engine, peer: PeerRuntime, service: ServiceRuntime): boolean {
-  if (isAlive(peer) || peer.isSkewed || isLeasedByMajority(engine.config)) return false;
-  const isLastReport =
-    peer.complete && claimOf(service, peer) !== undefined && endsWithGoodbye(engine, peer);
-  return isLastReport && isReadSince(engine, peer, service.lease.suspension!.endMs);
-}
-
-/** True if the peer's slot was read on a majority of the disks, lately and after the deadline. */
-function isReadSince(engine: Engine, peer: PeerRuntime, endMs: number): boolean {
-  const {config, media, peerView, nowMs} = engine;
-  const still = config.disks.filter(({id, leaseMs}) => {
-    const readMs = media.find((medium) => medium.id === id)?.readMs ?? -Infinity;
-    const {fault, watchedMs} = peerView.health(peer.name, id, nowMs);
-    const isRead = readMs > Math.max(endMs, nowMs - leaseMs / 2) && watchedMs > 0;
-    return isRead && (fault ?? slotDoubt(peer, id)) === null;
-  });
-  return 2 * still.length > config.disks.length;
+  if (Math.max(peer.signMs, ...heardMs) + config.timing.deadMs >= endMs) return false;
+  const witnesses = others.filter(
+    ({name, daemonSinceMs}) => daemonSinceMs < endMs && (peerView.echoSentMs(name) ?? 0) > endMs,
+  );
+  return 2 * (witnesses.length + 1) > config.nodes.length;
 }

@@ -75,19 +75,16 @@ export function rivalsYield(question: Question): Refusal | null {
  * node. A rival on this node has found the same thing running, so the two only take turns.
  */
 export function unshared(question: Question): Refusal | null {
-  const {probe, announcement, lease} = question.service;
-  const isSuspended = lease.suspension !== null;
+  const {probe, announcement} = question.service;
   return firstOf(question, ({own, other, peers}) => {
     const isUp = probe?.resources.some(
       ({rid, state}) => rid === own.resource.rid && state === 'up',
     );
-    if (isUp === true && !isSuspended) return null;
-    if (!isSuspended && (other.plan ?? other.side) !== null) return held('is busy on this node');
+    if (isUp === true) return null;
+    if ((other.plan ?? other.side) !== null) return held('is busy on this node');
     // While this service held it, no rival could start.
     const mayRun = (peer: PeerRuntime): boolean =>
-      isSuspended ||
-      announcement.isFound ||
-      activeStates.includes(claimOf(other, peer)?.state ?? 'STOPPED');
+      announcement.isFound || activeStates.includes(claimOf(other, peer)?.state ?? 'STOPPED');
     return peers
       .filter(mayRun)
       .map((peer) => unproved(question, other, peer))

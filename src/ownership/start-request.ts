@@ -15,8 +15,9 @@ import {awaitsWatchdog} from './watchdog-rule.ts';
 import {claimsToRun, hasHeard} from '../state/claims.ts';
 import {forbidden, frozenBy, removed, unsteady, withoutLease} from './own-conditions.ts';
 import {instanceAcknowledged, passOthers} from './instance.ts';
+import {hasClaimed} from './claim.ts';
 import {doubtCopy} from './copies.ts';
-import {mayHaveRun, takenOver, unrenewed} from './resume.ts';
+import {mayHaveRun, notSimple, takenOver, unrenewed} from './resume.ts';
 import {uninformed} from './listening.ts';
 import {rivalsYield, unrivalled, unshared} from './rival-services.ts';
 import {unlearnedOrders} from './orders-rule.ts';
@@ -51,6 +52,7 @@ const rules: Readonly<Record<Exclude<Rule, Preference>, Check>> = {
   acknowledged,
   armed,
   untaken: takenOver,
+  simple: notSimple,
   renewed: unrenewed,
   unchanged: mayHaveRun,
 };
@@ -140,9 +142,9 @@ function copyWhole({engine, service, over}: StartRequest): Refusal | null {
  * must acknowledge too, because they could be unfrozen at any moment.
  */
 function acknowledged({engine, service, over}: StartRequest): Refusal | null {
-  // A node that has only lost its lease looks there for what it has missed.
+  // A node that has only lost its lease reads there what it has missed.
   const isByLease = over.some(({verdict: {proof}}) => proof === 'P2' || proof === 'P3');
-  if (isByLease && service.copies.sent?.stored === 'no') {
+  if (isByLease && (!hasClaimed(engine, service) || service.copies.sent?.stored === 'no')) {
     return no('unacknowledged', 'the disk or the arbiter does not know of this start yet');
   }
   const late = livingPeers(engine, service).filter(

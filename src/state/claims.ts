@@ -55,6 +55,7 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim 
   const isSame =
     said?.unable === unable &&
     (said.keeps ?? false) === keeps &&
+    (said.unseen ?? false) === service.isUnseen &&
     said.looks === looks &&
     said.reach === reach &&
     said.ready === ready &&
@@ -75,6 +76,7 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim 
     ready,
     ...(unguarded && {unguarded}),
     ...(keeps && {keeps}),
+    ...(service.isUnseen && {unseen: true as const}),
     ...(bid && {bid}),
     ...(copy && {copy}),
   };

@@ -27,6 +27,7 @@ export function factsOf(service: ServiceRuntime, bootId: string): ServiceFacts {
       suspended: true as const,
     }),
     ...(service.lease.isSpared && {spared: true as const}),
+    ...(service.isUnseen && {unseen: true as const}),
     ...(service.isOf03 && {of03: true as const}),
     ...(items.length > 0 && {inventory: itemsText(items), inventoryBoot: bootId}),
     ...(service.startedAs !== null && {startedAs: asText(service.startedAs)}),

@@ -19,6 +19,8 @@ export interface PeerClaim {
   readonly handTo: number;
   /** For a stopped service: true if the reporting node could not start it now. */
   readonly unable: boolean;
+  /** See `ServiceClaim`. */
+  readonly unseen?: true;
   readonly sinceMs: number;
 }
 
@@ -74,6 +76,8 @@ export interface PeerRuntime {
   watchdogMs: number;
   /** What its last heartbeat said about its guard. Null if nothing. */
   guard: 'whole' | 'partial' | null;
+  /** True if it stores a takeover on the disks before it starts (ownership/claim.ts). */
+  storesClaims: boolean;
   /** While `guard` is `partial`: the services that it has since reported as guarded. */
   readonly guarded: Set<ServiceName>;
   peerPort: number;

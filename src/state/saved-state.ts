@@ -83,6 +83,8 @@ export interface ServiceFacts {
   readonly spared?: true;
   /** True from its suspension until its addresses are back. That outlasts the guard. */
   readonly suspended?: true;
+  /** See `isUnseen` of `ServiceRuntime`. */
+  readonly unseen?: true;
   /** See `isOf03` of `ServiceRuntime`. */
   readonly of03?: true;
   /** The items of the inventory (`itemsText`), and the boot that they are of. Absent if none. */

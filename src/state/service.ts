@@ -95,6 +95,11 @@ export interface ServiceRuntime {
   readonly copies: CopiesRuntime;
   readonly holders: Holders;
   /**
+   * True until this node sees the service run, if it has begun without a saved state. It may have
+   * been reinstalled, and forgotten a takeover.
+   */
+  isUnseen: boolean;
+  /**
    * Resources that an operator stopped while the service ran. They stay down until an operator
    * starts them.
    */

@@ -66,6 +66,8 @@ export interface MediumRuntime {
   readMs: number | null;
   /** For a disk, the heartbeat in our slot. */
   writeSequence?: number;
+  /** For a disk, the heartbeat that was in our slot when the last read began. */
+  readSequence?: number;
   /** For a disk, true if our slot has no room for all services. */
   isCramped?: boolean;
   /**

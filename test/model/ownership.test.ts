@@ -50,6 +50,8 @@ const planted: readonly (readonly [string, readonly string[], string])[] = [
   ['LASTING_ACK', suspension, 'twoOwners'],
   ['EPOCH_ALONE', suspension, 'twoOwners'],
   ['EPOCH_UNREAD', suspension, 'staleResumed'],
+  ['NO_CLAIM', suspension, 'staleResumed'],
+  ['EARLY_READ', suspension, 'twoOwners'],
   ['OUT_IS_ENOUGH', suspension, 'staleResumed'],
 ];
 

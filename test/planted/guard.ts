@@ -21,16 +21,16 @@ export const guard: readonly Defect[] = [
   },
   {
     name: 'a node that is out now is taken to have run nothing during a suspension',
-    file: 'ownership/resume.ts',
-    find: 'if (Math.max(peer.signMs, ...heardMs) + deadMs >= endMs) return false;',
-    replace: '',
+    file: 'ownership/claim.ts',
+    find: 'return peer.signMs + unwrittenMs < endMs;',
+    replace: 'return peer.signMs + unwrittenMs < Infinity;',
     by: {scenario: 'suspension-taken-over-unheard'},
   },
   {
     name: 'a new daemon takes any slot that stands still for a goodbye, and resumes',
-    file: 'ownership/resume.ts',
-    find: ' && endsWithGoodbye(engine, peer);',
-    replace: ';',
+    file: 'ownership/start-request.ts',
+    find: '!hasClaimed(engine, service) || ',
+    replace: '',
     by: {scenario: 'suspension-goodbye-then-unheard-takeover'},
   },
   {

@@ -98,7 +98,9 @@ export function checkPeerMarks(version: string): Check {
       .filter(({path}) => path.startsWith('src/'))
       .flatMap(({path, text}) =>
         [...text.matchAll(/\/\/ peer (\d+\.\d+)/g)]
-          .filter(([, release]) => release !== `${major}.${minor! - 1}`)
+          .filter(
+            ([, release]) => ![minor, minor! - 1].some((one) => release === `${major}.${one}`),
+          )
           .map(
             ({index, 1: release}) => `${path}:${lineAt(text, index)}: ${release} is no neighbour`,
           ),

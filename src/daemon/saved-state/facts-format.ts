@@ -163,6 +163,7 @@ const serviceFacts = object({
   spared: isSet,
   suspended: isSet,
   marked: isSet,
+  unseen: isSet,
   of03: isSet,
   tries: ifFits(object({count: count(), pauses: count(), latched: isSet})),
   failback: ifFits(object({tries: count(), isChosen: or(flag, false)})),

@@ -3,6 +3,7 @@
  * sender, and passed to the state machine. A command that takes time is tracked until it finishes.
  */
 
+import {killSuspended} from '../resources/suspension.ts';
 import {isDisasterNode} from '../../config/times/sites.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
@@ -103,6 +104,7 @@ function onServiceCommand(
   command: Command,
   asked: Asked,
 ): void {
+  if (declaresSuspended(engine, service, command, asked)) return;
   switch (command.verb) {
     case 'start':
     case 'takeover':
@@ -148,6 +150,32 @@ function onServiceCommand(
     default:
       onFreezeCommand(engine, command, asked);
   }
+}
+
+/**
+ * Answers an order that would set the state of a suspended service. It does not run, and only a
+ * permit resumes it. It is not stopped either, before its processes are killed.
+ */
+function declaresSuspended(
+  engine: Engine,
+  service: ServiceRuntime,
+  command: Command,
+  {id, actor}: Asked,
+): boolean {
+  const declares =
+    command.verb === 'declare' || (command.verb === 'clear' && command.confirmStopped);
+  if (!declares || service.lease.suspension === null || service.state !== 'UNKNOWN') return false;
+  const {name} = service.config;
+  const what = `${name} is suspended on ${engine.node}`;
+  if (command.verb === 'declare' && command.running) {
+    const text = `${what}, and goes on by itself if no other node has run it: ha explain ${name}`;
+    reply(engine, id, answer(exitCodes.unsafe, text));
+    return true;
+  }
+  killSuspended(engine, service, cause('operator-order', `declared STOPPED by ${actor}`));
+  markDirty(engine, service);
+  reply(engine, id, answer(exitCodes.done, `${what}, so its processes are killed`));
+  return true;
 }
 
 /**

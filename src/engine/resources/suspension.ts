@@ -4,7 +4,7 @@
  * resumed with a permit, or killed and stopped.
  */
 
-import type {Cause} from '../../base/common/words.ts';
+import type {Cause, ServiceState} from '../../base/common/words.ts';
 import type {PlanOutcome} from '../../failover/types.ts';
 import type {Reading} from '../../ownership/evidence.ts';
 import type {Permit} from '../../ownership/permit.ts';
@@ -16,16 +16,18 @@ import type {Engine} from '../../state/state.ts';
 import {sendEvent, sendResume} from '../service/machine.ts';
 import {abortPlan, abortSide, lookAnew} from '../service/plans.ts';
 
+const suspendable: readonly ServiceState[] = ['STARTING', 'STARTED', 'FROZEN_START', 'UNKNOWN'];
 const resumed = cause('guard-resumed', 'the same processes run again');
 
 /** Called before each other decision about the service. True if it is suspended. */
 export function tendSuspension(engine: Engine, service: ServiceRuntime, reading: Reading): boolean {
   const {lease, state, plan, failed, interrupted} = service;
   const {suspension} = lease;
-  if (suspension === null || state === 'STOPPING' || state === 'STOP_FAILED') return false;
+  // The guard may have suspended what a stop was about to end. It lets go in this turn.
+  if (suspension === null || !suspendable.includes(state)) return false;
   if (suspension.endedBy !== null) return tidyUp(engine, service, suspension.endedBy);
   if (suspension.givenUpBy !== undefined) return true;
-  if (plan !== null || failed !== null || interrupted !== null) {
+  if (state === 'STARTING' || (plan ?? failed ?? interrupted) !== null) {
     const why = cause('lease-lost', 'the lease has ended in the middle of an action');
     return plan?.aborted !== true && stop(engine, service, why);
   }
@@ -42,12 +44,16 @@ export function tendSuspension(engine: Engine, service: ServiceRuntime, reading:
   const permit = sendResume(request, resumed);
   if (permit !== null) return resume(engine, service, permit);
   const refusal = request.refusal!.cause;
-  if (refusal.reason === 'higher-epoch' || refusal.reason === 'outcome-unknown') {
-    const end = cause(refusal.reason, `${refusal.detail}; the suspended processes are killed`);
-    return service.freeze === null ? stop(engine, service, end) : killOnly(engine, service, end);
-  }
+  if (refusal.reason === 'higher-epoch' || refusal.reason === 'outcome-unknown')
+    return killSuspended(engine, service, refusal);
   service.waiting = refusal;
   return true;
+}
+
+/** Gives the suspension up. Returns true if the service stays suspended until the guard acts. */
+export function killSuspended(engine: Engine, service: ServiceRuntime, why: Cause): boolean {
+  const end = cause(why.reason, `${why.detail}; the suspended processes are killed`);
+  return service.freeze === null ? stop(engine, service, end) : killOnly(engine, service, end);
 }
 
 /** No command runs in a freeze. The guard kills the processes, and the stop is owed. */

@@ -208,6 +208,7 @@ function rememberOutcome(
   // Then update `lastAction`, if the service runs or is stopped. The exception is a change from
   // UNKNOWN to a stopped state: no stop has run in that case, a probe only found the service down.
   if (runs) service.holders.forgetLast();
+  service.isUnseen &&= !runs;
   // What a failed start has left is owed its stop like anything else that was started here.
   const isLeft = to === 'STOP_FAILED' && from === 'STARTING';
   if (!runs && !isLeft && (!rests || from === 'UNKNOWN')) return;

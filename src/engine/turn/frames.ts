@@ -217,6 +217,7 @@ function frameOf(
     // then carries the duration of the maintenance instead.
     leaseMs: engine.leaving === 'keeping' ? engine.keepMs : announcedLeaseMs(engine),
     watchdogMs: attestedMs(engine),
+    storesClaims: true,
     orders: ordersReport(engine, null),
     peerPort: config.peerPort.get(engine.node) ?? 0,
     load: engine.load,

@@ -7,6 +7,7 @@
 import type {Frame, Heard} from '../../heartbeat/types.ts';
 import type {DiskId, LinkId, NodeName} from '../../base/common/ids.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
+import {activeStates} from '../../base/common/words.ts';
 import {noteArbiterLife} from '../proof/arbiter.ts';
 import {digestPart, forgetClaim, forgetClaims, isSameSaid, keepClaim} from '../../state/claims.ts';
 import {hearCopies} from '../proof/copy-reports.ts';
@@ -249,6 +250,7 @@ function applyFlags(engine: Engine, peer: PeerRuntime, word: Word): void {
   if (!flags.keeping) peer.leaseMs = frame.leaseMs;
   peer.watchdogMs = frame.watchdogMs;
   peer.guard = frame.guard ?? null;
+  peer.storesClaims = frame.storesClaims === true;
   if (peer.guard !== 'partial') peer.guarded.clear();
   // The heartbeat may not have room for all services.
   for (const service of isFreezeNews ? engine.services : []) {
@@ -299,16 +301,28 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
     else if (peer.guard === 'partial') peer.guarded.add(service.config.name);
     const outlives = unguardedOn(peer, config.name);
     const lasts = holders.hearOutlasting(report, outlives);
-    const isMoved = holders.hearOutlives(node, outlives, isCurrent) || isNewHolder || lasts;
+    const isSeen = service.isUnseen && isCurrent && activeStates.includes(claim.state);
+    service.isUnseen &&= !isSeen;
+    const isMoved =
+      holders.hearOutlives(node, outlives, isCurrent) || isNewHolder || lasts || isSeen;
     const known = peer.claims.get(service.config.name);
     engine.areHoldsStale ||= isNewHolder && engine.holds.length > 0;
-    if (known !== undefined && isSameSaid(known, claim) && known.unable === claim.unable) {
+    const hasSameFlags = known?.unable === claim.unable && known.unseen === claim.unseen;
+    if (hasSameFlags && isSameSaid(known, claim)) {
       if (isMoved) persistChanged(engine, service);
       continue;
     }
-    const {state, epoch, owner, handTo, unable} = claim;
+    const {state, epoch, owner, handTo, unable, unseen} = claim;
     const sinceMs = known?.state === state ? known.sinceMs : engine.nowMs;
-    keepClaim(peer, service, {state, epoch, owner, handTo, unable, sinceMs});
+    keepClaim(peer, service, {
+      state,
+      epoch,
+      owner,
+      handTo,
+      unable,
+      sinceMs,
+      ...(unseen && {unseen}),
+    });
     engine.guard.followsLeases = true;
     const isNewEpoch = epoch > service.epoch;
     if (isNewEpoch) {

@@ -94,8 +94,7 @@ function isDaemonAway({verbs}: Hiccup): boolean {
 function isAbsenceForgotten({world, service, owner, left, restarted}: Hiccup): boolean {
   const off = service.nodes.filter((node) => !world.machine(node).powered);
   const hasCrashed = off.some((node) => !left.has(node));
-  if (off.length === 0 || world.config.arbiter !== null) return false;
-  if (!isLeasedByMajority(world.config)) return hasCrashed && restarted.has(owner);
+  if (off.length === 0 || !isLeasedByMajority(world.config)) return false;
   return restarted.has(owner) || (hasCrashed && restarted.size > 0);
 }
 
@@ -119,8 +118,8 @@ const ownExcuses: readonly OutageExcuse[] = [
   },
   {
     when:
-      'A node is off, and after the restart of a daemon [nobody knows](#the-end-of-a-suspension) ' +
-      'since when.',
+      'A majority is the lease, a node is off, and after the restart of a daemon ' +
+      '[nobody knows](#the-end-of-a-suspension) since when.',
     costs: 'restart',
     covers: (hiccup) => isAbsenceForgotten(hiccup) && reachesReserve(hiccup),
   },

@@ -3,7 +3,7 @@
 import type {ClusterConfig} from '../../config/types.ts';
 import {thingsOf} from '../../drivers/things.ts';
 import {defaultService} from '../shape.ts';
-import {heldBy} from './samples.ts';
+import {heldBy, samples} from './samples.ts';
 import {
   defaultsOf,
   freeName,
@@ -47,12 +47,14 @@ const rewriters = {
     const left = withSection(services, [service, section], isSame ? undefined : theirs);
     return {services: withSection(left, [other, place], keys)};
   },
-  repeat: ({services}, [service = '', section = '', other = '', place = '']) => {
-    const keys = services[service]?.[section];
+  repeat: ({services}, [service = '', section = '', other = '', place = ''], config) => {
+    const keys = withoutPrograms(services, service, config)?.[section];
     return keys && other in services ? {services: withSection(services, [other, place], keys)} : {};
   },
-  copy: ({services}, [service = '', name = '']) =>
-    service in services ? {services: {[name]: services[service]!, ...services}} : {},
+  copy: ({services}, [service = '', name = ''], config) => {
+    const sections = withoutPrograms(services, service, config);
+    return sections ? {services: {[name]: sections, ...services}} : {};
+  },
   rename: ({services}, [service = '', name = '']) =>
     service in services && !(name in services)
       ? {services: {...without(services, service), [name]: services[service]!}}
@@ -94,6 +96,18 @@ export function rewritten(texts: Texts, words: readonly string[], config: Cluste
   const [verb = '', ...rest] = words;
   const rewriter: Rewriter = rewriters[verb as keyof typeof rewriters];
   return isRewrite(verb) ? {...texts, ...rewriter(texts, rest, config)} : texts;
+}
+
+/** Two services may name one script, and the simulator would take that for one program. */
+function withoutPrograms(
+  services: Services,
+  service: string,
+  config: ClusterConfig,
+): Sections | undefined {
+  const resources = config.services.find(({name}) => name === service)?.resources ?? [];
+  return resources
+    .filter(({type}) => samples.get(type)?.isAmbiguous === true)
+    .reduce((rest, {rid}) => rest && without(rest, rid), services[service]);
 }
 
 /** A section that is new comes last. Without keys it is taken out. */
