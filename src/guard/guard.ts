@@ -34,7 +34,8 @@ export class Guard {
     this.#ports = ports;
     const never = {absentMs: -Infinity, keptMs: -Infinity, wokeMs: -Infinity};
     const unset = {isExpecting: false, mayReset: false, isAlone: false};
-    this.#now = {ports, lagMs, killTargets: this.#killTargets, ...never, ...unset};
+    const verify = (service: ServiceName): void => this.#verify(service);
+    this.#now = {ports, lagMs, killTargets: this.#killTargets, verify, ...never, ...unset};
   }
 
   /** True if no deadline is pending. */
@@ -134,6 +135,15 @@ export class Guard {
       return;
     }
     this.#killTargets.set(service, new Map(Object.entries(killTargets)));
+  }
+
+  #verify(service: ServiceName): void {
+    const killTargets = this.#killTargets.get(service);
+    for (const [rid, killTarget] of killTargets ?? []) {
+      const {mains, suspend: _, ...rest} = killTarget;
+      if (mains !== undefined && !this.#ports.holds(killTarget))
+        killTargets!.set(rid, {...rest, isWhole: false});
+    }
   }
 
   /** The guard's own stop has stopped a resource. */

@@ -29,6 +29,8 @@ export interface Situation {
   /** The clock of a guard that stands in for another one is this much behind. */
   readonly lagMs: number;
   readonly killTargets: ReadonlyMap<ServiceName, ReadonlyMap<string, KillTarget>>;
+  /** Finds the resources that have lost a main process. Only their own stop ends them then. */
+  readonly verify: (service: ServiceName) => void;
   /** From this time on the daemon counts as absent. */
   readonly absentMs: number;
   /** True from the start of a daemon until its first order. */
@@ -79,8 +81,6 @@ export class Hold {
   #resumeMs: number | null = null;
   /** True if the guard was stalled for so long that another node may have started already. */
   #isMissed = false;
-  /** True if the term is the time for a stop after a missed deadline. Nothing moves it. */
-  #isOvertime = false;
   /** From the kill on: when it came, how to check each resource, and when the reset follows. */
   #killedMs = 0;
   readonly #checks = new Map<string, () => string | null>();
@@ -123,7 +123,7 @@ export class Hold {
 
   /** True if the guard has done nothing about this deadline. */
   get #isWaiting(): boolean {
-    return this.#phase === 'held' && !this.#isOvertime;
+    return this.#phase === 'held';
   }
 
   get #killTargets(): ReadonlyMap<string, KillTarget> {
@@ -142,13 +142,18 @@ export class Hold {
     if (this.#phase === 'ending' || this.#phase === 'over') return;
     // A lease that has ended stays ended: another node may have taken over in the gap.
     const hasLapsed = this.#term.scope === 'service' && atMs >= this.endMs;
-    if (hasLapsed || this.#phase === 'suspended' || this.#isOvertime) {
-      if (term.isTaken === true) this.#term = {...this.#term, isTaken: true};
-      if (term.isStopping) this.#giveUpMs = Math.min(this.#giveUpMs, atMs);
-      return;
-    }
+    if (hasLapsed || this.#phase === 'suspended') this.#noteFate(term, atMs);
+    else this.#prolong(term, atMs);
+  }
+
+  #noteFate({isTaken, isStopping}: Term, atMs: number): void {
+    if (isTaken === true) this.#term = {...this.#term, isTaken};
+    if (isStopping) this.#giveUpMs = Math.min(this.#giveUpMs, atMs);
+  }
+
+  #prolong(term: Term, atMs: number): void {
     if (this.#phase === 'tried' && term.stopMs > atMs) this.#phase = 'held';
-    this.#term = this.#phase === 'held' ? this.#kept(term) : term;
+    this.#term = this.#isWaiting ? this.#kept(term) : term;
     this.#endWait();
   }
 
@@ -213,24 +218,38 @@ export class Hold {
 
   /** The steps up to the deadline. Like `watch` and `check`, it returns when it is due again. */
   tend(nowMs: number): number {
-    const {scope, endMs, suspendMs, isTaken} = this.#term;
-    if (this.#phase !== 'held' && !this.isInStop) return Infinity;
-    if (scope === 'addresses') {
-      // The service has got this class while it was suspended.
-      if (this.#resumeMs !== null && nowMs < endMs) this.#resume(0);
-      if (nowMs - endMs > stalledMs && this.#sparedMs === 0) this.#sparedMs = nowMs + graceMs;
-      const dueMs = Math.max(endMs, this.#sparedMs);
-      return nowMs < dueMs ? dueMs : this.#kill(nowMs);
-    }
+    if (!this.#isWaiting && !this.isInStop) return Infinity;
+    if (this.#term.scope === 'addresses') return this.#tendAddresses(nowMs);
     if (nowMs < this.#sparedMs) return this.#sparedMs;
-    if (this.#isOvertime && (isTaken === true || this.#phase === 'tried')) return this.#kill(nowMs);
+    if (nowMs >= this.#term.stopMs && this.#isUntouched) this.#guard.verify(this.#service);
     const isAble = canSuspend(this.#killTargets.values());
     if (!isAble && nowMs < this.#describedMs) return this.#describedMs;
-    const suspends = isAble && suspendMs !== undefined;
-    if (nowMs >= endMs) return this.#atDeadline(nowMs, suspends);
+    const suspends = isAble && this.#term.suspendMs !== undefined;
+    return nowMs >= this.endMs ? this.#atDeadline(nowMs, suspends) : this.#early(nowMs, suspends);
+  }
+
+  /** True if neither a stop nor a suspension can have ended a main process. */
+  get #isUntouched(): boolean {
+    return this.#isWaiting && !this.#term.isStopping && this.#term.isSuspended !== true;
+  }
+
+  #tendAddresses(nowMs: number): number {
+    const {endMs} = this.#term;
+    // The service has got this class while it was suspended.
+    if (this.#resumeMs !== null && nowMs < endMs) this.#resume(0);
+    if (nowMs - endMs > stalledMs && this.#sparedMs === 0) this.#sparedMs = nowMs + graceMs;
+    const dueMs = Math.max(endMs, this.#sparedMs);
+    return nowMs < dueMs ? dueMs : this.#kill(nowMs);
+  }
+
+  #early(nowMs: number, suspends: boolean): number {
+    const {stopMs, endMs} = this.#term;
     if (this.#resumeMs !== null && nowMs < this.#resumeMs) return this.#resumeMs;
     if (this.#resumeMs !== null) this.#resume(nowMs - this.#resumeMs);
-    return suspends ? endMs : this.#stopInTime(nowMs);
+    if (!suspends) return this.#stopInTime(nowMs);
+    // A server that was restarted from outside is found while there is still time for its stop.
+    const hasMains = [...this.#killTargets.values()].some(({mains}) => mains !== undefined);
+    return hasMains && nowMs < stopMs ? stopMs : endMs;
   }
 
   #stopInTime(nowMs: number): number {
@@ -253,9 +272,9 @@ export class Hold {
     const lateMs = nowMs + this.#guard.lagMs - endMs;
     const hasWoken = nowMs - this.#guard.wokeMs < lookMs;
     this.#resumeMs = null;
-    this.#isMissed = lateMs > lastStepsMs && hasWoken && !this.#isOvertime;
+    this.#isMissed = lateMs > lastStepsMs && hasWoken;
     const isIdle = this.#isWaiting && !isStopping && isTaken !== true;
-    if (!isIdle || !(suspends || hasWoken)) return this.#giveUp(nowMs);
+    if (!isIdle || !(suspends || hasWoken)) return this.#kill(nowMs);
     this.#phase = 'suspended';
     this.#suspension = new Suspension(this.#guard.ports, this.#killTargets);
     // The time that the daemon would need to stand in for this guard is free for the freeze.
@@ -272,10 +291,10 @@ export class Hold {
   watch(nowMs: number): number {
     if (this.#phase !== 'suspended') return Infinity;
     const suspension = this.#suspension!;
-    if (nowMs >= this.#giveUpMs) return this.#giveUp(nowMs);
+    if (nowMs >= this.#giveUpMs) return this.#kill(nowMs);
     if (nowMs >= this.#watchMs) {
       if (suspension.isWhole()) suspension.isSettled = true;
-      else if (suspension.isSettled || nowMs >= this.#lookEndMs) return this.#giveUp(nowMs);
+      else if (suspension.isSettled || nowMs >= this.#lookEndMs) return this.#kill(nowMs);
       const soonMs = Math.min(nowMs + pollMs, this.#lookEndMs);
       this.#watchMs = suspension.isSettled ? nowMs + watchMs : soonMs;
     }
@@ -297,27 +316,6 @@ export class Hold {
     this.#suspension = this.#resumeMs = null;
     this.#giveUpMs = Infinity;
     this.#isMissed = false;
-  }
-
-  /**
-   * A reset can not bring back a deadline that was missed. So if nobody is known to have taken
-   * over, what only its own stop ends gets the time for that stop, as overtime.
-   */
-  #giveUp(nowMs: number): number {
-    const {stopMs, endMs, isTaken} = this.#term;
-    const phase = this.#phase;
-    if (!this.#isMissed || isTaken === true || phase === 'tried' || !hasLoose(this.#killTargets)) {
-      return this.#kill(nowMs);
-    }
-    this.#suspension?.killFrozen();
-    for (const killTarget of this.#killTargets.values()) removalOf(this.#guard.ports, killTarget)();
-    this.#beginAnew();
-    if (phase === 'stopping') this.#phase = phase;
-    this.#isOvertime = true;
-    const times = {stopMs: nowMs, endMs: nowMs + Math.max(lookMs, endMs - stopMs)};
-    this.#term = {...this.#term, ...times, isStopping: true};
-    this.#tell('stopping', nowMs - endMs);
-    return nowMs;
   }
 
   #kill(nowMs: number): number {

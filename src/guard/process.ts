@@ -77,6 +77,7 @@ export class GuardProcess {
     this.#guard = new Guard({
       stop: (service) => this.#inTime(() => this.#stops.stop(service)),
       release: (service) => this.#stops.release(service),
+      holds: (target) => host.resources.holds(target),
       kill: (target) => stepInTime(() => host.resources.kill(target)),
       freeze: (target) => stepInTime(() => host.resources.freeze(target)),
       thaw: (target) => host.resources.thaw(target),

@@ -6,6 +6,8 @@ type Check = () => string | null;
 
 /** None of these functions may throw or wait. A check says what is left to do, or null. */
 export interface ResourcePorts {
+  /** True if its main processes are still in its cgroups. */
+  holds(killTarget: KillTarget): boolean;
   /** Applies a kill target. Frozen processes end without running again. */
   kill(killTarget: KillTarget): Check;
   freeze(killTarget: KillTarget): Check;

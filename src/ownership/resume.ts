@@ -106,7 +106,9 @@ function keepsInstance(engine: Engine, service: ServiceRuntime, peer: PeerRuntim
 
 function doubtAbout(question: Question, peer: PeerRuntime): Refusal | null {
   const {engine, service} = question;
-  if (!isAlive(peer) && hasNotClaimed(question, peer)) return null;
+  // After a pause of this machine a silent peer still counts as alive for a dead time.
+  const isSilent = !isAlive(peer) || peer.signMs < service.lease.suspension!.endMs;
+  if (isSilent && hasNotClaimed(question, peer)) return null;
   if (claimOf(service, peer)?.unseen === true || hasForgotten(engine, service, peer.name))
     return no('outcome-unknown', `${peer.name} has lost its saved state, and may have run it`);
   const passed = passPeer({...question, peer});

@@ -10,6 +10,7 @@ test('the guard kills all services that are due before it checks the first', () 
     release: ignore,
     reset: ignore,
     freeze: () => () => null,
+    holds: () => true,
     thaw: () => undefined,
     tell: ignore,
     kill: ({commands}) => {

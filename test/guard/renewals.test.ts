@@ -38,6 +38,7 @@ function site(faultOf: (whole: SharedMemory) => Partial<Record<Side, SharedMemor
         if (side === 'guard') seen.frozenMs ||= clock.nowMs();
         return () => null;
       },
+      holds: () => true,
       thaw: ignore,
     },
     note: ignore,

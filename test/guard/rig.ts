@@ -15,11 +15,12 @@ export const program: KillTarget = {processes: [{group: '/web'}], isWhole: true,
 
 export function rig(killTargets: KillTargets | null = {'app#1': program, 'ip#1': address}) {
   const done: string[] = [];
-  const world = {nowMs: 0, dueMs: Infinity, canStop: true, survives: false};
+  const world = {nowMs: 0, dueMs: Infinity, canStop: true, survives: false, isStray: false};
   const note = (what: string): void => void done.push(`${world.nowMs} ${what}`);
   const guard = new Guard({
     stop: () => world.canStop,
     release: () => note('release'),
+    holds: () => !world.isStray,
     kill({addresses = [], processes = []}) {
       if (addresses.length > 0) note('remove');
       if (processes.length > 0) note('kill');

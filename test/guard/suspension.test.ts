@@ -162,23 +162,11 @@ describe('after a pause of the machine, what only its stop ends', () => {
     expect(done.at(-1)).toBe('30400 reset fs#1');
   });
 
-  it.each([
-    {isClean: true, last: '33000 stopped'},
-    {isClean: false, last: '33400 reset fs#1'},
-  ])('gets its stop if nobody answers: $last', ({isClean, last}) => {
-    const {guard, done, runTo, tick} = woken();
-    runTo(33_000);
-    guard.stopEnded(web, isClean);
-    tick();
-    runTo(60_000);
-    expect(done[0]).toBe('32000 kill');
-    expect(done.at(-1)).toBe(last);
-  });
-
-  it('causes a reset if that stop hangs', () => {
+  it('causes a reset if nobody answers, because another node may have', () => {
     const {done, runTo} = woken();
     runTo(60_000);
-    expect(done.at(-1)).toBe('36400 reset fs#1');
+    expect(done[0]).toBe('32000 kill');
+    expect(done.at(-1)).toBe('32400 reset fs#1');
   });
 
   it('causes a reset in time if the deadline can still be met', () => {
@@ -186,5 +174,48 @@ describe('after a pause of the machine, what only its stop ends', () => {
     runTo(60_000);
     expect(done.at(-1)).toMatch(/reset fs#1$/);
     expect(timeOf(done.at(-1))).toBeLessThan(8_000 + lastStepsMs);
+  });
+});
+
+describe('a server that was restarted from outside', () => {
+  function held() {
+    const made = rig({'app#1': {...program, mains: [{pid: 7, started: 1}]}});
+    made.order({suspendMs});
+    return made;
+  }
+
+  it('gets its stop in place of a suspension', () => {
+    const {guard, world, done, runTo} = held();
+    world.isStray = true;
+    runTo(5_000);
+    guard.stopEnded(web, true);
+    runTo(20_000);
+    expect(done).toEqual(['4000 stopping', '5000 stopped']);
+  });
+
+  it('causes a reset if there is no time left for that', () => {
+    const {world, done, runTo} = held();
+    runTo(7_999);
+    world.isStray = true;
+    runTo(20_000);
+    expect(done).toEqual(['8000 kill', '8400 reset app#1']);
+  });
+
+  it('is suspended once the daemon has taken it back', () => {
+    const {guard, world, done, runTo} = held();
+    world.isStray = true;
+    runTo(3_000);
+    world.isStray = false;
+    guard.killTarget(web, {'app#1': {...program, mains: [{pid: 8, started: 2}]}});
+    runTo(20_000);
+    expect(done).toEqual(['8000 freeze', '8000 suspended']);
+  });
+
+  it('is not taken for one whose stop has ended the main process', () => {
+    const {world, done, order, runTo} = held();
+    order({isStopping: true}, {quietMs: 60_000});
+    world.isStray = true;
+    runTo(20_000);
+    expect(done).toEqual(['8000 kill', '8000 ended']);
   });
 });

@@ -15,6 +15,8 @@ export interface KillTarget {
   readonly processes?: readonly ProcessSet[];
   /** True if nothing of the resource is left after these steps. */
   readonly isWhole: boolean;
+  /** It is whole only while these are in its cgroups. A restart from outside replaces them. */
+  readonly mains?: readonly ProcessId[];
   /**
    * How the resource is suspended. Only a whole kill target has it, and without it that can not be
    * done.
@@ -47,6 +49,9 @@ export interface Leader {
   readonly exe: string;
 }
 
+/** A later process may get the same pid, but not the same start time. */
+export type ProcessId = Pick<Leader, 'pid' | 'started'>;
+
 /** The kill target of a resource that the guard can not end. */
 export const noKillTarget: KillTarget = {isWhole: false};
 
@@ -55,11 +60,13 @@ export const emptyKillTarget: KillTarget = {isWhole: true, suspend: 'freeze'};
 
 /** The kill target of a resource that consists of several parts. */
 export function joinKillTargets(parts: readonly KillTarget[]): KillTarget {
+  const mains = parts.flatMap((part) => part.mains ?? []);
   return {
     addresses: parts.flatMap(({addresses = []}) => addresses),
     commands: parts.flatMap(({commands = []}) => commands),
     processes: parts.flatMap(({processes = []}) => processes),
     isWhole: parts.every(({isWhole}) => isWhole),
+    ...(mains.length > 0 && {mains}),
     ...suspensionOf(parts),
   };
 }

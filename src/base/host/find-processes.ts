@@ -3,12 +3,12 @@
  * blocks, and it counts a process until that has released its files and ports.
  */
 
-import type {Leader, ProcessSet} from '../common/kill-target.ts';
+import type {Leader, ProcessSet, ProcessId} from '../common/kill-target.ts';
 import {err, ok, type Result} from '../common/result.ts';
 import {readEach} from '../os/read-each.ts';
 import type {ListedProcess, ProcessFacts} from '../os/parts/processes.ts';
 import {system} from '../os/system.ts';
-import {exists, isSame, selectMarked, type ProcessId} from './process-facts.ts';
+import {exists, isSame, selectMarked} from './process-facts.ts';
 import {pidsInGroup, send} from './process-set.ts';
 
 const {processes: machine} = system;

@@ -3,12 +3,9 @@
  * (find-processes.ts) follow the same rule.
  */
 
-import type {Leader, ProcessSet} from '../common/kill-target.ts';
+import type {Leader, ProcessId, ProcessSet} from '../common/kill-target.ts';
 import {isZombie, type ListedProcess, type ProcessFacts} from '../os/parts/processes.ts';
 import {system} from '../os/system.ts';
-
-/** A later process may get the same pid, but not the same start time (ticks since boot). */
-export type ProcessId = Pick<Leader, 'pid' | 'started'>;
 
 export type MarkedSet = Exclude<ProcessSet, {readonly group: string}>;
 

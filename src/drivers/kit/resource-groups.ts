@@ -11,7 +11,7 @@ import {Cgroups} from '../../base/host/cgroups.ts';
 import {pidsInGroup} from '../../base/host/process-set.ts';
 import {exists} from '../../base/host/process-facts.ts';
 import {system} from '../../base/os/system.ts';
-import {treeOf} from './strays.ts';
+import {treeOf} from './main-processes.ts';
 import {traitsOf} from '../traits.ts';
 
 const roles = ['main', 'trigger', 'stop'] as const;

@@ -3,11 +3,11 @@
  * their end is proved. The next daemon and the guard's stop read the same files.
  */
 
+import type {ProcessId} from '../../base/common/kill-target.ts';
 import {readFile, rename, rm, writeFile} from 'node:fs/promises';
 import type {Client} from '../../base/common/clients.ts';
 import {parseJson} from '../../base/common/fields.ts';
 import type {BootFolder} from '../../base/host/boot-folder.ts';
-import type {ProcessId} from '../../base/host/process-facts.ts';
 import {Deadline} from '../../base/os/deadline.ts';
 
 export interface Sighting {

@@ -5,10 +5,10 @@
  */
 
 import type {Client} from '../../base/common/clients.ts';
-import type {KillTarget} from '../../base/common/kill-target.ts';
+import type {KillTarget, ProcessId} from '../../base/common/kill-target.ts';
 import {BootFolder} from '../../base/host/boot-folder.ts';
 import {findProcesses, firstOf} from '../../base/host/find-processes.ts';
-import {exists, isSame, type ProcessId} from '../../base/host/process-facts.ts';
+import {exists, isSame} from '../../base/host/process-facts.ts';
 import {Deadline} from '../../base/os/deadline.ts';
 import {system} from '../../base/os/system.ts';
 import type {ResourceConfig} from '../../config/types.ts';

@@ -20,7 +20,7 @@ import type {ProcessFacts} from '../../base/os/parts/processes.ts';
 import {findProcesses, processesWith} from '../../base/host/find-processes.ts';
 import {byFreezing} from '../../base/host/freezer.ts';
 import {timed} from '../kit/outcome.ts';
-import {ProcessTrees} from '../kit/process-trees.ts';
+import {MainProcesses} from '../kit/main-processes.ts';
 import {
   isTracked,
   keyOf,
@@ -29,7 +29,6 @@ import {
   type Subject,
 } from '../kit/resource-groups.ts';
 import {endFrozen, frozenVerdict} from '../kit/frozen.ts';
-import {Strays} from '../kit/strays.ts';
 import {answer} from '../kit/verdict.ts';
 import {instanceOf} from '../../base/common/roles.ts';
 import {begun} from '../kit/context.ts';
@@ -44,11 +43,8 @@ function ofInstance({resource, context}: Order): Order {
 export class TrackedDrivers {
   readonly #host: DriverHost;
   readonly #groups: ResourceGroups;
-  readonly #trees: ProcessTrees;
+  readonly #mains: MainProcesses;
   readonly #units: HandedUnits;
-  readonly #strays = new Strays();
-  /** The resources that were started, and not yet seen up. */
-  readonly #uncounted = new Set<string>();
   readonly #starting = new Set<string>();
   readonly #followed = new Set<string>();
   /** Whether the group had all processes when a stop began, until it is up again. */
@@ -60,18 +56,18 @@ export class TrackedDrivers {
     this.#host = host;
     this.#groups = groups;
     this.#units = new HandedUnits(host);
-    this.#trees = new ProcessTrees(new BootFolder(host.environment?.['HA_STATE'], 'trees'));
+    this.#mains = new MainProcesses(new BootFolder(host.environment?.['HA_STATE'], 'trees'));
   }
 
   /** Gives the processes of a resource to the one that has adopted it, as after a rename. */
   async pass(from: Subject, to: Subject): Promise<void> {
-    await this.#trees.pass(keyOf(from), keyOf(to));
+    await this.#mains.pass(keyOf(from), keyOf(to));
     await this.#groups.move(from, to);
   }
 
-  /** True if the cgroup has all that the start has left there. It counts them at the call. */
-  holdsAll(order: Order): Promise<boolean> {
-    return this.#trees.hasAll(keyOf(order), this.#pidsOf(order));
+  /** True if the cgroup has the main processes. It is read at the call. */
+  async holdsAll(order: Order): Promise<boolean> {
+    return (await this.#mains.among(keyOf(order), this.#pidsOf(order))) !== null;
   }
 
   track(driver: Driver, config: ResourceConfig): Driver {
@@ -85,26 +81,25 @@ export class TrackedDrivers {
       start: async (resource, context) => {
         const key = keyOf({resource, context});
         this.#starting.add(key);
-        this.#uncounted.add(key);
         this.#stoppedWhole.delete(key);
-        this.#strays.forget(key);
+        this.#mains.forget(key);
         return this.#act(driver, 'start', {resource, context}).finally(() =>
           this.#starting.delete(key),
         );
       },
       stop: (resource, context) => {
         const order = {resource, context};
-        // The stop must not wait for the state directory, in which the count may have to be read.
+        // The stop must not wait for the state directory, where they may have to be read.
         this.#stoppedWhole.set(keyOf(order), this.#isOrWasHeld(order));
-        this.#strays.forget(keyOf(order));
         return this.#act(driver, 'stop', order);
       },
       probe: async (resource, context) => {
+        const beganMs = performance.now();
         const seen = await this.#probe(driver, {resource, context});
-        if (seen.state === 'up') this.#seenUp({resource, context});
+        if (seen.state === 'up') this.#stoppedWhole.delete(keyOf({resource, context}));
         // A driver with a kill target of its own knows its processes.
         if (seen.state === 'up' && driver.killTarget === undefined)
-          void this.#follow({resource, context});
+          void this.#follow({resource, context}, beganMs);
         const left = seen.state === 'down' ? await this.#survivors({resource, context}) : null;
         return left === null ? seen : {...answer('unknown', left, 'busy'), broken: true};
       },
@@ -117,8 +112,12 @@ export class TrackedDrivers {
       killTarget: (resource, context) => this.#killTarget(ofInstance({resource, context})),
       ...driver,
       start: async (resource, context) => {
-        const key = keyOf(ofInstance({resource, context}));
+        const instance = ofInstance({resource, context});
+        const key = keyOf(instance);
         this.#starting.add(key);
+        // A promotion may restart the server.
+        if (this.#pidsOf(instance).length === 0 || (await this.holdsAll(instance)))
+          this.#mains.forget(key);
         return this.#act(driver, 'start', {resource, context}).finally(() =>
           this.#starting.delete(key),
         );
@@ -156,17 +155,16 @@ export class TrackedDrivers {
   }
 
   /** Takes a server back into its cgroup that somebody else has restarted. */
-  async #follow(order: Order): Promise<void> {
+  async #follow(order: Order, beganMs: number): Promise<void> {
     const key = keyOf(order);
     if (this.#starting.has(key) || this.#followed.has(key)) return;
     this.#followed.add(key);
+    const adopt = async (pids: readonly number[]): Promise<void> => {
+      await this.#groups.adopt(order, pids);
+      order.context.log(`it was restarted outside of ha, and is now process ${pids.join(', ')}`);
+    };
     try {
-      const pids = this.#pidsOf(order);
-      if (await this.#trees.hasAll(key, pids)) return await this.#strays.learn(key, pids);
-      const roots = await this.#strays.find(key);
-      if (roots.length === 0) return;
-      await this.#groups.adopt(order, roots);
-      order.context.log(`it was restarted outside of ha, and is now process ${roots.join(', ')}`);
+      await this.#mains.follow(key, {beganMs, pids: () => this.#pidsOf(order), adopt});
     } catch {
       // The kill target says that processes are missing.
     } finally {
@@ -187,22 +185,18 @@ export class TrackedDrivers {
     }
     const key = keyOf(order);
     const wasStarting = this.#starting.has(key);
-    const isHeld = await this.#isOrWasHeld(order);
+    const mains = await this.#mains.among(key, this.#pidsOf(order));
+    const isHeld = mains !== null || (await this.#stoppedWhole.get(key)) === true;
     const isEmpty = !isHeld && !wasStarting && this.#pidsOf(order).length === 0;
     const unit = isEmpty ? await this.#units.killTarget(order) : null;
     const isSettled = !wasStarting && !this.#starting.has(key);
-    if (isSettled && isHeld) return {processes: groups, isWhole: true, ...byFreezing(groups[0])};
+    const known = mains !== null && mains.length > 0 && {mains};
+    if (isSettled && isHeld)
+      return {processes: groups, isWhole: true, ...known, ...byFreezing(groups[0])};
     if (isSettled && unit !== null) {
       return {...unit, processes: [...(unit.processes ?? []), ...groups]};
     }
     return {processes: isHeld ? groups : [...groups, ...this.#outside(order)], isWhole: false};
-  }
-
-  #seenUp(order: Order): void {
-    const key = keyOf(order);
-    this.#stoppedWhole.delete(key);
-    if (this.#starting.has(key) || !this.#uncounted.delete(key)) return;
-    void this.#trees.note(key, this.#pidsOf(order));
   }
 
   async #isOrWasHeld(order: Order): Promise<boolean> {

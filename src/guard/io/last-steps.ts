@@ -6,11 +6,13 @@
 import {appendFile} from 'node:fs/promises';
 import {join} from 'node:path';
 import {isFrozen, setFrozen} from '../../base/host/freezer.ts';
-import {membersOf} from '../../base/host/process-set.ts';
+import {isSame} from '../../base/host/process-facts.ts';
+import {membersOf, pidsInGroup} from '../../base/host/process-set.ts';
 import {resetMachine} from '../../base/host/reset.ts';
 import {watchUnit, isUnitGroup, release} from '../../base/host/shelter.ts';
 import {firstLeft, kill, type Check} from '../../base/host/kill.ts';
 import type {KillTarget, ProcessSet} from '../../base/common/kill-target.ts';
+import {system} from '../../base/os/system.ts';
 import type {GuardHost} from '../host.ts';
 import type {GuardNews} from '../types.ts';
 import {notesName} from './wire.ts';
@@ -23,10 +25,23 @@ export function guardHost(state: string, nowMs: () => number): GuardHost {
       return () => clearTimeout(timer);
     },
     afterInput: (run) => void setImmediate(run),
-    resources: {kill, freeze, thaw},
+    resources: {holds, kill, freeze, thaw},
     note: (news, done) => void note(state, news).then(done),
     reset: (failed) => void resetMachine().then(failed),
   };
+}
+
+/** What can not be read is not held. */
+export function holds({processes = [], mains = []}: KillTarget): boolean {
+  try {
+    const pids = processes.flatMap((set) => ('group' in set ? pidsInGroup(set.group) : []));
+    return mains.every((main) => {
+      const now = system.processes.atOnce.factsOf(main.pid);
+      return pids.includes(main.pid) && now !== null && isSame(now, main);
+    });
+  } catch {
+    return false;
+  }
 }
 
 /**

@@ -23,7 +23,8 @@ export function killTargetOf(
   const isSeen =
     nature !== 'loose' && !resource.isStray && resource.up && resource.running('start') === 0;
   const isWhole = reach === 'always' || isSeen;
-  return {processes: [{group: key}], isWhole, ...(isWhole && {suspend: 'freeze'})};
+  const mains = isSeen && reach !== 'always' && {mains: [{pid: 1, started: resource.startedMs}]};
+  return {processes: [{group: key}], isWhole, ...mains, ...(isWhole && {suspend: 'freeze'})};
 }
 
 export function resourcePorts(machine: Machine): ResourcePorts {
@@ -32,6 +33,7 @@ export function resourcePorts(machine: Machine): ResourcePorts {
   const groupsOf = ({processes = []}: KillTarget): readonly string[] =>
     processes.flatMap((set) => ('group' in set ? [set.group] : []));
   return {
+    holds: (killTarget) => resourcesOf(groupsOf(killTarget)).every((one) => one.up && !one.isStray),
     kill(killTarget) {
       const addresses = (killTarget.addresses ?? []).map(({address}) => address);
       const resources = resourcesOf([...addresses, ...groupsOf(killTarget)]);
