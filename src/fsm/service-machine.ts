@@ -75,6 +75,8 @@ export const rulesOf: Readonly<Record<PermitScope, readonly Rule[]>> = {
   part: ['configured', 'thingsFree', 'alone', 'vouched', 'unshared', 'entitled'],
   // Standby resources may be up on every node, so they need no ownership.
   standby: ['configured'],
+  // A stop may follow a lost lease, so the other nodes are checked as for a start.
+  recovery: ['untaken', 'peersOut', 'awake', 'entitled'],
 };
 
 const permits = (scope: PermitScope) =>
@@ -121,7 +123,7 @@ export const serviceMachine = setup({
   id: 'service',
   initial: 'UNKNOWN',
   context: ({input}) => ({frozen: input.frozen, failed: input.failed, next: 'rest'}),
-  on: {'start.standby': permits('standby')},
+  on: {'start.standby': permits('standby'), 'recover': permits('recovery')},
   states: {
     /**
      * The state from the start of the daemon until the first probe. If the probe gives no clear

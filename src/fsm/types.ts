@@ -40,13 +40,14 @@ export interface Proposal {
    * - `repair`: restart its failed resources.
    * - `start.part`: start some resources of the running service, by order.
    * - `start.standby`: start resources that may be up on every node.
+   * - `recover`: let an agent start a crashed primary once more, in order to stop it.
    */
-  readonly type: 'propose' | 'resume' | 'repair' | 'start.part' | 'start.standby';
+  readonly type: 'propose' | 'resume' | 'repair' | 'start.part' | 'start.standby' | 'recover';
   readonly request: {passes(rule: Rule): boolean};
 }
 
 /** What a permit allows to start. */
-export type PermitScope = 'service' | 'resume' | 'repair' | 'part' | 'standby';
+export type PermitScope = 'service' | 'resume' | 'repair' | 'part' | 'standby' | 'recovery';
 
 /** Something that has happened, or that was ordered. */
 export type ServiceEvent =

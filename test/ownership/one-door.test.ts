@@ -18,7 +18,7 @@ const filesWith = (pattern: RegExp): readonly string[] =>
 describe('the source', () => {
   it('has one place each that makes, asks for and spends a permit', () => {
     expect(filesWith(/new Permit\(/)).toEqual(['src/ownership/permit.ts']);
-    expect(filesWith(/import \{[^}]*issuePermit/)).toEqual(['src/engine/service/machine.ts']);
+    expect(filesWith(/import \{[^}]*issuePermit/)).toEqual(['src/engine/service/permits.ts']);
     expect(filesWith(/\(\{type: 'run-plan'/)).toEqual(['src/engine/service/plans.ts']);
   });
 
@@ -74,7 +74,7 @@ describe('a permit', () => {
     expect(() => permit.spend(planOf(service.epoch))).toThrow(/permit/);
   });
 
-  it.each(['service', 'resume', 'repair', 'part', 'standby'] as const)(
+  it.each(['service', 'resume', 'repair', 'part', 'standby', 'recovery'] as const)(
     'for the scope %s is not made if no rule was checked',
     (scope) => {
       const {epoch} = service;

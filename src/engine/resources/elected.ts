@@ -6,7 +6,7 @@
 import type {PlanOutcome} from '../../failover/types.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
-import {askPermit} from '../service/machine.ts';
+import {askPermit} from '../service/permits.ts';
 import {isHandsOff} from '../service/moved-by-hand.ts';
 import {cause, notice} from '../../state/emit.ts';
 import type {ServiceRuntime, SidePlan} from '../../state/service.ts';

@@ -21,7 +21,7 @@ import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
 import {Reading} from '../../ownership/evidence.ts';
-import {askPermit} from '../service/machine.ts';
+import {askPermit} from '../service/permits.ts';
 import type {Permit} from '../../ownership/permit.ts';
 import {hasRoles, instanceOf, primaryRid} from '../../base/common/roles.ts';
 

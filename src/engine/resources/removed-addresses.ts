@@ -15,7 +15,7 @@ import {cause, notice} from '../../state/emit.ts';
 import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {itemOf} from '../inventory/items.ts';
-import {askPermit} from '../service/machine.ts';
+import {askPermit} from '../service/permits.ts';
 import {abortSide} from '../service/plans.ts';
 import {isWanted} from './dead-resources.ts';
 import {beginSide, endSide} from './resource-plans.ts';

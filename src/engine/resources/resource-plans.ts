@@ -11,6 +11,7 @@ import type {HaError} from '../../base/common/result.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {persistChanged, record, reply} from '../../state/emit.ts';
 import {wasStartedHere} from '../service/owed-stop.ts';
+import {recoveryGrounds} from '../service/permits.ts';
 import {failedIn, lookAnew, runPlan} from '../service/plans.ts';
 import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
@@ -58,6 +59,7 @@ export function beginSide(
     resumes: side.purpose === 'resume',
     patient: side.purpose === 'address',
     ...toldRoles(engine, service),
+    ...(side.purpose === 'part' && recoveryGrounds(engine, service)),
     ranHere: side.kind === 'stop' && side.purpose === 'part' && wasStartedHere(engine, service),
     standby: side.kind === 'start' && side.purpose === 'standby',
   });

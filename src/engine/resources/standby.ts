@@ -21,7 +21,7 @@ import {isDead, isExcused, isWanted, policyFor} from './dead-resources.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
 import {Reading} from '../../ownership/evidence.ts';
-import {askPermit} from '../service/machine.ts';
+import {askPermit} from '../service/permits.ts';
 import {followersOf} from '../../failover/plan.ts';
 import {pauseAfter} from '../service/retry-pace.ts';
 

@@ -22,7 +22,8 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';
-import {issuePermit, type Permit} from '../../ownership/permit.ts';
+import type {Permit} from '../../ownership/permit.ts';
+import {propose} from './permits.ts';
 import {followMachine} from '../../ownership/epoch.ts';
 import {noteState} from '../inventory/items.ts';
 
@@ -65,11 +66,10 @@ export function sendEvent(engine: Engine, service: ServiceRuntime, event: Servic
 export function sendProposal(request: StartRequest, reasonFor: (to: ServiceState) => Cause): void {
   const {engine, service} = request;
   const from = service.state;
-  const scope = decide('propose', request);
+  const permit = propose('propose', request);
   const to = stateOf(service.actor.getSnapshot());
   if (to === from) return;
   const why = to === 'STOPPED' ? request.refusal!.cause : reasonFor(to);
-  const permit = scope === null ? null : issuePermit(request, scope);
   enter(engine, service, {from, to, cause: why});
   if (permit === null) persistChanged(engine, service);
   else startPlan(engine, service, {type: 'start', cause: why, permit});
@@ -79,34 +79,11 @@ export function sendProposal(request: StartRequest, reasonFor: (to: ServiceState
 /** Proposes to resume a suspended service. Returns the permit if the state machine agrees. */
 export function sendResume(request: StartRequest, why: Cause): Permit | null {
   const {engine, service} = request;
-  const scope = decide('resume', request);
-  if (scope === null) return null;
-  const permit = issuePermit(request, scope);
+  const permit = propose('resume', request);
+  if (permit === null) return null;
   enter(engine, service, {from: 'UNKNOWN', to: stateOf(service.actor.getSnapshot()), cause: why});
   markDirty(engine, service);
   return permit;
-}
-
-/** Asks the state machine for a permit to start some resources. The state does not change. */
-export function askPermit(
-  type: Exclude<Proposal['type'], 'propose' | 'resume'>,
-  request: StartRequest,
-): {readonly ok: true; readonly permit: Permit} | Refusal {
-  const scope = decide(type, request);
-  if (scope !== null) return {ok: true, permit: issuePermit(request, scope)};
-  return request.refusal ?? no('part-failed', `the service is ${request.service.state} here`);
-}
-
-/** Returns what the state machine permits to start, or null. */
-function decide(type: Proposal['type'], request: StartRequest): PermitScope | null {
-  const {engine, service} = request;
-  service.actor.send({type, request});
-  const {status, error} = service.actor.getSnapshot();
-  // XState catches the exception of a guard. A defect in a rule must end the daemon like any other.
-  if (status === 'error') throw error;
-  if (request.refusal?.rule === 'entitled') service.lease.noteMissing(engine.nowMs);
-  const [intent] = engine.intents.splice(0);
-  return intent?.type === 'start' ? intent.scope : null;
 }
 
 function enter(

@@ -11,6 +11,7 @@ import type {ActionPlan, Round} from '../../failover/types.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {cause, persistChanged, record} from '../../state/emit.ts';
 import type {Engine} from '../../state/state.ts';
+import {recoveryGrounds} from './permits.ts';
 import {wasStartedHere} from './owed-stop.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {beginRecord, firstRecord, toldRecord} from './copy-record.ts';
@@ -58,6 +59,7 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
     ...toldRoles(engine, service),
     ...(isForced(service, intent, repair) ? {forced: true} : {}),
     ...(intent.type === 'start' && intent.patient === true ? {patient: true} : {}),
+    ...(!isStart && recoveryGrounds(engine, service)),
     whole: !repair,
     ranHere: (repair || intent.type === 'stop') && wasStartedHere(engine, service),
     ...failedIn(service),

@@ -273,16 +273,13 @@ export class Instance {
   /**
    * Pacemaker repairs a failed instance in one change, which ends with its start or promotion. Some
    * agents can only stop a crashed server if they see that step: they first start it once more. A
-   * primary may do so only if it wrote last, and no other node can be taking its place.
+   * primary writes meanwhile, so that needs a permit.
    */
   #recovery(act: Act<OcfResource>, {moment, operation, node}: AgentNotice): Step | null {
     if (moment !== 'pre' || node !== this.#node) return null;
     if (operation === 'stop' && this.#code === 1) return {operation: 'start', node};
-    if (operation !== 'demote' || this.#code !== 9) return null;
-    const {primary, promoting, demoting, record, living, out} = this.#agent.cluster(act);
-    const isOwner = (primary ?? promoting ?? demoting) === node && record?.writer === node;
-    const isAllKnown = living.length + out.length === act.context.service.nodes.length;
-    return isOwner && isAllKnown && !this.#isSecond(act) ? {operation: 'promote', node} : null;
+    const isCrashed = operation === 'demote' && this.#code === 9;
+    return isCrashed && act.context.mayRecover === true ? {operation: 'promote', node} : null;
   }
 
   #lists(act: Act<OcfResource>, steps: readonly Step[]): Variables {
