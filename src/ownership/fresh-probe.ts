@@ -1,7 +1,7 @@
 /**
- * After a freeze, no node starts a service before every living node has probed it again, because an
- * operator may have moved it by hand. This file checks that; engine/service/probe-freshness.ts asks
- * for the probes.
+ * After a freeze, or when all of a service has stopped by itself, no node starts it before every
+ * living node has probed it again, because an operator may have moved it by hand. This file checks
+ * that; engine/service/probe-freshness.ts asks for the probes.
  */
 
 import type {Engine} from '../state/state.ts';
@@ -19,7 +19,7 @@ const patienceDeads = 2;
 
 /**
  * True if `peer` has answered this node's request to probe the service again, or if no such request
- * is open. This node sends the request at the end of a freeze.
+ * is open.
  */
 export function hasProbed({reprobe}: ServiceRuntime, peer: PeerRuntime): boolean {
   return reprobe.hasProbed(peer.name);
@@ -46,7 +46,7 @@ export function owedProbe({reprobe}: ServiceRuntime): Refusal | null {
 
 /**
  * Refuses the start until `peer` has probed the service, because the service might have been moved
- * there by hand during a freeze. Returns null once `peer` has probed it.
+ * there by hand. Returns null once `peer` has probed it.
  */
 export function awaitedProbe(
   engine: Engine,
@@ -56,9 +56,7 @@ export function awaitedProbe(
   if (hasProbed(service, peer)) return null;
   const {name} = service.config;
   const answer = `no clear answer about whether ${name} runs there`;
-  const detail =
-    'the service might have been moved by hand during a freeze, ' +
-    `and ${peer.name} has given ${answer}`;
+  const detail = `the service might have been moved by hand, and ${peer.name} has given ${answer}`;
   const waitMs = patienceMs(engine, service);
   const exit = exitCodes.noProof;
   if (waitMs > 0) return {ok: false, exit, cause: cause('waiting-for-probe', detail), waitMs};

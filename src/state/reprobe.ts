@@ -1,6 +1,6 @@
 /**
- * The requests to probe a service again after a freeze (engine/service/probe-freshness.ts): that of
- * this node with its answers, those of the other nodes, and the probe that this node owes.
+ * The requests to probe a service again (engine/service/probe-freshness.ts): that of this node
+ * with its answers, those of the other nodes, and the probe that this node owes.
  */
 
 import {assert} from '../base/common/assert.ts';
@@ -40,6 +40,7 @@ export class Reprobe {
   /** The `lifts` in the last request of each peer. */
   #liftsOf = new Map<NodeName, number>();
   #owed: Owed | null;
+  #isAskedSinceUp = false;
   #sent: readonly ProbeNumber[] = [];
 
   /** `hash` is that of this node. A request that the last daemon left open is sent again. */
@@ -68,6 +69,15 @@ export class Reprobe {
     return this.#sent;
   }
 
+  /** True if a request was opened since the service was last seen to run here. */
+  get isAskedSinceUp(): boolean {
+    return this.#isAskedSinceUp;
+  }
+
+  noteUp(): void {
+    this.#isAskedSinceUp = false;
+  }
+
   /** True if no answer of this node is missing. */
   hasProbed(node: NodeName): boolean {
     return !this.#request.isOpen || this.#answeredBy.has(node);
@@ -83,6 +93,7 @@ export class Reprobe {
     const next = {lifts: isLift ? (lifts % countMax) + 1 : lifts, asks: (asks % countMax) + 1};
     this.#request = {...next, askedMs: nowMs, isOpen: true};
     this.#answeredBy.clear();
+    this.#isAskedSinceUp = true;
     this.#owe(nowMs, isLift);
   }
 
@@ -148,6 +159,7 @@ export class Reprobe {
     copy.#asked = new Map(this.#asked);
     copy.#liftsOf = new Map(this.#liftsOf);
     copy.#owed = this.#owed;
+    copy.#isAskedSinceUp = this.#isAskedSinceUp;
     copy.#sent = this.#sent;
     return copy;
   }

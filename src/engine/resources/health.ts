@@ -90,7 +90,8 @@ function severityOf(
   const isLasting = looks >= unansweredLooks && engine.nowMs - sinceMs >= 2 * intervalMs;
   if (kind === 'unknown' && !isLasting) return 'note';
   const isLost = service.probe?.resources.some((one) => one.rid === rid && one.lost) === true;
-  if (kind === 'broken' && !isLost && isExcused(service, rid)) return 'note';
+  const isMended = isExcused(service, rid) || service.waiting?.reason === 'waiting-for-probe';
+  if (kind === 'broken' && !isLost && isMended) return 'note';
   // The operator who froze the service looks after it. But a freeze is no order to be down.
   const isFrozen = (freeze ?? engine.facts.frozen ?? engine.facts.clusterFrozen) !== null;
   const isMild = kind === 'impaired' || (isFrozen && kind !== 'broken');

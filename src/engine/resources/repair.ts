@@ -16,6 +16,7 @@ import {sendEvent} from '../service/machine.ts';
 import {askPermit} from '../service/permits.ts';
 import {isCandidate} from '../placement/candidates.ts';
 import {isRunning} from '../service/check-times.ts';
+import {awaitOtherProbes} from '../service/moved-by-hand.ts';
 import {withdrawStart} from '../service/orders.ts';
 import {startPlan} from '../service/plans.ts';
 import {dateOf, type Engine} from '../../state/state.ts';
@@ -109,6 +110,20 @@ export function onResourceDown(engine: Engine, service: ServiceRuntime, probe: S
     service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, engine.nowMs + otherMs);
     return waitFor(engine, service, cause('thing-held', `${detail}; ${held.cause.detail}`));
   }
+  const awaited = awaitOtherProbes(engine, service, probe);
+  if (awaited !== null) {
+    service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, engine.nowMs + awaited.waitMs!);
+    service.waiting = cause('waiting-for-probe', `${detail}; ${awaited.cause.detail}`);
+    return;
+  }
+  answerFailure(engine, service, {probe, detail});
+}
+
+function answerFailure(
+  engine: Engine,
+  service: ServiceRuntime,
+  {probe, detail}: Omit<Failure, 'tried'>,
+): void {
   const dead = deadOf(engine, service, probe);
   const spent = dead.filter(({left}) => left === 0);
   const given = spent.filter(({policy}) => policy.idleBy === null);

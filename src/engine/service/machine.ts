@@ -115,6 +115,7 @@ function enter(
   if (from === 'UNKNOWN' && to === 'STOP_FAILED') service.nextProbeMs = engine.nowMs;
   if (to === 'STARTED') noteFound(engine, service, from);
   if (to === 'STARTED') service.autostarted = true;
+  if (to === 'STARTED') service.reprobe.noteUp();
   rememberOutcome(engine, service, change);
   noteState(engine, service, activeStates.includes(from));
   recordTransition(engine, service, change);

@@ -18,7 +18,9 @@ import {owesStop, wasStartedHere} from './owed-stop.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
-import {hasProbed} from '../../ownership/fresh-probe.ts';
+import {awaitedProbe, hasProbed} from '../../ownership/fresh-probe.ts';
+import type {Refusal} from '../../ownership/refusal.ts';
+import {livingPeers} from '../../ownership/start-request.ts';
 import {takeOwnership} from '../../ownership/epoch.ts';
 
 /**
@@ -82,6 +84,24 @@ export function isFoundStopped(
     return false;
   const why = cause('found-stopped', 'the service was found stopped here after the freeze ended');
   return leaveStopped(engine, service, {why, mayStop: true});
+}
+
+/**
+ * Call this before a service is repaired or moved. If all of it is down, somebody may have moved it
+ * by hand, so the other nodes probe it first. Returns what is awaited, or null.
+ */
+export function awaitOtherProbes(
+  engine: Engine,
+  service: ServiceRuntime,
+  probe: ServiceProbe,
+): Refusal | null {
+  const others = livingPeers(engine, service);
+  if (!isDownForSure(probe) || service.config.flex !== undefined || others.length === 0)
+    return null;
+  if (!service.reprobe.isAskedSinceUp) ask(engine, service);
+  // When their time is over, a move may go on. A restart here still needs their answers.
+  const awaited = others.map((peer) => awaitedProbe(engine, service, peer));
+  return awaited.find((one) => one?.waitMs != null) ?? null;
 }
 
 /** Stops the resources that a move by hand has left running here. True if there are any. */

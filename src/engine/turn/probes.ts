@@ -148,6 +148,7 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
     case 'STARTED':
       if (onResourceLost(engine, service, probe)) return;
       if (isFoundStopped(engine, service, probe)) return;
+      if (probe.state !== 'down') service.reprobe.noteUp();
       if (service.announcement.isFound)
         service.announcement.noteFound(!isKnownToAll(engine, service));
       if (restoreAddresses(engine, service, probe)) return;
