@@ -355,16 +355,30 @@ function dataFolder(path: string): Thing {
 /** File systems that many nodes may mount at once, or that each node has for itself. */
 const sharedTypes = /^(?:tmpfs|bind|none|nfs4?|cifs|smbfs|ceph|glusterfs|gfs2|ocfs2)$/;
 
-function mount(
-  fs: Pick<ResourceOf<'fs'>, 'device' | 'mountPoint' | 'options'> & {readonly fsType: string},
-): readonly Thing[] {
+type Mounted = Pick<ResourceOf<'fs'>, 'device' | 'mountPoint' | 'options'> & {
+  readonly fsType: string;
+};
+
+function mount(fs: Mounted): readonly Thing[] {
   const point = single('mount point', normal(fs.mountPoint));
   const isReadOnly = fs.options.findLast((one) => one === 'ro' || one === 'rw') === 'ro';
   if (isReadOnly || sharedTypes.test(fs.fsType)) {
     const what = named('mount', `of ${fs.device} on ${normal(fs.mountPoint)}`, 'service');
-    return [what, {...point, sharedAs: what.id}];
+    const replayed = mayReplay(fs) ? [{...device(fs.device), sharedAs: 'read-only'}] : [];
+    return [what, {...point, sharedAs: what.id}, ...replayed];
   }
   return [fs.fsType === 'zfs' ? named('dataset', fs.device) : device(fs.device), point];
+}
+
+/** File systems that have no journal, or whose pool has it. */
+const plainTypes = /^(?:iso9660|cd9660|udf|squashfs|erofs|cramfs|ext2|vfat|msdosfs|exfat|ufs|zfs)$/;
+
+/** Linux replays the journal in a read-only mount too, and so writes to the device. */
+function mayReplay({fsType, options}: Pick<Mounted, 'fsType' | 'options'>): boolean {
+  const isSkipped = options.some((one) =>
+    /^(?:noload|norecovery|(?:rescue=)?nologreplay)$/.test(one),
+  );
+  return !isSkipped && !plainTypes.test(fsType) && !sharedTypes.test(fsType);
 }
 
 /** The values of `-p` and `--publish` among the options of `docker run`. */

@@ -80,6 +80,8 @@ interface CopyTraits<Config> {
   readonly endsWithDaemon?: true;
   /** Set if the instances of a promotable section copy the data after they have confirmed it. */
   readonly hasStandbys?: true;
+  /** True if such an instance may come back from a crash without writes that it had confirmed. */
+  losesInCrash?(resource: Config): boolean;
   /** The scheduled transfers that bring the data on which it starts. */
   startsOn?(resource: Config): {readonly rid: ResourceId; readonly targets: readonly string[]};
   /** True if a takeover loses the writes since the last copy, and only an operator may do so. */
@@ -220,6 +222,7 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
   },
   'app.ocf': {
     hasStandbys: true,
+    losesInCrash: ({agent}) => !/^(?:pgsql|pgsqlms|mysql|mariadb|galera)$/.test(agent),
     lateFails: true,
     guardReach: 'cgroup',
     tracked: 'start',

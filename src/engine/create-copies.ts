@@ -5,7 +5,7 @@ import {copyReceivers} from '../base/common/copy-receivers.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import {traitsOf} from '../drivers/traits.ts';
-import type {Copying, Feed} from '../state/copies.ts';
+import {losesInCrash, type Copying, type Feed} from '../state/copies.ts';
 import {Replica} from '../state/replica.ts';
 import type {ServiceFacts} from '../state/saved-state.ts';
 import type {ServiceRuntime} from '../state/service.ts';
@@ -42,7 +42,12 @@ function feedOf(config: ServiceConfig, resource: ResourceConfig): Feed | null {
       ...(resource.part === undefined && {isDoubted: true}),
     };
   }
-  if (traits.hasStandbys === true && resource.part === 'primary') return {...toAll, kind: 'agent'};
+  if (traits.hasStandbys === true && resource.part === 'primary')
+    return {
+      ...toAll,
+      kind: 'agent',
+      ...(traits.losesInCrash?.(resource) === true && {losesInCrash: true}),
+    };
   const copy = traits.startsOn?.(resource);
   if (copy === undefined) return null;
   const reaches = (from: NodeName, to: NodeName): boolean =>
@@ -51,10 +56,12 @@ function feedOf(config: ServiceConfig, resource: ResourceConfig): Feed | null {
 }
 
 export function savedCopies(
-  {node, peers}: Engine,
-  {nodes}: ServiceConfig,
-  {copies: saved, ahead, epoch}: ServiceFacts,
+  {node, peers, bootId}: Engine,
+  config: ServiceConfig,
+  facts: ServiceFacts,
 ): Pick<ServiceRuntime, 'replica' | 'copies'> {
+  const {copies: saved, ahead, epoch} = facts;
+  const hasCrashed = facts.lastAction === 'started' && facts.bootId !== bootId;
   // Release 0.3 has saved only that another node is ahead.
   const old = ahead === undefined ? null : {epoch, version: 0, writer: ahead, ...allOf([])};
   const record = saved?.record ?? old;
@@ -70,8 +77,10 @@ export function savedCopies(
       sent: null,
       isAhead: false,
       follows: false,
+      isReloaded: saved?.reloaded === true || (hasCrashed && losesInCrash(copyingOf(config))),
+      isWatched: false,
       reports: new Map(),
-      open: saved?.open === true ? eachAlone(nodes.filter((name) => name !== node)) : [],
+      open: saved?.open === true ? eachAlone(config.nodes.filter((name) => name !== node)) : [],
       start: null,
       isCut: false,
     },

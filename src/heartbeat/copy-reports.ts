@@ -28,6 +28,7 @@ export function writeCopies(
       (copy.record === null ? 0 : copyBit.record) |
       (copy.record?.isBlank === true ? copyBit.blank : 0) |
       (copy.isUnsure ? copyBit.unsure : 0) |
+      (copy.isReloaded === true ? copyBit.reloaded : 0) |
       (copy.follows ? copyBit.follows : 0);
     for (const byte of [index, bits, acks, copies.length]) view.setUint8(position++, byte);
     for (const number of [epoch, version, writer, ...copies]) {
@@ -60,6 +61,7 @@ export function readCopies(view: DataView, valueAt: number, claims: ServiceClaim
       record: (bits & copyBit.record) === 0 ? null : record,
       isUnsure: (bits & copyBit.unsure) !== 0,
       follows: (bits & copyBit.follows) !== 0,
+      ...((bits & copyBit.reloaded) !== 0 && {isReloaded: true as const}),
     };
     claims[index] = {...claims[index]!, copy};
   }

@@ -122,6 +122,8 @@ export interface CopyReport {
   readonly isUnsure: boolean;
   /** True if its instance of a promotable agent has turned to the writer. */
   readonly follows: boolean;
+  /** Set if that instance may have lost writes, because it has crashed or ended since. */
+  readonly isReloaded?: true;
 }
 
 /**

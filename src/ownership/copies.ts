@@ -7,11 +7,14 @@
 import {isComplete, isRival, type CopyRecord} from '../base/common/copy-record.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {Bid} from '../base/common/roles.ts';
-import {isAlive, type PeerRuntime} from '../state/peer.ts';
+import {isAcross} from '../config/times/sites.ts';
+import {isAlive, isShut, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
+import {claimOf, type Engine} from '../state/state.ts';
 import {unheardOf, unsafe, type Question} from './doubts.ts';
 import {no, type Refusal} from './refusal.ts';
+
+const noBid = {isFinal: false, score: 0};
 
 /** Why a start here could lose writes, or null. The nodes in `gone` are out, with a proof. */
 export function doubtCopy(
@@ -50,7 +53,55 @@ function lackOf(question: Question, record: CopyRecord): Refusal | null {
     return unsafe('copy-behind', `${why}, so its replica may be old too: check its data`);
   }
   if (isThere && copying.kind === 'scheduled') return null;
-  return incomplete(question, record);
+  if (writer === node) return lostInCrash(question, record);
+  return incomplete(question, record) ?? behindWriter(question, writer);
+}
+
+/** A writer that has come back with an older file would overwrite a standby that has stayed up. */
+function lostInCrash(question: Question, {copies}: CopyRecord): Refusal | null {
+  const {engine, service} = question;
+  if (!service.copies.isReloaded) return null;
+  const standby = copies.find((name) => hasStayedUp(question, name));
+  if (standby === undefined) return null;
+  const what = `the instance on ${engine.node} has crashed, and may have lost writes`;
+  return unsafe('copy-behind', `${what} that ${standby} still has: start the service there`);
+}
+
+/** Its agent may know better, and bar it or refuse its promotion. */
+function hasStayedUp(question: Question, name: NodeName): boolean {
+  const {engine, service} = question;
+  const peer = livingPeer(question, name);
+  if (peer === null || isAcross(service.config, engine.node, name)) return false;
+  const bid = service.ready.election?.bids.get(name);
+  const isRefused =
+    claimOf(service, peer)?.state === 'START_FAILED' || (bid?.isFinal && bid.isBarred);
+  return isRefused !== true && service.copies.heard.get(name)?.isReloaded !== true;
+}
+
+/**
+ * A copy that was out of sight may have been put back to an older state, with its record. So it
+ * must reach as far as a living writer. One that was watched lacks only what was never confirmed.
+ */
+function behindWriter(question: Question, writer: NodeName): Refusal | null {
+  const {engine, service, copying} = question;
+  const peer = livingPeer(question, writer);
+  const bids = service.ready.election?.bids;
+  if (peer === null || bids === undefined || !copying.isWhole || service.copies.isWatched)
+    return null;
+  const [own, theirs] = [bids.get(engine.node) ?? noBid, bids.get(writer) ?? noBid];
+  if (!own.isFinal || (!theirs.isFinal && willMeasure(service, peer)))
+    return no('waiting-for-probe', `the local replica is being compared with that of ${writer}`);
+  if (own.score >= theirs.score) return null;
+  const why = `the local replica ends before that of ${writer}, which has written last`;
+  return unsafe('copy-behind', `${why}: start the service on ${writer}`);
+}
+
+/** True if the node starts its instance, or reads the position from its files. */
+function willMeasure(service: ServiceRuntime, writer: PeerRuntime): boolean {
+  const state = claimOf(service, writer)?.state;
+  // peer 0.4: it tells no position after `ha stop`.
+  const isAsked = state === 'STOPPED' || (state === 'FROZEN_STOP' && writer.storesClaims);
+  return isAsked && !isShut(writer) && !writer.unfit;
 }
 
 function incomplete(question: Question, record: CopyRecord): Refusal | null {

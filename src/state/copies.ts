@@ -20,6 +20,8 @@ export interface Feed {
   readonly isDoubted?: true;
   /** Set if it never waits for a copy at the other site, so that no record names one. */
   readonly staysOnSite?: true;
+  /** Set if its program may come back from a crash without writes that it had confirmed. */
+  readonly losesInCrash?: true;
   /** False if `to` needs nothing from `from`, because the two share their storage. */
   reaches(from: NodeName, to: NodeName): boolean;
 }
@@ -32,11 +34,16 @@ export interface Copying {
   readonly feeds: readonly Feed[];
 }
 
+export function losesInCrash(copying: Copying | null): boolean {
+  return copying?.feeds.some((feed) => feed.losesInCrash === true) === true;
+}
+
 /** What a node says about the copies of a service. */
 export interface HeardCopies {
   readonly record: CopyRecord | null;
   readonly isUnsure: boolean;
   readonly follows: boolean;
+  readonly isReloaded?: true;
 }
 
 export interface CopiesRuntime {
@@ -56,6 +63,12 @@ export interface CopiesRuntime {
   isAhead: boolean;
   /** True if the instance of an agent on this node has turned to the writer. */
   follows: boolean;
+  /** True if such an instance has crashed or ended since it last followed or wrote. */
+  isReloaded: boolean;
+  /**
+   * True if the standby on this node has run beside the writer, and nobody has touched it since.
+   */
+  isWatched: boolean;
   /** The last report of each feed since the start. */
   readonly reports: Map<ResourceId, Quorum>;
   /** The quorums of earlier records by which a node may still act. */

@@ -48,6 +48,7 @@ function copiesOf({replica, copies, config}: ServiceRuntime): Partial<ServiceFac
   const marks = {
     ...(isUnsure && {unsure: true as const}),
     ...(copies.open.length > 0 && {open: true as const}),
+    ...(copies.isReloaded && {reloaded: true as const}),
   };
   const isBehind = ahead !== null && replica.copyingOf(config)?.isWhole === true;
   return {...(record && {copies: {record, ...marks}}), ...(isBehind && {ahead})};

@@ -56,9 +56,14 @@ export interface ServiceFacts {
   readonly held?: readonly ResourceId[];
   /**
    * The newest record of the copies. `unsure`: see `Belief`. `open`: this node has made it, and
-   * another one may still act on an earlier record.
+   * another one may still act on an earlier record. `reloaded`: see `CopiesRuntime`.
    */
-  readonly copies?: {readonly record: CopyRecord; readonly unsure?: true; readonly open?: true};
+  readonly copies?: {
+    readonly record: CopyRecord;
+    readonly unsure?: true;
+    readonly open?: true;
+    readonly reloaded?: true;
+  };
   /** For release 0.3, and from it: the last writer, if the copy on this node is behind. */
   readonly ahead?: NodeName;
   /**

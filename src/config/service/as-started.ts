@@ -46,7 +46,9 @@ export function asStarted(
     return {...was, older: isKept ? 'changed' : today === undefined ? 'removed' : 'disabled'};
   }
   if (isSame(was, today)) return today;
-  const ids = (things: readonly Thing[]): string => things.map(({id}) => id).join('\n');
+  // Release 0.4 has saved no device for a read-only mount. Its first thing names that too.
+  const ids = (things: readonly Thing[]): string =>
+    things.flatMap(({id, sharedAs}) => (sharedAs === 'read-only' ? [] : id)).join('\n');
   const isSameThing =
     was.type === today.type && ids(started.things) === ids(thingsOf(today, config));
   const now = isSameThing ? withLiveFields(was, today) : was;

@@ -154,7 +154,7 @@ const serviceFacts = object({
   // Version 1 of the file has no `underWay`. Assume that no start or stop was running.
   underWay: or(action, null),
   held: ifFits(mapped(rids, (all) => all.slice(0, resourcesMax))),
-  copies: ifFits(object({record: copyRecordField, unsure: isSet, open: isSet})),
+  copies: ifFits(object({record: copyRecordField, unsure: isSet, open: isSet, reloaded: isSet})),
   ahead: ifFits(node),
   holder: ifFits(node),
   outlives: ifFits(choice(['service', 'frozen'])),

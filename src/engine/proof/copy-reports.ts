@@ -44,7 +44,12 @@ export function tellCopies(engine: Engine, service: ServiceRuntime): boolean {
     return false;
   }
   const {record, isUnsure} = replica;
-  const word = {record: record && toWire(record), isUnsure, follows: copies.follows};
+  const word = {
+    record: record && toWire(record),
+    isUnsure,
+    follows: copies.follows,
+    ...(copies.isReloaded && {isReloaded: true as const}),
+  };
   const starts = state === 'START_READY' || state === 'STARTING';
   // peer 0.3: it only knows whether all other copies are complete.
   const isMisled = (node: NodeName): boolean =>

@@ -11,6 +11,8 @@ import {restartsOf} from '../resources/repair.ts';
 import {probesOfPart} from '../resources/stray-primary.ts';
 import {lookAgain} from '../service/plans.ts';
 import {announceService} from '../../state/claims.ts';
+import {losesInCrash} from '../../state/copies.ts';
+import {persistChanged} from '../../state/emit.ts';
 import type {Election} from '../../state/readiness.ts';
 import {rolesOf} from '../../state/roles.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -32,6 +34,7 @@ export function tendBid(engine: Engine, service: ServiceRuntime): void {
   const {bid, bar} = ownBid(engine, service, election);
   election.bar = bar;
   noteFollowing(engine, service, election);
+  noteContinuity(engine, service, election.roles);
   const isStandby = tendStandby(engine, service, election);
   if (!noteBid(engine, service, engine.node, isStandby ? {...bid, isStandby} : bid)) return;
   if (!bid.isFinal) election.waitsSinceMs = null;
@@ -53,6 +56,24 @@ function noteFollowing(engine: Engine, service: ServiceRuntime, {roles, measured
     answers.every((check) => check?.word === 'ready');
   if (follows === copies.follows) return;
   copies.follows = follows;
+  markDirty(engine, service);
+}
+
+/** The record says what an instance had. This notes whether it can have lost that since. */
+function noteContinuity(engine: Engine, service: ServiceRuntime, {primary}: Roles): void {
+  const {replica, copies, config, freeze} = service;
+  const hasEnded = probesOfPart(service, 'instance').some(isDead);
+  if (hasEnded || (primary === null && freeze !== null)) copies.isWatched = false;
+  else copies.isWatched ||= primary === replica.record?.writer;
+  const isPrimary = primary === engine.node;
+  // The instance of the last writer saves its data when it is stopped.
+  const isLost = hasEnded && (isPrimary || replica.record?.writer !== engine.node);
+  const isWhole = copies.follows || isPrimary;
+  const isReloaded =
+    losesInCrash(replica.copyingOf(config)) && (isLost || (copies.isReloaded && !isWhole));
+  if (isReloaded === copies.isReloaded) return;
+  copies.isReloaded = isReloaded;
+  persistChanged(engine, service);
   markDirty(engine, service);
 }
 
@@ -112,8 +133,9 @@ function ownBid(
     null;
   // A dry run asks nobody, and goes by the last answers.
   const isDry = engine.preparing === null;
+  // Nobody starts an instance of a service that an operator has stopped.
   const isMeasured =
-    dead === undefined
+    dead === undefined || service.state === 'FROZEN_STOP'
       ? isDry || (measured?.roles === roles && measured.planCount === planCount)
       : held.has(dead.rid) || restartsOf(engine, service, dead.rid).left === 0;
   const isFinal = isVacant(roles) && side === null && isMeasured;

@@ -7,7 +7,7 @@
 import {createActor} from 'xstate';
 import {serviceMachine, stateOf} from '../../fsm/service-machine.ts';
 import type {ServiceActor, ServiceInput} from '../../fsm/service-machine.ts';
-import type {ServiceEvent, ServiceIntent, PermitScope, Proposal} from '../../fsm/types.ts';
+import type {ServiceEvent, ServiceIntent} from '../../fsm/types.ts';
 import {activeStates, type Cause, type ServiceState} from '../../base/common/words.ts';
 import {announceService, isDown} from '../../state/claims.ts';
 import {cause, notice, persistChanged, recordTransition} from '../../state/emit.ts';
@@ -21,7 +21,6 @@ import {wakeRelated} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
-import {no, type Refusal} from '../../ownership/refusal.ts';
 import type {Permit} from '../../ownership/permit.ts';
 import {propose} from './permits.ts';
 import {followMachine} from '../../ownership/epoch.ts';

@@ -8,7 +8,7 @@ import {notReady, ready, unknown} from '../../kit/ready/answers.ts';
 import {admit, askLeader} from './admit.ts';
 import {endAdoption} from './adopt.ts';
 import {candidateOf} from './candidate.ts';
-import {ownCopy, rests} from './disk.ts';
+import {ownCopy, rests, storedCopy} from './disk.ts';
 import {fullDisk, passPassword, readSettings, removeMark, writeSettings} from './files.ts';
 import {ownLook} from './health.ts';
 import {checkedSettings} from './loading.ts';
@@ -102,7 +102,7 @@ export async function readiness(server: Server): Promise<Readiness> {
   const here = await findPostmaster(server);
   if (here === null && !rests(server)) {
     await admit(server);
-    return {...unknown('PostgreSQL does not run there yet'), bars: true};
+    return {...unknown('PostgreSQL does not run there yet'), bars: true, ...(await ended(server))};
   }
   if (here?.isOurs === false) return {...notReady(foreignText), bars: true};
   if (here !== null && server.leader !== null)
@@ -122,6 +122,13 @@ export async function readiness(server: Server): Promise<Readiness> {
   // Nobody is asked now, but another standby may serve more clients.
   const warning = own.mark === null && !grows ? server.memory.warning : null;
   return {...((await unfitness(server, own)) ?? warning ?? found), ...measured};
+}
+
+/** The last writer tells from its files where it has stopped. No standby can ask it for that. */
+async function ended(server: Server): Promise<Pick<Readiness, 'score'>> {
+  if (server.leader !== null || server.context.roles?.record?.writer !== server.node) return {};
+  const {isClean, position} = await storedCopy(server);
+  return isClean ? {score: position} : {};
 }
 
 /** In a move to the other site, perhaps only the former primary can show that nothing is lost. */
