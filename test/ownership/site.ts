@@ -79,7 +79,7 @@ export class Site {
     const fault = disk === null ? 'EIO' : null;
     const state = {type: 'disk-state', disk: effect.disk, issuedMs: this.#nowMs, fault} as const;
     disk?.set(desk.engine.node, effect.bytes);
-    desk.give({...state, action: 'write'});
+    desk.give({...state, action: 'write', sequence: effect.sequence});
     for (const [node, bytes] of disk ?? [])
       desk.give({type: 'slot', disk: effect.disk, node, bytes});
     desk.give({...state, action: 'read'});

@@ -14,7 +14,7 @@ export const guard: readonly Defect[] = [
   {
     name: 'a suspended service is resumed without a permit, as soon as the lease is back',
     file: 'fsm/service-machine.ts',
-    find: "resume: ['untaken', 'renewed', 'unchanged', 'unshared'],",
+    find: "resume: ['untaken', 'simple', 'renewed', 'unchanged'],",
     replace: "resume: ['renewed'],",
     by: {scenario: 'suspension-taken-over-and-back'},
     fast: true,

@@ -91,7 +91,9 @@ describe('a service whose clients do not reach it', () => {
   it('cancels a restart in place that does not end', () => {
     const both = pairOf({restarts: 1, monitorMs: 60_000});
     carrier(both.one, lost);
-    both.one.probe('down');
+    // Only a part is down, so the other node is not asked first.
+    const probe = {state: 'unknown', partial: true, verifiable: true, resources: []} as const;
+    both.one.give({type: 'probe-result', service: web, probe});
     expect(both.one.take()).toContain('run-plan start');
     live(both, 9_000);
     expect(states(both)).toEqual(stays);

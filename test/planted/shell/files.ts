@@ -116,8 +116,8 @@ export const files: readonly Defect[] = [
   {
     name: 'the old lease of a node counts that has decided for a change',
     file: 'ownership/skew.ts',
-    find: 'report.digest !== config.digest || report.hasDecided',
-    replace: 'report.digest !== config.digest',
+    find: 'report.digest !== engine.config.digest || report.hasDecided',
+    replace: 'report.digest !== engine.config.digest',
     by: {test: 'test/sim/change.test.ts', title: 'lease node1'},
   },
   {
