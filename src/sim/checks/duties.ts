@@ -44,7 +44,7 @@ export interface AtService extends AtNode {
 }
 
 export const cloned: Excuse<Pick<AtNode, 'ledger'>> = {
-  when: 'Two machines use one name, or did within `hold_down` and a dead time.',
+  when: 'Two machines use one name, or a node has heard both within `hold_down` and a dead time.',
   covers: ({ledger}) => ledger.isCloneRemembered(),
 };
 

@@ -226,6 +226,8 @@ export class Ledger implements Observer {
     if (event === 'power-off') this.#liedAbout.delete(node);
     const span = this.#blind.get(node);
     const lasts = span?.untilMs === Infinity;
+    // A node that wakes reads the heartbeats that a clone has sent meanwhile.
+    if (event === 'resumed' && lasts && this.#clonedMs >= span.sinceMs) this.#clonedMs = atMs;
     if (event === 'down' || event === 'paused') {
       if (!lasts) this.#blind.set(node, {sinceMs: atMs, untilMs: Infinity});
     } else if ((event === 'up' || event === 'resumed') && span !== undefined) span.untilMs = atMs;
