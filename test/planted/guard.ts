@@ -27,11 +27,11 @@ export const guard: readonly Defect[] = [
     by: {scenario: 'suspension-taken-over-unheard'},
   },
   {
-    name: 'a new daemon takes any slot that stands still for a goodbye, and resumes',
+    name: 'a node takes over before its claim is on the disk',
     file: 'ownership/start-request.ts',
     find: '!hasClaimed(engine, service) || ',
     replace: '',
-    by: {scenario: 'suspension-goodbye-then-unheard-takeover'},
+    by: {scenario: 'suspension-claim-not-stored'},
   },
   {
     name: 'the guard is told to resume a renamed service by its new name',

@@ -22,9 +22,15 @@ async function swarm(from: number, seeds: number): Promise<Outcome> {
   const {runSchedule} = await load<typeof import('../../src/sim/explore.ts')>('sim/explore.ts');
   const {drawCopies, isCopySeed} =
     await load<typeof import('../../src/sim/copy-faults.ts')>('sim/copy-faults.ts');
+  const {drawMeddling, isMeddlingSeed} =
+    await load<typeof import('../../src/sim/meddling.ts')>('sim/meddling.ts');
+  const kinds = [
+    [isCopySeed, drawCopies],
+    [isEditSeed, drawEdits],
+    [isMeddlingSeed, drawMeddling],
+  ] as const;
   for (let seed = from; seed < from + seeds; seed += 1) {
-    const other = isCopySeed(seed) ? drawCopies : drawSchedule;
-    const draw = isEditSeed(seed) ? drawEdits : other;
+    const draw = kinds.find(([isOfKind]) => isOfKind(seed))?.[1] ?? drawSchedule;
     const violation = runSchedule(draw(seed, {nodes: null}));
     if (violation === null) continue;
     const {rule, text} = violation;

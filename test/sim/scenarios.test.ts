@@ -9,6 +9,7 @@ import {describe, expect, it} from 'vitest';
 import {formatAction} from '../../src/sim/actions.ts';
 import {drawCopies} from '../../src/sim/copy-faults.ts';
 import {drawHiccups} from '../../src/sim/hiccups.ts';
+import {drawMeddling} from '../../src/sim/meddling.ts';
 import {parseAction} from '../../src/sim/parse-action.ts';
 import {parseScenario, playScenario} from '../../src/sim/scenario.ts';
 import {drawSchedule} from '../../src/sim/swarm.ts';
@@ -38,10 +39,9 @@ describe('the scenario', () => {
   });
 
   it('reads every action that a schedule prints', () => {
+    const draws = [drawSchedule, drawWorkday, drawHiccups, drawCopies, drawMeddling];
     for (let seed = 1; seed <= 200; seed += 1) {
-      const schedules = [drawSchedule, drawWorkday, drawHiccups, drawCopies].map((draw) =>
-        draw(seed, {nodes: null}),
-      );
+      const schedules = draws.map((draw) => draw(seed, {nodes: null}));
       for (const {action} of schedules.flatMap(({actions}) => actions)) {
         expect(parseAction(formatAction(action))).toEqual(action);
       }

@@ -78,6 +78,7 @@ export const slices: readonly Slice[] = [
   simulated('hiccups', 3_200_000, 400),
   simulated('edits', 4_200_000, 400),
   simulated('copies', 5_200_000, 400),
+  simulated('meddling', 6_200_000, 400),
   ...byFiles('search', {proofs: 'etcd fence quorum', promises: 'power-cut seeds'}),
   ...numbered('planted/', 3, (number) => `sim:planted --slow --shard ${number}/3`),
   {name: 'mutants/machine', steps: ['mutants fsm/']},
