@@ -98,6 +98,26 @@ describe.skipIf(!hasZfs || !hasSshd)('a service on copies', {timeout: 300_000}, 
     expect(await node1.run('cat', '/run/kept/file')).toBe('newer\n');
   });
 
+  it('goes back although the snapshot of a cancelled sync came after the last one', async () => {
+    await node1.run('zfs', 'create', '-o', 'mountpoint=/run/late', 'tank/late');
+    // The first ssh after the last snapshot is held makes the late one.
+    const late = await folder.script(
+      'late',
+      `last=$(zfs list -H -t snapshot -o name -r tank/late | tail -n 1)
+      [ "$(zfs get -H -o value userrefs "$last")" = 1 ] || exit 0
+      zfs snapshot "\${last%.sync.1.*}.sync.1.2020-01-01T00:00:00.000Z" && touch /run/late-made`,
+    );
+    await node1.run('sh', '-c', `echo 'Match exec "${late} 2>&-"' >>/etc/ssh/ssh_config`);
+    const sync = '[sync#1]\ntype = zfs\nsrc = tank/late\ntarget = nodes\n';
+    const visit = async (host: ZfsHost, epoch: number) =>
+      (
+        await host.drive(sync, {epoch, deadlineMs: 120_000}, 'start sync#1src', 'stop sync#1src')
+      )[1];
+    expect((await visit(node1, 1))!.detail).toBe('node2 has all data');
+    await node1.run('sh', '-c', "rm /run/late-made && sed -i '$d' /etc/ssh/ssh_config");
+    expect((await visit(node2, 2))!.detail).toBe('node1 has all data');
+  });
+
   it('goes there and back with all that was written, whatever failed in between', async () => {
     expect(kinds(await start(node1, 1))).toEqual(['done', 'done']);
     await write(node1, 'one');

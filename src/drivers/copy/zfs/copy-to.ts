@@ -40,13 +40,14 @@ interface ZfsOutcome extends CopyOutcome {
   readonly hasArrived?: true;
 }
 
-export function copyTo(job: CopyJob, place: Place): Promise<ZfsOutcome> {
-  return timed(() => withConnection(job, place, (within) => copyInRounds(within, place)));
+/** Sends the snapshot with that name, or else the latest. */
+export function copyTo(job: CopyJob, place: Place, snapshot?: string): Promise<ZfsOutcome> {
+  return timed(() => withConnection(job, place, (within) => copyInRounds(within, place, snapshot)));
 }
 
 type Outcome = Untimed & Pick<ZfsOutcome, 'asOfMs' | 'datasets' | 'hasArrived'>;
 
-async function copyInRounds(job: CopyJob, place: Place): Promise<Outcome> {
+async function copyInRounds(job: CopyJob, place: Place, snapshot?: string): Promise<Outcome> {
   const faults = new Map<string, string>();
   let sentCount = 0;
   let goal: Point | null = null;
@@ -55,7 +56,9 @@ async function copyInRounds(job: CopyJob, place: Place): Promise<Outcome> {
     if (typeof ends === 'string') return refused(ends);
     const newer = await newerThere(job, place, ends);
     if (newer !== null) return refused(newer);
-    goal ??= ownOf(job, ends.source.datasets[0]!).at(-1) ?? null;
+    goal ??=
+      ownOf(job, ends.source.datasets[0]!).findLast(({name}) => name === (snapshot ?? name)) ??
+      null;
     if (goal === null)
       return refused(`${ends.src} has no snapshot to send, because no sync has created one yet`);
     const sealed = await sealedIn(job, null, {dataset: ends.src, tree: ends.source});

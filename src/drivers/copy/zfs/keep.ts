@@ -154,12 +154,20 @@ export async function keepSnapshots(job: CopyJob, place: Place, {datasets}: Tree
   }
 }
 
-/** Deletes old snapshots on this node, after the transfers to all nodes have ended. */
-export async function keepHere(job: CopyJob): Promise<void> {
+/**
+ * Deletes old snapshots on this node, after the transfers to all nodes have ended. `final` is the
+ * one that was taken after the stop of the service. ZFS may still make that of a cancelled sync
+ * after it. That has no other data, but would block the transfer back.
+ */
+export async function keepHere(job: CopyJob, final?: string): Promise<void> {
   const {src: dataset, keepHere: rules} = job.resource;
   const tree = await lookAt(job, null, dataset);
   if (tree === null || typeof tree === 'string') return;
-  await destroyOld(job, null, {dataset, own: ownOf(job, tree.datasets[0]!), rules});
+  const all = ownOf(job, tree.datasets[0]!);
+  const count = all.findIndex(({name}) => name === final) + 1 || all.length;
+  for (const {name} of all.slice(count))
+    await order(job, null, ['zfs', 'destroy', ...below(job.resource), `${dataset}@${name}`]);
+  await destroyOld(job, null, {dataset, own: all.slice(0, count), rules});
 }
 
 interface Old {

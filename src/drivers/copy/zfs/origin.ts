@@ -296,7 +296,10 @@ async function handOver(job: CopyJob): Promise<Untimed> {
   const taken = await takeSnapshot(still);
   if (taken.kind !== 'done') return unsent(taken.detail);
   const others = context.service.nodes.filter((node) => node !== host.node);
-  const sent = others.map(async (node) => ({node, fault: await sendLast(still, node)}));
+  const sent = others.map(async (node) => ({
+    node,
+    fault: await sendLast(still, node, taken.detail),
+  }));
   const ends = await Promise.all(sent);
   const detail = ends
     .map(({node, fault}) =>
@@ -306,7 +309,7 @@ async function handOver(job: CopyJob): Promise<Untimed> {
     )
     .join('; ');
   context.log(detail);
-  await keepHere(still);
+  await keepHere(still, isFinal ? taken.detail : undefined);
   // If the service has stopped completely and another node has received all data, that node can
   // run the service next. So the local dataset stops being the original, and becomes a copy too.
   const isHandedOver = isFinal && ends.some(({fault}) => fault === null);
@@ -323,8 +326,8 @@ async function handOver(job: CopyJob): Promise<Untimed> {
  * stored instead: the copy does not count as complete. Returns null on success, otherwise an error
  * message.
  */
-async function sendLast(job: CopyJob, node: NodeName): Promise<string | null> {
-  const {kind, detail, hasArrived} = await copyTo(job, node);
+async function sendLast(job: CopyJob, node: NodeName, snapshot: string): Promise<string | null> {
+  const {kind, detail, hasArrived} = await copyTo(job, node, snapshot);
   // A transfer can report an error although all data has arrived, for example if the replica could
   // not be made read-only. Only log such an error, and still mark the copy as complete, so that the
   // service can start on `node`.
