@@ -1,7 +1,7 @@
 /**
- * Started by main.ts in a copy of the tree: plants the mutants of one file from a number on, one
- * after the other, runs the tests of the file over each, and says a line for each as it goes:
- * `begin N`, `killed N`, `survived N`.
+ * Started by main.ts in a copy of the tree. With a file and numbers it plants these mutants one
+ * after the other, runs the tests over each, and says a line for each as it goes: `begin N`,
+ * `killed N`, `survived N`. With `-` for both it runs the tests once, with each-test.ts.
  */
 
 import {readFileSync, writeFileSync} from 'node:fs';
@@ -11,10 +11,8 @@ import {pinned} from '../screens/pinned.ts';
 import {mutantsOf, mutated} from './mutants.ts';
 
 const [tree = '', file = '', numbers = '', ...tests] = process.argv.slice(2);
+const isSwitched = file === '-';
 
-const path = join(tree, 'src', file);
-const source = readFileSync(path, 'utf8');
-const mutants = mutantsOf(source);
 const vitest = await createVitest('test', {
   root: tree,
   config: false,
@@ -22,17 +20,17 @@ const vitest = await createVitest('test', {
   bail: 1,
   pool: 'forks',
   maxWorkers: 1,
+  isolate: false,
+  experimental: {viteModuleRunner: false, nodeLoader: false},
   reporters: [{}],
   ...pinned,
   update: 'none',
   include: tests,
   testTimeout: 20_000,
+  ...(isSwitched && {setupFiles: ['test/mutants/each-test.ts'], hookTimeout: 600_000}),
 });
 
-/** True where a test failed. */
-async function isNoticed(text: string): Promise<boolean> {
-  writeFileSync(path, text);
-  vitest.invalidateFile(path);
+async function fails(): Promise<boolean> {
   const {testModules, unhandledErrors} = await vitest.runTestSpecifications(
     await vitest.globTestSpecifications(),
   );
@@ -41,9 +39,16 @@ async function isNoticed(text: string): Promise<boolean> {
 }
 
 const say = (word: string, number: number): unknown => process.stdout.write(`${word} ${number}\n`);
-if (await isNoticed(source)) throw new Error('the tests fail where nothing was changed');
-for (const number of numbers.split(',').map(Number)) {
-  say('begin', number);
-  say((await isNoticed(mutated(source, mutants[number]!))) ? 'killed' : 'survived', number);
+if (await fails()) throw new Error(`${tests.join(', ')} fail where nothing was changed`);
+if (!isSwitched) {
+  const path = join(tree, 'src', file);
+  const source = readFileSync(path, 'utf8');
+  const mutants = mutantsOf(source);
+  for (const number of numbers.split(',').map(Number)) {
+    say('begin', number);
+    writeFileSync(path, mutated(source, mutants[number]!));
+    say((await fails()) ? 'killed' : 'survived', number);
+  }
+  writeFileSync(path, source);
 }
 await vitest.close();

@@ -1,38 +1,51 @@
 /** The files whose tests must notice a slip, with the tests that are asked. */
 
-const judged = [
-  ...['judge', 'rules', 'kept-question'].map((name) => `test/arbitration/${name}.test.ts`),
-  'test/ownership/signs.test.ts',
+import {globSync} from 'node:fs';
+import {join} from 'node:path';
+import {projectRoot} from '../tidy/files.ts';
+
+export interface Subject {
+  readonly name: string;
+  /** Below src/. */
+  readonly files: readonly string[];
+  readonly tests: readonly string[];
+  /**
+   * Of the changes of all its files the tests notice so many: docs/internals/safety-evidence.md.
+   */
+  readonly percentMin: number;
+}
+
+function subject(name: string, sources: string, tests: string, percentMin = 0): Subject {
+  const files = globSync(`${sources}.ts`, {cwd: join(projectRoot, 'src')}).toSorted();
+  return {name, files, tests: globSync(`test/${tests}.test.ts`, {cwd: projectRoot}), percentMin};
+}
+
+const subjects: readonly Subject[] = [
+  subject('the state machine', 'fsm/service-machine', 'fsm/service-machine', 97),
+  subject(
+    'the verdict',
+    '{judge/{judge,leases,signs-of-life},arbitration/question}',
+    '{arbitration/{judge,rules,kept-question},ownership/signs}',
+    97,
+  ),
+  subject('ownership', 'ownership/*', 'ownership/rules/*', 95),
+  subject('the guard', 'guard/*', 'guard/{guard,suspension,renewals,parts/*}', 95),
+  ...['etcd-answer', 'etcd-wire', 'icmp-echo', 'watchdog'].map((name) =>
+    subject(name, `arbitration/${name}`, `arbitration/${name}`),
+  ),
 ];
 
-const subjects: Readonly<Record<string, readonly string[]>> = {
-  'fsm/service-machine.ts': ['test/fsm/service-machine.test.ts'],
-  'judge/judge.ts': judged,
-  'judge/leases.ts': judged,
-  'judge/signs-of-life.ts': judged,
-  'arbitration/question.ts': judged,
-  'arbitration/etcd-answer.ts': ['test/arbitration/etcd-answer.test.ts'],
-  'arbitration/etcd-wire.ts': ['test/arbitration/etcd-wire.test.ts'],
-  'arbitration/icmp-echo.ts': ['test/arbitration/icmp-echo.test.ts'],
-  'arbitration/watchdog.ts': ['test/arbitration/watchdog.test.ts'],
-};
+const files = subjects.flatMap((one) => one.files);
 
-export const files = Object.keys(subjects);
-
-/**
- * Of the changes of these files together the tests notice so many:
- * docs/internals/safety-evidence.md.
- */
-export const promised = {
-  files: files.filter((file) => subjects[file] === judged || file.startsWith('fsm/')),
-  percentMin: 97,
-};
-
-export const testsOf = (file: string): readonly string[] => subjects[file]!;
-
-/** The files whose paths begin so, or all. */
-export function filesNamed(begins: readonly string[]): readonly string[] {
+/** Those with the files whose paths begin so, or all. A part of a subject has no minimum. */
+export function subjectsNamed(begins: readonly string[]): readonly Subject[] {
   const unknown = begins.find((begin) => !files.some((file) => file.startsWith(begin)));
   if (unknown !== undefined) throw new Error(`expected ${files.join(', ')}, found "${unknown}"`);
-  return files.filter((file) => begins.length === 0 || begins.some((one) => file.startsWith(one)));
+  const isNamed = (file: string): boolean =>
+    begins.length === 0 || begins.some((one) => file.startsWith(one));
+  return subjects
+    .map((one) =>
+      one.files.every(isNamed) ? one : {...one, files: one.files.filter(isNamed), percentMin: 0},
+    )
+    .filter((one) => one.files.length > 0);
 }

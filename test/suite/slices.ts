@@ -82,9 +82,9 @@ export const slices: readonly Slice[] = [
   ...byFiles('search', {proofs: 'etcd fence quorum', promises: 'power-cut seeds'}),
   ...numbered('planted/', 3, (number) => `sim:planted --slow --shard ${number}/3`),
   {name: 'mutants/machine', steps: ['mutants fsm/']},
-  {name: 'mutants/judge', steps: ['mutants judge/judge']},
-  {name: 'mutants/leases', steps: ['mutants judge/leases judge/signs']},
-  {name: 'mutants/arbitration', steps: ['mutants arbitration/']},
+  {name: 'mutants/judge', steps: ['mutants judge/ arbitration/']},
+  {name: 'mutants/ownership', steps: ['mutants ownership/']},
+  {name: 'mutants/guard', steps: ['mutants guard/']},
   ...[1, 2].map((number) => ({name: `fuzz/${number}`, steps: [`fuzz --shard ${number}/2`]})),
 
   {name: 'upgrade', steps: ['test:upgrade']},

@@ -7,7 +7,7 @@ import {promisify} from 'node:util';
 import {expect, test} from 'vitest';
 import {postgresqlStages} from '../chaos/postgresql/stages.ts';
 import {stages} from '../chaos/stages.ts';
-import {filesNamed} from '../mutants/subjects.ts';
+import {subjectsNamed} from '../mutants/subjects.ts';
 import {projectRoot, readFiles} from '../tidy/files.ts';
 import {essential, isFast, isNamed, long} from './fast.ts';
 import {apart, needOf} from './needs.ts';
@@ -56,9 +56,11 @@ test.each(apart)('each file of test/%s is in one slice, and each word names a fi
   expect(begins.filter((begin) => !files.some((path) => path.startsWith(begin)))).toEqual([]);
 });
 
-test('each file with mutants is in one slice', () => {
+test('each subject of the mutants is in one slice, whole', () => {
   const begins = named(['mutants']).map((slice) => slice.steps[0]!.split(' ').slice(1));
-  expect(begins.flatMap(filesNamed).toSorted()).toEqual(filesNamed([]).toSorted());
+  const asked = begins.flatMap(subjectsNamed);
+  expect(new Set(asked)).toEqual(new Set(subjectsNamed([])));
+  expect(asked).toHaveLength(subjectsNamed([]).length);
 });
 
 test('no two slices have one name', () => {
