@@ -1,0 +1,277 @@
+/** How long this node may run a service. Times are counted from now. */
+
+import {expect} from 'vitest';
+import {diskId} from '../../../src/base/common/ids.ts';
+import {hasMedium, isAlone, isBeyondLease} from '../../../src/ownership/alone.ts';
+import {addressesEndMs, deadlineOf, isWritten} from '../../../src/ownership/deadline.ts';
+import {contenders, isLeased, leasesLeft, mayAttestP3} from '../../../src/ownership/node-lease.ts';
+import {NodeLease, type LeaseBasis} from '../../../src/ownership/node-lease.ts';
+import {ArbiterLease} from '../../../src/state/arbiter-lease.ts';
+import type {LeasesLeft} from '../../../src/state/own-leases.ts';
+import {cases, node1, node2, node3, now, web, type Scene, type Twist} from './scene.ts';
+import {ago, broken, cluster, confirmed, disk, diskless, etcd, etcdFault} from './twists.ts';
+import {guard, heard, here, left, majority, noClaim, on, own, peer, row, says} from './twists.ts';
+import {silent, stillSlot, three, watchdog, witness} from './twists.ts';
+
+const hb2 = diskId('hb#2');
+const never = [-Infinity, -Infinity, -Infinity];
+
+/** The end of the permission, the begin of the stop, and the guard's deadline. */
+const times =
+  (basis?: LeaseBasis) =>
+  ({engine, service}: Scene) => {
+    const lease = new NodeLease(engine, basis);
+    const all = [lease.untilMs(service), lease.stopBeginsMs(service), lease.endsMs(service)];
+    return all.map((ms) => ms - now);
+  };
+const written = (...agesMs: readonly number[]): Twist => [
+  {disks: agesMs.length},
+  agesMs.map((ms, index) => disk({writeMs: ago(ms)}, index)),
+];
+const long = (change: object): Twist =>
+  own({longLease: {disksMs: new Map(), arbiterMs: -Infinity, ...change}});
+const trusted = (ms: number): Twist => guard({trustedMs: now + ms, deadlines: new Map([[web, 0]])});
+/** The daemon has started a second ago, and has obtained nothing yet. */
+const newDaemon: Twist = [
+  own({startedMs: ago(1_000), viewSinceMs: ago(1_000)}),
+  ({engine, hearings}) => {
+    for (const one of engine.media) Object.assign(one, {writeMs: null, bornMs: ago(1_000)});
+    for (const one of hearings.values()) one.echoMs = null;
+    Object.assign(engine.arbiter, {lease: new ArbiterLease(), bornMs: ago(1_000)});
+  },
+];
+const reloaded = (change: Partial<LeasesLeft>): Twist =>
+  own({
+    leasesLeft: {
+      atMs: ago(50),
+      disksMs: new Map(),
+      promisesMs: new Map(),
+      promisedMs: 5_000,
+      leases: [],
+      quorumMs: -Infinity,
+      arbiterMs: null,
+      ...change,
+    },
+  });
+const oldDisk = reloaded({disksMs: new Map([[hb2, now + 5_000]])});
+const shortBefore = (ms: number): Twist =>
+  reloaded({atMs: ago(ms), promisedMs: 1_000, leases: [{leaseMs: 500}, {leaseMs: 2_000}]});
+
+cases('a node may run a service', times(), [], {
+  'by its disk, or a little longer by a promise': [[7_900, 4_900, 8_050]],
+  'by the promise alone': [[4_800, 3_800, 8_050], written(7_000)],
+  'by the disk alone': [[7_900, 4_900, 7_900], silent()],
+  'by the first promise that ends': [[2_000, 1_000, 5_250], three, broken(), silent(node3, 3_000)],
+  'by the middle one of three disks': [[5_000, 2_000, 5_000], silent(), written(100, 6_000, 3_000)],
+  'by the older one of two disks': [[5_000, 2_000, 5_000], silent(), written(3_000, 100)],
+  'by no disk that it does not use yet': [[-55_000, -56_000, -51_750], silent(), own({media: []})],
+  'by a long lease on the disk': [
+    [60_000, 57_000, 60_000],
+    long({disksMs: new Map([[hb2, now + 60_000]])}),
+  ],
+  'by etcd, with time for the last steps': [[8_000, 5_000, 7_250], witness, silent()],
+  'by a long lease in etcd': [[9_000, 6_000, 8_250], witness, silent(), long({arbiterMs: 109_000})],
+  'by a majority': [[9_800, 6_800, 9_800], majority],
+  'by no promise beside a majority': [
+    [1_800, 800, 1_800],
+    majority,
+    cluster({quorum: {leaseMs: 2_000}}),
+  ],
+  'for ever if there are no leases': [[Infinity, Infinity, Infinity], diskless],
+  'for ever if no other node could': [[Infinity, Infinity, Infinity], {web: {nodes: [1]}}],
+  'by a confirmation in place of a promise': [[5_000, 4_000, 8_250], broken(), confirmed()],
+  'for a while after a confirmation has ended': [
+    [3_000, 2_000, 6_250],
+    [broken(), silent(), peer({spared: {promiseMs: now + 3_000}})],
+  ],
+  'until the time that the guard trusts': [[7_900, 6_000, 8_050], trusted(6_000)],
+  'for longer than the guard trusts': [[7_900, 4_900, 8_050], trusted(4_000)],
+  'not by the trust of a guard that does not hold it': [
+    [7_900, 4_900, 8_050],
+    guard({trustedMs: now + 6_000}),
+  ],
+  'by the shortest lease for the slack': [[8_000, 5_000, 8_050], {etcd: true}],
+});
+
+cases('a new daemon presumes', times(), newDaemon, {
+  'a lease on the disk and a promise': [[7_000, 4_000, 7_250]],
+  'a lease in etcd': [[9_000, 6_000, 8_250], witness],
+  'no lease in etcd beside a claim': [[4_000, 3_000, 8_250], witness, etcd({markedUs: {}})],
+  'no lease in another etcd': [[4_000, 3_000, 8_250], witness, etcdFault('foreign')],
+  'a lease in an etcd that is away': [[9_000, 6_000, 8_250], witness, etcdFault('unreachable')],
+  'a majority': [[9_000, 6_000, 9_000], majority],
+  'no more on the disk than before a reload': [[5_000, 3_000, 7_250], oldDisk],
+  'no more in etcd than before a reload': [
+    [6_000, 3_000, 8_250],
+    witness,
+    reloaded({arbiterMs: 106_000}),
+  ],
+  'all of a new etcd': [[9_000, 6_000, 8_250], witness, reloaded({})],
+});
+
+cases('a new daemon has proven', times('proven'), newDaemon, {
+  'no lease on the disk': [never, trusted(6_000)],
+  'no lease in etcd': [never, witness],
+  'no majority': [never, majority],
+  'no lease on a disk that a reload has added': [never, reloaded({})],
+  'what was left of a disk': [[5_000, 2_000, 5_000], oldDisk],
+  'what was left of etcd': [[6_000, 3_000, 5_250], witness, reloaded({arbiterMs: 106_000})],
+  'what was left of a majority': [[6_000, 3_000, 6_000], majority, reloaded({quorumMs: 106_000})],
+  'what was left of a promise': [
+    [2_000, 1_000, 5_250],
+    reloaded({promisesMs: new Map([[node2, 102_000]])}),
+  ],
+});
+
+cases('after a reload a lease lasts', times(), silent(), {
+  'as long as the old one': [[5_000, 2_000, 5_000], oldDisk],
+  'as long as the old one if it was written in that moment': [
+    [5_000, 2_000, 5_000],
+    oldDisk,
+    written(50),
+  ],
+  'as long as the new one once it is written': [[7_990, 4_990, 7_990], oldDisk, written(10)],
+  'as long as etcd has granted': [[8_000, 5_000, 7_250], witness, reloaded({arbiterMs: 101_000})],
+  'with the short reserve of the old one': [[7_900, 7_650, 7_900], shortBefore(1_999)],
+  'with the new reserve when the old one is over': [[7_900, 4_900, 7_900], shortBefore(2_000)],
+  'with the short reserve of an old promise': [
+    [4_800, 4_600, 8_050],
+    [broken(), heard({echoMs: ago(200)}), reloaded({atMs: ago(500), promisedMs: 1_000})],
+  ],
+});
+
+cases('a reload keeps', ({engine}) => leasesLeft(engine), [], {
+  'the times of disks and promises': [
+    {
+      atMs: now,
+      disksMs: new Map([[hb2, now + 7_900]]),
+      promisesMs: new Map([[node2, now + 4_800]]),
+      promisedMs: 5_000,
+      leases: [expect.objectContaining({leaseMs: 8_000})],
+      quorumMs: -Infinity,
+      arbiterMs: null,
+    },
+  ],
+  'the time of etcd': [expect.objectContaining({arbiterMs: now + 8_000}), witness],
+});
+
+cases('the stamp of the leases', ({reading}) => reading.nodeLease.stamp, [], {
+  'is the sum of their ends': [107_900 + 104_800],
+  'leaves out one that has no end': [104_800, diskless],
+});
+
+cases('the time to stop has come', (s) => s.reading.nodeLease.isOver(s.service), silent(), {
+  'when the reserve begins': [true, written(5_000)],
+  'not before': [false, written(4_999)],
+  'never for a service without a lease': [false, broken(), {web: {serviceClass: 'address'}}],
+});
+
+const binds = ({engine, service, reading}: Scene) => [
+  isLeased(engine, service),
+  reading.nodeLease.bind(service),
+];
+const data = {web: {serviceClass: 'data'}} as const;
+
+cases('a service needs a lease', binds, [], {
+  'of class exclusive': [[true, true]],
+  'not if there are none': [[false, false], diskless],
+  'not on its only node': [[false, false], {web: {nodes: [1]}}],
+  'not of class data without a watchdog': [[false, false], data],
+  'of class data with a watchdog': [[true, true], data, {watchdogMs: 5_000}],
+  'of class data with a majority': [[true, true], data, majority],
+});
+
+cases('others may rely on a reset', ({engine}) => mayAttestP3(engine), [], {
+  'not without a watchdog': [false],
+  'if one is configured': [true, {watchdogMs: 5_000}],
+  'if one is still armed': [true, watchdog({proof: 'P3'})],
+  'not if it is too weak': [false, {watchdogMs: 5_000}, watchdog({proof: 'P2'})],
+});
+
+cases('the contenders are', (s) => contenders(s.engine, s.service), [three, {web: {drp: [3]}}], {
+  'the nodes of this site': [[node1, node2]],
+  'also one whose files may differ': [[node1, node2, node3], peer({isSkewed: true}, node3)],
+  'at a site of one node, only that': [[node3], {self: node3}],
+});
+
+const deadline =
+  (lastMs: number) =>
+  ({engine, service}: Scene) => {
+    const nodeLease = {presumed: new NodeLease(engine), proven: new NodeLease(engine, 'proven')};
+    const {stopMs, endMs} = deadlineOf(engine, service, {nodeLease, lastMs: now + lastMs});
+    return [stopMs - now, endMs - now];
+  };
+
+cases('the first deadline', deadline(Infinity), [], {
+  'is that of the proven lease': [[5_050, 8_050]],
+  'of a new daemon is presumed, with half of the stop': [[5_750, 7_250], newDaemon],
+  'without a lease leaves time for a stop': [[1_500, 3_000], broken(), silent()],
+  'of a start without a lease has passed': [
+    [-54_750, -51_750],
+    broken(),
+    silent(),
+    here({state: 'STARTING'}),
+  ],
+});
+
+cases('a deadline that the guard holds', deadline(2_000), here({state: 'STARTING'}), {
+  'moves with a proven lease': [[5_050, 8_050]],
+  'does not move with a presumed one': [[500, 2_000], newDaemon],
+  'stays if the lease vanishes': [[500, 2_000], broken(), silent()],
+});
+
+const addressesEnd = ({engine, service}: Scene) => {
+  const endMs = addressesEndMs(engine, service);
+  return endMs && endMs - now;
+};
+
+cases('the addresses go', addressesEnd, diskless, {
+  'a dead time after the last beat': [4_350],
+  'a dead time after a beat out of turn': [4_750, guard({beatMs: ago(100)})],
+  'a dead time after a beat that is due': [4_850, own({nextBeatMs: now})],
+  'also if the peer has not reported the service': [4_350, noClaim],
+  'not for a silent peer': [null, silent()],
+  'not for a frozen peer': [null, peer({frozen: true})],
+  'not for a drained peer': [null, peer({drained: true})],
+  'not for a peer that leaves': [null, peer({leaving: true})],
+  'not for a peer on which it is stopped by order': [null, says('FROZEN_STOP')],
+  'not if takeovers are manual': [null, {takeover: 'manual'}],
+  'not if the service does not fail over': [null, {web: {orchestrate: 'start'}}],
+});
+
+cases('the disks carry a report of 3 s ago', ({engine}) => isWritten(engine, ago(3_000)), [], {
+  'if a write began half an interval later': [true, written(2_000)],
+  'not if it began earlier': [false, written(2_001)],
+  'not on one of two': [false, written(100, 5_000)],
+  'on two of three': [true, written(5_000, 100, 100)],
+  'not on a disk that is not in use': [false, own({media: []})],
+});
+
+cases('this node has a medium', ({engine}) => hasMedium(engine), [], {
+  'with a disk': [true],
+  'not with a broken one': [false, broken()],
+  'not with one of two': [false, {disks: 2}, broken()],
+  'with two of three': [true, {disks: 3}, broken()],
+  'not with a link': [false, diskless],
+  'with etcd': [true, witness],
+  'not with an etcd that is away': [false, witness, etcdFault('unreachable')],
+});
+
+cases('this node is alone', ({engine}) => isAlone(engine), silent(), {
+  'beside a silent peer': [true],
+  'beside one that has left': [true, left()],
+  'beside a dead one': [true, confirmed()],
+  'not beside one that joins': [false, peer({state: 'joining'})],
+  'not while a third node lives': [false, three],
+  'not if one slot is damaged': [false, {disks: 2}, on('hb#3', {fault: 'torn'})],
+  'not if the disk may be a copy': [false, stillSlot],
+  'not while the peer has a lease in etcd': [false, witness, row({present: {life: 1}})],
+  'not without a medium': [false, broken(), guard({trustedMs: now})],
+  'without one just after a stall': [true, broken(), guard({trustedMs: now + 1})],
+});
+
+cases('a confirmation replaces the lease', ({engine}) => isBeyondLease(engine), broken(), {
+  'without a medium': [true, confirmed()],
+  'not with one': [false, confirmed(), disk({fault: null})],
+  'not if there is none': [false, silent()],
+});

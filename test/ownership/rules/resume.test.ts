@@ -1,0 +1,202 @@
+/** When a service that was suspended 10 s ago may run again. */
+
+import {rulesOf} from '../../../src/fsm/service-machine.ts';
+import {StartRequest} from '../../../src/ownership/start-request.ts';
+import {cases, db, node1, node2, node3, now, web, type Scene, type Twist} from './scene.ts';
+import {ago, broken, claim, copying, disk, etcd, file, heard, here, left} from './twists.ts';
+import {majority, noClaim, noLease, on, own, peer, recorded, reports, says} from './twists.ts';
+import {sharing, silent, stillSlot, three, witness} from './twists.ts';
+
+function refusal({engine, service, reading}: Scene): unknown {
+  const request = new StartRequest(engine, service, reading);
+  for (const rule of rulesOf.resume) request.passes(rule);
+  return request.refusal;
+}
+const since =
+  (ms: number): Twist =>
+  (s) =>
+    s.service.lease.suspend(ago(ms));
+const suspended: Twist = [here({state: 'UNKNOWN', owner: true, epoch: 2}), since(10_000)];
+const older = (word: string): Twist => [
+  {web: {resources: 2}},
+  ({service}) => Object.assign(service.config.resources[1]!, {older: word}),
+];
+
+cases('beside a living peer a service', refusal, suspended, {
+  'resumes': [null],
+  'resumes if the peer has run it earlier': [null, claim({owner: true})],
+  'not if the peer has used the same epoch': ['higher-epoch', claim({owner: true, epoch: 2})],
+  'resumes if the peer only knows that epoch': [null, claim({epoch: 2})],
+  'not if the peer runs it': ['higher-epoch', says('STARTED')],
+  'not if this node is no owner any more': ['higher-epoch', here({owner: false})],
+  'resumes beside a claim in etcd, by the word of one peer': [
+    null,
+    three,
+    witness,
+    etcd({markedUs: {}}),
+    left(node3),
+  ],
+  'not after a change': ['outcome-unknown', older('changed')],
+  'resumes after a rename': [null, older('renamed')],
+  'not after its removal': ['outcome-unknown', file({removed: true})],
+  'not if another service waits for its thing': [
+    'outcome-unknown',
+    own({holds: [{holder: db}, {holder: web}]}),
+  ],
+  'resumes beside the hold of another': [null, own({holds: [{holder: db}]})],
+  'not if another service claims its thing': ['outcome-unknown', sharing()],
+  'not beside a twin of this node': ['duplicate-node', own({duplicateNode: true})],
+  'not without a lease': ['no-right', broken(), heard({echoMs: ago(9_000)})],
+  'not by a presumed lease': [
+    'no-right',
+    disk({writeMs: null, bornMs: now}),
+    heard({echoMs: null}),
+  ],
+  'not if the peer has lost its state': ['outcome-unknown', claim({unseen: true})],
+  'not if it has lost its record': [
+    'outcome-unknown',
+    copying('awaited'),
+    recorded(node1, [node2]),
+    reports({record: null}),
+  ],
+  'not before the peer has reported': ['peer-state-unknown', noClaim],
+  'not before it has heard of the suspension': ['unacknowledged', peer({ackSequence: 99})],
+  'not by a part of its report': ['unacknowledged', peer({complete: false})],
+  'not by half a promise': ['unacknowledged', heard({echoMs: ago(2_500)})],
+  'resumes by a little more': [null, heard({echoMs: ago(2_499)})],
+  'not without a promise': ['unacknowledged', heard({echoMs: null})],
+  'resumes by the disk if the peer was last heard before the deadline': [
+    null,
+    peer({ackSequence: 99, signMs: ago(10_001)}),
+  ],
+  'not if it was heard at the deadline': [
+    'unacknowledged',
+    peer({ackSequence: 99, signMs: ago(10_000)}),
+  ],
+  'not for good if one of two doubts is final': [
+    'outcome-unknown',
+    three,
+    peer({ackSequence: 99}),
+    claim({unseen: true}, node3),
+  ],
+  'resumes without the word of the other site': [
+    null,
+    {web: {drp: [2]}},
+    silent(),
+    says('STARTED'),
+  ],
+  'waits for that word while that site is heard': [
+    'unacknowledged',
+    {web: {drp: [2]}},
+    peer({ackSequence: 99}),
+  ],
+});
+
+/** The slot was written after the deadline. */
+const lateSlot = peer({signMs: ago(10_000)});
+const of04 = peer({storesClaims: false});
+const unknown = 'outcome-unknown';
+
+cases('beside a silent peer, by the disk, it', refusal, [suspended, silent()], {
+  'resumes if the slot is older than the deadline': [null, says('START_READY')],
+  'not if the slot has a claim': [unknown, lateSlot, says('START_READY')],
+  'resumes if it has none': [null, lateSlot],
+  'resumes if the peer had not probed yet': [null, lateSlot, says('UNKNOWN'), claim({epoch: 2})],
+  'resumes if the peer had run it earlier': [null, lateSlot, says('UNKNOWN'), claim({owner: true})],
+  'not without a report': [unknown, lateSlot, noClaim],
+  'not by a peer without its state': [unknown, lateSlot, claim({unseen: true})],
+  'not by a part of a report': [unknown, lateSlot, peer({complete: false})],
+  'not by a peer with other files': ['config-skew', lateSlot, peer({isSkewed: true})],
+  'not by a peer of 0.4': [unknown, lateSlot, of04],
+  'resumes by the goodbye of one': [null, lateSlot, of04, peer({leaving: true})],
+  'resumes if one was silent for the dead time of the disk': [
+    null,
+    of04,
+    peer({signMs: ago(18_001)}),
+  ],
+  'not if for less': [unknown, of04, peer({signMs: ago(18_000)})],
+  'not by the shorter of two dead times': [
+    unknown,
+    {disks: 2},
+    of04,
+    peer({signMs: ago(19_000)}),
+    (s) => Object.assign(s.engine.config.disks[1]!, {deadMs: 9_000}),
+  ],
+  'not by a read before its renewal': [unknown, disk({readMs: ago(101)})],
+  'not without a read': ['disk-unreadable', disk({readMs: null})],
+  'not by a renewal at the deadline': [unknown, since(100)],
+  'not by a renewal that is half used': [unknown, disk({writeMs: ago(4_000)})],
+  'resumes by one that is not': [null, disk({writeMs: ago(3_999)})],
+  'not by a slot that was never written': ['disk-unreadable', on('hb#2', {watchedMs: 0})],
+  'not by a damaged slot': ['disk-unreadable', on('hb#2', {fault: 'torn'})],
+  'not by a disk that may be a copy': ['disk-unreadable', stillSlot],
+  'not by one of two disks': [unknown, {disks: 2}, disk({readMs: ago(101)}, 1)],
+  'resumes after a whole goodbye': [null, left(), disk({readMs: ago(101)})],
+  'not after a part of one': [unknown, left(), disk({readMs: ago(101)}), peer({complete: false})],
+});
+
+cases('beside a silent peer, by etcd, it', refusal, [suspended, witness, silent()], {
+  'resumes with a lease': [null],
+  'resumes whatever the peer said long ago': [null, says('STARTED')],
+  'not with a claim against this node': ['higher-epoch', etcd({markedUs: {}})],
+  'not without a lease': ['arbiter-unreachable', noLease, heard({echoMs: now})],
+  'waits for a third node that is heard': ['arbiter-wait', three, etcd({markedUs: {}})],
+});
+
+const newsAt =
+  (ms: number): Twist =>
+  ({engine}) =>
+    engine.peers
+      .get(node3)!
+      .witness.set(node2, {incarnation: 1, sequence: 1, advancedMs: ago(ms), heardMs: null});
+
+cases('beside a silent peer, by a majority, it', refusal, [suspended, majority, silent()], {
+  'resumes if nobody has heard the peer': [null],
+  'resumes if that was over a dead time before the deadline': [
+    null,
+    peer({signMs: ago(15_001)}),
+    newsAt(15_001),
+  ],
+  'not if this node heard it later': [unknown, peer({signMs: ago(15_000)})],
+  'not if the third node did': [unknown, newsAt(15_000)],
+  'not if the third node has a new daemon': [
+    'quorum-wait',
+    peer({daemonSinceMs: ago(10_000)}, node3),
+  ],
+  'not if it has not answered since': [unknown, since(200)],
+  'not with two of four': [
+    unknown,
+    {nodes: 4},
+    peer({daemonSinceMs: ago(10_000)}, node3),
+    (s) => {
+      s.engine.peers
+        .get(node3)!
+        .witness.set(node2, {incarnation: 1, sequence: 1, advancedMs: 0, heardMs: null});
+    },
+  ],
+});
+
+const clone = (max: number): Twist => ({
+  nodes: 3,
+  self: node2,
+  web: {flex: {min: 1, target: max, max}},
+});
+const waits = (node: typeof node1, ms: number): Twist =>
+  claim({state: 'UNKNOWN', owner: true, sinceMs: ago(ms)}, node);
+
+cases('an instance of a clone', refusal, [suspended, clone(1)], {
+  'resumes beside fewer than the limit': [null, clone(2), says('STARTED', node1)],
+  'not if one fills it': ['higher-epoch', says('STARTED', node3)],
+  'not if a frozen one does': ['higher-epoch', says('FROZEN_START', node3)],
+  'resumes beside one on a node that is long silent': [null, says('STARTED', node3), silent(node3)],
+  'yields to a suspended one that comes first': ['higher-epoch', waits(node1, 5_000)],
+  'waits if that may be a new daemon': ['peer-state-unknown', waits(node1, 4_999)],
+  'waits if that is no owner': [
+    'peer-state-unknown',
+    waits(node1, 5_000),
+    claim({owner: false}, node1),
+  ],
+  'waits for one that comes later': ['peer-state-unknown', waits(node3, 5_000)],
+  'waits for a report': ['peer-state-unknown', noClaim],
+  'resumes beside a stopped owner': [null, claim({owner: true}, node1)],
+});

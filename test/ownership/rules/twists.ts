@@ -1,0 +1,183 @@
+/**
+ * Ways in which a scene differs from the one in which all is well. They are about node2 or `web`.
+ */
+
+import type {CopyRecord} from '../../../src/base/common/copy-record.ts';
+import type {NodeName, ServiceName} from '../../../src/base/common/ids.ts';
+import type {ServiceState} from '../../../src/base/common/words.ts';
+import type {Claim} from '../../../src/config/service/rivals.ts';
+import type {ClusterConfig, ServiceConfig} from '../../../src/config/types.ts';
+import type {CopyKind, Feed, HeardCopies} from '../../../src/state/copies.ts';
+import type {PeerClaim, PeerRuntime} from '../../../src/state/peer.ts';
+import type {NodeFacts} from '../../../src/state/saved-state.ts';
+import type {ServiceRuntime} from '../../../src/state/service.ts';
+import type {Engine, MediumRuntime} from '../../../src/state/state.ts';
+import {node2, now, web, type Hearing, type Scene, type Twist} from './scene.ts';
+
+/** A case sets only the fields that the rule reads. */
+type Some<Value> = {readonly [Field in keyof Value]?: Value[Field] | Some<Value[Field]>} | null;
+
+const set =
+  (part: (scene: Scene) => object, change: object | null): Twist =>
+  (scene) =>
+    Object.assign(part(scene), change);
+
+export const ago = (ms: number): number => now - ms;
+
+export const own = (change: Some<Engine>): Twist => set(({engine}) => engine, change);
+export const cluster = (change: Some<ClusterConfig>): Twist =>
+  set(({engine}) => engine.config, change);
+export const guard = (change: Some<Engine['guard']>): Twist =>
+  set(({engine}) => engine.guard, change);
+export const watchdog = (change: Some<Engine['watchdog']>): Twist =>
+  set(({engine}) => engine.watchdog, change);
+export const etcd = (change: Some<Engine['arbiter']>): Twist =>
+  set(({engine}) => engine.arbiter, change);
+export const link = (change: Some<MediumRuntime>, index = 0): Twist =>
+  set(({engine}) => engine.media[index]!, change);
+export const disk = (change: Some<MediumRuntime>, index = 0): Twist =>
+  set(({engine}) => engine.media.filter(({kind}) => kind === 'disk')[index]!, change);
+export const saved =
+  (change: Some<NodeFacts>): Twist =>
+  ({engine}) =>
+    Object.assign(engine, {facts: {...engine.facts, ...change}});
+
+export const here = (change: Some<ServiceRuntime>, name = web): Twist =>
+  set(({engine}) => engine.byName.get(name)!, change);
+export const file = (change: Some<ServiceConfig>, name = web): Twist =>
+  set(({engine}) => engine.byName.get(name)!.config, change);
+
+export const peer = (change: Some<PeerRuntime>, node = node2): Twist =>
+  set(({engine}) => engine.peers.get(node)!, change);
+export const fence = (change: Some<PeerRuntime['fence']>): Twist =>
+  set((scene) => scene.peer.fence, change);
+export const claim = (change: Some<PeerClaim>, node = node2, name: ServiceName = web): Twist =>
+  set(({engine}) => engine.peers.get(node)!.claims.get(name)!, change);
+export const says = (state: ServiceState, node = node2, name = web): Twist =>
+  claim({state}, node, name);
+export const noClaim: Twist = (scene) => scene.peer.claims.clear();
+export const heard = (change: Some<Hearing>, node = node2): Twist =>
+  set(({hearings}) => hearings.get(node)!, change);
+/** The link is hb#1, and the disks follow. */
+export const on = (medium: string, change: object, node = node2): Twist =>
+  set(({hearings}) => hearings.get(node)!.media.get(medium)!, change);
+
+type Row = NonNullable<ReturnType<Engine['arbiter']['rows']['get']>>;
+export const row = (change: Some<Row>, node = node2): Twist =>
+  set(({engine}) => engine.arbiter.rows.get(node) ?? {}, change);
+export const member = (change: Row['member'] extends infer One ? Some<One> : never): Twist =>
+  set(({engine}) => engine.arbiter.rows.get(node2)!.member!, change);
+
+/** After the default time each of its leases is over. */
+export const silent = (node: NodeName = node2, ms = 60_000): Twist => [
+  peer({state: 'silent', stateSinceMs: ago(ms) + 5_000, signMs: ago(ms), proven: false}, node),
+  heard({echoMs: ago(ms)}, node),
+  row({present: null}, node),
+  ({hearings}) => hearings.get(node)!.media.forEach((one) => Object.assign(one, {ageMs: ms})),
+];
+export const left = (node = node2, ms = 60_000): Twist => [
+  silent(node, ms),
+  peer({state: 'left', left: true, leaving: true}, node),
+];
+export const confirmed = (node = node2, bootId = 'boot'): Twist => [
+  silent(node),
+  peer({state: 'dead', confirmedDead: {node, by: 'root', incarnation: 1, bootId}}, node),
+];
+export const fenced: Twist = [silent(), peer({state: 'dead'}), fence({state: 'confirmed'})];
+export const marked =
+  (revision = 7, node = node2): Twist =>
+  ({engine}) =>
+    engine.arbiter.lease.mark(node, {revision, atMs: ago(1_000)});
+
+export const three = {nodes: 3} as const;
+export const diskless = {disks: 0} as const;
+export const witness = {disks: 0, etcd: true} as const;
+export const majority: Twist = [
+  {nodes: 3, disks: 0, quorum: 'stop'},
+  cluster({quorum: {leaseMs: 10_000, waitMs: 12_000}}),
+];
+export const broken = (index = 0): Twist =>
+  disk({fault: 'EIO', readMs: ago(60_000), writeMs: ago(60_000)}, index);
+export const noLease: Twist = ({engine}) => engine.arbiter.lease.lose();
+export const etcdFault = (kind: 'foreign' | 'unreachable'): Twist =>
+  etcd({fault: {kind, detail: 'as told'}} as Some<Engine['arbiter']>);
+export const stillSlot: Twist = (scene) =>
+  scene.peer.slots.set(scene.engine.config.disks[0]!.id, {
+    isStill: true,
+    isCarried: false,
+    owed: null,
+  });
+export const stalled: Twist = ({engine}) =>
+  engine.stall.noteDrained({graceEndsMs: now + 700, sequence: 1});
+export const ordered =
+  (kind: 'start' | 'takeover' | 'restart' = 'start', isForced = false): Twist =>
+  ({service}) =>
+    service.ordered.give(kind, {isForced, part: null});
+export const found: Twist = ({service}) => service.announcement.noteFound(true);
+/** This node has asked the others for a probe, and has made its own. */
+export const asked =
+  (ms = 1_000): Twist =>
+  ({service: {reprobe}}) => {
+    reprobe.ask(ago(ms), {isLift: false});
+    reprobe.noteProbed();
+  };
+export const owesProbe =
+  (name = web): Twist =>
+  ({engine}) =>
+    engine.byName.get(name)!.reprobe.ask(now, {isLift: true});
+/** The peer has orders that have not arrived. */
+export const newOrders: Twist = ({engine}) =>
+  engine.standing.peers.set(node2, {digest: 5, merged: 0} as never);
+export const freeze = {by: 'root', why: '', since: '', untilMs: null, until: null};
+
+/** `web` and `db` claim one thing. */
+export const sharing = (change: Partial<Claim> = {}): Twist => [
+  {db: {}},
+  ({engine}) => {
+    const thing = {id: 'a', text: 'address 192.0.2.1', scope: 'cluster'} as const;
+    const all = engine.config.services.map((service): Claim => {
+      const {resources, nodes} = service;
+      return {
+        service,
+        resource: resources[0]!,
+        thing,
+        nodes,
+        isUnique: true,
+        isPart: false,
+        ...change,
+      };
+    });
+    Object.assign(engine, {
+      contests: new Map(all.map((one) => [one.service.name, [{own: one, all}]])),
+    });
+  },
+];
+
+/** The data of `web` has a copy on each node. */
+export const copying = (kind: CopyKind, reaches: Feed['reaches'] = () => true): Twist => {
+  const feeds = [
+    {kind, reaches: () => false},
+    {kind, reaches},
+  ];
+  const isWhole = kind === 'awaited' || kind === 'mirror';
+  return set(({service}) => service.replica, {copyingOf: () => ({kind, isWhole, feeds})});
+};
+export const recordOf = (
+  writer: NodeName,
+  copies: readonly NodeName[],
+  change = {},
+): CopyRecord => ({epoch: 1, version: 1, writer, copies, acks: copies.length, ...change});
+export const recorded =
+  (...of: Parameters<typeof recordOf>): Twist =>
+  ({service}) =>
+    service.replica.believe({record: recordOf(...of), isUnsure: false});
+/** What a peer says of the copies. */
+export const reports =
+  (change: Partial<HeardCopies> = {}, node = node2): Twist =>
+  ({service}) =>
+    service.copies.heard.set(node, {
+      record: service.replica.record,
+      isUnsure: false,
+      follows: false,
+      ...change,
+    });
