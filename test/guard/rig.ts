@@ -1,7 +1,7 @@
 /** A guard with a clock and resources in memory. */
 
 import {Guard} from '../../src/guard/guard.ts';
-import type {KillTargets, GuardOrder, Term} from '../../src/guard/types.ts';
+import type {KillTargets, GuardNews, GuardOrder, Term} from '../../src/guard/types.ts';
 import type {KillTarget} from '../../src/base/common/kill-target.ts';
 import {serviceName} from '../../src/base/common/ids.ts';
 
@@ -13,27 +13,34 @@ export const address: KillTarget = {
 };
 export const program: KillTarget = {processes: [{group: '/web'}], isWhole: true, suspend: 'freeze'};
 
-export function rig(killTargets: KillTargets | null = {'app#1': program, 'ip#1': address}) {
+export function rig(
+  killTargets: KillTargets | null = {'app#1': program, 'ip#1': address},
+  lagMs = 0,
+) {
   const done: string[] = [];
+  const news: GuardNews[] = [];
   const world = {nowMs: 0, dueMs: Infinity, canStop: true, survives: false, isStray: false};
   const note = (what: string): void => void done.push(`${world.nowMs} ${what}`);
-  const guard = new Guard({
-    stop: () => world.canStop,
-    release: () => note('release'),
-    holds: () => !world.isStray,
-    kill({addresses = [], processes = []}) {
-      if (addresses.length > 0) note('remove');
-      if (processes.length > 0) note('kill');
-      return () => (world.survives && processes.length > 0 ? 'alive' : null);
+  const guard = new Guard(
+    {
+      stop: () => world.canStop,
+      release: () => note('release'),
+      holds: () => !world.isStray,
+      kill({addresses = [], processes = []}) {
+        if (addresses.length > 0) note('remove');
+        if (processes.length > 0) note('kill');
+        return () => (world.survives && processes.length > 0 ? 'alive' : null);
+      },
+      freeze() {
+        note('freeze');
+        return () => (world.survives ? 'running' : null);
+      },
+      thaw: () => note('thaw'),
+      reset: ({remains}) => note(`reset ${remains.map((one) => one.split(':')[0]).join()}`),
+      tell: (one) => (news.push(one), note(one.kind)),
     },
-    freeze() {
-      note('freeze');
-      return () => (world.survives ? 'running' : null);
-    },
-    thaw: () => note('thaw'),
-    reset: ({remains}) => note(`reset ${remains.map((one) => one.split(':')[0]).join()}`),
-    tell: ({kind}) => note(kind),
-  });
+    lagMs,
+  );
   if (killTargets !== null) guard.killTarget(web, killTargets);
   const tick = (): void => void (world.dueMs = guard.tick(world.nowMs));
   const order = (term: Partial<Term> | null, rest: Partial<GuardOrder> = {}): void => {
@@ -51,5 +58,5 @@ export function rig(killTargets: KillTargets | null = {'app#1': program, 'ip#1':
     }
     world.nowMs = ms;
   };
-  return {guard, world, done, order, runTo, tick};
+  return {guard, world, done, news, order, runTo, tick};
 }

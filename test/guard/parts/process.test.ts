@@ -1,0 +1,258 @@
+/** The guard's process, with a daemon and helpers that the test plays. */
+
+import {describe, expect, it} from 'vitest';
+import type {FromLeaseWatcher, FromStopHelper} from '../../../src/guard/messages.ts';
+import {GuardProcess, type ProcessPorts} from '../../../src/guard/process.ts';
+import type {ChildListener, Connection} from '../../../src/guard/process.ts';
+import type {GuardOrder, Term} from '../../../src/guard/types.ts';
+import {program, web} from '../rig.ts';
+import {machine, orderAt} from './host.ts';
+
+function site(shared: ProcessPorts['shared'] = null) {
+  const {host, world, log, runTo} = machine();
+  const children = {} as {
+    helper: ChildListener<FromStopHelper>;
+    watcher: ChildListener<FromLeaseWatcher>;
+  };
+  const limitsMs: number[] = [];
+  const child = (name: string) => {
+    log(`${name} starts`);
+    return {
+      tell: (one: unknown) => log(`${name} ${JSON.stringify(one)}`),
+      kill: () => log(`${name} killed`),
+    };
+  };
+  const guard = new GuardProcess({
+    host,
+    version: '1',
+    shared,
+    deadMan: (ms, work) => (limitsMs.push(ms), work()),
+    startStopHelper: (listener) => ((children.helper = listener), child('helper')),
+    startLeaseWatcher: (listener) => ((children.watcher = listener), child('watcher')),
+    exit: () => log('exit'),
+  });
+  const said: unknown[] = [];
+  const connect = (): Connection => {
+    const daemon: Connection = {
+      say: (one) => (said.push(one), 'news' in one ? log(`says ${one.news.kind}`) : undefined),
+      close: () => log('closes'),
+    };
+    guard.accept(daemon);
+    return daemon;
+  };
+  const order = (term: Partial<Term> | null = {}, rest: Partial<GuardOrder> = {}): void =>
+    guard.hear({order: orderAt(host.nowMs(), term, rest)});
+  /** A daemon that has given a deadline, and has described the service. */
+  const hold = (term: Partial<Term> = {}): Connection => {
+    const daemon = connect();
+    guard.hear({service: web, grips: {'app#1': program}, stop: 'it'});
+    guard.hear({service: web, grips: {'app#1': program}});
+    order(term);
+    return daemon;
+  };
+  return {guard, world, children, said, limitsMs, runTo, connect, order, hold};
+}
+
+describe('the process', () => {
+  it('waits ten seconds for its first daemon', () => {
+    const {guard, runTo} = site();
+    guard.wake();
+    expect(runTo(60_000)).toEqual(['10000 exit']);
+  });
+
+  it('stays for as long as its daemon', () => {
+    const {guard, runTo, connect} = site();
+    const [first, second] = [connect(), connect()];
+    guard.closed(first);
+    expect(runTo(1_000)).toEqual(['0 closes']);
+    guard.closed(second);
+    expect(runTo(60_000)).toEqual(['1000 exit']);
+  });
+
+  it('greets with its deadlines, and answers each order', () => {
+    const {said, connect, hold} = site();
+    hold();
+    connect();
+    expect(said).toStrictEqual([
+      {hello: {version: '1', found: []}},
+      {alive: true},
+      {hello: {version: '1', found: [{service: web, endMs: 8_000, isDoomed: false}]}},
+    ]);
+  });
+
+  it('names the memory that it shares', () => {
+    const place = {fd: 3, file: 'memory'};
+    const {said, connect} = site({place, memory: {read: () => false, write: () => false}});
+    connect();
+    expect(said).toMatchObject([{hello: {shared: place}}]);
+  });
+
+  it('takes the last order of a daemon that is gone', () => {
+    const {guard, children, runTo, order, connect} = site();
+    guard.closed(connect());
+    guard.hear({watch: 'a'});
+    children.watcher.hear({keptMs: 1_000});
+    order();
+    children.watcher.hear({keptMs: 2_000});
+    expect(runTo(9_000)).toContain('8400 note reset');
+  });
+
+  it('tells a living daemon of a suspension, and leaves no note', () => {
+    const {runTo, order, hold} = site();
+    hold({suspendMs: 60_000});
+    runTo(7_000);
+    order({stopMs: 8_000, endMs: 8_000, suspendMs: 60_000});
+    expect(runTo(8_100)).toEqual(['8000 freeze', '8000 says suspended']);
+    order({suspendMs: 60_000}, {resumed: [web]});
+    expect(runTo(8_200)).toEqual(['8100 thaw', '8100 says resumed']);
+  });
+
+  it('takes the time of the first deadline as the limit of each step', () => {
+    const {limitsMs, runTo, hold} = site();
+    hold();
+    runTo(8_000);
+    expect([limitsMs[0], ...new Set(limitsMs.slice(-3))]).toEqual([4_500, 500]);
+  });
+
+  it('stays for its reset, and tells if that fails', () => {
+    const {guard, world, runTo, hold} = site();
+    Object.assign(world, {survives: true, resetFault: 'EPERM'});
+    guard.closed(hold());
+    runTo(7_999);
+    expect(runTo(60_000)).toEqual([
+      '8000 kill',
+      '8400 note reset',
+      '8410 reset',
+      '8410 note left',
+      '8420 exit',
+    ]);
+  });
+
+  it('gives a daemon that is starting half of the time for the stop', () => {
+    const {guard, runTo, hold} = site();
+    guard.closed(hold());
+    guard.hearStartupNotice();
+    expect(runTo(7_000)).toEqual(['6000 helper starts']);
+  });
+});
+
+describe('the stop helper', () => {
+  function stopping() {
+    const all = site();
+    const daemon = all.hold();
+    expect(all.runTo(4_100)).toEqual(['4000 helper starts']);
+    all.children.helper.hear({ready: true});
+    expect(all.runTo(5_000)).toEqual([
+      '4100 helper {"stop":"it"}',
+      '4100 note stopping',
+      '4100 says stopping',
+    ]);
+    return {...all, daemon};
+  }
+
+  it('ends with its stop, and the process after its note', () => {
+    const {guard, children, runTo, daemon} = stopping();
+    guard.closed(daemon);
+    children.helper.hear({service: web, isClean: true});
+    expect(runTo(60_000)).toEqual(['5000 note stopped', '5000 helper killed', '5010 exit']);
+  });
+
+  it('is started anew for the next stop', () => {
+    const {children, runTo, order} = stopping();
+    children.helper.hear({service: web, isClean: true});
+    runTo(6_000);
+    order();
+    expect(runTo(11_000)).toEqual(['10000 helper starts']);
+  });
+
+  it('spares the kill of what it has stopped', () => {
+    const {children, runTo} = stopping();
+    children.helper.hear({service: web, rid: 'app#1'});
+    expect(runTo(9_000)).toEqual(['8000 note ended', '8000 says ended']);
+  });
+
+  it('is told to cancel, and keeps the process until it has', () => {
+    const {guard, children, runTo, order, daemon} = stopping();
+    order(null);
+    guard.closed(daemon);
+    expect(runTo(6_000)).toEqual(['5000 helper {"cancel":"web"}']);
+    children.helper.hear({service: web, isClean: false});
+    expect(runTo(7_000)).toEqual(['6000 helper killed', '6000 exit']);
+  });
+
+  it('that dies leaves the service to the kill', () => {
+    const {guard, children, runTo, daemon} = stopping();
+    guard.closed(daemon);
+    children.helper.ended();
+    expect(runTo(9_000)).toEqual(['8000 kill', '8000 note ended', '8010 exit']);
+  });
+
+  it('that does not load is started again after a pause', () => {
+    const {guard, children, runTo, hold} = site();
+    hold();
+    runTo(4_100);
+    children.helper.ended();
+    guard.wake();
+    expect(runTo(5_000)).toEqual(['4600 helper starts']);
+  });
+
+  it('is not needed for a service that was released, or never described', () => {
+    const {runTo, order, hold} = site();
+    hold();
+    order(null);
+    order();
+    expect(runTo(7_000)).toEqual([]);
+  });
+
+  it('gets no order to cancel what it does not run', () => {
+    const {runTo, order, hold} = site();
+    hold();
+    runTo(4_100);
+    order(null);
+    expect(runTo(5_000)).toEqual([]);
+  });
+
+  it('stops a server that was restarted from outside', () => {
+    const {guard, world, runTo, hold} = site();
+    hold({suspendMs: 60_000});
+    guard.hear({service: web, grips: {'app#1': {...program, mains: [{pid: 2, started: 1}]}}});
+    runTo(4_100);
+    world.holds = false;
+    guard.wake();
+    expect(runTo(5_000)).toEqual(['4100 helper starts']);
+  });
+});
+
+describe('the lease watcher', () => {
+  it('is replaced by each order for it, and started again after a pause', () => {
+    const {guard, children, runTo, connect} = site();
+    connect();
+    guard.hear({watch: 'a'});
+    guard.hear({watch: 'b'});
+    expect(runTo(0)).toEqual([
+      '0 watcher starts',
+      '0 watcher "a"',
+      '0 watcher killed',
+      '0 watcher starts',
+      '0 watcher "b"',
+    ]);
+    children.watcher.ended();
+    expect(runTo(1_000)).toEqual(['500 watcher starts', '500 watcher "b"']);
+    children.watcher.ended();
+    guard.hear({watch: null});
+    expect(runTo(5_000)).toEqual([]);
+  });
+
+  it('moves the deadline, of which only a present daemon is told', () => {
+    const {guard, children, said, runTo, order, hold} = site();
+    const daemon = hold();
+    guard.hear({watch: 'a'});
+    children.watcher.hear({keptMs: 9_000});
+    runTo(3_000);
+    children.watcher.hear({keptMs: 10_000});
+    order({stopMs: 4_000, endMs: 8_000});
+    expect(said.slice(2)).toEqual([{keptMs: 9_000}, {keptMs: 10_000}, {alive: true}]);
+    guard.closed(daemon);
+    expect(runTo(7_000)).toEqual(['6000 helper starts']);
+  });
+});
