@@ -115,7 +115,13 @@ clusterTest(
     await waitFor('node2 names the cause', shows, readyMs);
     expect((await askStatus(node1.node)).stateOf('db', 'node1')).toBe('STARTED');
     await client.served();
-    await node2.type(`${copy('node1', 'node2')}\nha clear db`);
+    await node2.type(copy('node1', 'node2'));
+    // `ha clear` is refused until a probe has found the new copy stopped.
+    await waitFor(
+      'the failed stop has ended',
+      async () => (await askStatus(node2.node)).stateOf('db', 'node2') !== 'STOP_FAILED',
+    );
+    await node2.type('ha clear db');
     await expectWell('a power cut, and the return', node1);
     await node1.type('ha switch db');
     await expectWell('the switch back', node2);
