@@ -61,6 +61,11 @@ describe('two services', () => {
       fs('/dev/sdb', '/a'),
       `${apart}; ${fs('/dev/sdb', '/b')}`,
     ],
+    [
+      'a device with a journal, although one only reads',
+      fs('/dev/sdb', '/a'),
+      fs('/dev/sdb', '/b', 'type = ext4; mnt_opt = ro'),
+    ],
     ['a volume by two paths', fs('/dev/v-g/data', '/a'), fs('/dev/mapper/v--g-data', '/b')],
     ['a UUID on other nodes', fs('UUID=1', '/a'), `${third}; ${fs('/dev/disk/by-uuid/1', '/b')}`],
     [
@@ -94,6 +99,11 @@ describe('two services', () => {
       'a read-only mount',
       fs('/dev/sdb', '/a', 'mnt_opt = ro'),
       fs('/dev/sdb', '/a', 'mnt_opt = ro'),
+    ],
+    [
+      'a device whose journal the reader leaves alone',
+      fs('/dev/sdb', '/a'),
+      fs('/dev/sdb', '/b', 'type = ext4; mnt_opt = ro,noload'),
     ],
     ['a share', fs('nas:/a', '/a', 'type = nfs'), fs('nas:/a', '/a', 'type = nfs')],
     ['the word of a tmpfs', fs('none', '/a', 'type = tmpfs'), fs('none', '/b', 'type = tmpfs')],

@@ -248,14 +248,14 @@ test('a standby hears of a demotion, also if its primary was only stopped', asyn
 });
 
 test.each([
-  ['its owner', {demoting: node1}, 'pre-demote node1 node1'],
-  ['a node that another has replaced', {demoting: node1, primary: node2}, 'pre-demote node1'],
-])('a crashed primary on %s is notified by %j', async (_, now, expected) => {
+  ['with a permit', true, 'pre-demote node1 node1'],
+  ['without one', false, 'pre-demote node1'],
+])('a crashed primary %s hears of its promotion, or not', async (_, mayRecover, expected) => {
   for (const resource of [instance, primary]) await on(node1).start(resource, context);
-  roles = {...roles, ...now, record: {writer: node1, epoch: 1, version: 1, copies: [], acks: 0}};
+  roles = {...roles, demoting: node1};
   await folder.file('node1.code', '9');
   await on(node1).probe(primary, context);
-  await on(node1).stop(primary, context);
+  await on(node1).stop(primary, {...context, mayRecover});
   expect(await diary(node1)).toContain(expected);
 });
 

@@ -17,7 +17,7 @@ import {createRunner} from '../../src/failover/io/runner.ts';
 import type {ActionPlan, PlanOutcome} from '../../src/failover/types.ts';
 import type {KillTarget} from '../../src/base/common/kill-target.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';
-import {freeze} from '../../src/guard/io/last-steps.ts';
+import {freeze, holds} from '../../src/guard/io/last-steps.ts';
 import {naming} from '../naming.ts';
 import {appResource, contextFor, isRunning, makeFolder, serviceOf, until} from './scripts.ts';
 import type {Folder} from './scripts.ts';
@@ -60,6 +60,12 @@ async function app(start: string, stop = 'rm -f up', changes = {}): Promise<Reso
     check: await command('check', 'cat /proc/self/cgroup >probed; test -e up'),
     ...changes,
   });
+}
+
+/** Its main process has a name that no other process has, and a child. */
+async function withChild(): Promise<ResourceConfig> {
+  const main = await folder.script(`main-${process.pid}`, `${plain}; wait`);
+  return app(`${main} >&- 2>&- & echo $! >main`);
 }
 
 /** Carries out a start or stop as a daemon that has just been started. */
@@ -218,7 +224,7 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
     expect(await living()).toBe(1);
   });
 
-  test('is not whole once it has fewer trees of processes than its start left', async () => {
+  test('is not whole once one of its main processes is gone', async () => {
     const one = await app(`${plain}; ${plain}`);
     await act(one, 'start');
     expect((await killTargetOf(one))?.isWhole).toBe(true);
@@ -228,6 +234,37 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
       async () => (await killTargetOf(one))?.isWhole === false,
     );
     expect(await living()).toBe(1);
+    await act(one, 'stop');
+  });
+
+  test('is not held by an orphan of its main process, also without a daemon', async () => {
+    const one = await withChild();
+    const driver = registry().driverFor(one);
+    await driver.start(one, contextFor(one));
+    await until('the child runs', async () => (await living()) === 1);
+    await driver.probe(one, contextFor(one));
+    const killTarget = (await killTargetOf(one))!;
+    const pid = Number(await folder.read('main'));
+    expect([killTarget.mains, holds(killTarget)]).toMatchObject([[{pid}], true]);
+    expect(holds({...killTarget, mains: [{pid, started: 1}]})).toBe(false);
+    process.kill(pid, 'SIGKILL');
+    await until('the guard finds that', () => !holds(killTarget));
+    expect([(await killTargetOf(one))?.isWhole, await living()]).toEqual([false, 1]);
+    await act(one, 'stop');
+  });
+
+  test('follows a main process that has left its work to a child', async () => {
+    const one = await withChild();
+    const driver = registry().driverFor(one);
+    await driver.start(one, contextFor(one));
+    await until('the child runs', async () => (await living()) === 1);
+    await driver.probe(one, contextFor(one));
+    process.kill(Number(await folder.read('main')), 'SIGKILL');
+    const killTarget = () => driver.killTarget!(one, contextFor(one));
+    await until('it is not whole', async () => !(await killTarget()).isWhole);
+    await driver.probe(one, contextFor(one));
+    await until('it is whole again', async () => (await killTarget()).isWhole);
+    expect((await killTarget()).mains).toMatchObject([{pid: (await pids())[0]}]);
     await act(one, 'stop');
   });
 
@@ -365,10 +402,10 @@ describe.skipIf(!hasCgroups)('the kill target', () => {
     const one = await app(hide, 'kill $(cat pids); exec sleep 1000');
     const trees = await new BootFolder(folder.path, 'trees').path();
     const count = `${trees}/${keyOf({resource: one, context: contextFor(one)}).replace('/', '.')}`;
-    // The start removes an old count in the background, which must not hit the pipe.
-    await writeFile(count, '2\n');
     await act(one, 'start');
-    await until('the old count is gone', () => !existsSync(count));
+    // The file is written in the background, which must not hit the pipe.
+    await until('it is written', () => existsSync(count) && readFileSync(count).length > 0);
+    rmSync(count);
     // The state directory hangs as well, until the program has ended.
     execFileSync('mkfifo', [count]);
     const driver = registry().driverFor(one);
