@@ -357,7 +357,8 @@ describe('the service machine', () => {
     ['STARTED', 'repair', 'repair', [...ofPart, 'unfrozen', 'peersProbed', 'due']],
     ['STARTED', 'start.part', 'part', ofPart],
     ['FROZEN_START', 'start.part', 'part', ofPart],
-    ['UNKNOWN', 'resume', 'resume', ['untaken', 'renewed', 'unchanged', 'unshared']],
+    ['UNKNOWN', 'resume', 'resume', ['untaken', 'simple', 'renewed', 'unchanged']],
+    ['STOPPING', 'recover', 'recovery', ['untaken', 'peersOut', 'awake', 'entitled']],
     ['STOPPED', 'start.standby', 'standby', ['configured']],
   ] as const)('in %s permits %s only if each rule holds', (state, type, scope, rules) => {
     const {snapshot} = walk(ways[state]);

@@ -65,9 +65,9 @@ export const checkQuotes: Check = (files) =>
 
 /** Pinned texts of a test file that is gone. */
 export const checkPinned: Check = (files) => {
-  const wanted = new Set(
-    files.filter(({text}) => text.includes('toMatchSnapshot(')).map(({path}) => textsOf(path)),
-  );
+  // `cases` is the table of test/ownership/rules/scene.ts, which pins each refusal.
+  const pinning = files.filter(({text}) => /toMatchSnapshot\(|^cases\(/m.test(text));
+  const wanted = new Set(pinning.map(({path}) => textsOf(path)));
   return files
     .filter(({path}) => path.endsWith('.snap'))
     .filter(({path}) => !wanted.has(path) || !path.startsWith('test/screens/'))

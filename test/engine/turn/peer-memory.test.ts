@@ -23,7 +23,14 @@ function readOn(desk: Desk, slot: Uint8Array, endMs: number): void {
   for (let atMs = desk.nowMs + 1_000; atMs <= endMs; atMs += 1_000) {
     desk.runUntil(atMs);
     for (const action of ['write', 'read'] as const) {
-      desk.give({type: 'disk-state', disk, action, issuedMs: atMs, fault: null, sequence: desk.engine.sequence});
+      desk.give({
+        type: 'disk-state',
+        disk,
+        action,
+        issuedMs: atMs,
+        fault: null,
+        sequence: desk.engine.sequence,
+      });
     }
     desk.give({type: 'slot', disk, node: node1, bytes: slot});
   }
