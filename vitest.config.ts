@@ -19,7 +19,7 @@ function project(
       name: need,
       include: files.filter((path) => needOf(path) === need),
       // These tests wait for the most part, but on a busy machine a living node looks dead.
-      maxWorkers: 3,
+      maxWorkers: 4,
       // Its default of a second is over before a busy machine has begun.
       expect: {poll: {timeout: 15_000, interval: 25}},
       testTimeout: 60_000,
