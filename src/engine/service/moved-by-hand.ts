@@ -98,10 +98,15 @@ export function awaitOtherProbes(
   const others = livingPeers(engine, service);
   if (!isDownForSure(probe) || service.config.flex !== undefined || others.length === 0)
     return null;
-  if (!service.reprobe.isAskedSinceUp) ask(engine, service);
+  askWhereItIs(engine, service);
   // When their time is over, a move may go on. A restart here still needs their answers.
   const awaited = others.map((peer) => awaitedProbe(engine, service, peer));
   return awaited.find((one) => one?.waitMs != null) ?? null;
+}
+
+/** Call this when the service has stopped by itself. No start comes before the others' probes. */
+export function askWhereItIs(engine: Engine, service: ServiceRuntime): void {
+  if (service.config.flex === undefined && !service.reprobe.isAskedSinceUp) ask(engine, service);
 }
 
 /** Stops the resources that a move by hand has left running here. True if there are any. */

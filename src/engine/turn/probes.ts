@@ -28,7 +28,13 @@ import {passOthers} from '../../ownership/instance.ts';
 import {requestProbe} from '../service/plans.ts';
 import {isAwaitingThing, noteProbe} from '../inventory/items.ts';
 import {heldCause} from '../resources/parts.ts';
-import {isFoundStopped, isHandsOff, onFoundRunning, stopRemains} from '../service/moved-by-hand.ts';
+import {
+  askWhereItIs,
+  isFoundStopped,
+  isHandsOff,
+  onFoundRunning,
+  stopRemains,
+} from '../service/moved-by-hand.ts';
 import {tendFailedStop} from '../service/failed-stop.ts';
 import {runnerOf} from '../service/orders.ts';
 import {owesStop} from '../service/owed-stop.ts';
@@ -285,6 +291,7 @@ function stopUnseen(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
   const detail = 'the service was started here and not stopped since, but its probe says down';
   if (!isHandsOff(engine, service)) {
     const why = cause('found-stopped', `${detail}; stopping what may be left of it`);
+    askWhereItIs(engine, service);
     return sendEvent(engine, service, {
       type: 'stop',
       failed: service.failed === 'start',

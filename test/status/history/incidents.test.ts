@@ -69,7 +69,7 @@ test('a failed restart and the move after it are one incident', () => {
   const restart = played.records.find(
     ({kind, cause}) => kind === 'plan' && cause.reason === 'restarting-resource',
   );
-  const fromMs = Date.parse(restart!.at);
+  const fromMs = Date.parse(restart!.at) - Number(restart!.data['failingMs']);
   expect(incidentsOf(played.records)).toMatchObject([{outages: [{fromMs, to: 'node2'}]}]);
 });
 
