@@ -137,6 +137,11 @@ describe('two services', () => {
     expect(twice(services)).toEqual([]);
   });
 
+  test('get the option that spares the journal as the remedy', () => {
+    const [finding] = twice([fs('/dev/sdb', '/a'), fs('/dev/sdb', '/b', 'mnt_opt = ro')]);
+    expect(render([finding!])).toEqual(naming('norecovery'));
+  });
+
   test('are named with their lines, the thing and the remedy', () => {
     const [finding] = twice([`orchestrate = no; ${unit}`, unit]);
     expect(finding).toMatchObject({

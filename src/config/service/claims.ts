@@ -85,6 +85,12 @@ function sectionOf({resource, service}: Claim): string {
 
 function remedyOf({own, theirs}: Rivalry): string {
   if (own.service === theirs.service) return 'Remove one of the two sections, or change it.';
+  if ([own, theirs].some(({thing}) => thing.sharedAs === 'read-only')) {
+    return (
+      'Linux replays the journal also in a read-only mount, which damages a file system in use. ' +
+      'Add norecovery to mnt_opt of the reader, or for btrfs rescue=nologreplay.'
+    );
+  }
   const usual =
     'Give each service its own, or remove one of the two sections. If a file is only a copy, ' +
     'move it out of this directory.';
