@@ -6,7 +6,7 @@
 
 import {Chance} from '../base/common/chance.ts';
 import type {Action} from './actions.ts';
-import type {Edit} from './files.ts';
+import {parseEdit, type Edit} from './files.ts';
 import type {Schedule, TimedAction} from './schedule.ts';
 import {defaultService, defaultShape, type ClusterShape, type ServiceShape} from './shape.ts';
 import {calmOf, nodesOf, quietMs} from './swarm.ts';
@@ -209,7 +209,7 @@ function move(chance: Chance, base: ClusterShape): Run {
   const write = (line: string): Action => ({
     verb: 'write',
     node: 'node1',
-    edit: {key: 'text', words: line.split(' ')},
+    edit: parseEdit(line.split(' '))!,
   });
   const apply = {verb: 'apply', node: 'node1'} as const;
   return repaired({...base, services}, [

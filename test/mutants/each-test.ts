@@ -39,7 +39,7 @@ async function passes(task: RunnerTestCase, mutant: number, stepsMax: number): P
   expect.getState().snapshotState.clearTest(task.id);
   Object.assign(switches, {active: mutant, steps: 0, stepsMax});
   try {
-    await TestRunner.getTestFn(task)!();
+    await TestRunner.getTestFn(task)();
     return true;
   } catch {
     return false;

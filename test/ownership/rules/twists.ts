@@ -15,10 +15,10 @@ import type {Engine, MediumRuntime} from '../../../src/state/state.ts';
 import {node2, now, web, type Hearing, type Scene, type Twist} from './scene.ts';
 
 /** A case sets only the fields that the rule reads. */
-type Some<Value> = {readonly [Field in keyof Value]?: Value[Field] | Some<Value[Field]>} | null;
+type Some<Value> = {readonly [Field in keyof Value]?: unknown};
 
 const set =
-  (part: (scene: Scene) => object, change: object | null): Twist =>
+  (part: (scene: Scene) => object, change: object): Twist =>
   (scene) =>
     Object.assign(part(scene), change);
 
@@ -65,7 +65,7 @@ export const on = (medium: string, change: object, node = node2): Twist =>
 type Row = NonNullable<ReturnType<Engine['arbiter']['rows']['get']>>;
 export const row = (change: Some<Row>, node = node2): Twist =>
   set(({engine}) => engine.arbiter.rows.get(node) ?? {}, change);
-export const member = (change: Row['member'] extends infer One ? Some<One> : never): Twist =>
+export const member = (change: Some<NonNullable<Row['member']>>): Twist =>
   set(({engine}) => engine.arbiter.rows.get(node2)!.member!, change);
 
 /** After the default time each of its leases is over. */
@@ -100,7 +100,7 @@ export const broken = (index = 0): Twist =>
   disk({fault: 'EIO', readMs: ago(60_000), writeMs: ago(60_000)}, index);
 export const noLease: Twist = ({engine}) => engine.arbiter.lease.lose();
 export const etcdFault = (kind: 'foreign' | 'unreachable'): Twist =>
-  etcd({fault: {kind, detail: 'as told'}} as Some<Engine['arbiter']>);
+  etcd({fault: {kind, detail: 'as told'}});
 export const stillSlot: Twist = (scene) =>
   scene.peer.slots.set(scene.engine.config.disks[0]!.id, {
     isStill: true,
