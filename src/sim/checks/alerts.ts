@@ -12,7 +12,7 @@ import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {view, type Engine} from '../../engine/index.ts';
 import type {ServiceView} from '../../state/view.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {aged, isPresent} from '../../operator/status/model.ts';
+import {aged, isPresent, runsTwice} from '../../operator/status/model.ts';
 import {isProtected} from '../../operator/status/unguarded.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {World} from '../world.ts';
@@ -185,6 +185,7 @@ function isCovered({kind, service, node}: Cause, views: readonly DaemonView[]): 
   return views.some((seen) => {
     if (kind === 'UNPROTECTED') return !isProtected(seen);
     const found = seen.services.find(({name}) => name === service);
+    if (kind === 'FROZEN' && found?.frozen === true && runsTwice(found)) return true;
     const word = found?.instances.find((one) => one.node === node)?.readiness?.word ?? 'ready';
     return runsNowhere(found) || (kind === 'NOT_READY' && word !== 'ready');
   });
