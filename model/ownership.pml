@@ -1,6 +1,6 @@
 /*
  * Two nodes and one service: what entitles a node to start it? Each switch adds one matter, and
- * test/model searches them one by one. What is left out, and why, is in docs/internals/safety-evidence.md.
+ * test/search tries them one by one. What is left out, and why, is in docs/internals/safety-evidence.md.
  *
  *   ENDINGS    goodbyes, fencings and confirmations, and the incarnations that they name
  *   EPOCHS     the number of each start

@@ -1,6 +1,6 @@
 /*
  * Two nodes, one service of class exclusive (or data, with -DWATCHDOG), links that may fail one way,
- * and a shared disk with a lease: who runs it, and when? Searched in full by test/model; what is
+ * and a shared disk with a lease: who runs it, and when? Searched in full by test/search; what is
  * left out, and why, is in docs/internals/safety-evidence.md. The rules are those of src/arbitration and
  * src/ownership, and carry their names.
  *

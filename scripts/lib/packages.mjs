@@ -22,7 +22,7 @@ export const wanted = {
   'xfsprogs': 'mkfs.xfs',
   'btrfs-progs': 'mkfs.btrfs, btrfs',
   'faketime': 'a wall clock that steps',
-  'spin': 'searches model/takeover.pml',
+  'spin': 'searches the models',
   'etcd-server': 'the arbiter',
   'gcc': 'compiles the search that spin writes',
   'libc6-dev': 'the headers for that',

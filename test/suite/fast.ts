@@ -16,7 +16,6 @@ export const long: readonly string[] = [
   'recipes/*',
   'cluster/**/*',
 
-  'model/*',
   'daemon/process/boundary*',
   'daemon/{unit-file,guard-unit,replicas,large-cluster,key-change,copies,data-copies,array-copies}',
   'daemon/{daemon,two-daemons,launcher,bad-input,refused-files,state-directory,foreign-writer}',

@@ -79,7 +79,7 @@ export const slices: readonly Slice[] = [
   simulated('edits', 4_300_000, 400),
   simulated('copies', 5_300_000, 400),
   simulated('meddling', 6_300_000, 400),
-  ...byFiles('search', {proofs: 'etcd fence quorum', promises: 'power-cut seeds'}),
+  ...byFiles('search', {models: 'model', proofs: 'etcd fence quorum', promises: 'power-cut seeds'}),
   ...numbered('planted/', 3, (number) => `sim:planted --slow --shard ${number}/3`),
   {name: 'mutants/machine', steps: ['mutants fsm/']},
   {name: 'mutants/judge', steps: ['mutants judge/ arbitration/']},

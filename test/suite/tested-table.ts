@@ -63,7 +63,7 @@ const rows: readonly Row[] = [
   },
   {
     platform: 'the rules, in memory',
-    tests: 'Simulated clusters, planted defects, mutations and spoiled input.',
+    tests: 'Simulated clusters, models, planted defects, mutations and spoiled input.',
     slices: /^(?:seeds|search|planted|mutants|fuzz)\//,
   },
 ];

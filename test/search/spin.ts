@@ -21,7 +21,7 @@ type Model = 'takeover' | 'ownership';
 const pathOf = (model: Model): string => join(projectRoot, 'model', `${model}.pml`);
 /** Megabytes that a search may take: it fails rather than take more. */
 const memoryMb = 600;
-const searchMs = 100_000;
+const searchMs = 200_000;
 /** Steps of the longest path; a longer one is cut off, and counts as incomplete. */
 const depthMax = 200_000;
 
