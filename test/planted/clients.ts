@@ -11,7 +11,6 @@ export const clients: readonly Defect[] = [
     find: "word === 'reachable'",
     replace: "word !== 'unreachable'",
     by: reach,
-    fast: true,
   },
   {
     name: 'of two nodes that lost their gateway the first to have it back takes the service',
@@ -47,6 +46,5 @@ export const clients: readonly Defect[] = [
     find: "const isOut = seen.length > 0 && seen.every((fault) => typeof fault === 'string');",
     replace: 'const isOut = seen.length > Infinity;',
     by: {test: 'test/drivers/ip/uplink.test.ts'},
-    fast: true,
   },
 ];

@@ -16,8 +16,6 @@ export interface Defect {
    * a rule or differs; or, for what no simulator sees, a test.
    */
   readonly by: BySeeds | ByTest | {readonly scenario: string};
-  /** Found within a few seconds: part of the gate. */
-  readonly fast?: true;
 }
 
 export interface BySeeds {

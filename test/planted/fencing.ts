@@ -9,7 +9,6 @@ export const fencing: readonly Defect[] = [
     find: "if (state !== 'on') return;",
     replace: "if (state === 'unknown') return;",
     by: {scenario: 'fence-never-on'},
-    fast: true,
   },
   {
     name: 'a shot that failed is taken for a hit',
@@ -17,7 +16,6 @@ export const fencing: readonly Defect[] = [
     find: "fence.state = newLife ? 'none' : off ? 'confirmed' : 'failed';",
     replace: "fence.state = newLife ? 'none' : 'confirmed';",
     by: {scenario: 'fence-unreachable'},
-    fast: true,
   },
   {
     name: 'a fencing goes on although the node is heard again',

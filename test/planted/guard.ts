@@ -9,7 +9,6 @@ export const guard: readonly Defect[] = [
     find: 'const provenMs = proven.endsMs(service);',
     replace: 'const provenMs = presumed.endsMs(service);',
     by: {scenario: 'guard-crash-loop'},
-    fast: true,
   },
   {
     name: 'a suspended service is resumed without a permit, as soon as the lease is back',
@@ -17,7 +16,6 @@ export const guard: readonly Defect[] = [
     find: "resume: ['untaken', 'simple', 'renewed', 'unchanged'],",
     replace: "resume: ['renewed'],",
     by: {scenario: 'suspension-taken-over-and-back'},
-    fast: true,
   },
   {
     name: 'a node that is out now is taken to have run nothing during a suspension',
@@ -123,7 +121,6 @@ export const guard: readonly Defect[] = [
     find: 'for (const former of this.#former.splice(0)) former.kill();',
     replace: 'this.#former = [];',
     by: {scenario: 'guard-paused-at-restart'},
-    fast: true,
   },
   {
     name: 'the supervisor keeps a guard that hangs',

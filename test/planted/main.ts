@@ -1,7 +1,7 @@
 /**
  * `npm run sim:planted [TEXT]`: plants each defect whose name has the text, looks for it, and
  * prints what found it. Exit 1 where one is not found within its bound, or fits no more.
- * `--slow` leaves out those that the gate looks for. `--shard 1/3` takes every third.
+ * `--shard 1/3` takes every third.
  */
 
 import {parseArgs} from 'node:util';
@@ -12,12 +12,11 @@ import type {Outcome} from './scratch.ts';
 
 const {values, positionals} = parseArgs({
   allowPositionals: true,
-  options: {slow: {type: 'boolean'}, shard: {type: 'string', default: '1/1'}},
+  options: {shard: {type: 'string', default: '1/1'}},
 });
 const [shard = 0, shards = 0] = values.shard.split('/').map(Number);
 const wanted = catalogue
   .filter(({name}) => name.includes(positionals[0] ?? ''))
-  .filter(({fast}) => values.slow !== true || fast !== true)
   .filter((_defect, index) => index % shards === shard - 1);
 if (wanted.length === 0) throw new Error('no planted defect is selected');
 

@@ -9,7 +9,6 @@ export const memory: readonly Defect[] = [
     find: 'over) + (unheard ? 2 : 1);',
     replace: 'over) + (unheard ? 1 : 0);',
     by: {scenario: 'clean-leave'},
-    fast: true,
   },
   {
     name: 'the epoch of the others is ignored',
@@ -31,7 +30,6 @@ export const memory: readonly Defect[] = [
     find: '  persistChanged(engine, service);\n  const optional',
     replace: "  engine.out.push({type: 'run-plan', plan});\n  const optional",
     by: {scenario: 'clean-leave'},
-    fast: true,
   },
   {
     name: 'the verdict is not written down',
@@ -48,7 +46,6 @@ export const memory: readonly Defect[] = [
       '`STOP_FAILED on ${name}: the service may still run there`);',
     replace: 'return {ok: true, judged: null};',
     by: {scenario: 'stop-failure'},
-    fast: true,
   },
   {
     name: 'a failed stop is forgotten when its node falls silent',
@@ -119,7 +116,6 @@ export const memory: readonly Defect[] = [
     find: "= {place: 'state'};",
     replace: "= {place: 'run'};",
     by: {scenario: 'start-outlives-daemon-and-limit'},
-    fast: true,
   },
   {
     name: 'a node that has forgotten its lives counts as a second machine for ever',
@@ -127,7 +123,6 @@ export const memory: readonly Defect[] = [
     find: 'if (life === null) return;',
     replace: 'if (life !== 0) return;',
     by: {scenario: 'state-lost-clock-behind'},
-    fast: true,
   },
   {
     name: 'a second machine that goes on is taken for a former life',
@@ -135,6 +130,5 @@ export const memory: readonly Defect[] = [
     find: 'if (sequence !== 0 && this.#heard.get(sender) === sequence) return;',
     replace: 'if (this.#heard.has(sender)) return;',
     by: {test: 'test/engine/twin.test.ts', title: 'that only its peer hears'},
-    fast: true,
   },
 ];

@@ -9,7 +9,6 @@ export const retries: readonly Defect[] = [
     find: 'else if (hasNews || engine.nowMs >= failures.nextMs) tryAgain(engine, service);',
     replace: 'else if (hasNews && engine.nowMs >= failures.nextMs) tryAgain(engine, service);',
     by: {scenario: 'one-failed-start'},
-    fast: true,
   },
   {
     name: 'what is in the way of a start counts as a failure',
@@ -59,7 +58,6 @@ export const retries: readonly Defect[] = [
     find: 'own, sender, target: address}',
     replace: 'own, sender: sender.map(() => 0), target: address}',
     by: {test: 'test/drivers/ip/neighbour-packets.test.ts', title: 'a look of another node'},
-    fast: true,
   },
   {
     name: 'an unfreeze forgets a stop that failed on a silent node',

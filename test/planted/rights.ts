@@ -9,7 +9,6 @@ export const rights: readonly Defect[] = [
     find: 'return Math.max(configuredMs, ownersMs);',
     replace: 'return Math.min(configuredMs, ownersMs);',
     by: {scenario: 'last-node-disk-unheard'},
-    fast: true,
   },
   {
     name: 'a node that boots ignores the long lease in etcd',
@@ -52,7 +51,6 @@ export const rights: readonly Defect[] = [
     find: 'if (onResourceLost(engine, service, probe)) return;',
     replace: 'tellLost(engine, service, probe);',
     by: {scenario: 'reservation-lost'},
-    fast: true,
   },
   {
     name: 'nobody fences itself',
@@ -83,7 +81,6 @@ export const rights: readonly Defect[] = [
     find: 'const isGuarding = (options & magicClose) !== 0 ||',
     replace: 'const isGuarding = (options & magicClose) >= 0 ||',
     by: {scenario: 'watchdog-any-close-kill'},
-    fast: true,
   },
   {
     name: 'a watchdog that only alarms counts in full',
@@ -91,7 +88,6 @@ export const rights: readonly Defect[] = [
     find: 'const isAlarm = ((optionsOf(driver) ?? 0) & alarmOnly) !== 0;',
     replace: 'const isAlarm = ((optionsOf(driver) ?? 0) & alarmOnly) < 0;',
     by: {scenario: 'watchdog-alarm-pause'},
-    fast: true,
   },
   {
     name: 'a daemon that comes back feeds the watchdog before it has a right',
@@ -99,7 +95,6 @@ export const rights: readonly Defect[] = [
     find: "engine.leaving === 'no' && mayProlong(engine);",
     replace: "engine.leaving === 'no';",
     by: {scenario: 'watchdog-crash-loop'},
-    fast: true,
   },
   {
     name: 'a daemon that ends arms the watchdog for what others run',
@@ -135,6 +130,5 @@ export const rights: readonly Defect[] = [
     find: "if (byMajority) return need === 'P2' || need === 'P3';",
     replace: '',
     by: {scenario: 'quorum-only-node'},
-    fast: true,
   },
 ];

@@ -9,7 +9,6 @@ export const rollback: readonly Defect[] = [
     find: 'stage.filter(({step}) => !step.standby)',
     replace: 'stage.filter(({step}) => !step.standby && !step.optional)',
     by: {seeds: 200, from: 14},
-    fast: true,
   },
   {
     name: 'a rollback stops only one of the resources that started side by side',

@@ -10,7 +10,6 @@ export const starts: readonly Defect[] = [
     find: 'return sequence > 0 && peer.ackSequence >= sequence;',
     replace: 'return sequence >= 0 || peer.ackSequence >= sequence;',
     by: {scenario: 'unfrozen-at-once'},
-    fast: true,
   },
   {
     name: 'an acknowledgement of anything counts',
@@ -74,7 +73,6 @@ export const starts: readonly Defect[] = [
     find: 'if (isLifted) for',
     replace: 'if (isLifted && next.clusterFrozen !== null) for',
     by: {scenario: 'moved-unfreeze-all'},
-    fast: true,
   },
   {
     name: 'a node starts what another one has not looked at since the unfreeze',
@@ -89,7 +87,6 @@ export const starts: readonly Defect[] = [
     find: 'service.byHand = !wasStartedHere(engine, service);',
     replace: 'service.byHand = !ranHere(engine, service);',
     by: {scenario: 'frozen-and-taken-over'},
-    fast: true,
   },
   {
     name: 'of two that have it, each is first by its own list of nodes',
@@ -97,7 +94,6 @@ export const starts: readonly Defect[] = [
     find: 'if (!rival.peer.configDigest.endsWith(engine.config.digest)) return',
     replace: 'if (rival.peer.configDigest === engine.node) return',
     by: {scenario: 'dual-active-skewed'},
-    fast: true,
   },
   {
     name: 'a node that is too old passes for a neighbour',

@@ -9,7 +9,6 @@ export const things: readonly Defect[] = [
     find: 'thingsFree: heldThing,',
     replace: 'thingsFree: () => null,',
     by: {seeds: 300, from: 4_000_000},
-    fast: true,
   },
   {
     name: 'a resource that is disabled while it is up is left behind by the stop',

@@ -16,7 +16,6 @@ export const verdicts: readonly Defect[] = [
     find: 'if (proofRank(proof) < proofRank(need)) {',
     replace: 'if (proof === null) {',
     by: {scenario: 'kill-without-proof'},
-    fast: true,
   },
   {
     name: 'the disk lease needs no attested watchdog',
@@ -31,7 +30,6 @@ export const verdicts: readonly Defect[] = [
     find: '    ...usable.map((disk) => restOfPromise(peer, disk.stopMs)),\n',
     replace: '',
     by: {scenario: 'promise-then-silence'},
-    fast: true,
   },
   {
     name: 'who loses the promise is taken to stop at once',

@@ -29,7 +29,6 @@ export const long: readonly string[] = [
   'arbitration/io/etcd',
   'arrays/io/*',
   'cli/{array,drill,dr}',
-  'planted/quick',
   'conformance/**/*',
   'demo/*',
   'web/{page/*,tls,lasting}',

@@ -80,7 +80,7 @@ export const slices: readonly Slice[] = [
   simulated('copies', 5_300_000, 400),
   simulated('meddling', 6_300_000, 400),
   ...byFiles('search', {models: 'model', proofs: 'etcd fence quorum', promises: 'power-cut seeds'}),
-  ...numbered('planted/', 3, (number) => `sim:planted --slow --shard ${number}/3`),
+  ...numbered('planted/', 4, (number) => `sim:planted --shard ${number}/4`),
   {name: 'mutants/machine', steps: ['mutants fsm/']},
   {name: 'mutants/judge', steps: ['mutants judge/ arbitration/']},
   {name: 'mutants/ownership', steps: ['mutants ownership/']},

@@ -43,7 +43,7 @@ test('each test file is in one project of one command', {timeout: 300_000}, asyn
   expect(all.toSorted()).toEqual(onDisk.toSorted());
   expect(fast).toContain('test/demo/demo.test.ts');
   expect(slower).toContain('test/cluster/upgrade.test.ts');
-  expect(slower).toContain('test/planted/quick.test.ts');
+  expect(slower).toContain('test/planted/hunt.test.ts');
 });
 
 test.each(apart)('each file of test/%s is in one slice, and each word names a file', (suite) => {

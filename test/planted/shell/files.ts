@@ -20,7 +20,6 @@ export const files: readonly Defect[] = [
     find: 'await file.writeFile(text);\n    await file.sync();',
     replace: 'await file.writeFile(text);',
     by: facts,
-    fast: true,
   },
   {
     name: 'a change of the facts is told before it is on the disk',
@@ -35,7 +34,6 @@ export const files: readonly Defect[] = [
     find: 'await handle.datasync();',
     replace: '',
     by: journal,
-    fast: true,
   },
   {
     name: 'a new file of the journal has no durable name',
@@ -50,7 +48,6 @@ export const files: readonly Defect[] = [
     find: 'if (this.#doubtful) await handle.truncate(this.#goodBytes);',
     replace: '',
     by: journal,
-    fast: true,
   },
   {
     name: 'files that were asked back are installed after a crash',
@@ -58,7 +55,6 @@ export const files: readonly Defect[] = [
     find: "advance(folder, list, 'remove');",
     replace: "advance(folder, list, list === 'back' ? 'later' : 'remove');",
     by: install,
-    fast: true,
   },
   {
     name: 'files are put in place before the note of it is durable',
@@ -87,7 +83,6 @@ export const files: readonly Defect[] = [
     find: 'await replaceWhole(path, text);\n  await syncDirectory(dirname(path));',
     replace: 'await replaceWhole(path, text);',
     by: {test: 'test/power-cut/accepted-files.test.ts'},
-    fast: true,
   },
   {
     name: 'a start goes by the files of another node',
@@ -95,7 +90,6 @@ export const files: readonly Defect[] = [
     find: 'if (accepted.node !== nodeName) return',
     replace: "if (accepted.node === '') return",
     by: {test: 'test/daemon/files/former-files.test.ts', title: 'of another name'},
-    fast: true,
   },
   {
     name: 'a service whose file was taken away is started by the former files',
@@ -103,7 +97,6 @@ export const files: readonly Defect[] = [
     find: "isRemoved(service) ? {...service, orchestrate: 'no', removed: true} : service,",
     replace: 'isRemoved(service) ? {...service} : service,',
     by: {test: 'test/daemon/files/former-files.test.ts', title: 'is not started again'},
-    fast: true,
   },
   {
     name: 'the silence of a node counts that may go by newer files',
@@ -111,7 +104,6 @@ export const files: readonly Defect[] = [
     find: 'peer.isSkewed ||= peer.configReport === null;',
     replace: 'peer.isSkewed ||= false;',
     by: {test: 'test/engine/proof/unheard-nodes.test.ts', title: 'never heard'},
-    fast: true,
   },
   {
     name: 'the old lease of a node counts that has decided for a change',

@@ -16,7 +16,6 @@ export const growth: readonly Defect[] = [
     find: 'const placed = services.map((service) => {',
     replace: 'const placed = services.map((service) => {\n services.forEach(({name}) => name);',
     by: {test: 'test/config/relations.test.ts'},
-    fast: true,
   },
   {
     name: 'all files are read again for each piece of news',
@@ -31,6 +30,5 @@ export const growth: readonly Defect[] = [
     find: 'isDeepStrictEqual(old, piece.service) ?',
     replace: 'old === piece.service ?',
     by: {test: 'test/daemon/files/reader.test.ts', title: 'stays the same object'},
-    fast: true,
   },
 ];

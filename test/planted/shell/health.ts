@@ -11,7 +11,6 @@ export const healthSlips: readonly Defect[] = [
     find: 'return code === deadCode ? {...unclear, broken: true} : unclear;',
     replace: 'return deadCode === 0 ? {...unclear, broken: true} : unclear;',
     by: {test: 'test/drivers/script.test.ts'},
-    fast: true,
   },
   {
     name: 'a check that was late once is an alarm',
@@ -19,7 +18,6 @@ export const healthSlips: readonly Defect[] = [
     find: "if (kind === 'unknown' && !isLasting) return 'note';",
     replace: "if (kind === 'unknown' && looks === 0 && isLasting) return 'note';",
     by: health,
-    fast: true,
   },
   {
     name: 'a check that hangs for ever is no alarm',
@@ -34,7 +32,6 @@ export const healthSlips: readonly Defect[] = [
     find: 'heirOf(engine, service) === undefined) {',
     replace: 'heirOf(engine, service) === null) {',
     by: health,
-    fast: true,
   },
   {
     name: 'the neighbours of an address go with it',
@@ -42,7 +39,6 @@ export const healthSlips: readonly Defect[] = [
     find: 'if (others.length === 0) return alone;',
     replace: 'if (others.length !== 0) return alone;',
     by: {test: 'test/drivers/ip/removal.test.ts'},
-    fast: true,
   },
   {
     name: 'an address that is left where its service does not run is no news',
@@ -50,6 +46,5 @@ export const healthSlips: readonly Defect[] = [
     find: "return atRest.includes(state) || isElsewhere ? 'stray' : null;",
     replace: "return isElsewhere ? 'stray' : null;",
     by: health,
-    fast: true,
   },
 ];

@@ -14,7 +14,6 @@ export const atLimits: readonly Defect[] = [
     find: 'Math.floor((content.length * 3) / 4) - padding',
     replace: 'Math.floor((content.length * 3) / 4) + 0 * padding',
     by: trial('files.copiedBytes'),
-    fast: true,
   },
   {
     name: 'cluster.conf is said to be missing where it is too large',
@@ -22,7 +21,6 @@ export const atLimits: readonly Defect[] = [
     find: "!refused || code !== 'HA_CONF_EMPTY'",
     replace: "refused || code !== 'HA_CONF_EMPTY'",
     by: trial('files.fileBytes'),
-    fast: true,
   },
   {
     name: 'one condition too many is taken for one that is misspelt',
@@ -30,6 +28,5 @@ export const atLimits: readonly Defect[] = [
     find: 'return conditions.length > conditionsMax ? conditions.length : conditions;',
     replace: 'return conditions.length > conditionsMax ? whole : conditions;',
     by: trial('service.conditions'),
-    fast: true,
   },
 ];

@@ -11,7 +11,6 @@ export const orders: readonly Defect[] = [
     find: 'if (along.length > 0) engine.moves.push(move);',
     replace: '',
     by: {scenario: 'affinity-switch'},
-    fast: true,
   },
   {
     name: 'a move waits for ever for what could not be stopped',
@@ -26,7 +25,6 @@ export const orders: readonly Defect[] = [
     find: "ordered.isExplicit ? 'proven' : config.takeover",
     replace: 'ordered.isExplicit ? config.takeover : config.takeover',
     by: {scenario: 'manual-takeover'},
-    fast: true,
   },
   {
     name: 'a monitor that is due keeps a daemon busy until its look has ended',
@@ -55,7 +53,6 @@ export const orders: readonly Defect[] = [
     find: "if (unrecorded === 'same' || !mayHaveChanged.includes(answer.exit)) return answer;",
     replace: "if (unrecorded !== 'refuse') return answer;",
     by: {test: 'test/daemon/loop/effects.test.ts', title: 'says what is in force'},
-    fast: true,
   },
   {
     name: 'the end of an order counts as recorded while nothing can be written',
@@ -63,6 +60,5 @@ export const orders: readonly Defect[] = [
     find: "if (effect.type === 'reply' && this.#failure !== null) {",
     replace: "if (effect.type === 'reply' && this.#closed) {",
     by: {test: 'test/daemon/loop/executor.test.ts', title: 'while nothing can be written'},
-    fast: true,
   },
 ];

@@ -47,7 +47,6 @@ export const processes: readonly Defect[] = [
     find: 'if (!isOurGroup(stats.gid))',
     replace: 'if (stats.gid < 0)',
     by: {test: 'test/config/io/writers.test.ts', title: 'it can be written by a group of others'},
-    fast: true,
   },
   {
     name: 'whom an access list lets write to a script is not seen',
@@ -55,7 +54,6 @@ export const processes: readonly Defect[] = [
     find: 'const {users, groups} = await system.listedWriters(at);',
     replace: 'const {users, groups} = await system.listedWriters(`${at}.none`);',
     by: {test: 'test/config/io/writers.test.ts', title: 'lets a user of its access list write'},
-    fast: true,
   },
   {
     name: 'the hooks of a container are called whoever can change its file',
@@ -63,7 +61,6 @@ export const processes: readonly Defect[] = [
     find: 'foreignConfigs: configFile === null ? [] : [configFile],',
     replace: 'foreignConfigs: [],',
     by: {test: 'test/config/io/writers.test.ts', title: 'it can be written by everybody'},
-    fast: true,
   },
   {
     name: 'service files are read whoever can change them',
@@ -71,7 +68,6 @@ export const processes: readonly Defect[] = [
     find: "const ownNames = [...texts.keys()].filter((name) => !name.includes('/'));",
     replace: 'const ownNames = [...texts.keys()].filter((name) => name === clusterFile);',
     by: {test: 'test/config/io/writers.test.ts', title: 'it can be written by everybody'},
-    fast: true,
   },
   {
     name: 'a launcher that a package left behind is called',
@@ -93,7 +89,6 @@ export const processes: readonly Defect[] = [
     find: 'if (refusal !== null) return refusal;',
     replace: '',
     by: {test: 'test/drivers/script.test.ts'},
-    fast: true,
   },
   {
     name: 'the time of the check script does not count in the deadline of the start',

@@ -30,7 +30,6 @@ export const programs: readonly Defect[] = [
     find: 'if (usagePattern.test(',
     replace: 'if (!usagePattern.test(',
     by: {test: 'test/conformance/init-scripts.test.ts', title: 'knows no status'},
-    fast: true,
   },
   {
     name: 'a check that could not be begun as its user says that nothing runs',
@@ -38,7 +37,6 @@ export const programs: readonly Defect[] = [
     find: '(before.length === 0 ? null : launchFault(result))',
     replace: 'null',
     by: {test: 'test/drivers/run-as.test.ts', title: 'is no check that says no'},
-    fast: true,
   },
   {
     name: 'the check passes a script that would not run',
@@ -46,7 +44,6 @@ export const programs: readonly Defect[] = [
     find: "return (await executionFault(path, found)) ?? '';",
     replace: "return '';",
     by: {test: 'test/config/io/read-directory.test.ts', title: 'in the same words'},
-    fast: true,
   },
   {
     name: 'half an answer of ifconfig tells that a group of CARP is down',
@@ -54,7 +51,6 @@ export const programs: readonly Defect[] = [
     find: 'lines.every((line) => /^(?:\\s|$)/.test(line))',
     replace: 'true',
     by: {test: 'test/drivers/carp/judge.test.ts', title: 'is all there is of the answer'},
-    fast: true,
   },
   {
     name: 'an answer of etcd that lacks an entry tells that its lease has ended',
@@ -62,7 +58,6 @@ export const programs: readonly Defect[] = [
     find: "numberIn(range, 'count') === length",
     replace: 'true',
     by: {test: 'test/fuzz/messages.test.ts', title: 'lacks an entry ends no lease'},
-    fast: true,
   },
   {
     name: 'a frame of a link that was taken out ends the daemon',

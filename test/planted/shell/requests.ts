@@ -13,7 +13,6 @@ export const requests: readonly Defect[] = [
     find: 'await chmod(path, 0o600);',
     replace: 'await chmod(path, 0o666);',
     by: socket,
-    fast: true,
   },
   {
     name: 'the socket of a living daemon is taken away',
@@ -78,7 +77,6 @@ export const requests: readonly Defect[] = [
     replace:
       'for (const [what, step] of Object.entries(steps)) {\n    await step();\n    await settled(',
     by: {test: 'test/daemon/process/in-turn.test.ts'},
-    fast: true,
   },
   {
     name: 'a call of a fence device that throws counts as a proof',
@@ -86,7 +84,6 @@ export const requests: readonly Defect[] = [
     find: '(detail) => ({off: false, detail}),',
     replace: '(detail) => ({off: true, detail}),',
     by: {test: 'test/daemon/node/fencer.test.ts', title: 'a level that throws'},
-    fast: true,
   },
   {
     name: 'a daily job runs again after each restart',
@@ -109,7 +106,6 @@ export const requests: readonly Defect[] = [
     find: 'while (bytes <= lineBytesMax) {',
     replace: 'while (bytes <= 2 * lineBytesMax) {',
     by: {test: 'test/control/io/unix-server.test.ts', title: 'in parts where a line'},
-    fast: true,
   },
   {
     name: 'a daemon of the version before is not asked again for all that it knows',
@@ -117,7 +113,6 @@ export const requests: readonly Defect[] = [
     find: 'if (!answer.ok || answer.value.exit !== exitCodes.usage) return answer;',
     replace: 'return answer;',
     by: {test: 'test/cli/older-daemon.test.ts'},
-    fast: true,
   },
   {
     name: 'a reload keeps what a service file said before it was changed',
@@ -125,6 +120,5 @@ export const requests: readonly Defect[] = [
     find: 'former?.text === text && former.around === around',
     replace: 'former?.around === around',
     by: {test: 'test/config/unchanged-service.test.ts', title: 'its text'},
-    fast: true,
   },
 ];

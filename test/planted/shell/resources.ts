@@ -25,7 +25,6 @@ export const resources: readonly Defect[] = [
     find: 'const isDown = used.length > 0 && used.every(',
     replace: 'const isDown = used.length > 0 && mandatory.every(',
     by: merged,
-    fast: true,
   },
   {
     name: 'what can not be asked counts as down',
