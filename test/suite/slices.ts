@@ -65,11 +65,12 @@ const slow = 'test --clean-root --slow';
 const alsoAsRoot = 'test/promises/surroundings test/demo';
 
 export const slices: readonly Slice[] = [
+  // The cluster tests wait for the most part, which leaves enough time for the lint.
+  {name: 'gate/lint', steps: ['lint'], runs: 'idle'},
+  {name: 'gate/cluster', steps: [`${slow} --project=cluster`]},
   ...[
-    {name: 'gate/lint', steps: ['lint']},
     {name: 'gate/fast', steps: ['test --clean-root --stranger']},
     {name: 'gate/programs', steps: [`${slow} --project=!cluster`, `${slow} ${alsoAsRoot}`]},
-    {name: 'gate/cluster', steps: [`${slow} --project=cluster`]},
   ].map(alone),
 
   simulated('storms', 300_000, 200),

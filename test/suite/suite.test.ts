@@ -92,9 +92,9 @@ test('the gate runs the checks, the fast tests as a stranger, and all the others
   expect(textOf('.ci/run')).toMatch(/ npm run test:gate\n$/);
   expect(named(['gate']).map((slice) => slice.steps[0])).toEqual([
     'lint',
+    'test --clean-root --slow --project=cluster',
     'test --clean-root --stranger',
     'test --clean-root --slow --project=!cluster',
-    'test --clean-root --slow --project=cluster',
   ]);
 });
 
