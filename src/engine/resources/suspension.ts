@@ -23,6 +23,7 @@ const resumed = cause('guard-resumed', 'the same processes run again');
 export function tendSuspension(engine: Engine, service: ServiceRuntime, reading: Reading): boolean {
   const {lease, state, plan, failed, interrupted} = service;
   const {suspension} = lease;
+  if (suspension !== null && state === 'STOP_FAILED') return endAfterFailedStop(engine, service);
   // The guard may have suspended what a stop was about to end. It lets go in this turn.
   if (suspension === null || !suspendable.includes(state)) return false;
   if (suspension.endedBy !== null) return tidyUp(engine, service, suspension.endedBy);
@@ -63,6 +64,20 @@ function killOnly(engine: Engine, service: ServiceRuntime, why: Cause): true {
   service.waiting = why;
   engine.guard.changed.add(service.config.name);
   return true;
+}
+
+/** What has failed to stop is not resumed. Once it is killed, it is probed and stopped again. */
+function endAfterFailedStop(engine: Engine, service: ServiceRuntime): false {
+  const {endedBy, givenUpBy} = service.lease.suspension!;
+  if (endedBy !== null) {
+    service.lease.endSuspension();
+    persistChanged(engine, service);
+    lookAnew(engine, service);
+  } else if (givenUpBy === undefined) {
+    const why = cause('stop-failed', 'its stop has failed; the suspended processes are killed');
+    killOnly(engine, service, why);
+  }
+  return false;
 }
 
 /** The guard thaws the processes with its next order, and a start brings the addresses back. */
