@@ -98,7 +98,16 @@ export function drawHiccups(seed: number, options: {readonly nodes: number | nul
   }
   actions.sort((one, two) => one.atMs - two.atMs);
   const calm = calmOf(atMs, nodes, null);
-  return {seed, shape, actions: [...actions, ...calm], quietFromMs: atMs, endMs: atMs + quietMs};
+  // Only a virtual machine can be paused together with its watchdog.
+  const isPaused = actions.some(({action}) => action.verb === 'suspend');
+  const kind = isPaused && shape.watchdogMs !== undefined && {virtual: true as const};
+  return {
+    seed,
+    shape: {...shape, ...kind},
+    actions: [...actions, ...calm],
+    quietFromMs: atMs,
+    endMs: atMs + quietMs,
+  };
 }
 
 function timersOf(shape: ClusterShape): readonly number[] {

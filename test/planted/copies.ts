@@ -38,6 +38,6 @@ export const copies: readonly Defect[] = [
     file,
     find: 'if (Math.max(viewSinceMs, arbiter.bornMs) > sinceMs)',
     replace: 'if (Math.max(viewSinceMs, arbiter.bornMs) < sinceMs - Infinity)',
-    by: {scenario: 'copy-witness-restored'},
+    by: {test: 'test/ownership/rules/copies.test.ts', title: 'came later'},
   },
 ];
