@@ -392,8 +392,13 @@ export function* guarded<Value>(
   const cancel = runtime.later(deadlineMs + overdueMs, abort);
   try {
     const task = new Task(runtime, call(own.signal));
+    const limitMs = actionMsMax(deadlineMs) + driverLateMs;
+    const dueMs = runtime.nowMs() + limitMs;
     const late = (): Value => failed('the resource driver timed out');
-    return yield* task.within(actionMsMax(deadlineMs) + driverLateMs, late);
+    const outcome = yield* task.within(limitMs, late);
+    if (runtime.nowMs() - dueMs < driverLateMs) return outcome;
+    // This process has stood still, so the driver has not had its time to end a script.
+    return yield* task.within(limitMs - deadlineMs, late);
   } catch (error) {
     return failed(whyOf('the driver', error));
   } finally {

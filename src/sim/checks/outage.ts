@@ -132,6 +132,8 @@ export class Outage implements Observer {
 
   onGuard(node: NodeName, {service, kind}: GuardNews): void {
     if (kind === 'reset') this.#noteReset(node, service);
+    // Unlike those of a suspension, these addresses do not come back by themselves.
+    if (kind === 'unplugged') for (const {moved} of this.#episodes.values()) moved.add(service);
   }
 
   onDecision({node, effects}: Turn): void {
