@@ -192,6 +192,8 @@ export interface ProbeOutcome {
    * again.
    */
   readonly broken?: true;
+  /** True if its processes are frozen, so that no check has run. The state is `unknown`. */
+  readonly frozen?: true;
   /**
    * True if the check has timed out, and the program is to blame. The state is `unknown`. The
    * engine adds `broken` when that is a failure.

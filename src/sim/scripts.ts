@@ -51,6 +51,8 @@ export class SimScripts implements WorkDriver {
     const resource = this.#ports.holdings.find(service.name, config);
     const mode = resource.behaviour.probe;
     yield* sleep(this.#ports.life, mode === 'hang' ? deadlineMs : lookTakesMs);
+    if (resource.isFrozen)
+      return {state: 'unknown', verifiable: true, detail: 'its processes are frozen', frozen: true};
     if (mode === 'lost' && resource.up) {
       resource.isLost = true;
       return {state: 'unknown', verifiable: true, detail: 'held by another node', lost: true};

@@ -27,7 +27,7 @@ function frozenGroups({processes = []}: Held): readonly string[] {
 /** What a probe says of frozen processes: no check could reach them. Null if there are none. */
 export function frozenVerdict(held: Held): ProbeOutcome | null {
   const isThere = frozenGroups(held).some((group) => pidsInGroup(group).length > 0);
-  return isThere ? answer('unknown', 'its processes are frozen', 'busy') : null;
+  return isThere ? {...answer('unknown', 'its processes are frozen', 'busy'), frozen: true} : null;
 }
 
 /**

@@ -5,7 +5,7 @@
  */
 
 import type {Cause, ServiceState} from '../../base/common/words.ts';
-import type {PlanOutcome} from '../../failover/types.ts';
+import type {PlanOutcome, ServiceProbe} from '../../failover/types.ts';
 import type {Reading} from '../../ownership/evidence.ts';
 import type {Permit} from '../../ownership/permit.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
@@ -14,6 +14,8 @@ import {cause, notice, persistChanged} from '../../state/emit.ts';
 import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {sendEvent, sendResume} from '../service/machine.ts';
+import {isLeased} from '../../ownership/node-lease.ts';
+import {isHandsOff} from '../service/moved-by-hand.ts';
 import {abortPlan, abortSide, lookAnew} from '../service/plans.ts';
 
 const suspendable: readonly ServiceState[] = ['STARTING', 'STARTED', 'FROZEN_START', 'UNKNOWN'];
@@ -48,6 +50,25 @@ export function tendSuspension(engine: Engine, service: ServiceRuntime, reading:
   if (refusal.reason === 'higher-epoch' || refusal.reason === 'outcome-unknown')
     return killSuspended(engine, service, refusal);
   service.waiting = refusal;
+  return true;
+}
+
+/**
+ * For a new daemon that finds a leased service frozen, and knows of no suspension: the guard has
+ * died, and could leave no note. Nobody would thaw it. Returns true if it is stopped.
+ */
+export function stopForgotten(
+  engine: Engine,
+  service: ServiceRuntime,
+  probe: ServiceProbe,
+): boolean {
+  const isFrozen = probe.resources.some(({frozen}) => frozen === true);
+  if (!isFrozen || !isLeased(engine, service) || isHandsOff(engine, service)) return false;
+  stop(
+    engine,
+    service,
+    cause('outcome-unknown', 'its processes are frozen, and nobody knows since when'),
+  );
   return true;
 }
 

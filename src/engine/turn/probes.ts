@@ -28,6 +28,7 @@ import {passOthers} from '../../ownership/instance.ts';
 import {requestProbe} from '../service/plans.ts';
 import {isAwaitingThing, noteProbe} from '../inventory/items.ts';
 import {heldCause} from '../resources/parts.ts';
+import {stopForgotten} from '../resources/suspension.ts';
 import {
   askWhereItIs,
   isFoundStopped,
@@ -142,6 +143,7 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
       if (mayStillChange(engine, service, probe)) return;
       if (finishInterrupted(engine, service, probe)) return;
       if (takeStray(engine, service)) return;
+      if (stopForgotten(engine, service, probe)) return;
       if (takeBroken(engine, service, probe)) return;
       if (stopUnseen(engine, service, probe)) return;
       if (stopRemains(engine, service, probe)) return;
