@@ -293,7 +293,7 @@ function broke({engine, service}: Scene): unknown {
   }
 }
 const inState = (state: 'STOPPED' | 'STARTED'): Twist =>
-  here({state, actor: {getSnapshot: () => ({value: state})} as never});
+  here({state, actor: {getSnapshot: () => ({value: state})}});
 const plan = (kind: 'start' | 'stop', repair = false): Twist => here({plan: {kind, repair}});
 
 cases('the state is sound', broke, inState('STOPPED'), {
