@@ -76,6 +76,7 @@ const peer = fields<PeerEvidence>({
     fields<NonNullable<PeerEvidence['hearsay']>>({node: anyText, ageMs: number, restMs: number}),
   ),
   fence: orNull(choice(['none', 'pending', 'confirmed', 'failed', 'damped'])),
+  wentOff: optional(flag),
   arbiter: orNull(
     fields<Arbiter>({
       medium: anyText,

@@ -5,6 +5,8 @@ import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import type {Driver, DriverContext, StepOutcome} from '../failover/types.ts';
 import type {StorageIds} from '../base/common/disk-source.ts';
 import type {ServiceProcesses} from '../base/common/process-view.ts';
+import {HeldProcesses} from './kit/held-processes.ts';
+import {byKernel} from './layers/by-kernel.ts';
 import {guardedDriver} from './layers/guarded-driver.ts';
 import type {DriverHost} from './kit/call.ts';
 import {insideContainer} from './container/inside.ts';
@@ -61,7 +63,8 @@ export interface DriverRegistry extends ReplicaFencing {
   readonly between: Between;
 }
 
-export function createRegistry(host: DriverHost): DriverRegistry {
+export function createRegistry(given: DriverHost): DriverRegistry {
+  const host = {...given, held: given.held ?? new HeldProcesses()};
   const groups = ResourceGroups.of(host);
   const own = groups === null ? host : {...host, groups};
   const tracked = groups === null ? null : new TrackedDrivers(host, groups);
@@ -129,7 +132,8 @@ function wrapped(
     const whole = withBlockingTriggers(host, placed);
     const held = tracked?.track(whole, resource) ?? whole;
     const proved = evidence?.demand(held, resource) ?? held;
-    return guardedDriver(withTags(url?.outer(proved) ?? proved, resource), resource);
+    const asked = byKernel(url?.outer(proved) ?? proved, resource, host.held!);
+    return guardedDriver(withTags(asked, resource), resource);
   };
 }
 
@@ -174,6 +178,7 @@ function registryOf(
     copyPart: (disk, about) => driverOf(disk).copyPart(disk, about),
     isCopyWritten: (disk, context) => driverOf(disk).isCopyWritten(disk, context),
     close() {
+      host.held?.close();
       for (const driver of made.values()) driver.close?.();
     },
   };

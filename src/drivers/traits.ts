@@ -120,8 +120,11 @@ function landsInPlace({src, dst}: ResourceOf<'task.rsync'>): boolean {
   return src.every((path) => folderOf(path) === dst.replace(/\/+$/, ''));
 }
 
-/** A server that says nothing for so long hangs. A shorter silence may come from load. */
-export const postgresqlHangMs = 20_000;
+/**
+ * A server hangs if it has answered no check for so long since the first of them began. It gets
+ * twice the time if it still takes new clients, because it may then only be overloaded.
+ */
+export const postgresqlHangMs = 15_000;
 
 /** A type without a row has none of these traits. */
 const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Type>>} = {
@@ -242,7 +245,7 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     guardReach: 'cgroup',
     tracked: 'start',
     mayBreak: true,
-    findsHangMs: postgresqlHangMs,
+    findsHangMs: 2 * postgresqlHangMs,
     endsWithDaemon: true,
     keepsCopy: ({part}) => part === 'primary',
     staysOnSite: ({staysOnSite}) => staysOnSite === true,

@@ -115,6 +115,7 @@ function emptyEngine(options: EngineOptions): Engine {
     interfaces: new Map(),
     ping: {askedMs: new Map(), fault: null, reachable: null},
     arbiter: createArbiter(nowMs),
+    ownDevice: {attempt: 0, askedMs: null, calls: []},
     deferred: [],
     stall: new Stall(),
     judgedAny: false,

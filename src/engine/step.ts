@@ -37,6 +37,7 @@ import {onCommandResult} from './service/role-commands.ts';
 import {onInterfaces, tendReach} from './placement/reach.ts';
 import {letGo, onReload} from './reload.ts';
 import {dropEndedHolds, refreshHolds} from './inventory/holds.ts';
+import {onProcessEnded} from './resources/checks.ts';
 import {handOn} from './resources/hand-on.ts';
 import {onReadyResult} from './readiness/ask.ts';
 import {expectDueMs, tendExpectation} from './readiness/expect.ts';
@@ -98,13 +99,11 @@ function handle(engine: Engine, input: Input): void {
     case 'plan-progress':
       return onPlanProgress(engine, input.progress);
     case 'plan-result':
-      // During the recovery from a stall, the result is queued. The queue needs no limit here,
-      // because each running action has only one result.
-      if (isReviewing(engine)) engine.deferred.push(input);
-      else onPlanResult(engine, input);
-      return;
+      return takeResult(engine, input);
     case 'probe-result':
       return onProbeResult(engine, input);
+    case 'process-ended':
+      return onProcessEnded(engine, input);
     case 'ready-result':
       return onReadyResult(engine, input);
     case 'command-result':
@@ -147,6 +146,15 @@ function handle(engine: Engine, input: Input): void {
     default:
       return unreachable(input);
   }
+}
+
+/**
+ * During the recovery from a stall, the result is queued. The queue needs no limit here, because
+ * each running action has only one result.
+ */
+function takeResult(engine: Engine, input: Input & {readonly type: 'plan-result'}): void {
+  if (isReviewing(engine)) engine.deferred.push(input);
+  else onPlanResult(engine, input);
 }
 
 function onHostNews(
@@ -355,6 +363,7 @@ function onDiskState(engine: Engine, input: Input & {readonly type: 'disk-state'
  * new data may show that the peer's lease has expired.
  */
 function wakeWhoWaitsForDisk(engine: Engine): void {
+  for (const peer of engine.peers.values()) if (peer.fence.isUnheard) refreshPeer(engine, peer);
   for (const service of engine.services) {
     const reason = service.waiting?.reason;
     const waits = reason === 'disk-wait' || reason === 'disk-unreadable' || reason === 'fencing';

@@ -51,6 +51,8 @@ export interface Grounds {
    * For a stop: true if an earlier step failed to stop its resource, which may still be writing.
    */
   readonly stillRuns?: boolean;
+  /** For a stop: true if the program was judged to hang, so that it is killed first. */
+  readonly hangs?: boolean;
   /** True if a permit allows an agent to start a crashed primary once more, in order to stop it. */
   readonly mayRecover?: boolean;
   /** For a service with a promotable resource, unless the daemon is absent. */
@@ -76,6 +78,7 @@ export function groundsOf(grounds: Grounds): Grounds {
     ...(resumes === true ? {resumes} : {}),
     ...(stale === true ? {stale} : {}),
     ...(stillRuns === true ? {stillRuns} : {}),
+    ...(grounds.hangs === true ? {hangs: true} : {}),
     ...(grounds.mayRecover === true ? {mayRecover: true} : {}),
     ...(roles === undefined ? {} : {roles}),
   };

@@ -7,10 +7,11 @@
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import {assert} from '../base/common/assert.ts';
 import {formatDuration} from '../base/common/duration.ts';
-import {actionMsMax, hungStopMs, leftoverGraceMs} from '../base/common/ending.ts';
+import {actionMsMax} from '../base/common/ending.ts';
 import {familyOf} from '../base/common/families.ts';
 import {resourceId, type ResourceId} from '../base/common/ids.ts';
 import {plural} from '../base/common/plural.ts';
+import {instanceOf} from '../base/common/roles.ts';
 import {err, ok, type HaError, type Result} from '../base/common/result.ts';
 import type {Selection} from '../base/common/selection.ts';
 import {groundsOf, type Grounds} from './grounds.ts';
@@ -206,6 +207,8 @@ interface StepPlace {
 
 function stepOf(resource: ResourceConfig, {service, intent, stage}: StepPlace): PlanStep {
   const action = intent.kind;
+  const {rid: heldBy} = (action === 'stop' && instanceOf(service, resource)) || resource;
+  const hangs = intent.hung?.some((rid) => rid === resource.rid || rid === heldBy) === true;
   const isBroken = intent.broken?.includes(resource.rid) === true;
   return {
     rid: resource.rid,
@@ -216,7 +219,7 @@ function stepOf(resource: ResourceConfig, {service, intent, stage}: StepPlace): 
     stage: action === 'start' ? stage : service.resources.length - stage,
     standby: resource.standby,
     owesStop: intent.ranHere === true && mayLiveUnseen(resource),
-    ...(intent.hung?.includes(resource.rid) === true && {hangs: true}),
+    ...(hangs && {hangs}),
     ...(isBroken && policyOf(service, resource).timeoutFails && {mayHang: true}),
     requires: action === 'start' ? conditionsOf(resource, service) : [],
   };
@@ -249,8 +252,7 @@ function conditionsOf(resource: ResourceConfig, service: ServiceConfig): PlanSte
  */
 function budgetMs(resource: ResourceConfig, {action, requires, owesStop, hangs}: PlanStep): number {
   const probeMs = actionMsMax(resource.probeMs);
-  const hungMs = hangs ? actionMsMax(hungStopMs(resource)) + 2 * leftoverGraceMs + probeMs : 0;
-  const stopMs = hungMs + stopTriesMax * (actionMsMax(resource.stopMs) + probeMs);
+  const stopMs = stopTriesMax * (actionMsMax(resource.stopMs) + probeMs);
   if (action === 'stop') return probeMs + stopMs;
   const lookMs = requires.reduce((sumMs, one) => sumMs + actionMsMax(one.probeMs), probeMs);
   // A resource in a failed state is stopped before it is started, so allow time for that stop.

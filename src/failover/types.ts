@@ -116,6 +116,8 @@ export interface FenceReport {
   readonly detail: string;
   /** What a device said before any `off` was sent. Absent if none was asked, or none knew. */
   readonly before?: 'on' | 'off';
+  /** The node was off at some moment after so many ms of the attempt. Absent: 0. */
+  readonly offAfterMs?: number;
   readonly durationMs: number;
 }
 
@@ -199,6 +201,11 @@ export interface ProbeOutcome {
    * engine adds `broken` when that is a failure.
    */
   readonly late?: true;
+  /**
+   * True if the driver knows that the program answers nobody, and its time to do so is running. The
+   * next check follows at once.
+   */
+  readonly silent?: true;
   /** True if a check that has timed out has spent its time in a queue of ours. */
   readonly waited?: true;
   /**

@@ -20,7 +20,7 @@ import type {
   ProofClass,
   Verdict,
 } from './types.ts';
-import {isFresh, restOfDisk, signOfLife} from './signs-of-life.ts';
+import {restOfDisk, signOfLife} from './signs-of-life.ts';
 import {judgeLeases} from './leases.ts';
 
 /**
@@ -115,6 +115,7 @@ function sayOutdated({node, outdated}: PeerEvidence, part: Part): Part {
  * (rules D1, D2).
  */
 function judgeSilence(peer: PeerEvidence): Part | null {
+  if (peer.wentOff === true) return null;
   const auth = peer.links.find((link) => link.authFailing);
   // Heartbeats with a wrong signature may come from the live peer, so they block the takeover. The
   // exception is a peer that fencing has verified to be off: it can not be their sender.
@@ -277,14 +278,18 @@ function restOfLink(link: LinkEvidence): number {
 }
 
 function gather(peer: PeerEvidence): Evidence[] {
+  const isRecent = (ageMs: number | null, deadMs: number): boolean =>
+    peer.wentOff !== true && ageMs !== null && ageMs < deadMs;
   const links = peer.links.map((link) => ({
     medium: link.medium,
-    says: link.localFault ?? (isFresh(link) ? (link.proven ? 'alive' : 'one-way') : 'silent'),
+    says:
+      link.localFault ??
+      (isRecent(link.ageMs, link.deadMs) ? (link.proven ? 'alive' : 'one-way') : 'silent'),
     ageMs: link.ageMs,
   }));
   const disks = peer.disks.map((disk) => ({
     medium: disk.medium,
-    says: disk.changeAgeMs !== null && disk.changeAgeMs < disk.deadMs ? 'alive' : 'unchanged',
+    says: isRecent(disk.changeAgeMs, disk.deadMs) ? 'alive' : 'unchanged',
     ageMs: disk.changeAgeMs,
   }));
   const {arbiter} = peer;
@@ -317,8 +322,12 @@ function isToBeFenced({peer, serviceClass, takeover}: JudgeQuestion): boolean {
 }
 
 function mayBeCutOff({own}: JudgeQuestion, disk: Part | null): boolean {
-  const lacksMedium = disk?.reason === 'disk-unreadable' || disk?.reason === 'arbiter-unreachable';
-  return own.isolated || own.pingReachable === false || lacksMedium;
+  return own.isolated || own.pingReachable === false || lacksMedium(disk);
+}
+
+/** True if the decision from all leases says that this node has lost its disk or its arbiter. */
+export function lacksMedium(lease: Part | null): boolean {
+  return lease?.reason === 'disk-unreadable' || lease?.reason === 'arbiter-unreachable';
 }
 
 /**

@@ -40,6 +40,24 @@ export function judgeLeases(peer: PeerEvidence): Part | null {
 }
 
 /**
+ * True if this node has its leases, and has seen those of the peer run out. Of two nodes only one
+ * can find that, so it may fence at once. A slot must have stood still for `leaseMs` and for the
+ * dead time of its disk. A majority must have missed the peer for `deadMs`, after which it has
+ * none.
+ */
+export function hasLostLease(
+  {disks, arbiter, quorum}: PeerEvidence,
+  {leaseMs, deadMs}: {readonly leaseMs: number; readonly deadMs: number},
+): boolean {
+  if (quorum !== null) return quorum.quietMs.filter((ms) => ms >= deadMs).length >= quorum.needed;
+  const still = disks.filter(
+    (disk) => isUsable(disk) && seenUnchangedMs(disk) >= Math.max(leaseMs, disk.deadMs),
+  );
+  const isOffDisks = disks.length === 0 || 2 * still.length > disks.length;
+  return isOffDisks && (arbiter === null || arbiter.markedMs !== null);
+}
+
+/**
  * Decides from the peer's disk heartbeats whether to take over, wait or refuse. Returns null if no
  * heartbeat disk is configured.
  */

@@ -11,8 +11,13 @@ import {refusal, type LinkEvidence, type Part, type PeerEvidence} from './types.
 export function signOfLife(peer: PeerEvidence): Part | null {
   // After a goodbye, the recent heartbeats are those that carried it. A later daemon's first
   // heartbeat would have cancelled the goodbye.
-  const heard = peer.left ? null : (onLink(peer) ?? onDisk(peer) ?? byOthers(peer));
+  const heard = peer.left ? null : heardLately(peer);
   return heard ?? ofTwin(peer) ?? inArbiter(peer);
+}
+
+function heardLately(peer: PeerEvidence): Part | null {
+  if (peer.wentOff === true) return byHearsay(peer);
+  return onLink(peer) ?? onDisk(peer) ?? byHearsay(peer) ?? byMajority(peer);
 }
 
 /** Rule D1. */
@@ -38,14 +43,17 @@ function onDisk({node, disks}: PeerEvidence): Part | null {
   return {...refusal('refuse', 'peer-disk-alive', detail, 'D5'), waitMs: restOfDisk(living)};
 }
 
+/** Rule D22. */
+function byHearsay({node, hearsay}: PeerEvidence): Part | null {
+  if (hearsay === undefined) return null;
+  const detail = `${hearsay.node} heard ${node} ${age(hearsay.ageMs)} ago`;
+  return {...refusal('refuse', 'peer-alive', detail, 'D22'), waitMs: hearsay.restMs};
+}
+
 /**
  * Rule D22. A majority that acts as a lease must have reported the peer's silence for two beats.
  */
-function byOthers({node, quorum, hearsay}: PeerEvidence): Part | null {
-  if (hearsay !== undefined) {
-    const detail = `${hearsay.node} heard ${node} ${age(hearsay.ageMs)} ago`;
-    return {...refusal('refuse', 'peer-alive', detail, 'D22'), waitMs: hearsay.restMs};
-  }
+function byMajority({node, quorum}: PeerEvidence): Part | null {
   if (quorum === null) return null;
   const [, ...others] = quorum.quietMs;
   const heardMs = Math.max(0, Math.min(...others));
@@ -72,7 +80,7 @@ function inArbiter({node, arbiter, left, confirmedDead, fence}: PeerEvidence): P
   return refusal('wait', 'arbiter-wait', `${node} holds its lease in ${arbiter.medium}`, 'D12');
 }
 
-export function isFresh(link: LinkEvidence): boolean {
+function isFresh(link: LinkEvidence): boolean {
   return link.ageMs !== null && link.ageMs < link.deadMs;
 }
 

@@ -183,6 +183,11 @@ export interface PeerEvidence {
    * automatic fencing is paused, because the peer was fenced recently.
    */
   readonly fence: 'none' | 'pending' | 'confirmed' | 'failed' | 'damped' | null;
+  /**
+   * Set if a trusted device said "off" when it was asked after the peer's last heartbeat. What was
+   * heard before is then no sign of life, and the dead time is over.
+   */
+  readonly wentOff?: true;
   /** The evidence of the arbiter. Null if none is configured. */
   readonly arbiter: ArbiterEvidence | null;
   /**

@@ -23,7 +23,7 @@ import {isHeld, markOf, leaseOf} from './arbiter.ts';
 import {hasQuorum, quorumEvidence, hearsayOf} from './quorum.ts';
 import {NodeLease} from './node-lease.ts';
 import type {Engine, MediumRuntime} from '../state/state.ts';
-import {fencesOf, isSpent} from '../state/fences.ts';
+import {fencesOf, isSpent, wentOff} from '../state/fences.ts';
 import {outlivesOn} from '../state/guard.ts';
 import {pingReachable} from '../state/ping.ts';
 import {judgedBurst} from '../base/common/limits.ts';
@@ -130,6 +130,7 @@ export function peerEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence {
     ...(twinMs > 0 ? {twinMs} : {}),
     ...(hearsay === null ? {} : {hearsay}),
     fence: fenceEvidence(engine, peer),
+    ...(wentOff(engine, peer) && {wentOff: true}),
     arbiter: arbiterEvidence(engine, peer),
     quorum: quorumEvidence(engine, peer, links),
     heardThisLife: peer.heardThisLife,

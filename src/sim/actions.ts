@@ -18,9 +18,10 @@ import type {StorageMode} from './storage.ts';
 export type Action =
   /**
    * `boot`: switches the power of a node on, which also starts its daemon. `crash`: switches the
-   * power off. `pause`, `resume`: pauses the daemon, and lets it continue.
+   * power off. `panic`: the same, but the fence device says "on". `pause`, `resume`: pauses the
+   * daemon, and lets it continue.
    */
-  | {readonly verb: 'boot' | 'crash' | 'pause' | 'resume'; readonly node: string}
+  | {readonly verb: 'boot' | 'crash' | 'panic' | 'pause' | 'resume'; readonly node: string}
   /** Ends or starts only the daemon. The services of the node continue to run. */
   | {readonly verb: 'kill-daemon' | 'start-daemon'; readonly node: string}
   | {readonly verb: 'guard'; readonly node: string; readonly fault: GuardFault}

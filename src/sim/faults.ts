@@ -44,8 +44,9 @@ export function serviceOf({chance, shape}: Draw): ServiceShape {
 const crash: FaultKind = (draw) => {
   const node = draw.chance.pick(draw.nodes);
   const forMs = someTime(draw) + 1_000;
+  const hangs = draw.shape.fence !== undefined && forMs % 2 === 0;
   const actions = during(draw, forMs, [
-    {verb: 'crash', node},
+    {verb: hangs ? 'panic' : 'crash', node},
     {verb: 'boot', node},
   ]);
   const other = draw.nodes.find((one) => one !== node);

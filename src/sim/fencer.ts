@@ -41,6 +41,8 @@ interface Shot extends Order {
   /** The last device to which `off` was sent. */
   sent: FenceConfig | null;
   before?: 'on' | 'off';
+  /** When the last request began. */
+  askedMs: number;
   /** Ends the wait for the engine's word. */
   wake: (isPermitted: boolean) => void;
 }
@@ -54,6 +56,7 @@ interface Try {
 interface Span {
   readonly untilMs: number;
   readonly isEnded?: () => boolean;
+  readonly shot?: Shot;
 }
 
 export class SimFencer {
@@ -71,7 +74,7 @@ export class SimFencer {
    */
   begin(order: Order): void {
     const {node, attempt, known = false} = order;
-    const shot: Shot = {...order, isRecalled: false, sent: null, wake: () => {}};
+    const shot: Shot = {...order, isRecalled: false, sent: null, askedMs: 0, wake: () => {}};
     this.#shots.set(node, shot);
     const {life} = this.#ports;
     const [first] = this.#ports.fences(node);
@@ -79,15 +82,21 @@ export class SimFencer {
     const begunMs = life.nowMs();
     drive(this.#ports.life, this.#run(shot), ({off, level, detail}) => {
       const before = off && shot.before !== undefined && {before: shot.before};
-      const report = {off, level, detail, ...before, durationMs: life.nowMs() - begunMs};
+      const after = off && {offAfterMs: shot.askedMs - begunMs};
+      const report = {off, level, detail, ...before, ...after, durationMs: life.nowMs() - begunMs};
       this.#ports.onReport(node, report);
       life.event(() => this.#ports.give({type: 'fence-result', node, attempt, report}));
-      const isReboot = this.#ports.fences(node).find((one) => one.level === level);
-      // With `action = reboot`, power the node on again once it is confirmed off. The agent reports
-      // its result without waiting for the power-on.
-      if (off && (isReboot?.action === 'reboot' || shot.isRecalled)) {
-        life.outside(loginMs, () => this.#ports.bmc(node).ask(this.#ports.node, 'on', () => {}));
-      }
+    });
+  }
+
+  switchOn(node: NodeName, level: number): void {
+    const {life, give} = this.#ports;
+    const fence = this.#ports.fences(node).find((one) => one.level === level);
+    if (fence === undefined) return;
+    const untilMs = life.nowMs() + (fence.retries + 1) * fence.timeoutMs;
+    drive(life, this.#ask(fence, 'on', {untilMs}), (answer) => {
+      const detail = `on: ${answer ?? 'no answer'}`;
+      if (answer !== 'done') life.event(() => give({type: 'fence-tried', node, level, detail}));
     });
   }
 
@@ -104,7 +113,7 @@ export class SimFencer {
     const tell = (answer: BmcAnswer | null): void => {
       const state = powerOf(answer);
       if (fence !== undefined) this.#seenOn.note(fence, state);
-      if (state === 'off') this.#ports.onReadOff(node);
+      if (state === 'off' && node !== this.#ports.node) this.#ports.onReadOff(node);
       const said = {
         detail: `status: ${answer ?? 'no answer'}`,
         ...(answer === null && {isLate: true as const}),
@@ -128,13 +137,13 @@ export class SimFencer {
     const {level, timeoutMs} = shot.sent;
     const untilMs = this.#ports.life.nowMs() + timeoutMs;
     const isEnded = (): boolean => this.#shots.get(shot.node) !== shot;
-    const {off, detail} = yield* this.#awaitOff(shot.sent, {untilMs, isEnded});
+    const {off, detail} = yield* this.#awaitOff(shot.sent, {untilMs, isEnded, shot});
     return {off, level: off ? level : null, detail: `level ${level}: ${detail}`};
   }
 
   *#try(fence: FenceConfig, shot: Shot): Work<Try> {
     const untilMs = this.#ports.life.nowMs() + fence.timeoutMs;
-    const span = {untilMs, isEnded: () => shot.isRecalled};
+    const span = {untilMs, isEnded: () => shot.isRecalled, shot};
     if (shot.looksAgain !== undefined || !this.#seenOn.knows(fence)) {
       const before = powerOf(yield* this.#ask(fence, 'status', span));
       this.#seenOn.note(fence, before);
@@ -186,8 +195,9 @@ export class SimFencer {
 
   /** Sends a request to the fence device. Returns its response, or null on a timeout. */
   *#ask(fence: FenceConfig, action: BmcAction, span: Span): Work<BmcAnswer | null> {
-    const {untilMs, isEnded} = span;
+    const {untilMs, isEnded, shot} = span;
     const {life, node} = this.#ports;
+    if (shot !== undefined) shot.askedMs = life.nowMs();
     yield* this.#rest(loginMs);
     return yield* wait<BmcAnswer | null>((resume) => {
       let isOpen = true;

@@ -80,6 +80,8 @@ export class SimNode {
   readonly #history: {readonly files: Files; readonly sinceMs: number}[];
   #configSinceMs = -Infinity;
   #isDiscarded = false;
+  /** True if its kernel is dead, and its power still on. */
+  #isHung = false;
   #daemon: Daemon | null = null;
   /** The daemon that was shutting down at the last repair. */
   #leaver: Daemon | null = null;
@@ -140,6 +142,7 @@ export class SimNode {
     const {machine} = this;
     const {clock, noise} = this.#ports;
     if (machine.powered || this.#isDiscarded) return;
+    this.#isHung = false;
     machine.powerOn();
     const {bootId} = machine;
     this.#report('power-on');
@@ -148,7 +151,14 @@ export class SimNode {
     });
   }
 
+  panic(): void {
+    if (!this.machine.powered) return;
+    this.crash();
+    this.#isHung = true;
+  }
+
   crash(): void {
+    this.#isHung = false;
     if (!this.machine.powered) return;
     this.endDaemon();
     this.machine.powerOff();
@@ -410,12 +420,14 @@ export class SimNode {
     return new SimBmc({
       clock,
       chance: chance.fork(),
-      isPowered: () => machine.powered,
+      isPowered: () => machine.powered || this.#isHung,
       powerOff: (order) => {
         if (machine.powered) this.#ports.observer().onSwitchOff(name, order, clock.nowMs());
         this.crash();
       },
-      powerOn: () => this.boot(),
+      powerOn: () => {
+        if (!this.#isHung) this.boot();
+      },
       hasLink: (from) =>
         link === undefined || (!isCut(link, from, name) && !isCut(link, name, from)),
     });

@@ -15,6 +15,7 @@ import {skewKinds} from './skew.ts';
 const nodeVerbs = [
   'boot',
   'crash',
+  'panic',
   'pause',
   'resume',
   'kill-daemon',

@@ -95,15 +95,11 @@ export class SimShell {
       case 'feed-watchdog':
       case 'release-watchdog':
         return this.#tendWatchdog(effect);
-      case 'fence': {
-        const {observer, machine, clock} = this.#ports;
-        observer.onFenceBegin(machine.node, effect.node, effect.attempt, clock.nowMs());
-        return this.#fencer.begin(effect);
-      }
+      case 'fence':
       case 'fence-word':
-        return this.#fencer.hear(effect);
+      case 'switch-on':
       case 'look-power':
-        return this.#fencer.look(effect.node, effect.attempt, effect.level);
+        return this.#callDevice(effect);
       case 'ask-arbiter':
         return this.#askEtcd(effect.id, effect.question);
       case 'self-fence':
@@ -207,6 +203,7 @@ export class SimShell {
       case 'guard':
       case 'release-watchdog':
       case 'fence-word':
+      case 'switch-on':
       case 'look-power':
       case 'ask-arbiter':
       case 'probe':
@@ -259,6 +256,21 @@ export class SimShell {
       },
       onHeard: (news) => this.#ports.onSlotHeard(disk.config.id, news),
     });
+  }
+
+  #callDevice(
+    effect: Extract<
+      OutwardEffect,
+      {readonly type: 'fence' | 'fence-word' | 'switch-on' | 'look-power'}
+    >,
+  ): void {
+    const {observer, machine, clock} = this.#ports;
+    if (effect.type === 'fence-word') return this.#fencer.hear(effect);
+    if (effect.type === 'switch-on') return this.#fencer.switchOn(effect.node, effect.level);
+    if (effect.type === 'look-power')
+      return this.#fencer.look(effect.node, effect.attempt, effect.level);
+    observer.onFenceBegin(machine.node, effect.node, effect.attempt, clock.nowMs());
+    this.#fencer.begin(effect);
   }
 
   #createFencer(): SimFencer {

@@ -206,6 +206,8 @@ export class World {
     switch (action.verb) {
       case 'boot':
         return this.#nodeOf(action).boot();
+      case 'panic':
+        return this.#nodeOf(action).panic();
       case 'crash':
         return this.#nodeOf(action).crash();
       case 'kill-daemon':

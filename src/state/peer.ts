@@ -204,8 +204,8 @@ export interface FenceRuntime {
   /** The number of the current or last fencing attempt. */
   attempt: number;
   /**
-   * The peer's incarnation when the attempt began. If the peer restarts its daemon during the
-   * attempt, the result does not count.
+   * The peer's incarnation when the attempt began. After a proof, that of the daemon which it has
+   * ended.
    */
   incarnation: number;
   /** The same for the incarnation that other sources have shown. */
@@ -225,6 +225,14 @@ export interface FenceRuntime {
   secondLook: SecondLook | null;
   /** When the node will be fenced automatically. Infinity if it will not. */
   dueMs: number;
+  /** Since when that is intended, and for how many fencings it waits (service/fence-turn.ts). */
+  aimed: {readonly atMs: number; readonly turns: Turns};
+  /** True if the proof is a reading, and the node was not heard since the question. */
+  isUnheard: boolean;
+  /** Set if the node is to come back after an `off`, until it is heard (proof/switch-on.ts). */
+  boot: {readonly sinceMs: number; readonly level: number; readonly staysOff: boolean} | null;
+  /** The failures in a row after which it was switched on again. */
+  row: {readonly count: number; readonly lastMs: number};
   /** The number of failed attempts since the node became silent. */
   failures: number;
   /** When an automatic attempt last succeeded. */
@@ -232,6 +240,21 @@ export interface FenceRuntime {
   readonly look: PowerLook;
   /** The ids of the commands that are waiting for the result of the attempt. */
   readonly asked: number[];
+}
+
+export type Turns = 0 | 1 | 2;
+
+/** One `status` of a fence device. It has taken for ever if it failed. */
+export interface Call {
+  readonly askedMs: number;
+  readonly tookMs: number;
+}
+
+/** The questions to the fence device of this node itself (proof/call-times.ts). */
+export interface OwnDevice {
+  attempt: number;
+  askedMs: number | null;
+  readonly calls: Call[];
 }
 
 export interface SecondLook {
@@ -263,7 +286,9 @@ export interface PowerLook {
   /** One for each level. */
   tests: readonly FenceTest[];
   /** The test that is running. */
-  testing: {readonly attempt: number; readonly test: FenceTest} | null;
+  testing: {readonly attempt: number; readonly test: FenceTest; readonly atMs: number} | null;
+  /** The last calls of the first device. */
+  readonly calls: Call[];
   /**
    * A checksum of the settings of the first fence device, if it has reported "on" while the node
    * was alive. Unlike the tests, this is saved across restarts of the daemon.
@@ -275,15 +300,19 @@ export interface PowerLook {
     readonly test: FenceTest;
     readonly atMs: number;
     readonly latestIncarnation: number;
+    /** True if the node was heard since. */
+    isVoid: boolean;
   } | null;
   /** Counts the tests and the readings, so that each answer finds its question. */
   attempt: number;
-  /** The earliest time of the next reading. */
-  dueMs: number;
+  /** When the last reading has ended. */
+  endedMs: number;
+  /** When the disks were last read because the node had missed a heartbeat. */
+  rereadMs: number;
   /** Counts the readings since the node fell silent. */
   vain: number;
-  /** True if the reading "off" has ended the delay of a fencing. */
-  isDark: boolean;
+  /** For one turn: the device with `action = reboot` that has just found the node off. */
+  dark: FenceConfig | null;
   /** How many heartbeats of nodes that are not in `nodes` had arrived at the last reading. */
   unknownCount: number;
 }

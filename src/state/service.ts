@@ -221,6 +221,8 @@ export interface Checked {
   /** Failed checks in a row. */
   readonly failures: number;
   readonly wasUp: boolean;
+  /** Set if the next check is due before its interval has passed. */
+  readonly againMs?: number;
   /** True while a slow check goes on. */
   readonly isPending?: boolean;
 }

@@ -19,7 +19,7 @@ import type {
   PingRuntime,
   LongLease,
 } from './own-leases.ts';
-import type {PeerClaim, PeerRuntime} from './peer.ts';
+import type {OwnDevice, PeerClaim, PeerRuntime} from './peer.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {NodeFacts, ServiceFacts} from './saved-state.ts';
 import type {Command, Effect, Input} from './types.ts';
@@ -173,6 +173,7 @@ export interface Engine {
   isPartial: boolean;
   /** The checksum of everything that this node reports. Null if it must be computed again. */
   claimsDigest: number | null;
+  readonly ownDevice: OwnDevice;
   /** The earliest time at which a timer of any service expires. Infinity if there is none. */
   serviceDueMs: number;
   /** The earliest time at which a timeout changes the state of another node. */

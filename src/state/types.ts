@@ -212,6 +212,7 @@ type News =
       /** For `lingers`: which action, and why it can not be terminated. */
       readonly detail: string;
     }
+  | {readonly type: 'process-ended'; readonly service: ServiceName; readonly rid: ResourceId}
   | {readonly type: 'watchdog'; readonly report: WatchdogReport}
   | {readonly type: 'guard'; readonly report: GuardReport}
   | {
@@ -450,11 +451,7 @@ export type Effect =
       readonly type: 'fence';
       readonly node: NodeName;
       readonly attempt: number;
-      /**
-       * True if the node's first fence device has ever reported "on", even before this daemon
-       * started. Without such a report, the device might control a different machine, so its "off"
-       * proves nothing.
-       */
+      /** The first device has once reported "on", so it controls this machine and no other. */
       readonly known?: true;
       /**
        * Each try first asks for the power state, and sends `off` only after the word `go`. At the
@@ -472,6 +469,8 @@ export type Effect =
       readonly attempt: number;
       readonly word: 'go' | 'stop';
     }
+  /** Switches a fenced node on. A failure is the input `fence-tried`. */
+  | {readonly type: 'switch-on'; readonly node: NodeName; readonly level: number}
   /** Asks one fence device for its `status`. The result is the input `power`. */
   | {
       readonly type: 'look-power';

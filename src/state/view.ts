@@ -105,6 +105,11 @@ export interface FenceView {
   readonly leftMs?: number;
   /** For how long `damping` still keeps this node from fencing it automatically. */
   readonly dampedMs?: number;
+  /** Set if it was switched on again, and still has time to boot. */
+  readonly isBooting?: true;
+  /** The last `status` of a device, and whether the fence delay may follow from it. */
+  readonly callMs?: number;
+  readonly isTimed?: boolean;
 }
 
 export interface InstanceView {
@@ -321,6 +326,8 @@ export interface TakeoverView {
    * automatic takeover.
    */
   readonly worstMs: number | null;
+  /** The usual time, if the node hangs with its power on. */
+  readonly usualMs?: number;
   /** Services that would stay down, because a proof or some data is missing. */
   readonly except?: readonly ServiceName[];
   /**

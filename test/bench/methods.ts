@@ -19,7 +19,7 @@ export async function methodOf(part: string, idleMs: number): Promise<string | n
   switch (part) {
     case 'hiccups':
       return (
-        `Debian's ${await versions()}. For crash and switch the client asks every ` +
+        `Debian's ${await versions()}. For crash, panic and switch the client asks every ` +
         `${everyMs.server} ms, that of PostgreSQL every ${everyMs.database} ms. In an event they ` +
         `ask every ${everyMs.event} ms, and gaps count from ${gapMsMin} ms. ` +
         `Idle: ${idleMs / 1_000} s without a client, soon after the start.`

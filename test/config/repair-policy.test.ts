@@ -32,6 +32,7 @@ describe('the policy of a resource', () => {
       forgetMs: 300_000,
       expireMs: 0,
       follows: false,
+      yields: false,
     });
   });
 

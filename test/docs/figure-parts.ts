@@ -95,13 +95,21 @@ function readme(part: Part): string {
     const own = part.figures.filter(({at}) => at === product);
     const cell = (name: string): string => {
       const found = own.find(({what}) => what === name);
-      return found === undefined ? 'failed' : valueOf(found);
+      return found === undefined ? '-' : valueOf(found);
     };
-    const {crash, planned, cpu, memory} = compared;
+    const {crash, panic, planned, cpu, memory} = compared;
     const worst = worstOf(own.filter(isEvent));
-    return [product, cell(crash), cell(planned), worst, cell(cpu), cell(memory)];
+    return [product, cell(crash), cell(panic), cell(planned), worst, cell(cpu), cell(memory)];
   });
-  const head = ['', 'crash', 'planned switch', 'worst hiccup', 'idle processor', 'idle memory'];
+  const head = [
+    '',
+    'crash',
+    'panic',
+    'planned switch',
+    'worst hiccup',
+    'idle processor',
+    'idle memory',
+  ];
   return table(head, rows) + paragraph(sourceOf(part));
 }
 

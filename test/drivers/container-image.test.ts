@@ -186,6 +186,29 @@ describe.skipIf(!canRunImages)('a container of an image', {timeout: 120_000}, ()
     expect(unknown).toMatchObject({state: 'unknown'});
   });
 
+  it('is judged by the kernel while the engine of docker does not run', async () => {
+    const podman = store.emulation.programs!['podman']!.join(' ');
+    const away = `${store.folder.path}/away`;
+    const said = 'Cannot connect to the Docker daemon at unix:///run/docker.sock';
+    // The engine ends after the first look at the running container.
+    const text = `[ ! -e ${away} ] || { echo '${said}' >&2; exit 1; }
+out=$(${podman} "$@") || exit; echo "$out"
+case "$out" in *' running '*) : >${away};; esac`;
+    const docker = ['/bin/sh', await store.folder.script('docker-ends', text)];
+    const programs = {...store.emulation.programs, docker};
+    const node = new EmulatedHost(store.folder, 'node2', {...store.emulation, programs});
+    const conf = section(12, 'command = sleep 1000\n').replace('podman', 'docker');
+    const story = steps(12, 'start', 'probe', 'probe', 'ready', 'stop', 'probe');
+    expect(await node.drive(conf, {deadlineMs: 4_000}, ...story)).toMatchObject([
+      {kind: 'done'},
+      {state: 'up'},
+      {state: 'up', impaired: true},
+      {word: 'not-ready'},
+      {kind: 'done'},
+      {state: 'down'},
+    ]);
+  });
+
   it('is unknown if docker may still run it, although its daemon has crashed', async () => {
     const conf = 'type = oci\nimage = box:1\n';
     const fault = 'echo "Cannot connect to the Docker daemon" >&2; exit 1';

@@ -1,7 +1,7 @@
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
 import {SeenOn} from '../../src/config/times/fence-seen.ts';
 import type {FenceConfig, FenceMethod} from '../../src/config/types.ts';
-import {fenceNode, powerOf} from '../../src/drivers/fence/fence.ts';
+import {fenceNode, powerOf, switchOn} from '../../src/drivers/fence/fence.ts';
 import {fenceMetadata} from '../../src/base/host/fence-metadata.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {makeFolder, type Folder} from './scripts.ts';
@@ -62,8 +62,8 @@ async function fence(...levels: readonly FenceConfig[]) {
 async function fenceFirst(levels: readonly FenceConfig[], seenOn = new SeenOn()) {
   const lines: string[] = [];
   const signal = new AbortController().signal;
-  const fenced = await fenceNode(levels, {log: (line) => lines.push(line), signal, seenOn});
-  return {...fenced, lines};
+  const report = await fenceNode(levels, {log: (line) => lines.push(line), signal, seenOn});
+  return {report, lines};
 }
 
 const obeys = '[ "$action" = status ] && exit 2; exit 0';
@@ -136,13 +136,13 @@ describe('an agent', () => {
     expect(report.detail).not.toContain('level 1');
   });
 
-  test('is told to switch on again after a reboot, once the proof is there', async () => {
-    const method = await agent('reboot', obeys);
-    const {report, after} = await fence(level(method, {action: 'reboot'}));
-    expect(report.off).toBe(true);
-    expect(await folder.read('reboot.said')).not.toContain('action=on');
-    await after();
-    expect(await folder.read('reboot.said')).toContain('action=on');
+  test('is asked again if it fails to switch on, and its last error is told', async () => {
+    const ports = {log: () => {}, signal: new AbortController().signal, seenOn: new SeenOn()};
+    expect(await switchOn(level(await agent('reboot', obeys)), ports)).toBeNull();
+    const stuck = await agent('stuck', 'echo jammed; exit 1');
+    expect(await switchOn(level(stuck, {retries: 2}), ports)).toContain('jammed');
+    expect((await folder.read('reboot.said')).match(/action=on/g)).toHaveLength(1);
+    expect((await folder.read('stuck.said')).match(/action=on/g)).toHaveLength(3);
   });
 
   test('is ended when the daemon goes, and nothing is proved', async () => {
@@ -151,7 +151,7 @@ describe('an agent', () => {
     const ports = {log: () => {}, signal: closing.signal, seenOn: new SeenOn()};
     const fenced = fenceNode([level(method, {retries: 5})], ports);
     closing.abort();
-    expect((await fenced).report).toMatchObject({off: false, level: null});
+    expect(await fenced).toMatchObject({off: false, level: null});
   });
 });
 

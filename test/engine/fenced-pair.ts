@@ -16,6 +16,12 @@ export const fences: readonly FenceConfig[] = [
   },
 ];
 export const bothFences = [...fences, {...fences[0]!, node: node1}];
+export const agent = {
+  kind: 'agent',
+  agent: 'fence_test',
+  parameters: new Map<string, string>(),
+  passwordFile: null,
+} as const;
 export const service = {nodes: [node2, node1]};
 
 export function talk(one: Desk, two: Desk, untilMs: number): void {

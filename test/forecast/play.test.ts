@@ -37,19 +37,19 @@ describe('the forecast of a fault', () => {
       ...table,
     ]).toMatchInlineSnapshot(`
       [
-        "power-loss daemon-crash network-cut disk-loss isolation arbiter-loss pause clients",
-        "none moves split split absent absent absent split absent",
-        "address moves split split absent absent absent split absent",
-        "exclusive down stays stays absent absent absent stays absent",
-        "data down stays stays absent absent absent stays absent",
-        "none moves split stays stays split absent split absent",
-        "address moves split stays stays split absent split absent",
-        "exclusive moves moves stays stays moves absent split absent",
-        "data down stays stays stays stays absent stays absent",
-        "none moves split stays stays split absent split absent",
-        "address moves split stays stays split absent split absent",
-        "exclusive moves moves stays stays moves absent split absent",
-        "data moves moves stays stays moves absent moves absent",
+        "power-loss panic daemon-crash network-cut disk-loss isolation arbiter-loss pause clients",
+        "none moves moves split split absent absent absent split absent",
+        "address moves moves split split absent absent absent split absent",
+        "exclusive down down stays stays absent absent absent stays absent",
+        "data down down stays stays absent absent absent stays absent",
+        "none moves moves split stays stays split absent split absent",
+        "address moves moves split stays stays split absent split absent",
+        "exclusive moves moves moves stays stays moves absent split absent",
+        "data down down stays stays stays stays absent stays absent",
+        "none moves moves split stays stays split absent split absent",
+        "address moves moves split stays stays split absent split absent",
+        "exclusive moves moves moves stays stays moves absent split absent",
+        "data moves moves moves stays stays moves absent moves absent",
       ]
     `);
   });
@@ -71,14 +71,14 @@ describe('the forecast of a fault', () => {
     );
     expect(table).toMatchInlineSnapshot(`
       [
-        "none moves split split absent absent absent split absent",
-        "address moves split split absent absent absent split absent",
-        "exclusive moves moves stays absent absent absent moves absent",
-        "data moves moves stays absent absent absent moves absent",
-        "none moves split stays stays split absent split absent",
-        "address moves split stays stays split absent split absent",
-        "exclusive moves moves stays stays moves absent split absent",
-        "data moves moves stays stays moves absent moves absent",
+        "none moves moves split split absent absent absent split absent",
+        "address moves moves split split absent absent absent split absent",
+        "exclusive moves moves moves stays absent absent absent moves absent",
+        "data moves moves moves stays absent absent absent moves absent",
+        "none moves moves split stays stays split absent split absent",
+        "address moves moves split stays stays split absent split absent",
+        "exclusive moves moves moves stays stays moves absent split absent",
+        "data moves moves moves stays stays moves absent moves absent",
       ]
     `);
     const cut = faultOf(twoLinks + fences, 'network-cut');

@@ -34,9 +34,11 @@ describe('the bad days of a configuration', () => {
       const found = scenariosOf(config, new Set());
       for (const service of config.services) {
         const {faults} = forecastService(config, service, new Set());
-        for (const {title, outcome} of faults) {
+        for (const {fault, title, outcome} of faults) {
           if (outcome !== 'split' && outcome !== 'down') continue;
-          const general = title.replace('node1', 'a node').toLowerCase();
+          // One sentence tells of both kinds of death.
+          const told = fault === 'panic' ? faults[0]!.title : title;
+          const general = told.replace('node1', 'a node').toLowerCase();
           const isNamed = found.some(
             (one) =>
               one.kind === outcome &&

@@ -5,6 +5,7 @@
  */
 
 import {describe, expect, it} from 'vitest';
+import {takeoverOf} from '../../src/config/times/takeover.ts';
 import {fenceMsMax} from '../../src/config/times/fence-time.ts';
 import {serviceClasses} from '../../src/config/types.ts';
 import type {ClusterConfig} from '../../src/config/types.ts';
@@ -25,7 +26,7 @@ const lost: Action = {verb: 'disk', node: node1, disk: '*', mode: 'eio'};
 
 const actionsOf: Readonly<Record<string, readonly Action[]>> = {
   'power-loss': [{verb: 'crash', node: node1}],
-  'kernel-death': [{verb: 'pause', node: node1}],
+  'panic': [{verb: 'panic', node: node1}],
   'daemon-crash': [{verb: 'kill-daemon', node: node1}],
   'network-cut': [cut],
   'disk-loss': [lost],
@@ -85,9 +86,9 @@ function play(shape: ClusterShape, fault: string, seed: number): Played {
   seen.faultMs = settledMs + chance.between(0, 10_000);
   world.runUntil(seen.faultMs);
   expect(world.machine(nodeName(node1)).isActive(world.config.services[0]!.name)).toBe(true);
-  // Half of them by a dead kernel: the fence device says of such a node that it has power.
-  const isKernel = fault === 'power-loss' && seed % 2 === 0;
-  for (const action of actionsOf[isKernel ? 'kernel-death' : fault]!) world.apply(action);
+  // Half of them with a fence device that does not report the loss.
+  const isOn = fault === 'power-loss' && seed % 2 === 0;
+  for (const action of actionsOf[isOn ? 'panic' : fault]!) world.apply(action);
   world.runUntil(seen.faultMs + horizonsMs[shape.profile]);
   return {startMs: seen.startMs, stopMs: seen.stopMs, wasReset};
 }
@@ -198,6 +199,25 @@ describe('the forecast of a fault holds in simulated clusters', () => {
       if (loose !== null) wrong.push(`${forecast.fault}: ${loose}`);
     }
     expect(wrong).toEqual([]);
+  });
+});
+
+describe('the usual time of a panic is within a fifth of what simulated clusters take', () => {
+  const media = [{disks: 1}, {disks: 0, etcd: true as const}];
+  const shapes = [
+    ...media.map((one) => ({...one, serviceClass: 'exclusive' as const})),
+    ...[{disks: 0}, ...media].map((one) => ({
+      ...one,
+      fence: 'off' as const,
+      serviceClass: 'data' as const,
+    })),
+  ];
+  it.each(shapes)('%o', ({serviceClass, ...change}) => {
+    const shape = {...defaultShape, ...change, services: [{...defaultService, serviceClass}]};
+    const {usualMs = 0} = takeoverOf(configOf(shape), serviceClass);
+    const times = [1, 2, 3, 4, 5, 6].map((seed) => play(shape, 'panic', seed).startMs!);
+    const meanMs = times.reduce((sum, ms) => sum + ms) / times.length;
+    expect(Math.abs(usualMs / meanMs - 1), `${usualMs} for ${times.join(' ')}`).toBeLessThan(0.2);
   });
 });
 

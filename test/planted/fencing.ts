@@ -13,8 +13,8 @@ export const fencing: readonly Defect[] = [
   {
     name: 'a shot that failed is taken for a hit',
     file: 'engine/proof/fencing.ts',
-    find: "fence.state = newLife ? 'none' : off ? 'confirmed' : 'failed';",
-    replace: "fence.state = newLife ? 'none' : 'confirmed';",
+    find: "fence.state = isBack ? 'none' : off ? 'confirmed' : 'failed';",
+    replace: "fence.state = isBack ? 'none' : 'confirmed';",
     by: {scenario: 'fence-unreachable'},
   },
   {
@@ -26,14 +26,14 @@ export const fencing: readonly Defect[] = [
   },
   {
     name: 'of two that both wait, both wait for one turn',
-    file: 'engine/service/automatic-fencing.ts',
-    find: 'isEarlier || isIdle ? onceMs : onceMs + biasMs(config, node)',
-    replace: 'onceMs',
+    file: 'engine/service/fence-turn.ts',
+    find: 'isEarlier || isIdle ? 1 : 2',
+    replace: '1',
     by: {scenario: 'fence-mutual-unheard-stop'},
   },
   {
     name: 'what nobody has heard of gives precedence',
-    file: 'engine/service/automatic-fencing.ts',
+    file: 'engine/service/fence-turn.ts',
     find: 'holds(service) && isTold(service, peer)',
     replace: 'holds(service)',
     by: {scenario: 'fence-mutual-unheard-start'},
@@ -55,9 +55,16 @@ export const fencing: readonly Defect[] = [
   {
     name: 'a device that lied is believed again',
     file: 'engine/service/automatic-fencing.ts',
-    find: 'fence.lied || isSpent',
-    replace: 'isSpent',
+    find: '!peer.fence.lied && !isSpent',
+    replace: '!isSpent',
     by: {scenario: 'fence-lies'},
+  },
+  {
+    name: 'the device is asked although the slot of the node still changes',
+    file: 'engine/proof/power-check.ts',
+    find: 'medium.kind === (only ?? medium.kind)',
+    replace: "medium.kind === (only ?? 'link')",
+    by: {scenario: 'fence-lies-beside-disk'},
   },
   {
     name: 'a node that may be cut off itself fires',

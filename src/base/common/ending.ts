@@ -38,11 +38,6 @@ export const roundWaitMs = 1_000;
 /** The second check on a busy machine gets this many times `check_timeout`. */
 export const busyFactor = 2;
 
-/** How long the stop command of a program that hangs may take before its processes are ended. */
-export function hungStopMs({probeMs, stopMs}: Record<'probeMs' | 'stopMs', number>): number {
-  return Math.min(stopMs, Math.max(probeMs, leftoverGraceMs));
-}
-
 /** After its deadline the guard gives killed processes this long to end, ms. */
 export const checkMs = 400;
 /** The guard waits this long for the disk to take the note of a reset, ms. */

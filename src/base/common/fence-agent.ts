@@ -220,6 +220,12 @@ export function offMsMax(
   return seconds.reduce((sum, one) => sum + one, 0) * 1_000;
 }
 
+/** How long the agent sleeps after it has sent `off`. */
+export function powerWaitMs(agent: string, parameters: ReadonlyMap<string, string>): number {
+  const written = secondsOf(writtenAs(parameters, 'power_wait'));
+  return (written ?? ownSeconds[agentName(agent)]?.power_wait ?? 0) * 1_000;
+}
+
 /** Agents accept parameter names with `_` and with `-`. */
 function writtenAs(parameters: ReadonlyMap<string, string>, name: string): string | undefined {
   return parameters.get(name) ?? parameters.get(name.replaceAll('_', '-'));

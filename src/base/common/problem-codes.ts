@@ -70,6 +70,7 @@ export const alarms = {
   RESOURCE_UNKNOWN: {severity: 'warning', reason: 'resource-unknown', ends: 'run'},
   RESTART_PENDING: {severity: 'warning', reason: 'restart-pending'},
   SCRIPTS_DIFFER: {severity: 'warning', about: 'cluster', ends: 'peer'},
+  STAYS_OFF: {severity: 'critical', reason: 'fenced'},
   STOP_FAILED: {severity: 'critical', reason: 'stop-failed', level: 'DEGRADED', ends: 'run'},
   STRAY_ADDRESS: {severity: 'warning', reason: 'stray-address'},
   WATCHDOG_FAILED: {severity: 'warning', reason: 'watchdog-failed'},

@@ -13,6 +13,8 @@ interface Habits {
   readonly replace: string | null;
   /** Shows the last lines of the system's log. */
   readonly log: string;
+  /** Ends the kernel, for a drill. */
+  readonly panic: string;
   /** Removes Windows line ends from a file. */
   unixLines(path: string): string;
 }
@@ -26,6 +28,7 @@ const linux: Habits = {
   start: 'systemctl start ha',
   replace: 'systemctl kill --kill-who=main --signal=KILL ha',
   log: 'journalctl -u ha -n 50',
+  panic: 'echo c >/proc/sysrq-trigger',
   unixLines: (path) => `sed -i 's/\\r$//' ${path}`,
 };
 
@@ -35,6 +38,7 @@ const freebsd: Habits = {
   start: 'service ha start',
   replace: null,
   log: 'tail /var/log/messages',
+  panic: 'sysctl debug.kdb.panic=1',
   unixLines: throughCopy,
 };
 
@@ -45,6 +49,7 @@ const illumos: Habits = {
   start: 'svcadm enable -s ha && svcadm refresh ha',
   replace: 'kill -KILL $(head -n 1 /var/run/ha/daemon.pid)',
   log: 'tail /var/svc/log/site-ha:default.log',
+  panic: 'reboot -dq',
   unixLines: throughCopy,
 };
 

@@ -83,6 +83,7 @@ export const options = {
     help: 'fault: kill the daemon, but leave the services running',
   },
   'power-off': {takes: 'values', value: 'NODE', help: 'fault: the node loses power'},
+  'panic': {takes: 'values', value: 'NODE', help: 'fault: the kernel dies, and the power stays on'},
   'pause': {
     takes: 'values',
     value: 'NODE',

@@ -202,7 +202,7 @@ export const setupCommands: readonly CommandSpec[] = [
     options: [...base, 'json', 'all'],
     examples: [
       ['ha timeline', 'show a table of what each fault would do to each service'],
-      ['ha timeline web', 'show step by step what a power loss does to web'],
+      ['ha timeline web', 'show step by step what the death of its node does to web'],
       ['ha timeline web --all', 'show step by step what each fault does to web'],
     ],
     load: async () => (await import('../verbs/timeline.ts')).timeline,
@@ -347,7 +347,7 @@ export const setupCommands: readonly CommandSpec[] = [
     needed: 0,
     options: [
       ...base,
-      ...(['json', 'kill', 'power-off', 'pause', 'cut', 'deafen', 'disk-fail'] as const),
+      ...(['json', 'kill', 'power-off', 'panic', 'pause', 'cut', 'deafen', 'disk-fail'] as const),
       ...(['arbiter-fail', 'fence-fail', 'ping-fail'] as const),
       ...(['stop-fail', 'start-fail', 'during'] as const),
       ...(['seeds', 'from', 'nodes', 'dense', 'keep-going', 'save'] as const),
@@ -379,11 +379,12 @@ export const setupCommands: readonly CommandSpec[] = [
     options: [
       ...base,
       ...(['json', 'all', 'dry-run', 'yes', 'force', 'during', 'save'] as const),
-      ...(['cut', 'deafen', 'disk-fail', 'pause', 'kill', 'power-off'] as const),
+      ...(['cut', 'deafen', 'disk-fail', 'pause', 'kill', 'power-off', 'panic'] as const),
     ],
     examples: [
       ['ha drill --cut hb#1=30s', 'cut a link for 30 seconds'],
       ['ha drill --power-off node1', 'test a power loss; you cut the power of node1 by hand'],
+      ['ha drill --panic node1', 'test a kernel panic; you cause it on node1 by hand'],
       [
         'ha drill --pause node2=20s --dry-run',
         'show what is expected to happen, without causing the fault',

@@ -5,6 +5,8 @@ import {performance} from 'node:perf_hooks';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {formatDuration} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
+import {habitsOf} from '../../base/os/habits.ts';
+import {platform} from '../../base/os/platform.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Tallied} from '../../sim/tally.ts';
 import {printable} from '../../operator/status/text.ts';
@@ -16,7 +18,7 @@ import type {DrillPlan} from './order.ts';
 /** How long the cluster must be stable before the drill ends, in ms. */
 const calmMs = 5_000;
 /**
- * How long to wait until a person has cut the power, ms. The person may have to walk to the
+ * How long to wait until a person has caused the fault, ms. The person may have to walk to the
  * machine.
  */
 const powerMsMax = 600_000;
@@ -81,10 +83,11 @@ export async function carryOut(
     }
     say(`${node}: ${answer.value.text}`);
   }
-  if (plan.dark !== null && !(await isCut(poller, plan.dark, say))) {
+  if (plan.dark !== null) say(byHand(plan.fault.option, plan.dark));
+  if (plan.dark !== null && !(await fallsSilent(poller, plan.dark))) {
     poller.end();
     world.stderr.write(
-      `ha: ${plan.dark} still answers, so its power was not cut. The drill is cancelled.\n`,
+      `ha: ${plan.dark} still answers, so the fault was not caused. The drill is cancelled.\n`,
     );
     return exitCodes.failed;
   }
@@ -97,16 +100,14 @@ export async function carryOut(
   return poller.end();
 }
 
-/**
- * Asks a person to cut the power of the node, and waits until the node is silent. Returns false if
- * the node still answers after `powerMsMax`.
- */
-async function isCut(
-  poller: Poller,
-  node: NodeName,
-  say: (text: string) => void,
-): Promise<boolean> {
-  say(`now cut the power of ${node}, by hand`);
+function byHand(option: string, node: NodeName): string {
+  if (option !== 'panic') return `now cut the power of ${node}, by hand`;
+  const {panic} = habitsOf(platform);
+  return `now end the kernel of ${node}, which loses what it has not written. Type there: ${panic}`;
+}
+
+/** False if the node still answers after `powerMsMax`. */
+async function fallsSilent(poller: Poller, node: NodeName): Promise<boolean> {
   const limitMs = performance.now() + powerMsMax;
   while (!poller.isSilent(node) && performance.now() < limitMs) await sleep(calmMs / 10);
   return poller.isSilent(node);

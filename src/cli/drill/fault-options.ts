@@ -16,6 +16,7 @@ import type {Flags} from '../command-line/parse.ts';
 export const faultOptions = {
   'kill': 'node',
   'power-off': 'node',
+  'panic': 'node',
   'pause': 'node',
   'cut': 'link',
   'deafen': 'node',
@@ -165,6 +166,8 @@ function actionsOf(
       return [[{verb: 'kill-daemon', node: id}], [{verb: 'start-daemon', node: id}]];
     case 'power-off':
       return [[{verb: 'crash', node: id}], [{verb: 'boot', node: id}]];
+    case 'panic':
+      return [[{verb: 'panic', node: id}], [{verb: 'boot', node: id}]];
     case 'pause':
       return [[{verb: 'pause', node: id}], [{verb: 'resume', node: id}]];
     case 'arbiter-fail':

@@ -14,7 +14,7 @@ export interface DrillPlan {
    */
   readonly fault: Fault;
   readonly orders: readonly (DrillOrder & {readonly node: NodeName})[];
-  /** In a power-off drill, the node whose power the operator cuts by hand. Null in other drills. */
+  /** The node whose power or kernel the operator ends by hand. Null in other drills. */
   readonly dark: NodeName | null;
   /** Time from the beginning of the fault to its end, in ms. */
   readonly forMs: number;
@@ -34,11 +34,12 @@ export function planDrill(
   if (second !== undefined) return err('a drill causes one fault at a time: give only one');
   const {option, id, node, forMs, atMs} = fault;
   if (atMs > 0) return err('a drill can not schedule a fault for later: remove @TIME');
-  const isOfNode = option === 'kill' || option === 'pause' || option === 'power-off';
+  const isByHand = option === 'power-off' || option === 'panic';
+  const isOfNode = option === 'kill' || option === 'pause' || isByHand;
   if (isOfNode && id === local) {
     return err(`${local} can not observe its own failure: run this drill from another node`);
   }
-  if (option === 'power-off') {
+  if (isByHand) {
     return ok({fault: {...fault, forMs: null}, orders: [], dark: id as NodeName, forMs: 0});
   }
   if (option === 'kill') {

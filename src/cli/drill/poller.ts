@@ -36,10 +36,15 @@ export class Poller {
   #aliveBefore: ReadonlyMap<NodeName, ReadonlySet<NodeName>> = new Map();
   readonly #tally = new Tally();
   /**
-   * In a power-off drill, the node whose power is cut; otherwise null. Once this node is silent,
+   * The node whose power or kernel is ended, or null. Once this node is silent,
    * its services count as stopped.
    */
   readonly #dark: NodeName | null;
+  /**
+   * What the others have said while that node is being asked. If it does not answer, it was gone
+   * before all that.
+   */
+  #behind: (readonly [NodeName, DaemonView | null, number])[] | null = null;
   #isOver = false;
   #calmSinceMs = Infinity;
 
@@ -94,15 +99,27 @@ export class Poller {
   }
 
   async #look(node: NodeName): Promise<void> {
-    const view = await this.#ports.look(node);
+    const askedMs = performance.now();
+    const looking = this.#ports.look(node);
+    const isAwaited = node === this.#dark && !this.#silent.has(node);
+    if (isAwaited) this.#behind = [];
+    const view = await looking;
     if (this.#isOver) return;
+    const atMs = isAwaited && view === null ? askedMs : performance.now();
+    if (!isAwaited && this.#behind !== null) return void this.#behind.push([node, view, atMs]);
+    const behind = this.#behind ?? [];
+    this.#behind = null;
+    const seen = [[node, view, atMs] as const, ...behind];
+    for (const one of seen.toSorted((left, right) => left[2] - right[2])) this.#note(...one);
+  }
+
+  #note(node: NodeName, view: DaemonView | null, atMs: number): void {
     if (view === null) this.#silent.add(node);
     else this.#silent.delete(node);
     if (view !== null) {
       this.#runs.set(node, runningOn(node, view));
       this.#alive.set(node, aliveBy(view));
     } else if (node === this.#dark) this.#runs.set(node, new Map());
-    const atMs = performance.now();
     for (const service of this.#services) this.#turn(service, atMs);
     if (!this.#isCalm()) this.#calmSinceMs = Infinity;
     else if (this.#calmSinceMs === Infinity) this.#calmSinceMs = atMs;

@@ -40,8 +40,8 @@ export const isPassed = ({entries, stopped}: DrillReport): boolean =>
 const advice = 'Type "ha status", then "ha explain SVC". Repeat the drill when the cause is known.';
 const afterwards = 'Type "ha status" to see whether the cluster is healthy.';
 const limits =
-  'This drill did not test a power loss, because somebody must cut the power by hand. ' +
-  'To test it: "ha drill --power-off NODE".';
+  'This drill did not test a power loss or a panic, because somebody must cause them by hand. ' +
+  'To test them: "ha drill --power-off NODE" and "ha drill --panic NODE".';
 
 const countOf = ({entries}: DrillReport, wanted: Entry['result']): number =>
   entries.filter(({result}) => result === wanted).length;

@@ -21,7 +21,7 @@ interface Fate {
 
 const down = (why: string): Fate => ({text: `stays down: ${why}`, isDown: true});
 
-function fateOfClass(config: Config, {serviceClass, source, worstMs}: Takeover): Fate {
+function fateOfClass(config: Config, {serviceClass, source, worstMs, usualMs = 0}: Takeover): Fate {
   if (config.nodes.length < 2) return down('there is no other node');
   if (worstMs === null) {
     if (config.takeover === 'manual') return down('takeover = manual');
@@ -30,7 +30,8 @@ function fateOfClass(config: Config, {serviceClass, source, worstMs}: Takeover):
     const lacks = serviceClass === 'exclusive' && isLeased;
     return down(lacks ? 'its lease is not enough' : `needs ${classNeeds[serviceClass]}`);
   }
-  return {text: `moves within ${formatWait(worstMs)} (${sourceWords(source)})`, isDown: false};
+  const how = `${sourceWords(source)}, usually ${formatWait(usualMs)}`;
+  return {text: `moves within ${formatWait(worstMs)} (${how})`, isDown: false};
 }
 
 /** What becomes of a service if the node that runs it loses power. */

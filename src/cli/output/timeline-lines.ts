@@ -119,11 +119,15 @@ export function forecastLines(
       ...hung,
     ];
   }
-  const header = ['', 'what happens', contender === null ? '' : `start on ${contender}`].map(dim);
-  const rows = faults.map(({title, outcome, start}): readonly Piece[] => [
+  const usual = faults.some(({usualMs}) => usualMs !== undefined) ? 'usually' : '';
+  const header = ['', 'what happens', contender === null ? '' : `start on ${contender}`, usual].map(
+    dim,
+  );
+  const rows = faults.map(({title, outcome, start, usualMs}): readonly Piece[] => [
     wordOf(outcome),
     title,
     start === null ? '' : spanText(start),
+    usualMs === undefined ? '' : formatDuration(Math.round(usualMs / 100) * 100),
   ]);
   const shown = options.all ? faults.filter(({outcome}) => outcome !== 'absent') : worst(faults);
   const more = options.all ? [] : [blank, [dim(`every fault: ha timeline ${service} --all`)]];
@@ -146,12 +150,12 @@ function orderLines({service, byOrder = []}: ServiceForecast): readonly Line[] {
 
 /**
  * Selects at most two faults to show without `--all`:
- * - the loss of the node that runs the service
+ * - a panic of the node that runs the service
  * - a fault that could make the service run on two nodes or, if there is none, one that would leave
  *   the service down
  */
 function worst(faults: readonly FaultForecast[]): readonly FaultForecast[] {
-  const [death] = faults;
+  const death = faults.find(({fault}) => fault === 'panic') ?? faults[0];
   const bad = faults.find(({outcome}) => outcome === 'split') ?? faults.find(isDown);
   return [...new Set([death, bad].filter((fault) => fault !== undefined))];
 }

@@ -4,7 +4,7 @@ import {timeline as timelineOf, type ServiceGrade} from '../../config/times/time
 import {forecastClone} from '../../operator/forecast/clone.ts';
 import {asKnown, caveatsOf} from '../../operator/forecast/guard-known.ts';
 import {forecastHung} from '../../operator/forecast/hung.ts';
-import {forecastService} from '../../operator/forecast/play.ts';
+import {forecastService, withUsual} from '../../operator/forecast/play.ts';
 import {weakWatchdogs} from '../../operator/forecast/weak-watchdogs.ts';
 import {blank, type Line} from '../../operator/status/lines.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -23,10 +23,12 @@ export async function timeline(invocation: Invocation): Promise<number> {
   if (typeof loaded === 'number') return loaded;
   const {files} = loaded;
   const local = files.facts.nodeName as NodeName;
-  const facts = await guardFacts(invocation, local, await daemonView(invocation));
+  const view = await daemonView(invocation);
+  const facts = await guardFacts(invocation, local, view);
   const config = asKnown(loaded.config, facts);
   const weak = new Set(weakWatchdogs(config, files.facts).map(({node}) => node));
-  const line = timelineOf(config, weak);
+  const {callMs, isTimed = true} = view?.nodes.find(({fence}) => fence?.callMs)?.fence ?? {};
+  const line = timelineOf(config, weak, callMs === undefined ? {} : {callMs, isTimed});
   const [name] = operands;
   const grade = line.services.find((candidate) => candidate.service === name);
   if (name !== undefined && grade === undefined) {
@@ -35,7 +37,10 @@ export async function timeline(invocation: Invocation): Promise<number> {
   }
   const services = config.services.filter((one) => name === undefined || one.name === name);
   const forecasts = services.map((service) => ({
-    ...(service.flex === undefined ? forecastService : forecastClone)(config, service, weak),
+    ...withUsual(
+      (service.flex === undefined ? forecastService : forecastClone)(config, service, weak),
+      line.services.find((one) => one.service === service.name)!,
+    ),
     hung: forecastHung(config, service, {hasCgroups: facts.machine.noCgroups === null}),
   }));
   const takeovers = grade === undefined ? line.takeovers : [grade];

@@ -31,11 +31,14 @@ export const fenceKeys = {
       'that.',
     {choices: ['status', 'exit'], default: 'status', agree: true},
   ),
-  action: key.choice('`reboot`: off, verified, then on again. Only for agents.', {
-    choices: ['off', 'reboot'],
-    default: 'off',
-    agree: true,
-  }),
+  action: key.choice(
+    '`reboot`: off, verified, then on again, unless it fails again and again. Only for agents.',
+    {
+      choices: ['off', 'reboot'],
+      default: 'off',
+      agree: true,
+    },
+  ),
   timeout: key.duration(
     'Time for one try. An agent needs the sum of its `delay`, `login_timeout`, ' +
       '`shell_timeout`, `power_wait` and `power_timeout`: 30 s for fence_ipmilan, 68 s for ' +
@@ -52,8 +55,7 @@ export const fenceKeys = {
       'do not fence each other (I11). See [fencing](reference/rules.md#fencing).',
     {
       range: [0, '10m'],
-      otherwise:
-        '`beat` + `delay` + `stall` of `[cluster]`, plus the longest `timeout` of the other nodes',
+      otherwise: 'none with a lease, else by the devices as measured',
       agree: true,
     },
   ),

@@ -84,13 +84,14 @@ export const clusterKeys = {
     'A node that has taken a service over waits this long before it takes it over again, if ' +
       'another node ran it in between. After an expired lease it waits only if this key is ' +
       'written. `ha clear` ends the wait, and retries of a failed start ' +
-      'skip it. A node is also fenced automatically only once in this time; `ha fence` does not ' +
-      'wait. 0: no wait.',
+      'skip it. A node is also fenced automatically only once in this time, with ' +
+      '`action = reboot` only if this key is written; `ha fence` does not wait. 0: no wait.',
     {range: [0, '1d'], default: '5m', agree: true, feeds: 'timing'},
   ),
   startup_fencing: key.duration(
-    'For three nodes or more with fencing: how long a node may take to boot after a power cut, ' +
-      'before the majority fences it. 0: never. Set it longer than the slowest machine needs.',
+    'How long a node may take to boot. After a power cut a majority of three nodes or more then ' +
+      'fences it; 0: never. After `action = reboot` an alarm follows. Set it longer than the ' +
+      'slowest machine needs.',
     {range: [0, '1d'], default: '15m', feeds: 'timing'},
   ),
   hold_down: key.duration(

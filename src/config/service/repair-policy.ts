@@ -27,6 +27,8 @@ export interface RepairPolicy {
   readonly expireMs: number;
   /** True if it restarts with each resource that starts before it. */
   readonly follows: boolean;
+  /** True if it is not restarted after a hang, where a standby is ready. A promotion is faster. */
+  readonly yields: boolean;
 }
 
 export const idleTexts = {
@@ -48,11 +50,15 @@ export function policyOf(service: Service, resource?: ResourceConfig): RepairPol
   const {standby = false} = resource ?? {};
   const usualMs = standby ? standbyForgetMs : (service.retry ?? retryDefaults).retryDelayMaxMs;
   const memoryMs = service.retry === undefined && !standby ? service.failureMemoryMs : usualMs;
+  const answer = answerOf(service, resource);
+  const isUsual =
+    resource?.restart === null && written.onFail === undefined && service.restarts <= 1;
   return {
     intervalMs: resource === undefined ? service.monitorMs : intervalOf(service, resource),
     failures: written.checkFailures ?? 1,
     timeoutFails: written.timeoutFails ?? (resource !== undefined && failsLate(resource)),
-    ...answerOf(service, resource),
+    ...answer,
+    yields: isUsual && resource.part !== undefined && answer.actions[0] === 'switch',
     delayMs: resource?.restartDelayMs ?? 0,
     forgetMs: written.failureTimeoutMs ?? memoryMs,
     expireMs: written.failureTimeoutMs === undefined ? service.failureMemoryMs : 0,

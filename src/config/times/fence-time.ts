@@ -4,6 +4,8 @@
  */
 
 import {isBlind} from './fence-seen.ts';
+import {leasesOf} from './inequalities.ts';
+import {rereadMs} from './silence.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {ClusterConfig, FenceConfig, Timing} from '../types.ts';
 
@@ -57,12 +59,33 @@ export function powerDeviceOf(
   return first === undefined || isBlind(first) ? null : first;
 }
 
+/** A heartbeat is missed after so many beats. The device of its node is then asked. */
+export const lateBeats = 1.2;
+/** A device that answers later than this has probably lost a packet, ms. */
+export const promptMs = 1_000;
+/** From the `off` at the device until the machine does nothing more, ms. */
+const supplyMs = 1_500;
+
+/** How long a silent node gets to be heard again, if its device did not answer promptly. */
+export function secondLookMs({beatMs, delayMs}: Timing): number {
+  return 2 * beatMs + delayMs;
+}
+
 /**
  * The fence delay of `node`: how many ms a peer that runs fewer services waits before it fences
  * `node`. If both want to fence each other, this lets `node` fence first and survive.
+ *
+ * `callMs` is a `status` of the device that `node` would call. A fencing sends its `off` after two
+ * of them. The measured delay counts only if it is about a third of what the timeout gives: so two
+ * of them, and a fencing, end before the delay of a node that has measured nothing.
  */
-export function biasMs(config: Fenced, node: NodeName): number {
-  return levelsOf(config.fences, node)[0]?.delayMs ?? firstShotMs(config, node);
+export function biasMs(config: Fenced, node: NodeName, callMs = Infinity): number {
+  const {timing} = config;
+  const longestMs = firstShotMs(config, node);
+  const lookMs = callMs > 0.7 * promptMs ? secondLookMs(timing) : 0;
+  const measuredMs = skewMs(timing) + 2 * callMs + lookMs + supplyMs;
+  const isPrompt = 3 * measuredMs <= longestMs + skewMs(timing);
+  return levelsOf(config.fences, node)[0]?.delayMs ?? (isPrompt ? measuredMs : longestMs);
 }
 
 /**
@@ -72,17 +95,29 @@ export function biasMs(config: Fenced, node: NodeName): number {
  * The wait keeps two nodes from fencing each other at the same time. The node that believes it runs
  * fewer services is the one that waits, for the fence delay of the other node. If both believe
  * this, both wait. To break that tie, the node that is listed later in `nodes` waits longer: for
- * the sum of both nodes' fence delays.
+ * the sum of both nodes' fence delays. A measured device only shortens the wait. With a lease it
+ * ends when that has run out, unless `node` has release 0.4 (`isOld`).
  */
 export function turnSpan(
-  config: Fenced & Pick<ClusterConfig, 'nodes' | 'services'>,
+  config: Fenced & Pick<ClusterConfig, 'nodes' | 'services' | 'disks' | 'arbiter' | 'quorum'>,
   node: NodeName,
   own: NodeName,
+  {isOld = false} = {},
 ): {readonly fromMs: number; readonly untilMs: number} {
   const {nodes, services} = config;
   const shared = services.filter((one) => one.nodes.includes(node) && one.nodes.includes(own));
   const onceMs = biasMs(config, node);
-  if (shared.length <= 1) return {fromMs: onceMs, untilMs: onceMs};
-  const isLater = nodes.indexOf(own) > nodes.indexOf(node);
-  return {fromMs: 0, untilMs: isLater ? onceMs + biasMs(config, own) : onceMs};
+  const isLater = shared.length > 1 && nodes.indexOf(own) > nodes.indexOf(node);
+  const untilMs = isLater ? onceMs + biasMs(config, own) : onceMs;
+  const isWritten = levelsOf(config.fences, node)[0]?.delayMs != null;
+  if (leasesOf(config).length === 0 || isWritten || isOld) {
+    return {fromMs: shared.length > 1 ? 0 : biasMs(config, node, 0), untilMs};
+  }
+  // From the silence until the end of the lease is seen: in a read, or in the others' heartbeats.
+  const {disks, quorum, timing} = config;
+  const seenMs = Math.max(
+    ...disks.map((disk) => Math.max(0, disk.leaseMs - disk.deadMs) + rereadMs(disk)),
+    quorum?.leaseMs == null ? 0 : 3 * timing.beatMs + 4 * timing.delayMs,
+  );
+  return {fromMs: 0, untilMs: Math.min(untilMs, seenMs)};
 }

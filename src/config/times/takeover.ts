@@ -9,7 +9,9 @@ import {searchMsMax} from './address-search.ts';
 import {fenceMsMax, turnSpan} from './fence-time.ts';
 import {markEveryMs, watchedWaitMs} from './inequalities.ts';
 import type {ArbiterConfig, ClusterConfig, DiskConfig, ServiceClass} from '../types.ts';
-import {expiryMs, healthyMs, questionAt, rereadMs} from './silence.ts';
+import {expiryMs, healthyMs, markedMs, questionAt, rereadMs} from './silence.ts';
+import {usualCallMs, usualFencingMs, usualLeaseMs, usualReadingMs} from './usual-time.ts';
+import {usualSilenceMs, type UsualFencing} from './usual-time.ts';
 import {judge} from '../../judge/judge.ts';
 import type {JudgeQuestion, PeerEvidence} from '../../judge/types.ts';
 
@@ -50,7 +52,13 @@ export interface Takeover {
    */
   readonly worstMs: number | null;
   readonly parts: readonly TakeoverPart[];
+  /** The usual time (usual-time.ts) if the node hangs with its power on, and if it loses it. */
+  readonly usualMs?: number;
+  readonly usualOffMs?: number;
 }
+
+/** What a daemon has measured of the fence devices, and whose turn it is. */
+export type FenceTimes = Partial<UsualFencing>;
 
 /** Which of the configured means of proof pass their tests on the node that would take over. */
 export interface Means {
@@ -85,6 +93,7 @@ export interface Among {
   readonly unguarded?: boolean;
   /** True if the service has an address, for which the node searches before it adds it. */
   readonly searches?: boolean;
+  readonly fencing?: FenceTimes;
 }
 
 interface Question extends Required<Among> {
@@ -130,7 +139,27 @@ export function takeoverOf(
     return {...base, source: 'none', possible: false, worstMs: null, parts: []};
   }
   const {source, parts} = first;
-  return {...base, source: source.name, possible: true, worstMs: sumOf(parts), parts};
+  const usual = usualOf(
+    question,
+    enough.map((one) => one.source),
+  );
+  return {...base, source: source.name, possible: true, worstMs: sumOf(parts), parts, ...usual};
+}
+
+function usualOf(
+  {config, nodes, searches, fencing: known, means}: Question,
+  sources: readonly ProofSource[],
+): Pick<Takeover, 'usualMs' | 'usualOffMs'> {
+  const usual = {node: nodes[0]!, by: nodes[1]!, callMs: usualCallMs, isTimed: true, turns: 1};
+  const fencing = {...usual, ...known};
+  const timeOf = ({proof}: ProofSource): number => {
+    if (proof === 'P4') return usualFencingMs(config, fencing);
+    const leaseMs = proofRank(proof) < proofRank('P2') ? 0 : usualLeaseMs(config, proof);
+    return Math.max(usualSilenceMs(config), leaseMs);
+  };
+  const usualMs = Math.min(...sources.map(timeOf));
+  const readMs = means.hasFence ? usualReadingMs(config, fencing, {searches}) : Infinity;
+  return {usualMs: Math.round(usualMs), usualOffMs: Math.round(Math.min(usualMs, readMs))};
 }
 
 /** The proofs that the configuration can give about a silent one of these nodes. */
@@ -148,8 +177,8 @@ export function gradeOf(config: ClusterConfig, among: Among = {}): Grade {
 
 function questionOf(config: ClusterConfig, among: Among): Question {
   const {nodes = config.nodes, weak = new Set(), means = allMeans} = among;
-  const {unguarded = false, searches = false} = among;
-  return {config, nodes, weak, means, unguarded, searches};
+  const {unguarded = false, searches = false, fencing = {}} = among;
+  return {config, nodes, weak, means, unguarded, searches, fencing};
 }
 
 /** The sources for which the judge finds a proof, the weakest first. Silence is always one. */
@@ -240,19 +269,22 @@ function quorumWaits({config}: Question): readonly (readonly TakeoverPart[])[] {
  * has been fenced. The first wait is there because fencing only begins once the node is silent on
  * all network and disk links.
  */
-function fenceWaits({config, nodes}: Question): readonly (readonly TakeoverPart[])[] {
+function fenceWaits({config, nodes, fencing}: Question): readonly (readonly TakeoverPart[])[] {
   const silenceMs = Math.max(
     ...config.links.map((link) => link.deadMs + config.timing.delayMs),
     ...config.disks.map((disk) => disk.renewMs + disk.ioMs + disk.deadMs),
+    config.arbiter === null ? 0 : markedMs(config.arbiter, 'late'),
   );
   const turnMs = (node: NodeName): number =>
     Math.max(
       0,
-      ...nodes.filter((own) => own !== node).map((own) => turnSpan(config, node, own).untilMs),
+      ...nodes
+        .filter((own) => own !== node)
+        .map((own) => turnSpan(config, node, own, fencing).untilMs),
     );
   return nodes.map((node) => [
     {what: `silence of ${node} on every link`, durationMs: silenceMs},
-    {what: 'delay, so that the node with more services fences first', durationMs: turnMs(node)},
+    {what: 'delay, so that two nodes do not fence each other', durationMs: turnMs(node)},
     {what: `fence ${node}, including all retries`, durationMs: fenceMsMax(config, node)},
   ]);
 }

@@ -8,7 +8,7 @@ import {hasAddress} from './address-search.ts';
 import {isUnguarded} from './guard-hold.ts';
 import type {Inequality} from './inequalities.ts';
 import {absentRules, inequalities, type AbsentRule} from './rules.ts';
-import {gradeOf, takeoverOf, type Grade, type Takeover} from './takeover.ts';
+import {gradeOf, takeoverOf, type FenceTimes, type Grade, type Takeover} from './takeover.ts';
 import {serviceClasses, type ClusterConfig, type ServiceConfig} from '../types.ts';
 import {mainNodes} from './sites.ts';
 
@@ -37,10 +37,10 @@ export interface Timeline {
 function gradeService(
   config: ClusterConfig,
   service: ServiceConfig,
-  weak: ReadonlySet<NodeName>,
+  {weak, fencing}: {readonly weak: ReadonlySet<NodeName>; readonly fencing: FenceTimes},
 ): ServiceGrade {
   const nodes = mainNodes(service);
-  const among = {nodes, weak, unguarded: isUnguarded(config, service, weak)};
+  const among = {nodes, weak, fencing, unguarded: isUnguarded(config, service, weak)};
   return {
     service: service.name,
     nodes,
@@ -53,14 +53,18 @@ function gradeService(
  * Computes the safety grades, timing rules and takeover times of a configuration. `weak` lists the
  * nodes whose watchdog can not be relied on, such as virtual machines that could be paused.
  */
-export function timeline(config: ClusterConfig, weak: ReadonlySet<NodeName> = new Set()): Timeline {
+export function timeline(
+  config: ClusterConfig,
+  weak: ReadonlySet<NodeName> = new Set(),
+  fencing: FenceTimes = {},
+): Timeline {
   const timed = {...config, place: {file: 'cluster.conf', line: 0}};
   const searches = config.services.some(hasAddress);
   return {
     grade: gradeOf(config, {weak}),
-    services: config.services.map((service) => gradeService(config, service, weak)),
+    services: config.services.map((service) => gradeService(config, service, {weak, fencing})),
     inequalities: inequalities(timed),
     absent: absentRules(timed),
-    takeovers: serviceClasses.map((entry) => takeoverOf(config, entry, {weak, searches})),
+    takeovers: serviceClasses.map((entry) => takeoverOf(config, entry, {weak, searches, fencing})),
   };
 }

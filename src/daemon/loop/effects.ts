@@ -48,6 +48,7 @@ export interface EffectPorts {
      */
     begin(order: Extract<Effect, {readonly type: 'fence'}>): void;
     hear(word: Extract<Effect, {readonly type: 'fence-word'}>): void;
+    switchOn(node: NodeName, level: number): void;
     /** Queries the power state of a node. The engine gets the result as the input `power`. */
     look(node: NodeName, attempt: number, level: number): void;
   };
@@ -132,6 +133,8 @@ function carryOut(effect: OutwardEffect, ports: EffectPorts): void {
       return ports.fencer.begin(effect);
     case 'fence-word':
       return ports.fencer.hear(effect);
+    case 'switch-on':
+      return ports.fencer.switchOn(effect.node, effect.level);
     case 'look-power':
       return ports.fencer.look(effect.node, effect.attempt, effect.level);
     case 'ask-arbiter':
@@ -201,6 +204,7 @@ function drop(effect: OutwardEffect, error: HaError, ports: EffectPorts): void {
     case 'release-watchdog':
     case 'guard':
     case 'fence-word':
+    case 'switch-on':
     case 'look-power':
     case 'ask-arbiter':
     case 'probe':
@@ -244,16 +248,10 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
       ports.give({type: 'transfers', service: effect.service, faults});
       return;
     }
-    case 'fence': {
-      const report = {off: false, level: null, detail: why, durationMs: 0};
-      ports.give({type: 'fence-result', node: effect.node, attempt: effect.attempt, report});
-      return;
-    }
-    case 'look-power': {
-      const {node} = effect;
-      ports.give({type: 'power', node, attempt: effect.attempt, state: 'unknown', detail: why});
-      return;
-    }
+    case 'fence':
+    case 'switch-on':
+    case 'look-power':
+      return ports.give(failedCall(effect, why));
     case 'drain':
       return ports.give({type: 'drained'});
     case 'reply':
@@ -351,4 +349,16 @@ function notice(effect: Extract<Effect, {readonly type: 'notice'}>, ports: Effec
   const fields = service === null ? {} : {service};
   ports.log[levels[level]]({...fields, reason: cause.reason}, cause.detail);
   ports.changed(service === null ? cause.detail : `${service}: ${cause.detail}`);
+}
+
+function failedCall(
+  effect: Extract<Effect, {readonly type: 'fence' | 'switch-on' | 'look-power'}>,
+  detail: string,
+): Input {
+  const {node} = effect;
+  if (effect.type === 'switch-on') return {type: 'fence-tried', node, level: effect.level, detail};
+  const asked = {node, attempt: effect.attempt};
+  if (effect.type === 'look-power') return {type: 'power', ...asked, state: 'unknown', detail};
+  const report = {off: false, level: null, detail, durationMs: 0};
+  return {type: 'fence-result', ...asked, report};
 }

@@ -2,11 +2,11 @@
 
 import {isBlind, SeenOn} from '../../config/times/fence-seen.ts';
 import {powerDeviceOf} from '../../config/times/fence-time.ts';
-import type {ClusterConfig} from '../../config/types.ts';
-import type {Fenced, FencePorts} from '../../drivers/fence/fence.ts';
-import {apart, settled} from '../../base/host/faults.ts';
+import type {ClusterConfig, FenceConfig} from '../../config/types.ts';
+import type {FencePorts} from '../../drivers/fence/fence.ts';
+import {settled} from '../../base/host/faults.ts';
 import type {Effect, Input} from '../../state/types.ts';
-import type {PowerReport} from '../../failover/types.ts';
+import type {FenceReport, PowerReport} from '../../failover/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {fenceCode} from '../process/optional-code.ts';
 
@@ -41,9 +41,8 @@ export class Fencer {
   }
 
   /**
-   * Fences the node. The result is reported as soon as the node is off, without waiting for it to
-   * be powered on again. A running power query is cancelled first, because some devices accept only
-   * one connection.
+   * Fences the node. A running power query is cancelled first, because some devices accept only one
+   * connection.
    */
   begin(order: Order): void {
     const {node, attempt} = order;
@@ -54,17 +53,24 @@ export class Fencer {
     const shot = {attempt, recall, replaced, go: () => {}};
     this.#shots.set(node, shot);
     const sinceMs = performance.now();
-    const fencing = settled<Fenced>(
+    const fencing = settled<FenceReport>(
       `fencing ${node}`,
       () => this.#fence(order, shot),
-      (detail) => {
-        const durationMs = performance.now() - sinceMs;
-        return {report: {off: false, level: null, detail, durationMs}, after: async () => {}};
-      },
+      (detail) => ({off: false, level: null, detail, durationMs: performance.now() - sinceMs}),
     );
-    void fencing.then(({report, after}) => {
-      this.#ports.give({type: 'fence-result', node, attempt, report});
-      apart(`switching ${node} on again`, after);
+    void fencing.then((report) => this.#ports.give({type: 'fence-result', node, attempt, report}));
+  }
+
+  switchOn(node: NodeName, level: number): void {
+    const device = this.#deviceOf(node, level);
+    if (device === undefined) return;
+    const switching = settled<string | null>(
+      `switching ${node} on again`,
+      async () => fenceCode.get().switchOn(device, this.#portsUntil(this.#closing.signal)),
+      (detail) => detail,
+    );
+    void switching.then((detail) => {
+      if (detail !== null) this.#ports.give({type: 'fence-tried', node, level, detail});
     });
   }
 
@@ -97,7 +103,7 @@ export class Fencer {
     this.#closing.abort();
   }
 
-  async #fence({node, attempt, known, looksAgain}: Order, shot: Shot): Promise<Fenced> {
+  async #fence({node, attempt, known, looksAgain}: Order, shot: Shot): Promise<FenceReport> {
     const config = this.#ports.config();
     const device = known === true ? powerDeviceOf(config, node) : null;
     if (device !== null) this.#seenOn.note(device, 'on');
@@ -115,12 +121,14 @@ export class Fencer {
   }
 
   async #look(node: NodeName, level: number, signal: AbortSignal): Promise<PowerReport> {
-    const device = this.#ports
-      .config()
-      .fences.find((one) => one.node === node && one.level === level);
+    const device = this.#deviceOf(node, level);
     if (device === undefined || isBlind(device))
       return {state: 'unknown', detail: 'it has no status'};
     return fenceCode.get().powerOf(device, this.#portsUntil(signal));
+  }
+
+  #deviceOf(node: NodeName, level: number): FenceConfig | undefined {
+    return this.#ports.config().fences.find((one) => one.node === node && one.level === level);
   }
 
   #portsUntil(signal: AbortSignal): FencePorts {

@@ -7,6 +7,7 @@ import type {PeerClient} from '../../operator/control/io/peer-client.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {searchTimes} from '../../config/times/address-search.ts';
 import {apart} from '../../base/host/faults.ts';
+import {HeldProcesses} from '../../drivers/kit/held-processes.ts';
 import {createRegistry, type DriverRegistry} from '../../drivers/registry.ts';
 import type {Effect, Engine, Input} from '../../engine/index.ts';
 import {expectedMs} from '../../engine/readiness/expect.ts';
@@ -89,13 +90,12 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     copied: (copied) => copies().copied(copied),
     lastRun: (service) => copies().lastRun(service),
     ...peersForDrivers({...ports, node, log: (line) => news.line(known.renamed(line))}),
+    held: new HeldProcesses((service, rid) => give({type: 'process-ended', service, rid})),
     relabelled: () => void (labels = null),
   });
   expectAtFirst(registry, config(), node);
-  const leftovers = leftoversOf(prepared, {
-    give,
-    log: (line) => log.warn({reason: 'left-running'}, line),
-  });
+  const warn = (line: string): void => log.warn({reason: 'left-running'}, line);
+  const leftovers = leftoversOf(prepared, {give, log: warn});
   const news = new ActionNews({node, log, wallMs, service: (name) => known.get(name)});
   const commands = serviceCommands({host: {node, environment, actions}, known, news, give});
   const guard = new GuardSupervisor({

@@ -34,6 +34,8 @@ export interface FencePorts {
   readonly failed?: (level: number, detail: string) => void;
   /** Set if the fencing ends when the node is heard again. */
   readonly secondLook?: SecondLook;
+  /** Takes the time at which each call begins. */
+  readonly lastCall?: {atMs: number};
 }
 
 export interface SecondLook {
@@ -48,38 +50,25 @@ export interface SecondLook {
 const sentencesMax = 4;
 
 /**
- * The result of `fenceNode`. The caller first handles `report`, and then calls the function
- * `after`. That function switches the node on again if the device has `action = reboot`, or if
- * the `off` has hit a node that was heard again.
- */
-export interface Fenced {
-  readonly report: FenceReport;
-  readonly after: () => Promise<void>;
-}
-
-const nothing = async (): Promise<void> => {};
-
-/**
  * Tries the fencing levels in `fences` until one has switched the node off. All levels must be for
  * the same node.
  */
 export async function fenceNode(
   fences: readonly FenceConfig[],
   ports: FencePorts,
-): Promise<Fenced> {
+): Promise<FenceReport> {
   const startedMs = performance.now();
   const said: string[] = [];
   const end = (off: boolean, level: number | null): FenceReport => {
     const detail = said.slice(-sentencesMax).join('; ') || 'no fence device is configured';
     const before = off && trying.before !== undefined && {before: trying.before};
-    return {off, level, detail, ...before, durationMs: performance.now() - startedMs};
+    const after = off && {offAfterMs: lastCall.atMs - startedMs};
+    return {off, level, detail, ...before, ...after, durationMs: performance.now() - startedMs};
   };
   const recall = ports.secondLook?.recall ?? new AbortController().signal;
-  const hit = (fence: FenceConfig): Fenced => ({
-    report: end(true, fence.level),
-    after: fence.action === 'reboot' || recall.aborted ? () => turnOn(fence, ports) : nothing,
-  });
-  const trying: TryPorts = {...ports, signal: AbortSignal.any([ports.signal, recall]), sent: null};
+  const signal = AbortSignal.any([ports.signal, recall]);
+  const lastCall = {atMs: startedMs};
+  const trying: TryPorts = {...ports, signal, sent: null, lastCall};
   for (const fence of fences) {
     for (let count = 0; count <= fence.retries && !trying.signal.aborted; count += 1) {
       const outcome = await settled<Try>(
@@ -93,16 +82,16 @@ export async function fenceNode(
       if (!outcome.off && !trying.signal.aborted) ports.failed?.(fence.level, outcome.detail);
       if (!outcome.off) continue;
       said.splice(0, said.length - 1);
-      return hit(fence);
+      return end(true, fence.level);
     }
   }
   if (recall.aborted && trying.sent !== null) {
-    const {off, detail} = await awaitStrayOff(trying.sent, ports);
+    const {off, detail} = await awaitStrayOff(trying.sent, {...ports, lastCall});
     said.splice(0, said.length, `level ${trying.sent.level}: ${detail}`);
-    if (off) return hit(trying.sent);
+    if (off) return end(true, trying.sent.level);
   }
   if (ports.signal.aborted) said.push('cancelled');
-  return {report: end(false, null), after: nothing};
+  return end(false, null);
 }
 
 interface Try {
@@ -221,16 +210,17 @@ async function awaitStrayOff(fence: FenceConfig, ports: FencePorts): Promise<Try
   }
 }
 
-/**
- * Switches the node on again, which only an agent can do. The result is only logged, because the
- * node was already proven to be off.
- */
-async function turnOn(fence: FenceConfig, ports: FencePorts): Promise<void> {
-  if (fence.method.kind === 'command' || ports.signal.aborted) return;
-  const device = await reach(fence, ports);
-  if (!device.ok) return ports.log(`fence ${fence.node}, on: ${device.fault}`);
-  const {text} = await device.call('on');
-  ports.log(`fence ${fence.node}, ${text}`);
+/** Switches the node on again, which only an agent can do. Returns why that has failed, or null. */
+export async function switchOn(fence: FenceConfig, ports: FencePorts): Promise<string | null> {
+  let fault: string | null = null;
+  for (let count = 0; count <= fence.retries && !ports.signal.aborted; count += 1) {
+    const device = await reach(fence, ports);
+    const called = device.ok ? await device.call('on') : {result: null, text: device.fault};
+    ports.log(`fence ${fence.node}, ${device.ok ? '' : 'on: '}${called.text}`);
+    if (called.result?.code === 0) return null;
+    fault = called.text;
+  }
+  return fault;
 }
 
 /**
@@ -307,6 +297,7 @@ async function callOnce(order: {
   const {fence, access, action, ports, restMs: deadlineMs} = order;
   const {method, node} = fence;
   const argv = argvOf(method, action);
+  if (ports.lastCall !== undefined) ports.lastCall.atMs = performance.now();
   const result = await run({
     argv,
     deadlineMs,

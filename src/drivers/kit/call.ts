@@ -18,6 +18,7 @@ import type {Readiness} from '../../base/common/readiness.ts';
 import {containerOf, entryFault, wordsInside} from './enter-container.ts';
 import type {StartChild} from '../../base/host/child.ts';
 import type {Announcer} from './network/announce.ts';
+import type {HeldProcesses} from './held-processes.ts';
 import type {Platform} from './platform.ts';
 import {markName, type ActionRecord, type ActionRecords} from '../../base/host/action-records.ts';
 import {lostInShell} from '../../base/host/enter-group.ts';
@@ -88,6 +89,8 @@ export interface DriverHost {
   readonly actions?: Pick<ActionRecords, 'begin'>;
   /** The cgroups of the resources. The registry sets this. If absent, no cgroup is made. */
   readonly groups?: ResourceGroups;
+  /** Takes the main processes of a program that is up. Default: the registry has its own. */
+  readonly held?: HeldProcesses;
   /** Absent without a daemon. */
   readonly agents?: AgentPeers;
 }

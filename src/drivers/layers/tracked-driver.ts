@@ -165,6 +165,11 @@ export class TrackedDrivers {
     };
     try {
       await this.#mains.follow(key, {beganMs, pids: () => this.#pidsOf(order), adopt});
+      const pids = (await this.#mains.among(key, this.#pidsOf(order)))?.map(({pid}) => pid);
+      const {held} = this.#host;
+      if (this.#starting.has(key) || this.#stoppedWhole.has(key)) return;
+      if (pids === undefined) held?.outlive(order);
+      else held?.note(order, pids, {mayRestart: traitsOf(order.resource).mayHide === true});
     } catch {
       // The kill target says that processes are missing.
     } finally {
@@ -232,6 +237,7 @@ export class TrackedDrivers {
 
   async #clear(driver: Driver, order: Order, graceMs: number): Promise<StepOutcome> {
     const context = begun(order.context);
+    this.#stoppedWhole.set(keyOf(order), this.#isOrWasHeld(order));
     const outcome = await timed(async () =>
       endProcesses({
         sets: this.#leftovers(order),
@@ -240,7 +246,11 @@ export class TrackedDrivers {
         graceMs,
         kill: 'tree',
         onFound: (found) =>
-          context.log(`the stop has left ${processesText(found)}: sending SIGTERM`),
+          context.log(
+            graceMs === 0
+              ? `sending SIGKILL to ${processesText(found)}`
+              : `the stop has left ${processesText(found)}: sending SIGTERM`,
+          ),
       }),
     );
     if (outcome.code !== 'nothing-to-do') context.log(outcome.detail);

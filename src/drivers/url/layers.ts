@@ -1,7 +1,7 @@
 /**
- * `check_url` judges a resource that its type finds up. An answer does not show that the resource
- * runs here, and a refusal does not show that it has ended. So the URL can only turn "up" into
- * "failed": the state is then `unknown`, and never `down`.
+ * `check_url` judges a resource that its type finds up, or did so before its answers became
+ * unclear. An answer does not show that the resource runs here, and a refusal does not show that it
+ * has ended. So the URL can only say "failed": the state is then `unknown`, and never `down`.
  */
 
 import {BootFolder} from '../../base/host/boot-folder.ts';
@@ -17,6 +17,8 @@ export {askUrl};
 export class UrlLayers {
   readonly #presence: Presence | undefined;
   readonly #started = new Set<string>();
+  /** Those whose last clear state was up, and that we have not stopped since. */
+  readonly #wasUp = new Set<string>();
   /** During a stop only the end of the resource matters. */
   readonly #stops = new Map<string, Deadline>();
   /**
@@ -49,6 +51,7 @@ export class UrlLayers {
       stop: (resource, context) => {
         const key = keyOf({resource, context});
         this.#started.delete(key);
+        this.#wasUp.delete(key);
         this.#stops.set(key, Deadline.in(context.deadlineMs));
         return driver.stop(resource, context);
       },
@@ -60,7 +63,10 @@ export class UrlLayers {
           this.#stops.delete(key);
           this.#byHand.set(key, null);
         }
-        if (seen.state !== 'up' || this.#stops.get(key)?.isOver === false) return seen;
+        if (seen.state === 'down') this.#wasUp.delete(key);
+        if (this.#stops.get(key)?.isOver === false) return seen;
+        if (seen.state === 'up') this.#wasUp.add(key);
+        else if (!this.#wasUp.has(key) || !isUnclear(seen) || deadline.isOver) return seen;
         if (this.#byHand.get(key) === null) this.#byHand.set(key, Deadline.in(resource.settleMs));
         const reply = await askUrl(resource, {deadline, signal: context.signal});
         if (reply.kind === 'good') this.#byHand.delete(key);
@@ -70,10 +76,18 @@ export class UrlLayers {
   }
 }
 
+function isUnclear({state, verifiable, broken, frozen, code}: ProbeOutcome): boolean {
+  // `busy` is a state between two others, such as a start by its manager.
+  const isKnown = broken === true || frozen === true || code === 'timed-out' || code === 'busy';
+  return state === 'unknown' && verifiable && !isKnown;
+}
+
 function judged(seen: ProbeOutcome, {kind, detail: said}: Reply, isNew: boolean): ProbeOutcome {
   if (kind === 'good') return {...seen, detail: `${seen.detail}; ${said}`};
   const detail = `${seen.detail}, but ${said}`;
-  if (kind === 'unasked' || isNew) return {...seen, detail, impaired: true};
+  if (kind === 'unasked' || isNew) {
+    return {...seen, detail, ...(seen.state === 'up' && {impaired: true})};
+  }
   const why = kind === 'bad' ? ({code: 'degraded', broken: true} as const) : {code: kind};
   return {...seen, state: 'unknown', detail, ...why};
 }

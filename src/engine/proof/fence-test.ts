@@ -14,6 +14,7 @@ import {fencesOf} from '../../state/fences.ts';
 import {isAlive, type FenceTest, type PeerRuntime} from '../../state/peer.ts';
 import {answered} from '../../state/readiness.ts';
 import {heardAgeMs, type Engine} from '../../state/state.ts';
+import {noteCall, timeOwnDevice} from './call-times.ts';
 
 /** The pause between two tests of a device without the key `test_interval`. */
 const usualMs = 300_000;
@@ -36,7 +37,7 @@ export function testDevices(engine: Engine, peer: PeerRuntime): void {
   const {level, testIntervalMs = 0} = test.device;
   test.dueMs = engine.nowMs + testIntervalMs;
   look.attempt += 1;
-  look.testing = {attempt: look.attempt, test};
+  look.testing = {attempt: look.attempt, test, atMs: engine.nowMs};
   engine.out.push({type: 'look-power', node: peer.name, attempt: look.attempt, level});
 }
 
@@ -64,10 +65,14 @@ export function errorOf({state, detail = 'no answer'}: PowerReport): string | nu
 
 export function onTested(engine: Engine, peer: PeerRuntime, report: PowerReport): void {
   const {look} = peer.fence;
-  const {test} = look.testing!;
+  const {test, atMs: askedMs} = look.testing!;
   look.testing = null;
   test.error = errorOf(report);
   if (!isAlive(peer)) return;
+  if (test === look.tests[0]) {
+    noteCall(engine, look.calls, {askedMs, isGood: report.state === 'on'});
+    if (report.state === 'on') timeOwnDevice(engine);
+  }
   const check = checkOf(test.device, report);
   test.failures = report.state === 'on' ? 0 : test.failures + 1;
   test.dueMs = engine.nowMs + pauseMs(test);

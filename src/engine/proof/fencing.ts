@@ -9,7 +9,7 @@
  * false answer. The device is not trusted until an operator has checked it.
  */
 
-import {powerDeviceOf} from '../../config/times/fence-time.ts';
+import {powerDeviceOf, promptMs, secondLookMs} from '../../config/times/fence-time.ts';
 import type {FenceReport} from '../../failover/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
@@ -17,6 +17,7 @@ import type {Cause} from '../../base/common/words.ts';
 import {ordersMax} from '../../base/common/limits.ts';
 import {answer, cause, notice, record, reply} from '../../state/emit.ts';
 import {isAlive, type FenceRuntime, type PeerRuntime} from '../../state/peer.ts';
+import {lastCalls} from './call-times.ts';
 import {planTests, sectionOf} from './fence-test.ts';
 import {createPowerLook, hasSaidOn, trustedDevices} from './power-check.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
@@ -25,6 +26,9 @@ import type {Asked, Input} from '../../state/types.ts';
 import type {FenceView} from '../../state/view.ts';
 import {fencesOf, spentMs} from '../../state/fences.ts';
 import {peerEvidence} from '../../ownership/evidence.ts';
+import {lacksMedium} from '../../judge/judge.ts';
+import {judgeLeases} from '../../judge/leases.ts';
+import {isBooting, switchOn} from './switch-on.ts';
 import {signOfLife} from '../../judge/signs-of-life.ts';
 import {remember} from '../../ownership/epoch.ts';
 
@@ -49,6 +53,10 @@ export function createFence(known: FenceFact | undefined, nowMs: number): FenceR
     automatic: false,
     secondLook: null,
     dueMs: Infinity,
+    aimed: {atMs: nowMs, turns: 0},
+    isUnheard: false,
+    boot: null,
+    row: {count: 0, lastMs: -Infinity},
     failures: 0,
     autoAtMs: known?.spent === true ? nowMs : null,
     look: createPowerLook(known?.saidOn ?? null),
@@ -128,6 +136,7 @@ export function beginFence(engine: Engine, peer: PeerRuntime, why: Cause): void 
   fence.sinceMs = engine.nowMs;
   fence.begunMs = engine.nowMs;
   fence.toldBy = null;
+  fence.isUnheard = false;
   fence.detail = why.detail;
   const {attempt} = fence;
   const levels = fencesOf(engine, peer.name).length;
@@ -160,9 +169,6 @@ function noteError(
   if (test !== undefined) test.error = error;
 }
 
-/** A device that answers later than this has probably lost a packet, ms. */
-const promptMs = 1_000;
-
 /**
  * If the device was hard to reach, the network may have come back just now. The heartbeats then get
  * the time to arrive, but at most a third of the try.
@@ -175,10 +181,10 @@ function onFenceReady(engine: Engine, ready: Input & {readonly type: 'fence-read
     return;
   }
   noteError(engine, ready, null);
-  const {beatMs, delayMs} = engine.config.timing;
+  const lookMs = secondLookMs(engine.config.timing);
   const tryMs = fencesOf(engine, node).find((one) => one.level === level)?.timeoutMs ?? 0;
   const isLate = engine.nowMs - fence.sinceMs > promptMs;
-  fence.secondLook.goMs = engine.nowMs + (isLate ? Math.min(2 * beatMs + delayMs, tryMs / 3) : 0);
+  fence.secondLook.goMs = engine.nowMs + (isLate ? Math.min(lookMs, tryMs / 3) : 0);
 }
 
 /** Called once per turn. Ends an attempt at a sign of life, or lets its agent send `off`. */
@@ -191,6 +197,11 @@ export function lookAgain(engine: Engine, peer: PeerRuntime): void {
   // After a stall the heartbeats of the peer may still be missing.
   secondLook.goMs = Math.max(secondLook.goMs, engine.stall.graceEndsMs);
   if (engine.nowMs < secondLook.goMs) return;
+  // A node that has lost its lease meanwhile may be the one that is cut off.
+  if (peer.heardThisLife && lacksMedium(judgeLeases(peerEvidence(engine, peer)))) {
+    secondLook.goMs = engine.nowMs + engine.config.timing.beatMs;
+    return;
+  }
   secondLook.goMs = Infinity;
   secondLook.isSent = true;
   engine.out.push({type: 'fence-word', node, attempt, word: 'go'});
@@ -237,15 +248,16 @@ function onFenceResult(
     return;
   }
   if (!off) for (const test of fence.look.tests) test.error ??= detail;
-  const newLife =
-    off &&
-    (fence.incarnation !== peer.incarnation || fence.latestIncarnation < peer.latestIncarnation);
-  fence.state = newLife ? 'none' : off ? 'confirmed' : 'failed';
+  const isBack = off && hasStartedSince(peer, fence.begunMs + (result.report.offAfterMs ?? 0));
+  fence.state = isBack ? 'none' : off ? 'confirmed' : 'failed';
+  if (fence.state === 'confirmed') {
+    fence.incarnation = peer.incarnation;
+    if (fence.automatic) fence.autoAtMs = engine.nowMs;
+  }
   fence.sinceMs = engine.nowMs;
   fence.failures = off ? 0 : fence.failures + 1;
-  if (fence.state === 'confirmed' && fence.automatic) fence.autoAtMs = engine.nowMs;
-  fence.detail = newLife ? `${peer.name} has since restarted; ${detail}` : detail;
-  const why = newLife
+  fence.detail = isBack ? `${peer.name} has since restarted; ${detail}` : detail;
+  const why = isBack
     ? cause('peer-alive', `${peer.name} was off, but has since restarted; ${detail}`)
     : off
       ? cause('fenced', `${peer.name} is off, verified: ${detail}`)
@@ -261,10 +273,25 @@ function onFenceResult(
   record(engine, {kind: 'fence', service: null, cause: why, data});
   rememberFences(engine);
   notice(engine, off ? 'warning' : 'alarm', null, why);
+  const device = off ? fencesOf(engine, peer.name).find((one) => one.level === level) : undefined;
+  // An `off` that has hit a node which was heard again is always taken back.
+  if (device !== undefined && (device.action === 'reboot' || isRecalled)) {
+    switchOn(engine, peer, {device, hasFailed: fence.automatic && !isRecalled});
+  }
   const exit = fence.state === 'confirmed' ? exitCodes.done : exitCodes.failed;
   for (const id of fence.asked.splice(0)) reply(engine, id, answer(exit, why.detail));
   engine.peerDueMs = engine.nowMs;
   markAllDirty(engine);
+}
+
+/**
+ * True if a daemon of the peer may have started after the moment at which it was off. One that was
+ * heard before has ended with the power, even if it is not the one at which the fencing was aimed.
+ */
+function hasStartedSince(peer: PeerRuntime, offMs: number): boolean {
+  const {fence, incarnation, latestIncarnation, daemonSinceMs} = peer;
+  if (latestIncarnation > Math.max(fence.latestIncarnation, incarnation)) return true;
+  return incarnation !== fence.incarnation && daemonSinceMs >= offMs;
 }
 
 /**
@@ -274,6 +301,7 @@ function onFenceResult(
  */
 export function forgetFence({fence, incarnation}: PeerRuntime): void {
   fence.failures = 0;
+  fence.boot = null;
   if (fence.strayMs !== null && fence.incarnation !== incarnation) {
     fence.lied = false;
     fence.strayMs = null;
@@ -289,6 +317,9 @@ export function forgetFence({fence, incarnation}: PeerRuntime): void {
  */
 export function doubtFence(engine: Engine, peer: PeerRuntime, pathMs: number): void {
   const {fence} = peer;
+  fence.isUnheard = false;
+  if (fence.look.asked !== null) fence.look.asked.isVoid = true;
+  if (fence.boot !== null && engine.nowMs > fence.boot.sinceMs + pathMs) fence.boot = null;
   // The node is sending heartbeats again, so the failed attempts to fence it are forgotten.
   if (fence.state === 'failed' && fence.automatic && !fence.lied) forgetFence(peer);
   // Whether the device has lied is for the node that asked it to say.
@@ -349,6 +380,9 @@ export function fenceView(engine: Engine, peer: PeerRuntime): FenceView | null {
     ...(errors.length > 0 && {errors}),
     ...(dueMs !== Infinity && {leftMs: Math.max(0, dueMs - engine.nowMs)}),
     ...(dampedMs > 0 && {dampedMs}),
+    ...(isBooting(engine, peer) && {isBooting: true as const}),
   };
-  return {state, levels, detail, lied, seenOn, ageMs, ...coming};
+  const {callMs, isTimed} = lastCalls(engine, peer);
+  const timed = callMs !== undefined && {callMs, isTimed};
+  return {state, levels, detail, lied, seenOn, ageMs, ...coming, ...timed};
 }

@@ -1,6 +1,7 @@
 /**
- * Reads the power state of each silent node. That harms nobody, so it needs no delay, no majority
- * and no damping, and it goes on for as long as the node is silent. The answer "off" is a proof.
+ * Reads the power state of a node, from its first missed heartbeat on each link and disk, for as
+ * long as it is silent. That harms nobody, so it needs no delay, no majority and no damping. The
+ * answer "off" is a proof, and ends the dead time, unless the node was heard since the question.
  *
  * Only a device that has reported "on" while the node was alive is asked, because another one might
  * control a different machine. fence-test.ts asks the devices of living nodes.
@@ -9,17 +10,20 @@
  * been on since before its own start.
  */
 
-import {powerDeviceOf} from '../../config/times/fence-time.ts';
+import {lateBeats, powerDeviceOf} from '../../config/times/fence-time.ts';
 import {deviceMark} from '../../config/times/fence-seen.ts';
 import type {PowerReport} from '../../failover/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {isCountedOut} from '../../ownership/quorum.ts';
 import {cause, notice, record} from '../../state/emit.ts';
-import type {FenceTest, PowerLook, PeerRuntime} from '../../state/peer.ts';
+import {areDisksRead} from '../../state/fences.ts';
+import {isAlive, type FenceTest, type PowerLook, type PeerRuntime} from '../../state/peer.ts';
+import {noteCall, onOwnPower, timeOwnDevice} from './call-times.ts';
 import {errorOf, onTested} from './fence-test.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
 
-/** The pause between two readings, ms: short for the first `eagerMax` of them. */
+/** The pause between two readings, ms: within the dead time, for the next ten, and later. */
+const earlyMs = 1_000;
 const eagerMs = 3_000;
 const eagerMax = 10;
 const patientMs = 15_000;
@@ -31,9 +35,11 @@ export function createPowerLook(known: string | null): PowerLook {
     known,
     asked: null,
     attempt: 0,
-    dueMs: 0,
+    calls: [],
+    endedMs: -Infinity,
+    rereadMs: -Infinity,
     vain: 0,
-    isDark: false,
+    dark: null,
     unknownCount: 0,
   };
 }
@@ -41,26 +47,67 @@ export function createPowerLook(known: string | null): PowerLook {
 /** Called once per turn. Asks the trusted devices in turn. That ends a test which still runs. */
 export function lookAtPower(engine: Engine, peer: PeerRuntime): void {
   const {look} = peer.fence;
+  // A slot is only seen to change at a read. The sooner that is, the sooner it is missed.
+  const rereadMs = Math.max(
+    ...[missedMs(engine, peer, 'link'), missedMs(engine, peer)].filter((ms) => ms <= engine.nowMs),
+  );
+  if (isMissedOn(engine, peer, 'link') && look.rereadMs < rereadMs) {
+    engine.readsAgain = true;
+    look.rereadMs = engine.nowMs;
+  }
   if (!lacksProof(engine, peer)) {
-    look.vain = look.dueMs = 0;
-    look.isDark = false;
+    look.vain = 0;
     return;
   }
-  if (look.asked !== null || engine.nowMs < look.dueMs) return;
+  if (look.asked !== null || engine.nowMs < nextReadingMs(peer)) return;
   const trusted = trustedDevices(engine, peer);
   const test = trusted[look.vain % trusted.length];
   if (test === undefined) return;
+  if (isAlive(peer) && !areDisksRead(engine, missedMs(engine, peer))) return;
   look.testing = null;
   look.attempt += 1;
   const {attempt} = look;
-  look.asked = {attempt, test, atMs: engine.nowMs, latestIncarnation: peer.latestIncarnation};
+  const {latestIncarnation} = peer;
+  look.asked = {attempt, test, atMs: engine.nowMs, latestIncarnation, isVoid: false};
   engine.out.push({type: 'look-power', node: peer.name, attempt, level: test.device.level});
+}
+
+function nextReadingMs(peer: PeerRuntime): number {
+  const {endedMs, vain} = peer.fence.look;
+  if (isAlive(peer)) return endedMs + earlyMs;
+  return vain === 0 ? 0 : endedMs + (vain < eagerMax ? eagerMs : patientMs);
+}
+
+/** When the next heartbeat of the peer counts as missed on all links and disks, or on all links. */
+function missedMs({peerView}: Engine, {name}: PeerRuntime, only?: 'link'): number {
+  const tracks = peerView
+    .tracksOf(name)
+    .filter(({medium}) => medium.kind === (only ?? medium.kind));
+  return Math.max(...tracks.map(({lastMs, medium}) => lastMs + lateBeats * medium.beatMs));
+}
+
+/** When a node that still counts as alive is next looked at, unless it is heard before. */
+export function powerDueMs(engine: Engine, peer: PeerRuntime): number {
+  if (!isAlive(peer) || peer.fence.look.tests.length === 0) return Infinity;
+  const readingMs = Math.max(missedMs(engine, peer), nextReadingMs(peer));
+  return Math.min(...[missedMs(engine, peer, 'link'), readingMs].filter((ms) => ms > engine.nowMs));
+}
+
+/** True from the first missed heartbeat until the dead time of the links has passed. */
+function isMissedOn(engine: Engine, peer: PeerRuntime, only?: 'link'): boolean {
+  const {peerView, nowMs} = engine;
+  if (!isAlive(peer) || !peer.heardThisLife || peer.leaving) return false;
+  if (nowMs < missedMs(engine, peer, only)) return false;
+  return peerView
+    .tracksOf(peer.name)
+    .some((one) => one.medium.kind === 'link' && one.isFresh(nowMs));
 }
 
 export function onPower(
   engine: Engine,
   answer: PowerReport & {readonly node: NodeName; readonly attempt: number},
 ): void {
+  if (answer.node === engine.node) return onOwnPower(engine, answer);
   const peer = engine.peers.get(answer.node);
   if (peer === undefined) return;
   const {fence} = peer;
@@ -69,24 +116,27 @@ export function onPower(
   if (answer.attempt === look.testing?.attempt) return onTested(engine, peer, answer);
   if (answer.attempt !== asked?.attempt) return;
   look.asked = null;
-  const changedMs = Math.max(peer.stateSinceMs, engine.stall.history.lastMs ?? -Infinity);
-  const isSame = changedMs <= asked.atMs && peer.latestIncarnation === asked.latestIncarnation;
-  if (!isSame || !lacksProof(engine, peer) || !look.tests.includes(asked.test)) return;
+  look.endedMs = engine.nowMs;
+  const isStale = asked.isVoid || (engine.stall.history.lastMs ?? -Infinity) > asked.atMs;
+  const isSame = !isStale && peer.latestIncarnation === asked.latestIncarnation;
+  if (!isSame || !isUnproved(engine, peer) || !look.tests.includes(asked.test)) return;
   asked.test.error = errorOf(answer);
-  look.vain += 1;
-  look.dueMs = engine.nowMs + (look.vain < eagerMax ? eagerMs : patientMs);
+  if (asked.test === look.tests[0]) {
+    noteCall(engine, look.calls, {askedMs: asked.atMs, isGood: answer.state === 'on'});
+  }
+  const isAwaited = fence.state === 'none' && (isAlive(peer) || fence.dueMs !== Infinity);
+  if (isAwaited && answer.state === 'on') timeOwnDevice(engine);
+  // Within the dead time the next device is only asked if this one does not know.
+  if (!isAlive(peer) || answer.state === 'unknown') look.vain += 1;
   if (mayLackNodes(engine, peer)) return;
   if (answer.state !== 'off') return;
-  const {level, action} = asked.test.device;
-  const isAwaited = fence.state === 'none' && fence.dueMs !== Infinity && peer.heardThisLife;
-  // A fencing would also switch the node on again. It need not wait for a node without power.
-  if (action === 'reboot' && isAwaited) {
-    fence.dueMs = engine.nowMs;
-    look.isDark = true;
-    return;
-  }
+  const {device} = asked.test;
+  const {level} = device;
+  if (device.action === 'reboot' && isAwaited && peer.heardThisLife) look.dark = device;
   const detail = `level ${level}: ${answer.detail ?? 'status'}: off`;
   noteOff(engine, peer, {begunMs: asked.atMs, detail, toldBy: null});
+  fence.isUnheard = peer.heardThisLife;
+  engine.readsAgain = true;
   const why = cause('fenced', `${peer.name} already has no power: ${detail}`);
   const data = {over: peer.name, off: true, level, found: true};
   record(engine, {kind: 'fence', service: null, cause: why, data});
@@ -111,16 +161,23 @@ export function noteOff(
 ): void {
   Object.assign(fence, proof, {incarnation, latestIncarnation, secondLook: null, failures: 0});
   fence.state = 'confirmed';
+  fence.isUnheard = false;
   fence.sinceMs = proof.toldBy === null ? engine.nowMs : proof.begunMs;
   engine.peerDueMs = engine.nowMs;
   markAllDirty(engine);
 }
 
-/** An operator's confirmation from before a reboot may be outdated, so it is not enough. */
+/** True if the node seems to be away, and nothing shows yet that it is off. */
 export function lacksProof(engine: Engine, peer: PeerRuntime): boolean {
+  return isUnproved(engine, peer) && (!isAlive(peer) || isMissedOn(engine, peer));
+}
+
+/** An operator's confirmation from before a reboot may be outdated, so it is not enough. */
+function isUnproved(engine: Engine, peer: PeerRuntime): boolean {
   const {state, fence} = peer;
-  const isAway = state === 'silent' || (state === 'dead' && !isCountedOut(engine, peer));
-  return isAway && !fence.lied && (fence.state === 'none' || fence.state === 'failed');
+  const isOpen =
+    isAlive(peer) || state === 'silent' || (state === 'dead' && !isCountedOut(engine, peer));
+  return isOpen && !fence.lied && (fence.state === 'none' || fence.state === 'failed');
 }
 
 /** The devices whose "off" is a proof by itself. */

@@ -10,7 +10,7 @@ import type {Frame, OffReport} from '../../heartbeat/types.ts';
 import {offReportsMax} from '../../heartbeat/layout.ts';
 import {lastIncarnation} from '../../ownership/endings.ts';
 import {cause, notice, record} from '../../state/emit.ts';
-import type {PeerRuntime} from '../../state/peer.ts';
+import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
 import {whyNotSilent} from './fencing.ts';
 import {lacksProof, noteOff} from './power-check.ts';
@@ -39,7 +39,9 @@ export function hearOff(engine: Engine, teller: PeerRuntime, {off = []}: Frame):
     // The heartbeat was made after the one that it acknowledges was sent.
     const madeMs = engine.peerView.echoSentMs(teller.name) ?? -Infinity;
     const begunMs = madeMs - ageMs * (1 + 2 * engine.config.timing.clockErrorRatio);
-    if (begunMs < engine.startedMs || whyNotSilent(engine, peer) !== null) continue;
+    // The proof counts after the dead time, and any sign of life before that ends it.
+    const isHeard = !isAlive(peer) && whyNotSilent(engine, peer) !== null;
+    if (begunMs < engine.startedMs || isHeard) continue;
     const detail = `${teller.name} has verified it`;
     noteOff(engine, peer, {begunMs, detail, toldBy: teller.name});
     const why = cause('fenced', `${peer.name} is off: ${detail}`);

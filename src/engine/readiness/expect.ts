@@ -4,6 +4,7 @@
  */
 
 import {hasAddress, probeCount, searchTimes} from '../../config/times/address-search.ts';
+import {lateBeats} from '../../config/times/fence-time.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {Expectation} from '../../failover/types.ts';
 import {handedBy} from '../../ownership/epoch.ts';
@@ -12,8 +13,6 @@ import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 
-/** The search only begins when a heartbeat is missing: after so many beats. */
-const lateBeats = 1.2;
 /** A start that has not come so long after the dead time or the daemon's start is not expected. */
 const patienceMs = 60_000;
 
@@ -69,10 +68,14 @@ function expectationOf(engine: Engine, service: ServiceRuntime): Omit<Expectatio
   return nowMs >= sinceMs && nowMs < sinceMs + patienceMs ? {} : null;
 }
 
-function overdueMs({peerView, config}: Engine, {name}: PeerRuntime): number {
+/**
+ * The search only begins when a heartbeat is missing. A fence device may end the dead time then.
+ */
+function overdueMs({peerView, config}: Engine, {name, fence}: PeerRuntime): number {
+  const mayEndEarly = fence.look.known !== null && config.links.length > 0;
   let atMs = -Infinity;
   for (const track of peerView.tracksOf(name)) {
-    atMs = Math.max(atMs, track.lastMs + track.medium.deadMs - leadMs(config));
+    if (!mayEndEarly) atMs = Math.max(atMs, track.lastMs + track.medium.deadMs - leadMs(config));
     atMs = Math.max(atMs, track.freshUntilMs(lateBeats));
   }
   return atMs;

@@ -7,7 +7,13 @@ import {hasAddress} from '../../config/times/address-search.ts';
 import {proofNeeded, proofRank} from '../../judge/types.ts';
 import {resetBarrier} from '../../config/times/guard.ts';
 import {isAcross} from '../../config/times/sites.ts';
-import {takeoverOf, allMeans, type Means, type Takeover} from '../../config/times/takeover.ts';
+import {
+  takeoverOf,
+  allMeans,
+  type FenceTimes,
+  type Means,
+  type Takeover,
+} from '../../config/times/takeover.ts';
 import type {ClusterConfig, DiskConfig, FenceConfig, ServiceConfig} from '../../config/types.ts';
 import type {AgedCheck} from '../../base/common/readiness.ts';
 import {claimsToRun} from '../../state/claims.ts';
@@ -43,6 +49,7 @@ const keyOf = (means: Means): string => Object.values(means).join();
 const forecasts = new WeakMap<ClusterConfig, Map<string, Takeover>>();
 
 interface Circumstances {
+  readonly fencing?: FenceTimes;
   readonly means: Means;
   /** True if the service may outlive its lease on the active node. */
   readonly unguarded: boolean;
@@ -54,17 +61,28 @@ interface Circumstances {
 export function takeoverWith(
   {config}: Engine,
   service: ServiceConfig,
-  {means, unguarded, unwatched = false}: Circumstances,
+  {means, unguarded, unwatched = false, fencing = {}}: Circumstances,
 ): Takeover | null {
   const {serviceClass, nodes} = service;
   const searches = hasAddress(service);
   // A lease might be a proof for an address too, but this node could not serve it.
   if (proofNeeded[serviceClass] === 'P1' && !means.isConnected) return null;
   const known = forecasts.get(config) ?? new Map<string, Takeover>();
-  const key = [serviceClass, unguarded, unwatched, searches, keyOf(means), ...nodes].join(' ');
+  const key = [
+    serviceClass,
+    unguarded,
+    unwatched,
+    searches,
+    keyOf(means),
+    JSON.stringify(fencing),
+    ...nodes,
+  ].join(' ');
   if (!known.has(key)) {
     const weak = new Set(unwatched ? nodes : []);
-    known.set(key, takeoverOf(config, serviceClass, {nodes, means, unguarded, weak, searches}));
+    known.set(
+      key,
+      takeoverOf(config, serviceClass, {nodes, means, unguarded, weak, searches, fencing}),
+    );
     forecasts.set(config, known);
   }
   const takeover = known.get(key)!;

@@ -4,7 +4,7 @@
  * start, a stop or an adoption asks all of them (`requestProbe`).
  */
 
-import type {ResourceId} from '../../base/common/ids.ts';
+import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
 import {instanceOf} from '../../base/common/roles.ts';
 import {intervalOf, policyOf} from '../../config/service/repair-policy.ts';
 import type {ResourceConfig} from '../../config/types.ts';
@@ -13,12 +13,30 @@ import {mergeProbes} from '../../failover/merge-probes.ts';
 import {mayLiveUnseen} from '../../failover/plan.ts';
 import type {ResourceProbe, ServiceProbe} from '../../failover/types.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import type {Engine} from '../../state/state.ts';
+import {markDirty, type Engine} from '../../state/state.ts';
 import {itemOf} from '../inventory/items.ts';
 import {dueMsOf, isRunning} from '../service/check-times.ts';
 import {ranHere} from '../service/machine.ts';
 import {requestProbe} from '../service/plans.ts';
 import {isDead, isUnfit} from './dead-resources.ts';
+
+/** The pause between two checks of a program whose time to answer is running. */
+const silentPauseMs = 1_000;
+
+/** A process of the resource has ended. Its check says what that means, unless it has none. */
+export function onProcessEnded(
+  engine: Engine,
+  news: {readonly service: ServiceName; readonly rid: ResourceId},
+): void {
+  const service = engine.byName.get(news.service);
+  const resource = service?.config.resources.find(({rid}) => rid === news.rid);
+  const known = service?.checks.get(news.rid);
+  if (service === undefined || resource === undefined || known === undefined) return;
+  if (intervalOf(service.config, resource) === 0) return;
+  if (isRunning(service)) service.checks.set(news.rid, {...known, againMs: engine.nowMs});
+  else service.nextProbeMs = engine.nowMs;
+  markDirty(engine, service);
+}
 
 /** Begins a round of the checks that are due. */
 export function checkDue(engine: Engine, service: ServiceRuntime): void {
@@ -59,7 +77,8 @@ export function noteChecks(
     }
     const counted = seen && count(engine, service, {resource, seen, before: known.failures});
     const wasUp = known.wasUp || seen?.state === 'up';
-    checks.set(rid, {atMs: engine.nowMs, failures: counted?.failures ?? 0, wasUp});
+    const again = seen?.silent === true && {againMs: engine.nowMs + silentPauseMs};
+    checks.set(rid, {atMs: engine.nowMs, failures: counted?.failures ?? 0, wasUp, ...again});
     if (counted?.hangs !== true) continue;
     answers.set(rid, {...seen!, broken: true});
     hasHung = true;

@@ -88,8 +88,9 @@ function severityOf(
   const {freeze} = service;
   const {intervalMs, idleBy} = policyFor(service, rid);
   const isLasting = looks >= unansweredLooks && engine.nowMs - sinceMs >= 2 * intervalMs;
-  if (kind === 'unknown' && !isLasting) return 'note';
-  const isLost = service.probe?.resources.some((one) => one.rid === rid && one.lost) === true;
+  const seen = service.probe?.resources.find((one) => one.rid === rid);
+  if (kind === 'unknown' && !isLasting && seen?.silent !== true) return 'note';
+  const isLost = seen?.lost === true;
   const isMended = isExcused(service, rid) || service.waiting?.reason === 'waiting-for-probe';
   if (kind === 'broken' && !isLost && isMended) return 'note';
   // The operator who froze the service looks after it. But a freeze is no order to be down.

@@ -254,7 +254,10 @@ function deadOf(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): r
   if (dead.length === 0) return [deadOne(engine, service, resourceId('all'))];
   return dead.map((one) => {
     const known = deadOne(engine, service, one.rid);
-    return isUnfit(one) ? {...known, left: 0, unfit: true} : known;
+    if (isUnfit(one)) return {...known, left: 0, unfit: true};
+    const yields =
+      one.late === true && known.policy.yields && heirOf(engine, service) !== undefined;
+    return yields ? {...known, left: 0} : known;
   });
 }
 

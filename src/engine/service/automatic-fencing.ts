@@ -3,18 +3,18 @@
  * to stop a service that another node must start. A node can be fenced by any node with which it
  * shares a service.
  *
- * Two nodes that have lost contact must not fence each other. So the node that runs more services
- * fences at once, and the other one waits. A node without power is not waited for (power-check.ts).
+ * Two nodes that have lost contact must not fence each other, so one may have to wait
+ * (fence-turn.ts). A node without power is not waited for (power-check.ts).
  *
- * A failed attempt is repeated, with growing pauses. A node that was fenced is not fenced
- * automatically again for some time.
+ * A failed attempt is repeated, with growing pauses. `damping` may delay the next fencing of a
+ * node that has come back.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
 import {proofNeeded, proofRank} from '../../judge/types.ts';
-import {biasMs} from '../../config/times/fence-time.ts';
+import {leasesOf} from '../../config/times/inequalities.ts';
 import {isAcross} from '../../config/times/sites.ts';
-import type {ServiceClass} from '../../config/types.ts';
+import type {FenceConfig} from '../../config/types.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import {cause, notice} from '../../state/emit.ts';
 import {noteJudged, type Reading} from '../../ownership/evidence.ts';
@@ -23,24 +23,16 @@ import {testDevices} from '../proof/fence-test.ts';
 import {bootLeftMs, isMissing} from '../proof/missing-node.ts';
 import {betterPlaced} from '../placement/candidates.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
-import {lookAtPower} from '../proof/power-check.ts';
+import {lookAtPower, powerDueMs} from '../proof/power-check.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {fencesOf, isSpent} from '../../state/fences.ts';
 import {isFrozenPeer} from '../../ownership/orders-rule.ts';
-import {needsNoProof} from '../../state/instances.ts';
-import {activeStates, type Cause, type ServiceState} from '../../base/common/words.ts';
+import {wantMark} from '../../ownership/arbiter.ts';
+import {isBooting, switchOn} from '../proof/switch-on.ts';
+import {holds, mayShootBack, turnMs, turnsOf} from './fence-turn.ts';
+import type {Cause} from '../../base/common/words.ts';
 
-/**
- * The weight of a running service, by class. If two nodes lose contact, the one whose services
- * weigh more fences first.
- */
-const weights: Readonly<Record<ServiceClass, number>> = {
-  data: 4,
-  exclusive: 2,
-  address: 1,
-  none: 1,
-};
 const retryMs = 30_000;
 const retryMsMax = 300_000;
 
@@ -54,8 +46,9 @@ export function driveFencing(engine: Engine, reading: () => Reading): void {
     if (peer.fence.autoAtMs !== null && !isSpent(engine, peer)) peer.fence.autoAtMs = null;
     lookAgain(engine, peer);
     const why = mayFire ? whyFence(engine, peer, reading) : null;
-    if (why === null) peer.fence.dueMs = Infinity;
-    else if (peer.fence.dueMs === Infinity) aim(engine, peer, why);
+    if (mayFire && peer.fence.look.dark !== null) reboot(engine, peer, peer.fence.look.dark);
+    peer.fence.look.dark = null;
+    aim(engine, peer, why);
     if (engine.nowMs >= peer.fence.dueMs) fire(engine, peer, why ?? '');
     testDevices(engine, peer);
     lookAtPower(engine, peer);
@@ -63,12 +56,14 @@ export function driveFencing(engine: Engine, reading: () => Reading): void {
   rememberFences(engine);
 }
 
-/** The time of the next automatic fencing. Infinity if there is none. */
+/** The time of the next automatic fencing or reading. Infinity if there is none. */
 export function fencingDueMs(engine: Engine): number {
   if (engine.config.fences.length === 0) return Infinity;
   let dueMs = Infinity;
-  for (const {fence} of engine.peers.values()) {
+  for (const peer of engine.peers.values()) {
+    const {fence} = peer;
     dueMs = Math.min(dueMs, fence.dueMs, fence.secondLook?.goMs ?? Infinity);
+    dueMs = Math.min(dueMs, powerDueMs(engine, peer));
   }
   return dueMs;
 }
@@ -92,20 +87,15 @@ function isFit(engine: Engine): boolean {
 function whyFence(engine: Engine, peer: PeerRuntime, reading: () => Reading): string | null {
   const {fence} = peer;
   if (peer.state !== 'silent' && !isAlive(peer)) return null;
-  if (fencesOf(engine, peer.name).length === 0 || isFrozenPeer(engine, peer)) return null;
   const isOpen = fence.state === 'none' || fence.state === 'failed';
-  const isKnown = isMissing(engine, peer) || (peer.heardThisLife && !peer.isSkewed);
-  if (!isOpen || !isKnown || fence.lied || isSpent(engine, peer)) return null;
+  if (!isOpen || !mayFence(engine, peer)) return null;
   if (
     peer.state === 'silent' ? whyNotSilent(engine, peer) !== null : !mayFenceAlive(engine, peer)
   ) {
     return null;
   }
   for (const service of engine.services) {
-    const isUnasked =
-      service.ordered.kind === null && isAcross(service.config, engine.node, peer.name);
-    const isShared = service.config.nodes.includes(peer.name) && !isUnasked;
-    if (!isShared || service.freeze !== null || service.config.orchestrate !== 'ha') continue;
+    if (!isShared(engine, service, peer)) continue;
     const why =
       peer.state === 'silent'
         ? whySilent(engine, {service, peer, reading})
@@ -113,6 +103,29 @@ function whyFence(engine: Engine, peer: PeerRuntime, reading: () => Reading): st
     if (why !== null) return why;
   }
   return null;
+}
+
+function mayFence(engine: Engine, peer: PeerRuntime): boolean {
+  if (fencesOf(engine, peer.name).length === 0 || isFrozenPeer(engine, peer)) return false;
+  const isKnown = isMissing(engine, peer) || (peer.heardThisLife && !peer.isSkewed);
+  return isKnown && !peer.fence.lied && !isSpent(engine, peer) && !isBooting(engine, peer);
+}
+
+/** True if the service moves between the two nodes by itself. */
+function isShared({node}: Engine, service: ServiceRuntime, {name}: PeerRuntime): boolean {
+  const {config, ordered, freeze} = service;
+  if (ordered.kind === null && isAcross(config, node, name)) return false;
+  return config.nodes.includes(name) && freeze === null && config.orchestrate === 'ha';
+}
+
+/** A node that has just lost its power is switched on again, if its fencing would have done so. */
+function reboot(engine: Engine, peer: PeerRuntime, device: FenceConfig): void {
+  if (!mayFence(engine, peer) || engine.config.takeover === 'manual') return;
+  const needsProof = (service: ServiceRuntime): boolean =>
+    proofRank(proofNeeded[service.config.serviceClass]) >= proofRank('P2');
+  if (!engine.services.some((one) => isShared(engine, one, peer) && needsProof(one))) return;
+  peer.fence.autoAtMs = engine.nowMs;
+  switchOn(engine, peer, {device, hasFailed: true});
 }
 
 interface Asked {
@@ -127,6 +140,8 @@ function whySilent(engine: Engine, {service, peer, reading}: Asked): string | nu
   noteJudged(engine, peer, judged);
   const {decision, cause: found} = judged.verdict;
   if (!peer.heardThisLife) return whyMissing(engine, {service, peer, found});
+  // The mark shows the end of its lease sooner than the next renewal of ours.
+  if (found.reason === 'arbiter-wait' && holds(service)) wantMark(engine, peer);
   if (decision !== 'fence' && found.reason !== 'fence-failed') return null;
   if (holds(service)) return `is silent and might start ${name}, which already runs here`;
   const waits = isWaitingFor(engine, service, ['fencing', 'fence-failed', 'fenced-recently']);
@@ -177,10 +192,6 @@ function mayFenceAlive(engine: Engine, {proven}: PeerRuntime): boolean {
   return fencesFailedStops(engine) && proven;
 }
 
-function holds({state}: ServiceRuntime): boolean {
-  return state === 'STARTED' || state === 'STARTING';
-}
-
 /** True if the service is waiting to start, and its only obstacle is one of `reasons`. */
 function isWaitingFor(
   engine: Engine,
@@ -192,78 +203,34 @@ function isWaitingFor(
   return reason !== undefined && reasons.includes(reason);
 }
 
-function aim(engine: Engine, peer: PeerRuntime, why: string): void {
+/** Sets the time of the fencing. It may come sooner or later with each answer of a device. */
+function aim(engine: Engine, peer: PeerRuntime, why: string | null): void {
   const {fence} = peer;
+  const {nowMs} = engine;
+  if (why === null) {
+    fence.dueMs = Infinity;
+    return;
+  }
+  const isNew = fence.dueMs === Infinity;
+  if (isNew)
+    fence.aimed = {atMs: nowMs, turns: mayShootBack(engine, peer) ? turnsOf(engine, peer) : 0};
+  const {atMs, turns} = fence.aimed;
   const rest = fence.state === 'failed' ? backoff(retryMs, fence.failures - 1, retryMsMax) : 0;
-  const turn = isMissing(engine, peer) ? bootLeftMs(engine) : turnMs(engine, peer);
-  fence.dueMs = Math.max(fence.sinceMs + rest, engine.nowMs + turn);
-  const waitMs = fence.dueMs - engine.nowMs;
-  if (waitMs <= 0) return;
-  const seconds = Math.ceil(waitMs / 1_000);
-  const next = `will be fenced in ${seconds} s if nothing changes`;
-  const text = `${peer.name} ${why}; ${peer.name} ${next}`;
-  notice(engine, 'warning', null, cause('fencing', text));
+  const endMs = isMissing(engine, peer)
+    ? nowMs + bootLeftMs(engine)
+    : atMs + turnMs(engine, peer, turns);
+  fence.dueMs = Math.max(fence.sinceMs + rest, endMs);
+  if (!isNew || fence.dueMs <= nowMs) return;
+  engine.readsAgain = true;
+  const seconds = Math.ceil((fence.dueMs - nowMs) / 1_000);
+  const next =
+    leasesOf(engine.config).length > 0 && endMs > fence.sinceMs + rest && peer.heardThisLife
+      ? `will be fenced once its lease has run out, and at the latest in ${seconds} s`
+      : `will be fenced in ${seconds} s if nothing changes`;
+  notice(engine, 'warning', null, cause('fencing', `${peer.name} ${why}; ${peer.name} ${next}`));
 }
 
 function fire(engine: Engine, peer: PeerRuntime, why: string): void {
-  peer.fence.dueMs = Infinity;
   peer.fence.automatic = true;
-  const early = peer.fence.look.isDark ? `${peer.name} already has no power, so no delay; ` : '';
-  beginFence(engine, peer, cause('fencing', `${peer.name} ${why}; ${early}fencing ${peer.name}`));
-}
-
-/**
- * Returns how many ms this node waits before it fences `peer`. The delay keeps two nodes from
- * fencing each other. Each node computes two totals of service `weights`: one for the services that
- * it runs, and one for those that the other node runs. The node with the higher total fences at
- * once. In a tie, the node that comes first in `nodes` fences at once.
- *
- * If the last heartbeats were lost, the two nodes can get different totals. To be safe, a node
- * counts one of its own services only if the peer has acknowledged that service's state. So the
- * nodes never both fence at once, but both can conclude that they must wait.
- *
- * In that case their delays must differ, so the node that comes later in `nodes` waits about twice
- * as long. The later node skips the extra wait if it runs no service and the peer knows this,
- * because the peer then fences at once.
- */
-function turnMs(engine: Engine, peer: PeerRuntime): number {
-  const {config, node} = engine;
-  if (isAlive(peer) && !isStuckHere(engine, peer)) return 0;
-  const shared = sharedWith(engine, peer);
-  const own = sum(shared, (service) => holds(service) && isTold(service, peer));
-  const theirs = sum(shared, (service) => isActive(claimOf(service, peer)?.state));
-  const isEarlier = config.nodes.indexOf(node) < config.nodes.indexOf(peer.name);
-  if (own > theirs || (own === theirs && isEarlier)) return 0;
-  const onceMs = biasMs(config, peer.name);
-  const isIdle = shared.every((service) => !isActive(service.state) && isTold(service, peer));
-  return isEarlier || isIdle ? onceMs : onceMs + biasMs(config, node);
-}
-
-/**
- * True if this node has failed to stop a service that `peer` can also run. The peer may then fence
- * this node in order to start the service, even though the peer still receives our heartbeats.
- */
-function isStuckHere(engine: Engine, peer: PeerRuntime): boolean {
-  return sharedWith(engine, peer).some(({state}) => state === 'STOP_FAILED');
-}
-
-function sharedWith({services}: Engine, {name}: PeerRuntime): readonly ServiceRuntime[] {
-  return services.filter((one) => one.config.nodes.includes(name) && !needsNoProof(one));
-}
-
-/** True if the peer has acknowledged a heartbeat with the service's current state. */
-function isTold({announcement}: ServiceRuntime, {ackSequence}: PeerRuntime): boolean {
-  return announcement.sequence > 0 && ackSequence >= announcement.sequence;
-}
-
-function isActive(state: ServiceState | undefined): boolean {
-  return state !== undefined && activeStates.includes(state);
-}
-
-function sum(
-  services: readonly ServiceRuntime[],
-  runs: (service: ServiceRuntime) => boolean,
-): number {
-  const running = services.filter(runs);
-  return running.reduce((total, {config}) => total + weights[config.serviceClass], 0);
+  beginFence(engine, peer, cause('fencing', `${peer.name} ${why}; fencing ${peer.name}`));
 }

@@ -21,7 +21,8 @@ export function dueMsOf(service: ServiceRuntime, resource: ResourceConfig): numb
   if (intervalMs === 0 || !(hasOwn || isRunning(service))) return Infinity;
   const last = service.checks.get(resource.rid);
   if (last?.isPending === true) return service.sinceMs;
-  return Math.max(last?.atMs ?? service.probeAtMs ?? -Infinity, service.sinceMs) + intervalMs;
+  const lastMs = Math.max(last?.atMs ?? service.probeAtMs ?? -Infinity, service.sinceMs);
+  return Math.min(lastMs + intervalMs, last?.againMs ?? Infinity);
 }
 
 export function nextCheckMs(service: ServiceRuntime): number {

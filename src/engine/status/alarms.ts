@@ -3,6 +3,7 @@
  * operator can type. The journal records when each alarm begins and ends.
  */
 
+import {whyStaysOff} from '../proof/switch-on.ts';
 import {alarmOf, alarms, type Alarm} from '../../base/common/problem-codes.ts';
 import {doubleText} from '../../config/service/claims.ts';
 import {rivalriesOf} from '../../config/service/rivals.ts';
@@ -286,6 +287,11 @@ function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRunti
   // announced time.
   if (peer.keepingUntilMs !== null && engine.nowMs < peer.keepingUntilMs) return;
   addOfFence(standing, peer);
+  const staysOff = whyStaysOff(engine, peer);
+  if (staysOff !== null) {
+    const alarm = alarmOf('STAYS_OFF', staysOff, ['ha events']);
+    standing.set(`off/${peer.name}`, {...alarm, node: peer.name});
+  }
   if (alive && !peer.fence.lied) addOfTests(standing, peer);
   if (peer.state === 'silent') {
     const text = `${peer.name} is silent`;

@@ -19,7 +19,9 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import type {ServiceView, TakeoverView} from '../../state/view.ts';
 import {traitsOf} from '../../drivers/traits.ts';
-import {allMeans, type Means, type Takeover} from '../../config/times/takeover.ts';
+import {lastCalls} from '../proof/call-times.ts';
+import {turnsOf} from '../service/fence-turn.ts';
+import {allMeans, type FenceTimes, type Means, type Takeover} from '../../config/times/takeover.ts';
 
 const impossible: TakeoverView = {possible: false, source: 'none', proof: 'P0', worstMs: null};
 
@@ -32,6 +34,9 @@ interface Forecast {
 
 export function takeoverView(engine: Engine): TakeoverView {
   if (engine.facts.clusterFrozen !== null || engine.leaving !== 'no') return impossible;
+  const fencing = new Map(
+    [...engine.peers.values()].map((peer) => [peer, fencingWith(engine, peer)]),
+  );
   const wanted = engine.services.filter((service) => movesByItself(engine, service));
   const reading = new Reading(engine);
   const means = new Map(
@@ -40,7 +45,7 @@ export function takeoverView(engine: Engine): TakeoverView {
   const forecasts = wanted.map((service) =>
     lacksHeir(engine, service) || needsOrder(service) || isHeldBack(engine, service, reading)
       ? null
-      : forecastOf(engine, service, means),
+      : forecastOf(engine, service, {means, fencing}),
   );
   const able = forecasts.filter((one) => one !== null);
   if (able.length === 0) return impossible;
@@ -52,6 +57,7 @@ export function takeoverView(engine: Engine): TakeoverView {
     source,
     proof,
     worstMs: worstMs(most(able, worstMs)),
+    usualMs: usualMs(most(able, usualMs)),
     except: wanted.filter((_, at) => forecasts[at] === null).map(({config}) => config.name),
     ...(damping !== null && {damping}),
   };
@@ -80,6 +86,27 @@ function worstMs({takeover, damping}: Forecast): number {
   return (takeover.worstMs ?? 0) + (damping?.leftMs ?? 0);
 }
 
+function usualMs({takeover, damping}: Forecast): number {
+  return (takeover.usualMs ?? 0) + (damping?.leftMs ?? 0);
+}
+
+/** The fencing of the peer by this node, and that of this node by the peer. */
+type Fencings = readonly [FenceTimes, FenceTimes];
+
+function fencingWith(engine: Engine, peer: PeerRuntime): Fencings {
+  if (engine.config.fences.length === 0) return [{}, {}];
+  const [calls, turns] = [lastCalls(engine, peer), turnsOf(engine, peer)];
+  return [
+    {...calls, node: peer.name, by: engine.node, turns},
+    {...calls, node: engine.node, by: peer.name, turns: turns === 0 ? 1 : 0},
+  ];
+}
+
+interface Known {
+  readonly means: ReadonlyMap<PeerRuntime, Means>;
+  readonly fencing: ReadonlyMap<PeerRuntime, Fencings>;
+}
+
 /** True if a takeover would lose the writes since the last copy, and only an operator may do so. */
 function needsOrder({config}: ServiceRuntime): boolean {
   return config.resources.some(
@@ -97,11 +124,7 @@ function isHeldBack(engine: Engine, service: ServiceRuntime, reading: Reading): 
 }
 
 /** Null if no node could take the service over. */
-function forecastOf(
-  engine: Engine,
-  service: ServiceRuntime,
-  known: ReadonlyMap<PeerRuntime, Means>,
-): Forecast | null {
+function forecastOf(engine: Engine, service: ServiceRuntime, known: Known): Forecast | null {
   const {config} = service;
   const last = lastOwner(engine, service);
   const owner = last === null ? undefined : engine.peers.get(last);
@@ -110,17 +133,22 @@ function forecastOf(
     owner === undefined
       ? last !== null && engine.guard.unguarded.has(config.name)
       : isUnguarded(owner, service);
-  const means = common((owner === undefined ? peers : [owner]).map((peer) => known.get(peer)!));
+  const means = common(
+    (owner === undefined ? peers : [owner]).map((peer) => known.means.get(peer)!),
+  );
+  const fencing = known.fencing.get(owner ?? peers[0]!)?.[owner === undefined ? 1 : 0] ?? {};
   const unwatched = owner !== undefined && claimsToRun(service, owner) && owner.watchdogMs === 0;
   // A frozen or drained node takes nothing over, but a third node may.
   const isShutHere = (engine.facts.frozen ?? engine.facts.drained) !== null;
   if (isShutHere && isActiveHere(service)) return null;
-  const own = isShutHere ? null : takeoverWith(engine, config, {means, unguarded, unwatched});
+  const own = isShutHere
+    ? null
+    : takeoverWith(engine, config, {means, unguarded, unwatched, fencing});
   const reported = toldUnproved(service, peers);
   // What the active node can prove about the others does not help when it has failed.
   if (isActiveHere(service) && reported.length > 0 && reported.every(Boolean)) return null;
   if (own === null || (owner !== undefined && needsMove(engine, service))) {
-    const takeover = takeoverWith(engine, config, {means: allMeans, unguarded});
+    const takeover = takeoverWith(engine, config, {means: allMeans, unguarded, fencing});
     return takeover !== null && reported.includes(false) ? {takeover, damping: null} : null;
   }
   if (owner === undefined) return {takeover: own, damping: null};

@@ -19,7 +19,8 @@ import {hearProbeRequests} from '../service/probe-freshness.ts';
 import {keepingMsMax, keptUntilMs, rememberPeer} from './peer-memory.ts';
 import {forgetReach, hearReach} from '../placement/reach.ts';
 import {wakeRelated} from '../placement/relations.ts';
-import {digestOf, type PeerRuntime} from '../../state/peer.ts';
+import {digestOf, isAlive, type PeerRuntime} from '../../state/peer.ts';
+import {wentOff} from '../../state/fences.ts';
 import {countInstances} from '../../state/instances.ts';
 import {unguardedOn} from '../../state/guard.ts';
 import {hearKeeps} from '../placement/parents-down.ts';
@@ -382,7 +383,12 @@ export function refreshPeer(engine: Engine, peer: PeerRuntime): void {
   // the acknowledgement at once.
   if (peer.isYoung && !isYoung) engine.announce = true;
   peer.isYoung = isYoung;
-  if (next === peer.state) return;
+  // Readers of the journal date a failure by the silence, which a fence device may have cut short.
+  if (next === 'dead' && isAlive(peer)) enterState(engine, peer, 'silent');
+  if (next !== peer.state) enterState(engine, peer, next);
+}
+
+function enterState(engine: Engine, peer: PeerRuntime, next: NodeState): void {
   const from = peer.state;
   peer.state = next;
   peer.stateSinceMs = engine.nowMs;
@@ -407,6 +413,7 @@ function nodeStateOf(engine: Engine, peer: PeerRuntime): NodeState {
   let allUp = true;
   let allSilent = true;
   peer.proven = false;
+  if (wentOff(engine, peer) && !peer.left) return 'dead';
   const {nowMs} = engine;
   const tracks = engine.peerView.tracksOf(peer.name);
   for (let index = 0; index < tracks.length; index += 1) {

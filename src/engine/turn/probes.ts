@@ -36,6 +36,7 @@ import {
   onFoundRunning,
   stopRemains,
 } from '../service/moved-by-hand.ts';
+import {stopUnclear} from '../service/unclear.ts';
 import {tendFailedStop} from '../service/failed-stop.ts';
 import {runnerOf} from '../service/orders.ts';
 import {owesStop} from '../service/owed-stop.ts';
@@ -147,6 +148,7 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
       if (takeBroken(engine, service, probe)) return;
       if (stopUnseen(engine, service, probe)) return;
       if (stopRemains(engine, service, probe)) return;
+      if (stopUnclear(engine, service, probe)) return;
       sendEvent(engine, service, {
         type: 'probe.done',
         probed: believed.state,

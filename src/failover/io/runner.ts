@@ -76,7 +76,6 @@ function asWork(driver: Driver): WorkDriver {
     start: (resource, context) => awaited(driver.start(resource, context)),
     stop: (resource, context) => awaited(driver.stop(resource, context)),
     ready: (resource, context) => awaited(driver.ready(resource, context)),
-    ...(driver.killTarget && {killTarget: (...order) => awaited(driver.killTarget!(...order))}),
     ...(driver.clear && {clear: (...order) => awaited(driver.clear!(...order))}),
   };
 }

@@ -6,8 +6,7 @@
 
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {formatDuration} from '../../base/common/duration.ts';
-import type {KillTarget} from '../../base/common/kill-target.ts';
-import {actionMsMax, hungStopMs, killGraceMs, leftoverGraceMs} from '../../base/common/ending.ts';
+import {actionMsMax, killGraceMs, leftoverGraceMs} from '../../base/common/ending.ts';
 import type {Readiness} from '../../base/common/readiness.ts';
 import {sleep, Task, whyOf, type Runtime, type Work} from '../../base/common/work.ts';
 import {groundsOf, type Grounds} from '../grounds.ts';
@@ -28,7 +27,6 @@ export interface WorkDriver extends Pick<Driver, 'startsAgain' | 'label' | 'prep
   start(resource: ResourceConfig, context: DriverContext): Work<StepOutcome>;
   stop(resource: ResourceConfig, context: DriverContext): Work<StepOutcome>;
   ready(resource: ResourceConfig, context: ReadyContext): Work<Readiness>;
-  killTarget?(resource: ResourceConfig, context: DriverContext): Work<KillTarget>;
   clear?(resource: ResourceConfig, context: DriverContext, graceMs: number): Work<StepOutcome>;
 }
 
@@ -188,12 +186,12 @@ function judgeStop(
  * not be ended or the stop was cancelled.
  */
 export function* stopTwice(
-  actor: Actor,
+  asked: Actor,
   limits: StopLimits,
   signal: AbortSignal,
 ): Work<StepOutcome> {
-  if (limits.hangs === true && (yield* isHeld(actor, signal)))
-    return yield* stopHung(actor, limits, signal);
+  // A primary that hangs can not be demoted. It ends with its instance.
+  const actor = limits.hangs === true ? {...(asked.instance ?? asked), hangs: true} : asked;
   if (actor.instance !== undefined) return yield* demote(actor, actor.instance, limits, signal);
   let outcome = yield* stopOnce(actor, limits, signal);
   for (let tries = 1; tries < stopTriesMax; tries += 1) {
@@ -205,53 +203,6 @@ export function* stopTwice(
     outcome = {...second, durationMs, detail: `tried twice: ${second.detail}`};
   }
   return outcome;
-}
-
-/** True if ending the processes that we know ends all of the resource's work. */
-function* isHeld(actor: Actor, signal: AbortSignal): Work<boolean> {
-  const holder = actor.instance ?? actor;
-  const {runtime, driver, resource} = holder;
-  if (driver.clear === undefined || driver.killTarget === undefined) return false;
-  if (traitsOf(resource).namesProcesses === true) return true;
-  const budget = {deadlineMs: resource.probeMs, signal};
-  function* ask(own: AbortSignal): Work<boolean> {
-    const context = contextOf(holder, {...budget, signal: own});
-    return (yield* driver.killTarget!(resource, context)).isWhole;
-  }
-  return yield* guarded(runtime, budget, ask, () => false);
-}
-
-/**
- * A program that answers no check seldom heeds its stop, and clients wait. So the stop or demotion
- * gets little time, and then the processes are ended. That proves nothing: unless the first stop
- * has worked, a whole one follows, which cleans up and is confirmed as any other.
- */
-function* stopHung(actor: Actor, limits: StopLimits, signal: AbortSignal): Work<StepOutcome> {
-  const {deadlineMs, probeMs} = limits;
-  const holder = actor.instance ?? actor;
-  const begunMs = actor.runtime.nowMs();
-  const since = (outcome: StepOutcome): StepOutcome => ({
-    ...outcome,
-    durationMs: actor.runtime.nowMs() - begunMs,
-  });
-  const shortMs = hungStopMs({probeMs, stopMs: deadlineMs});
-  const acted = yield* callDriver(actor, 'stop', {deadlineMs: shortMs, signal});
-  if (acted.lingering === true) return acted;
-  if (signal.aborted) return {...acted, kind: 'unknown'};
-  const confirm = function* (): Work<StepOutcome | null> {
-    if (acted.kind !== 'done') return null;
-    const seen = yield* look(actor, probeMs, signal);
-    const isOver = seen.state === 'down' && (holder === actor || seen.role === 'standby');
-    return isOver ? judgeStop(actor, limits, {acted, seen, begunMs}) : null;
-  };
-  const demoted = holder === actor ? null : yield* confirm();
-  if (demoted !== null) return demoted;
-  if (acted.kind !== 'done') actor.log(`it hangs, so its processes are ended: ${acted.detail}`);
-  const graceMs = Math.min(leftoverGraceMs, deadlineMs);
-  const fault = yield* clearLeftovers(holder, {deadlineMs: 2 * graceMs, signal}, graceMs);
-  if (fault !== null) return since(fault);
-  const stopped = holder === actor ? yield* confirm() : null;
-  return since(stopped ?? (yield* stopTwice(holder, {deadlineMs, probeMs}, signal)));
 }
 
 /**

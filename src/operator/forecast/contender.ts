@@ -8,7 +8,7 @@
 import {hasAddress, searchMsMax} from '../../config/times/address-search.ts';
 import {judge} from '../../judge/judge.ts';
 import type {Verdict} from '../../judge/types.ts';
-import {shotOf} from './fencing.ts';
+import {seenOffMs, shotOf} from './fencing.ts';
 import {againMs, heardMs, markedMs, questionAt, seenMs} from '../../config/times/silence.ts';
 import type {Phase, Silence} from '../../config/times/silence.ts';
 import type {Ground, Moment, Signs, Span} from './types.ts';
@@ -90,9 +90,19 @@ function silenceOf(ground: Ground, phase: Phase): Silence {
 }
 
 function looksOf(ground: Ground, signs: Signs, phase: Phase): readonly Look[] {
+  const offMs = phase === 'early' ? seenOffMs(ground, signs) : null;
+  if (offMs !== null) {
+    const asked = questionAt(silenceOf(ground, phase), signs, {
+      phase,
+      ms: offMs,
+      fence: 'confirmed',
+    });
+    const verdict = judge({...asked, peer: {...asked.peer, wentOff: true}});
+    if (verdict.decision === 'take') return [{atMs: offMs, verdict}];
+  }
   const looks: Look[] = [];
   const instants = [...instantsOf(ground, signs, phase)];
-  const shot = shotOf(ground, signs, phase);
+  const shot = shotOf(ground, phase);
   let firedMs = Infinity;
   let atMs = 0;
   for (let asked = 0; asked < looksMax; asked += 1) {

@@ -34,8 +34,15 @@ const ownerGone = {...nothingLeft, others: true} as const;
 export const faultSpecs: readonly FaultSpec[] = [
   {
     id: 'power-loss',
-    title: (owner) => `${owner} loses power, or its kernel dies`,
+    title: (owner) => `${owner} loses power`,
     signs: {...ownerGone, powerless: true},
+    owner: 'off',
+    absent: always,
+  },
+  {
+    id: 'panic',
+    title: (owner) => `the kernel of ${owner} dies, and its power stays on`,
+    signs: ownerGone,
     owner: 'off',
     absent: always,
   },

@@ -1,8 +1,8 @@
 /** Computes which node fences the other one in a forecast, and when. */
 
-import {fenceMsMax, powerDeviceOf, turnSpan} from '../../config/times/fence-time.ts';
+import {fenceMsMax, lateBeats, powerDeviceOf, turnSpan} from '../../config/times/fence-time.ts';
 import {proofNeeded, proofRank} from '../../base/common/proof.ts';
-import type {Phase} from '../../config/times/silence.ts';
+import {heardMs, type Phase} from '../../config/times/silence.ts';
 import type {FaultSpec} from './faults.ts';
 import type {Ground, Signs} from './types.ts';
 
@@ -24,16 +24,18 @@ export interface Shot {
  * Returns how long the takeover node needs to fence the active node: the fencing delay, and the run
  * time of the fence agent. Null if the active node has no fence device.
  */
-export function shotOf(
-  {config, owner, contender}: Ground,
-  {powerless}: Signs,
-  phase: Phase,
-): Shot | null {
+export function shotOf({config, owner, contender}: Ground, phase: Phase): Shot | null {
   if (!config.fences.some(({node}) => node === owner)) return null;
   const {fromMs, untilMs} = turnSpan(config, owner, contender);
-  const isSeenOff = powerless === true && powerDeviceOf(config, owner) !== null;
-  if (phase === 'early') return {turnMs: isSeenOff ? 0 : fromMs, agentMs: 0};
+  if (phase === 'early') return {turnMs: fromMs, agentMs: 0};
   return {turnMs: untilMs, agentMs: fenceMsMax(config, owner)};
+}
+
+/** The earliest time at which a fence device shows that the node has no power. Null if none can. */
+export function seenOffMs({config, owner}: Ground, {powerless}: Signs): number | null {
+  if (powerless !== true || powerDeviceOf(config, owner) === null) return null;
+  const missedMs = config.links.length > 0 ? lateBeats * config.timing.beatMs : 0;
+  return Math.max(0, heardMs(config, 'early') + missedMs);
 }
 
 /**

@@ -5,13 +5,7 @@
  */
 
 import {formatDuration} from '../../base/common/duration.ts';
-import {
-  actionMsMax,
-  busyFactor,
-  hungStopMs,
-  leftoverGraceMs,
-  roundWaitMs,
-} from '../../base/common/ending.ts';
+import {actionMsMax, busyFactor, roundWaitMs} from '../../base/common/ending.ts';
 import type {ResourceId} from '../../base/common/ids.ts';
 import {primaryRid} from '../../base/common/roles.ts';
 import type {Finding} from '../../config/findings/place.ts';
@@ -59,7 +53,7 @@ export function forecastHung(
     const remedy = remedyOf(one, policy);
     const {rid} = one;
     if (remedy !== null) return {rid, outcome: 'never', beginsMs: null, untilMs: null, remedy};
-    const moves = policy.restarts === 0;
+    const moves = policy.restarts === 0 || (policy.yields && service.nodes.length > 1);
     const others = moves
       ? service.resources.filter((other) => other !== one && !other.disabled && !other.neutral)
       : [...(served === one ? [] : [served]), ...followersOf(service, [served.rid])];
@@ -122,12 +116,13 @@ function endedMs(resource: ResourceConfig, policy: RepairPolicy, {hasCgroups}: H
   const traits = traitsOf(resource);
   const {tracked, guardReach, namesProcesses} = traits;
   const isFound = hasCgroups || guardReach === 'always' || namesProcesses === true;
-  const isKnown = tracked !== undefined && isFound;
+  const isKnown = (tracked !== undefined && isFound) || guardReach === 'always';
   const isHeld = isKnown && !resource.encap && !resource.leftovers && !traits.clientOf?.(resource);
   const lookMs = actionMsMax(resource.probeMs);
-  if (!isHeld || !policy.timeoutFails)
+  if (!isHeld || (!policy.timeoutFails && traits.findsHangMs === undefined))
     return lookMs + stopTriesMax * (actionMsMax(resource.stopMs) + lookMs);
-  return actionMsMax(hungStopMs(resource)) + leftoverGraceMs + stopAllowanceMs;
+  // The kill, and the stop that cleans up.
+  return stopAllowanceMs;
 }
 
 const sum = (times: readonly number[]): number => times.reduce((all, one) => all + one, 0);

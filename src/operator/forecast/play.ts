@@ -8,6 +8,7 @@
 import {holdOf} from '../../config/times/guard-hold.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {hangTime} from '../../config/times/hang-time.ts';
+import type {Takeover} from '../../config/times/takeover.ts';
 import {mainNodes} from '../../config/times/sites.ts';
 import {formatDuration as time} from '../../base/common/duration.ts';
 import type {NodeName} from '../../base/common/ids.ts';
@@ -38,6 +39,19 @@ export function forecastService(
     contender === null ? [] : forecastFaults({config, service, owner: owner!, contender, weak});
   const byOrder = service.drpnodes.length === 0 ? {} : {byOrder: service.drpnodes};
   return {service: service.name, owner: owner!, contender, ...byOrder, ...notesOf(service), faults};
+}
+
+/** Adds the usual time to the faults in which the node has died. */
+export function withUsual(forecast: ServiceForecast, takeover: Takeover): ServiceForecast {
+  const usual: Partial<Record<string, number | undefined>> = {
+    'power-loss': takeover.usualOffMs,
+    'panic': takeover.usualMs,
+  };
+  const faults = forecast.faults.map((one) => {
+    const usualMs = one.start === null ? undefined : usual[one.fault];
+    return usualMs === undefined ? one : {...one, usualMs};
+  });
+  return {...forecast, faults};
 }
 
 function notesOf(service: ServiceConfig): Pick<ServiceForecast, 'notes'> {

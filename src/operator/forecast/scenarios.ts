@@ -101,9 +101,11 @@ function daysOf(question: Question): readonly Day[] {
   if (first === undefined || second === undefined) return [];
   const here = forecastFaults({config, service, weak, owner: first, contender: second});
   const there = forecastFaults({config, service, weak, owner: second, contender: first});
-  const faults = faultSpecs.flatMap(({title}, at): readonly Day[] => {
+  const faults = faultSpecs.flatMap(({id, title}, at): readonly Day[] => {
+    // At worst a loss of power ends like a panic, because the fence device may be dead too.
+    if (id === 'panic') return [];
     const both = [here[at]!, there[at]!];
-    const base = {title: title('a node')};
+    const base = {title: title('a node') + (id === 'power-loss' ? ', or its kernel dies' : '')};
     const split = both.find(({outcome}) => outcome === 'split');
     if (split !== undefined) {
       const {condition} = split;

@@ -26,8 +26,8 @@ export interface Ground {
 
 export interface Signs extends SignsOfLife {
   /**
-   * True if this fault might have cut the power of the failed node. If that node's fence device can
-   * report the power state, the takeover node sees "off" and skips the fencing delay.
+   * True if the failed node has no power. If its fence device can report that, the takeover node
+   * sees "off" at the first missed heartbeat.
    */
   readonly powerless?: true;
 }
@@ -69,6 +69,8 @@ export interface FaultForecast {
   readonly summary: string;
   /** When the takeover node begins to start the service. Null if there is no takeover. */
   readonly start: Span | null;
+  /** When it usually does. Only for the death of the node. */
+  readonly usualMs?: number;
   readonly proof: ProofClass | null;
   /** The events, sorted by their earliest time. */
   readonly moments: readonly Moment[];

@@ -171,7 +171,9 @@ function stateItem(view: DaemonView, node: NodeView): readonly Item[] {
       ? unheardSentence(view, node)
       : [`Its last heartbeat arrived ${formatAge(node.heardAgeMs)} ago.`];
   const isFenced = node.state === 'dead' && node.fence?.state === 'confirmed';
-  const said = node.isNew === true ? notJoined : isFenced ? fenced : stateTexts[node.state];
+  const isBooting = node.fence?.isBooting === true && !isPresent(node);
+  const known = isBooting ? booting : isFenced ? fenced : stateTexts[node.state];
+  const said = node.isNew === true ? notJoined : known;
   if (said === null) return [];
   const isAlarmed = view.alarms.some(
     (one) => one.code === 'FENCE_FAILED' && one.node === node.name,
@@ -186,7 +188,7 @@ function stateItem(view: DaemonView, node: NodeView): readonly Item[] {
         ...heard,
         ...nodeSentences(view, 'confirm-dead', node.name),
         ...(node.state === 'silent' ? deviceSentences(node, {isAlarmed}) : []),
-        ...(isFenced ? ['When it has power again and its daemon runs, it rejoins by itself.'] : []),
+        ...(isBooting ? ['It rejoins by itself.'] : isFenced ? [returnSentence] : []),
       ],
       commands: said.commands,
     },
@@ -209,6 +211,11 @@ const stateTexts: Readonly<
 };
 
 const fenced = {title: 'is off, as its fence device reports', commands: ['ha events']};
+const booting = {
+  title: 'is booting: it was off, and was switched on again',
+  commands: ['ha events'],
+};
+const returnSentence = 'When it has power again and its daemon runs, it rejoins by itself.';
 const notJoined = {title: 'has not joined yet', commands: ['ha invite']};
 
 function skewItem(view: DaemonView, node: NodeView): readonly Item[] {

@@ -122,7 +122,9 @@ function takeoverText(view: DaemonView): string {
     return 'no other node is known to be ready';
   }
   if (!takeover.possible || isAll) return 'no automatic takeover';
-  const worst = takeover.worstMs === null ? '' : `, worst case ${formatWait(takeover.worstMs)}`;
+  const usual = takeover.usualMs === undefined ? '' : `, usually ${formatWait(takeover.usualMs)}`;
+  const worst =
+    takeover.worstMs === null ? '' : `${usual}, worst case ${formatWait(takeover.worstMs)}`;
   const except = names.length === 0 ? '' : `, except for ${someOf(names)}`;
   const by = sourceWords(takeover.source);
   return `takeover possible (by ${by}${worst})${except}${dampingText(view)}`;

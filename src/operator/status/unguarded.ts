@@ -53,7 +53,9 @@ export function measuredTakeover(view: DaemonView): TakeoverView {
   if (!takeover.possible || stuck.length === 0) return takeover;
   const except = new Set([...(takeover.except ?? []), ...stuck]);
   const isAll = view.services.filter(isWatched).every(({name}) => except.has(name));
-  return {...takeover, except: [...except], ...(isAll && {possible: false, worstMs: null})};
+  if (!isAll) return {...takeover, except: [...except]};
+  const {usualMs: _, ...rest} = takeover;
+  return {...rest, except: [...except], possible: false, worstMs: null};
 }
 
 /**

@@ -61,7 +61,7 @@ export const excuses: readonly RemediedExcuse<Suspect>[] = [
       (sight?.proof === 'P2' || sight?.proof === 'P3') && sight.believesUsDead && !sight.isHeard,
   },
   {
-    when: 'A fence device reports a running node as off, and the node stays silent.',
+    when: 'A fence device reports a running node as off, and the node misses a heartbeat.',
     remedy: 'Test the device with `ha fence`.',
     covers: ({ledger, machine, sight}) =>
       sight?.reason === 'fenced' && ledger.isLiedAbout(machine.node),

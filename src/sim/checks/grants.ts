@@ -68,6 +68,10 @@ export const heardLately: readonly Excuse<Passed>[] = [
       (reason === 'fenced' && !ledger.world.machine(other).powered),
   },
   {
+    when: 'A fence device has reported the running node as off.',
+    covers: ({ledger, other, reason}) => reason === 'fenced' && ledger.isLiedAbout(other),
+  },
+  {
     when: 'The proof is P0 or P1, and a second machine with the same name hides the heard node.',
     covers: ({ledger, proof}) => (proof === 'P0' || proof === 'P1') && ledger.isCloneRemembered(),
   },

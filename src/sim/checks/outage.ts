@@ -110,7 +110,7 @@ export class Outage implements Observer {
     }
     this.#episodes.clear();
     this.#changedMs = atMs;
-    this.#isJudged = isShutdown || verb === 'boot' || verb === 'crash';
+    this.#isJudged = isShutdown || ['boot', 'crash', 'panic'].includes(verb);
   }
 
   onDaemon(node: NodeName, event: DaemonEvent, atMs: number): void {

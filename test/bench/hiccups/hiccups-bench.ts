@@ -19,7 +19,7 @@ import {loneMachine, serviceAddress} from '../products/web.ts';
 import {database, serverAt} from './clients.ts';
 import {hiccups, type Hiccup} from './events.ts';
 import {Lane, logs, say} from './lane.ts';
-import {crash, patienceMs, plannedSwitch, play} from './play.ts';
+import {crash, panic, patienceMs, plannedSwitch, play} from './play.ts';
 import type {Entrant} from './site.ts';
 import {isHarmless, type Harm} from './verdict.ts';
 
@@ -27,7 +27,7 @@ export interface Choice {
   /** Of the crash, and of the planned switch. */
   readonly runs: number;
   readonly idleMs: number;
-  /** Null: all. `timed` stands for idle cost, planned switch and crash. */
+  /** Null: all. `timed` stands for idle cost, planned switch, crash and panic. */
   readonly events: readonly string[] | null;
   /** Null: all. */
   readonly products: readonly string[] | null;
@@ -109,7 +109,7 @@ async function timeRow(lane: Lane, what: string, trial: typeof crash, runs: numb
   return row({what, at: lane.name, value: p50, worst: max, unit: 'ms', runs: count});
 }
 
-/** What would be disturbed by other work: the idle cost, the planned switches, the crashes. */
+/** What would be disturbed by other work: the idle cost, planned switches, crashes and panics. */
 async function quietRows(lanes: readonly Lane[], {runs, idleMs}: Choice): Promise<Row[]> {
   await Promise.all(lanes.map((lane) => lane.run('ready', (site) => site.moveHome())));
   const idle = await Promise.all(
@@ -124,8 +124,9 @@ async function quietRows(lanes: readonly Lane[], {runs, idleMs}: Choice): Promis
     switches.push(...(await Promise.all(rows)));
   }
   const crashes = await Promise.all(lanes.map((one) => timeRow(one, compared.crash, crash, runs)));
+  const panics = await Promise.all(lanes.map((one) => timeRow(one, compared.panic, panic, runs)));
   await Promise.all(lanes.map((lane) => lane.close()));
-  return [...crashes, ...switches, ...idle.flatMap((rows) => rows ?? [])];
+  return [...crashes, ...panics, ...switches, ...idle.flatMap((rows) => rows ?? [])];
 }
 
 function chosen(option: string, wanted: readonly string[] | null, known: string[]): Set<string> {

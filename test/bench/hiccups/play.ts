@@ -1,4 +1,4 @@
-/** The trials of a site: a crash, a planned switch, and an event. */
+/** The trials of a site: a crash, a panic, a planned switch, and an event. */
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {ClusterNode} from '../../cluster/harness/node.ts';
@@ -59,6 +59,17 @@ export async function crash(site: Site): Promise<number> {
     return longestGap(look, client, site.otherThan(site.first));
   });
   await site.boot(site.first);
+  return gapMs;
+}
+
+export async function panic(site: Site): Promise<number> {
+  await site.moveHome();
+  const gapMs = await watched(site, async (look, client) => {
+    await site.hang(site.first);
+    await sleep(1_000);
+    return longestGap(look, client, site.otherThan(site.first));
+  });
+  await site.reset(site.first);
   return gapMs;
 }
 

@@ -112,6 +112,23 @@ export class Site {
     await this.#silence(node);
   }
 
+  /** It runs no process and sends no packet, but has its power and its carrier. */
+  async hang(node: ClusterNode): Promise<void> {
+    this.#meantOff.add(node);
+    await node.freeze();
+    await this.cluster.network.impair({from: node.name});
+  }
+
+  /** Boots a node that hangs, or that was fenced meanwhile. */
+  async reset(node: ClusterNode): Promise<void> {
+    await this.cluster.network.cut(node.name);
+    if (node.isUp) await this.#powerOf(node).powerOff();
+    await node.untilOff();
+    await this.#silence(node);
+    await this.cluster.network.heal();
+    await this.boot(node);
+  }
+
   async boot(node: ClusterNode): Promise<void> {
     await this.#powerOf(node).powerOn();
     this.#meantOff.delete(node);

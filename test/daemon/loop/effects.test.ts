@@ -76,6 +76,7 @@ beforeEach(() => {
     fencer: {
       begin: (order) => void done.push(`fence ${order.node} ${order.attempt}`),
       hear: ({word}) => void done.push(word),
+      switchOn: (target, level) => void done.push(`on ${target} ${level}`),
       look: (target, attempt, level) => void done.push(`look ${target} ${attempt} ${level}`),
     },
     selfFence: (method) => void done.push(`fence ${method}`),
@@ -105,6 +106,7 @@ describe('an effect', () => {
     [{type: 'fence', node: nodeName('node2'), attempt: 3}, ['fence node2 3']],
     [{type: 'fence-word', node: nodeName('node2'), attempt: 3, word: 'stop'}, ['stop']],
     [{type: 'look-power', node: nodeName('node2'), attempt: 3, level: 2}, ['look node2 3 2']],
+    [{type: 'switch-on', node: nodeName('node2'), level: 2}, ['on node2 2']],
     [{type: 'feed-watchdog', untilMs: 7}, ['feed 7']],
     [{type: 'release-watchdog'}, ['release']],
     [{type: 'ask-arbiter', id: 3, question: {kind: 'read'}}, ['ask 3']],

@@ -181,7 +181,7 @@ case $HA_ACTION in status) [ ! -e $dark ] || exit 2;; off) ${off};; esac`,
     const calls = async () => (await folder.read(`${name}.calls`)).trim().split('\n');
     const ends = (isOff: boolean) =>
       eventually(() => expect(made.given.slice(1)).toMatchObject([{report: {off: isOff}}]));
-    return {say, calls, ends};
+    return {say, calls, ends, made};
   }
 
   test('sends off only after the word of the engine', async () => {
@@ -199,14 +199,15 @@ case $HA_ACTION in status) [ ! -e $dark ] || exit 2;; off) ${off};; esac`,
     expect(await calls()).toEqual(['status']);
   });
 
-  test('ends a running agent, and switches on a node that goes off all the same', async () => {
-    const {say, calls, ends} = await begun('stray', 'exec sleep 50');
+  test('ends a running agent, and finds a node that goes off all the same', async () => {
+    const {say, calls, ends, made} = await begun('stray', 'exec sleep 50');
     say('go');
     await eventually(async () => expect(await calls()).toContain('off'));
     say('stop');
     await eventually(async () => expect((await calls()).length).toBeGreaterThan(3));
     await folder.file('stray.dark', '', 0o600);
     await ends(true);
+    made.fencer.switchOn(node, 1);
     await eventually(async () => expect((await calls()).at(-1)).toBe('on'));
   });
 });

@@ -38,7 +38,7 @@ class Pair {
     for (const effect of desk.effects.filter((one) => one.type === 'look-power')) {
       desk.effects.splice(desk.effects.indexOf(effect), 1);
       const report = desk === this.one ? this.says[effect.level - 1]! : on;
-      if (desk === this.one) this.asked.push(desk.nowMs / 1_000);
+      if (desk === this.one && effect.node === node2) this.asked.push(desk.nowMs / 1_000);
       if (report === null) continue;
       desk.give({type: 'power', node: effect.node, attempt: effect.attempt, ...report});
     }
@@ -127,7 +127,8 @@ describe('a fence device', () => {
     const pair = new Pair([on], fences({testIntervalMs: 4_000}));
     pair.says = [{state: 'off'}];
     pair.run(3_000, [pair.one]);
-    expect([pair.asked.length, pair.one.alarms()]).toEqual([2, []]);
+    // Two tests, and the reading after the missed heartbeat.
+    expect([pair.asked.length, pair.one.alarms()]).toEqual([3, []]);
   });
 
   it.each([

@@ -119,6 +119,19 @@ describe('a verified off', () => {
     expect(did(one).at(-1)).toMatchSnapshot();
   });
 
+  test('ends a daemon that was heard before the device said so', () => {
+    const {one} = pair();
+    one.command({verb: 'fence', node: node2});
+    const again = new Desk(config, {node: node2, incarnation: 2});
+    again.probe('down');
+    again.nowMs = one.nowMs;
+    talk(one, again, one.nowMs + 2_000);
+    const report = {off: true, level: 1, detail: 'as told', offAfterMs: 1_900, durationMs: 2_000};
+    one.give({type: 'fence-result', node: node2, attempt: 1, report});
+    one.runUntil(one.nowMs + 8_000);
+    expect([fenceOf(one)?.state, stateOf(one)]).toEqual(['confirmed', 'dead']);
+  });
+
   test('is over when the node has started again', () => {
     const {one} = pair();
     one.command({verb: 'fence', node: node2});

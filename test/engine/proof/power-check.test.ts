@@ -5,18 +5,18 @@ import {view} from '../../../src/engine/index.ts';
 import type {Effect} from '../../../src/state/types.ts';
 import type {PowerState} from '../../../src/failover/types.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
-import {bothFences, lost, talk} from '../fenced-pair.ts';
-import {Desk, node2} from '../rig.ts';
+import {agent, bothFences, lost, talk} from '../fenced-pair.ts';
+import {Desk, exchange, node2} from '../rig.ts';
 import {naming} from '../../naming.ts';
 
 type Look = Effect & {readonly type: 'look-power'};
 
-/** The questions since the last call. */
+/** The questions about node2 since the last call. */
 function looks(desk: Desk): readonly Look[] {
   const found = desk.effects.filter((effect): effect is Look => effect.type === 'look-power');
   const kept = desk.effects.filter((effect) => effect.type !== 'look-power');
   desk.effects.splice(0, desk.effects.length, ...kept);
-  return found;
+  return found.filter(({node}) => node === node2);
 }
 
 function say(desk: Desk, state: PowerState): void {
@@ -49,12 +49,18 @@ describe('a silent node that is let fire first', () => {
     expect([one.state(), shots(one), looks(one)]).toEqual(['STARTING', 0, []]);
   });
 
-  test('is then fenced at once if that switches it on again', () => {
-    const {one} = lost({fences: bothFences.map((fence) => ({...fence, action: 'reboot'}))});
+  test('is switched on again if its fencing would have done so', () => {
+    const {one} = lost({
+      fences: bothFences.map((fence) => ({...fence, action: 'reboot', method: agent})),
+    });
     say(one, 'on');
     one.runUntil(one.nowMs + 7_000);
     say(one, 'off');
-    expect([proof(one), shots(one)]).toEqual(['pending', 1]);
+    const calls = one.effects.filter(({type}) => type === 'switch-on' || type === 'fence');
+    expect([proof(one), calls]).toEqual([
+      'confirmed',
+      [{type: 'switch-on', node: node2, level: 1}],
+    ]);
   });
 
   test.each(['on', 'unknown'] as const)('is let do so while its power is %s', (state) => {
@@ -94,6 +100,52 @@ describe('a silent node that is let fire first', () => {
     }
     say(one, 'off');
     expect([proof(one), shots(one)]).toEqual(['confirmed', 0]);
+  });
+});
+
+describe('a node that has missed one heartbeat', () => {
+  function missed(): ReturnType<typeof lost> {
+    const {one, two} = lost();
+    say(one, 'on');
+    talk(one, two, one.nowMs + 2_000);
+    expect(looks(one)).toEqual([]);
+    one.runUntil(one.nowMs + 1_300);
+    return {one, two};
+  }
+
+  test('is taken over within the dead time if it has no power', () => {
+    const {one} = missed();
+    say(one, 'off');
+    one.runUntil(one.nowMs + 100);
+    expect([one.engine.peers.get(node2)!.state, one.state()]).toEqual(['dead', 'STARTING']);
+  });
+
+  test('does not seem to live again after a stall', () => {
+    const {one} = missed();
+    say(one, 'off');
+    one.nowMs += 2_500;
+    one.give({type: 'tick'});
+    one.give({type: 'drained'});
+    one.runUntil(one.nowMs + 1_000);
+    expect(one.engine.peers.get(node2)!.state).toBe('dead');
+  });
+
+  test('keeps its whole dead time while it has power', () => {
+    const {one} = missed();
+    say(one, 'on');
+    one.runUntil(one.nowMs + 2_500);
+    expect([one.engine.peers.get(node2)!.state, one.state()]).not.toContain('silent');
+    expect([proof(one), one.state(), shots(one)]).toEqual(['none', 'STOPPED', 0]);
+  });
+
+  test('voids the answer by a heartbeat since the question', () => {
+    const {one, two} = missed();
+    two.effects.length = 0;
+    two.runUntil(one.nowMs);
+    exchange(two, one);
+    one.runUntil(one.nowMs + 1_300);
+    say(one, 'off');
+    expect([proof(one), one.state()]).toEqual(['none', 'STOPPED']);
   });
 });
 

@@ -1,6 +1,7 @@
 /** The policy of each resource at work: the engine with the real runner, on a virtual clock. */
 
 import {describe, expect, it} from 'vitest';
+import {resourceId} from '../../../src/base/common/ids.ts';
 import {drive, sleep, type Runtime, type Work} from '../../../src/base/common/work.ts';
 import type {ServiceConfig} from '../../../src/config/types.ts';
 import {nextDueMs, view} from '../../../src/engine/index.ts';
@@ -79,7 +80,6 @@ class Node {
     return {
       label: ({rid}) => rid,
       ready: () => this.#after(0, {word: 'ready', detail: ''}),
-      killTarget: () => this.#after(0, {isWhole: this.isHeld}),
       probe: ({rid}, {deadlineMs, urgent}): Work<ProbeOutcome> => {
         this.checks.push(rid);
         const now = this.is.get(rid) ?? 'down';
@@ -94,7 +94,11 @@ class Node {
         return this.#after(deadlineMs, {state: 'unknown', verifiable: true, ...late, ...waited});
       },
       start: ({rid}) => act('start', rid, 'up'),
-      stop: ({rid}, {deadlineMs}) => {
+      stop: ({rid}, {deadlineMs, hangs}) => {
+        if (hangs === true && this.isHeld && this.is.get(rid) === 'hung') {
+          this.done.push(`kill ${rid}`);
+          this.is.set(rid, 'down');
+        }
         if (this.is.get(rid) !== 'hung') return act('stop', rid, 'down');
         this.done.push(`ask ${rid}`);
         return this.#after(deadlineMs, {kind: 'unknown', ...late, durationMs: deadlineMs});
@@ -212,8 +216,25 @@ describe('a failure', () => {
   });
 });
 
+describe('a process that has ended', () => {
+  const end = (node: Node): readonly string[] => {
+    node.is.set('a', 'down');
+    node.desk.give({type: 'process-ended', service: web, rid: resourceId('a')});
+    node.run(500);
+    return node.done;
+  };
+
+  it('has its resource checked and restarted at once', () => {
+    expect(end(new Node({a: {}, b: {}}))).toContain('start a');
+  });
+
+  it('changes nothing for a resource without checks', () => {
+    expect(end(new Node({a: {repair: {checkIntervalMs: 0}}, b: {}}))).toEqual([]);
+  });
+});
+
 describe('a program that hangs', () => {
-  const replaced = ['ask a', 'kill a', 'stop a', 'start a'];
+  const replaced = ['kill a', 'stop a', 'start a'];
 
   it.each([false, true])('is replaced as forecast, if busy is %s', (isBusy) => {
     const node = Object.assign(new Node({a: fails, b: {}}), {isBusy});
@@ -243,7 +264,7 @@ describe('a program that hangs', () => {
     const node = new Node({a: {repair: {timeoutFails: true, onFail: 'move'}}, b: {}});
     expect(node.after('a', 'hung', 40_000).slice(0, 4)).toEqual([
       'stop b',
-      ...replaced.slice(0, 3),
+      ...replaced.slice(0, 2),
     ]);
   });
 

@@ -1,7 +1,10 @@
 /** Verdicts on the evidence as the engine collects it: endings, long leases, unguarded services. */
 
+import {expect, test} from 'vitest';
+import {hasLostLease} from '../../../src/judge/leases.ts';
+import {peerEvidence} from '../../../src/ownership/evidence.ts';
 import {byAddition} from '../../../src/base/common/proof.ts';
-import {cases, node2, node3, now, web, type Scene, type Twist} from './scene.ts';
+import {cases, node2, node3, now, sceneOf, web, type Scene, type Twist} from './scene.ts';
 import {
   ago,
   broken,
@@ -13,7 +16,7 @@ import {
   member,
   newOrders,
 } from './twists.ts';
-import {on, peer, row, says, silent, three, witness} from './twists.ts';
+import {fence, on, peer, row, says, silent, three, witness} from './twists.ts';
 
 function verdict({reading, peer: other, service}: Scene): unknown {
   const {decision, cause, waitMs} = reading.judged(other, web, service.config.serviceClass).verdict;
@@ -27,6 +30,25 @@ const hearsay: Twist = ({engine}) =>
   engine.peers
     .get(node3)!
     .witness.set(node2, {incarnation: 2, sequence: 1, advancedMs: now, heardMs: ago(300)});
+
+const wentOff = fence({state: 'confirmed', isUnheard: true, sinceMs: ago(500)});
+const linkAndDisk = (scene: Scene): unknown => {
+  const {reading, peer: other} = scene;
+  return reading.judged(other, web, 'data').verdict.evidence.map(({says: word}) => word);
+};
+
+cases('a node that was heard until its device said "off"', verdict, wentOff, {
+  'is out': ['take fenced'],
+  'is not out before the disk was read': ['refuse peer-alive', fence({sinceMs: now})],
+  'is not out after an order to the device': ['refuse peer-alive', fence({isUnheard: false})],
+  'is not out while a third node hears it': ['refuse peer-alive', three, hearsay],
+  'is not out while it holds its lease in etcd': ['wait arbiter-wait', witness, leased],
+});
+
+cases('its evidence', linkAndDisk, [], {
+  'is alive while it is heard': [['alive', 'alive']],
+  'is silent once it is off': [['silent', 'unchanged'], wentOff],
+});
 
 cases('a silent node', verdict, silent(), {
   'has not joined': [
@@ -64,4 +86,35 @@ cases('a silent node', verdict, silent(), {
     leased,
     {web: {serviceClass: 'none'}},
   ],
+});
+
+const hasLost =
+  (leaseMs = 0) =>
+  ({engine, peer: other}: Scene): boolean =>
+    hasLostLease(peerEvidence(engine, other), {leaseMs, deadMs: 5_000});
+
+cases('the lease of a node has run out', hasLost(), [], {
+  'not while its slot changes': [false],
+  'when its slot was seen to stand still for the dead time': [true, silent(node2, 8_100)],
+  'not a moment sooner': [false, silent(node2, 8_099)],
+  'not if this node lacks the disk': [false, silent(), broken()],
+  'not on one of two disks': [false, {disks: 2}, silent(), broken()],
+  'in etcd once it is marked': [true, witness, silent(), marked()],
+  'not before that': [false, witness, silent()],
+});
+
+cases('a longer lease has run out', hasLost(12_000), [], {
+  'not after the dead time': [false, silent(node2, 12_099)],
+  'after its own time': [true, silent(node2, 12_100)],
+});
+
+test.each([
+  [[5_000, 5_000], true],
+  [[5_000, 4_999], false],
+  [[9_000], false],
+])('a majority of two that has missed a node for %j: %s', (quietMs, isLost) => {
+  const {engine, peer: other} = sceneOf([]);
+  const quorum = {needed: 2, quietMs, waitMs: 16_000, stopMs: 5_000, stepMs: 1_000};
+  const evidence = {...peerEvidence(engine, other), quorum};
+  expect(hasLostLease(evidence, {leaseMs: 0, deadMs: 5_000})).toBe(isLost);
 });

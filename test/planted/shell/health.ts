@@ -15,7 +15,7 @@ export const healthSlips: readonly Defect[] = [
   {
     name: 'a check that was late once is an alarm',
     file: 'engine/resources/health.ts',
-    find: "if (kind === 'unknown' && !isLasting) return 'note';",
+    find: "if (kind === 'unknown' && !isLasting && seen?.silent !== true) return 'note';",
     replace: "if (kind === 'unknown' && looks === 0 && isLasting) return 'note';",
     by: health,
   },

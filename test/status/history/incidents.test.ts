@@ -94,11 +94,12 @@ describe('a takeover', () => {
   });
 
   test('is as long in a journal of release 0.2', () => {
-    const records = only(powerLoss, 'node2').records.map((record): EventRecord => {
+    const panic = story('panic node1;run 30s', 'disks=0 fence=off', 'class=data');
+    const records = only(panic, 'node2').records.map((record): EventRecord => {
       const {ran: _ran, ranAgesMs: _ages, heardAgeMs: _age, ...data} = record.data;
       return {...record, data};
     });
-    expect(outages({records})[0]!.awayMs).toBeCloseTo(outages(powerLoss)[0]!.awayMs!, -1);
+    expect(outages({records})[0]!.awayMs).toBeCloseTo(outages(panic)[0]!.awayMs!, -1);
   });
 
   test('keeps its id while the journal grows, and is over when the service runs', () => {
@@ -144,8 +145,8 @@ describe('no outage is made of', () => {
 describe('availability', () => {
   test('divides the time that the journals cover', () => {
     expect(seconds(moved, 'node1')).toEqual({up: 119, planned: 1, unplanned: 0});
-    expect(seconds(powerLoss, 'node2')).toEqual({up: 34, planned: 0, unplanned: 6});
-    expect(seconds(only(powerLoss, 'node2'), 'node2')).toEqual({up: 34, planned: 0, unplanned: 6});
+    expect(seconds(powerLoss, 'node2')).toEqual({up: 38, planned: 0, unplanned: 2});
+    expect(seconds(only(powerLoss, 'node2'), 'node2')).toEqual({up: 38, planned: 0, unplanned: 2});
   });
 
   test('does not count the time in which all nodes were off as up', () => {

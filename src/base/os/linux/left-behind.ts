@@ -15,14 +15,31 @@ export const unseenEnd = '-1';
  * `id`. Returns a message for the probe result, or null if no process is left. Every thread is
  * checked, because a process's main thread may exit before its other threads.
  */
-export async function leftOf(id: string): Promise<string | null> {
+export function leftOf(id: string): Promise<string | null> {
+  return firstIn((groups) => isWithin(groups, id));
+}
+
+/** The same for any container of docker, whose groups are named after ids of 64 digits. */
+export function leftOfAny(): Promise<string | null> {
+  return firstIn((groups) => /(?:\/|\/docker-)[0-9a-f]{64}\b/.test(groups), {isOwn: false});
+}
+
+async function firstIn(
+  isIt: (groups: string) => boolean,
+  {isOwn = true} = {},
+): Promise<string | null> {
+  // This node may itself be a container.
+  const own = isOwn ? '' : await groupsOf('/proc/self');
+  const ids = own.match(/[0-9a-f]{64}/g) ?? [];
+  const others = (groups: string): string =>
+    ids.reduce((rest, id) => rest.replaceAll(id, ''), groups);
   const pids = (await namesIn('/proc')).filter((name) => /^\d+$/.test(name));
   if (pids.length === 0)
     return "the container's processes might still be running: /proc can not be read";
   for (const pid of pids) {
     for (const thread of await namesIn(`/proc/${pid}/task`)) {
       const groups = await groupsOf(`/proc/${pid}/task/${thread}`);
-      if (isWithin(groups, id)) return `its process ${pid} still runs`;
+      if (isIt(others(groups))) return `its process ${pid} still runs`;
     }
   }
   return null;

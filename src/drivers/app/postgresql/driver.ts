@@ -8,11 +8,10 @@ import type {DriverHost} from '../../kit/call.ts';
 import {refused, type Untimed} from '../../kit/outcome.ts';
 import {notReady, refusal, unknown, unmeasured} from '../../kit/ready/answers.ts';
 import {answer} from '../../kit/verdict.ts';
-import {postgresqlHangMs} from '../../traits.ts';
 import {isLeftAlone, tellStored} from './adopt.ts';
 import {handBack} from './hand-back.ts';
 import {closedCopy, ownCopy, rests} from './disk.ts';
-import {checkEntry, closureOf, ownLook} from './health.ts';
+import {checkEntry, closureOf, ownLook, silenceOf} from './health.ts';
 import {Memory} from './memory.ts';
 import {probePrimary} from './primary.ts';
 import {demote, promote, stopInstance} from './promote.ts';
@@ -28,7 +27,7 @@ import {readControl, seemsStandby} from './files.ts';
 import {findPostmaster, isOutdated, survivorsOf, type Postmaster} from './postmaster.ts';
 import {isOpen} from './rules/following.ts';
 import {standbyOf, type Look} from './rules/look.ts';
-import {isDamage, isRefusal, states} from './rules/states.ts';
+import {isRefusal, states} from './rules/states.ts';
 
 const parts = {
   instance: {probe: probeInstance, start: startInstance, stop: stopInstance},
@@ -155,22 +154,21 @@ const impaired = (detail: string): ProbeOutcome => ({
 });
 
 async function probeInstance(server: Server): Promise<ProbeOutcome> {
-  const {run} = server.memory;
+  const beganMs = performance.now();
   const seen = await probe(server).catch(asTrouble);
-  // An error is an answer, and a restart would not help. The system below the server may hang.
-  const isSilent =
-    seen instanceof Trouble &&
-    (seen.state === null || isDamage(seen.state)) &&
-    seen.code !== 'not-run';
-  run.silentSinceMs = isSilent ? (run.silentSinceMs ?? performance.now()) : null;
+  const silence = await silenceOf(server, seen instanceof Trouble ? seen : null, beganMs);
   if (!(seen instanceof Trouble)) {
     const {refusal: why} = server.memory;
     return why === null || seen.state !== 'up' ? seen : {...seen, ...impaired(why)};
   }
   if (isRefusal(seen.state)) return impaired(seen.message);
   if (seen.state === states.notNow && closureOf(server) === 'stuck') return broken(stuckText);
-  const hangs = performance.now() - (run.silentSinceMs ?? Infinity) >= postgresqlHangMs;
-  return hangs ? broken(seen.message) : answer('unknown', seen.message, seen.code);
+  if (silence === 'hangs')
+    return {...broken(seen.message), ...(seen.code === 'timed-out' && {late: true})};
+  return {
+    ...answer('unknown', seen.message, seen.code),
+    ...(silence === 'silent' && {silent: true}),
+  };
 }
 
 async function probe(server: Server): Promise<ProbeOutcome> {
@@ -187,7 +185,7 @@ async function probe(server: Server): Promise<ProbeOutcome> {
       ? answer('unknown', foreignText, 'busy')
       : broken(foreignText);
   // Clients wait, and the promotion that comes next asks the server itself.
-  const isNext = server.context.roles?.promoting === server.node && run.silentSinceMs === null;
+  const isNext = server.context.roles?.promoting === server.node && run.silence === null;
   if (isNext) return answer('up', 'PostgreSQL runs');
   const own = await ownCopy(server, here, ownLook).catch(asTrouble);
   if (own instanceof Trouble) return followUnasked(server, here, own);

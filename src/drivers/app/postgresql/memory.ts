@@ -88,7 +88,9 @@ export class Memory {
 interface Run {
   look?: {readonly sinceMs: number; readonly seen: Promise<Look>} | null;
   closed?: Closed | null;
-  silentSinceMs?: number | null;
+  /** The probes in a row that got no answer, and whether the postmaster takes no client either. */
+  silence?: {readonly sinceMs: number; readonly probes: number} | null;
+  isDeaf?: boolean;
   waitsSince?: string | null;
   /** See upkeep.ts. */
   warning?: string | null;

@@ -115,9 +115,10 @@ async function end(server: Server, pid: number): Promise<void> {
     ['KILL', quickStopMs],
   ] as const;
   const graceMs = server.context.roles?.heir === undefined ? archiveMs.stop : archiveMs.move;
-  for (const [signal, withinMs] of steps.slice(server.memory.isUseless ? 1 : 0)) {
+  const first = server.context.hangs === true ? 2 : server.memory.isUseless ? 1 : 0;
+  for (const [signal, withinMs] of steps.slice(first)) {
     const pids = [pid, ...(signal === 'KILL' ? await system.processes.childrenOf(pid) : [])];
-    if (signal === 'KILL' && server.memory.isUseless) server.memory.killed = pids;
+    if (signal === 'KILL' && first > 0) server.memory.killed = pids;
     server.context.log(`sending SIG${signal} to PostgreSQL (process ${pid})`);
     // It may have ended just now. Only its absence counts.
     await server.run(['sh', '-c', `kill -s ${signal} ${pids.join(' ')}`]).catch(asTrouble);

@@ -154,6 +154,7 @@ async function probe(act: ProgramAct): Promise<ProbeOutcome> {
     const detail = `"${client.name}" has ended, but its work has not: ${said.detail}`;
     return said.state === 'up' ? {...answer('unknown', detail, 'degraded'), broken: true} : said;
   }
+  act.host.held?.note(act, [pid]);
   if (check === null) return answer('up', `process ${pid}`);
   const said = await ask(act, check);
   if (typeof said === 'string') {
@@ -218,7 +219,10 @@ async function begin(act: ProgramAct): Promise<Untimed> {
   }
   const end: {how?: string} = {};
   act.ends.set(keyOf(act), end);
-  void started.value.ended.then((how) => (end.how = how));
+  void started.value.ended.then((how) => {
+    end.how = how;
+    act.host.held?.look();
+  });
   return {kind: 'done', detail: `process ${started.value.pid}`};
 }
 

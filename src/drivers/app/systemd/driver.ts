@@ -83,7 +83,9 @@ async function probe(act: UnitAct, loops: RestartLoops): Promise<ProbeOutcome> {
   if (shown.unit === null) return answer('unknown', shown.fault, shown.code);
   const frozen = frozenVerdict(await killTarget(act));
   if (frozen !== null) return frozen;
-  const {name, restarts} = shown.unit;
+  const {name, restarts, active, mainPid} = shown.unit;
+  const isLocal = active === 'active' && mainPid > 0 && !act.resource.encap;
+  act.host.held?.note(act, isLocal ? [mainPid] : [], {mayRestart: true});
   return loops.judge(name, restarts, unitVerdict(shown.unit), performance.now());
 }
 

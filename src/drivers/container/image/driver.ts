@@ -18,12 +18,14 @@ import {variableOf} from '../../../base/common/stored-values.ts';
 import {storedVariables, type StoredVariables} from '../../kit/stored.ts';
 import {answer, neutral} from '../../kit/verdict.ts';
 import {endFrozen, frozenVerdict} from '../../kit/frozen.ts';
+import {endProcesses} from '../../kit/end-processes.ts';
 import {engineOf} from '../engine.ts';
-import {runningKillTarget, startingKillTarget, type Running} from './kill-target.ts';
-import {leftOf, unseenEnd} from '../../../base/os/linux/left-behind.ts';
+import {runningKillTarget, startingKillTarget, staysDown, type Running} from './kill-target.ts';
+import {groupAround} from '../../../base/os/linux/foreign-group.ts';
+import {leftOf, leftOfAny, unseenEnd} from '../../../base/os/linux/left-behind.ts';
 import {shutdownSeconds} from '../shutdown.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
-import {allOf, ready, unknown} from '../../kit/ready/answers.ts';
+import {allOf, notReady, ready, unknown} from '../../kit/ready/answers.ts';
 import {variablesReady, withTools} from '../../kit/ready/programs.ts';
 import {unlessProvided} from '../../kit/ready/provided.ts';
 import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
@@ -32,6 +34,8 @@ import type {ActContext} from '../../kit/context.ts';
 interface ImageAct extends Act<ImageContainer> {
   /** The containers that ran when they were last looked at, by `keyOf`. */
   readonly running: Map<string, Running>;
+  /** Those that did not, and that this daemon has not started since. */
+  readonly resting: Set<string>;
   /**
    * The container's environment variables whose values come from stored files. They are passed only
    * to the command that creates the container.
@@ -46,10 +50,12 @@ const madeLabel = 'ha.made';
 
 export function createImageDriver(host: DriverHost): DefinedDriver<ImageContainer> {
   const running = new Map<string, Running>();
+  const resting = new Set<string>();
   const withEngine = async (act: Act<ImageContainer>): Promise<ImageAct> => ({
     ...act,
     resource: {...act.resource, engine: await engineOf(act)},
     running,
+    resting,
   });
   const loops = new RestartLoops();
   return defineDriver(host, {
@@ -160,7 +166,8 @@ type Seen =
       readonly restarts: number;
     }
   | 'absent'
-  | {readonly fault: string};
+  /** `isAway`: nothing listens on the engine's socket. */
+  | {readonly fault: string; readonly isAway: boolean};
 
 /** States of docker and podman in which no process of the container runs. */
 const ended = ['created', 'configured', 'exited', 'stopped'];
@@ -182,7 +189,13 @@ async function look(act: ImageAct): Promise<Seen> {
   const [code = '', restarted = '', id = '', pid = '', policy = '', made = ''] = rest;
   const key = keyOf(act.resource, act.context);
   // Without an answer, the container is probably still what it was.
-  if (status !== '' || isAbsent(result)) act.running.delete(key);
+  if (status !== '' || isAbsent(result)) {
+    act.running.delete(key);
+    if (status === '' || ended.includes(status)) act.resting.add(key);
+    else act.resting.delete(key);
+    const pids = status === 'running' && Number(pid) > 0 ? [Number(pid)] : [];
+    act.host.held?.note(act, pids, {mayRestart: !staysDown(policy)});
+  }
   if (result.kind === 'exited' && result.code === 0 && status !== '') {
     // Check that the response is about our container. If no container has the requested name,
     // docker and podman treat the name as an id prefix, which may match a different container.
@@ -198,7 +211,43 @@ async function look(act: ImageAct): Promise<Seen> {
     return {state: 'down', word, ...common};
   }
   if (isAbsent(result)) return 'absent';
-  return {fault: sentence(`${engine} inspect`, result)};
+  return {fault: sentence(`${engine} inspect`, result), isAway: isEngineAway(result)};
+}
+
+function isEngineAway({kind, stderr}: RunResult): boolean {
+  return (
+    kind === 'exited' && /(?:cannot|failed to) connect to the docker \w+ at unix:/i.test(stderr)
+  );
+}
+
+/**
+ * What the kernel shows of a container whose engine does not answer. An engine that comes back
+ * starts those with a restart policy, so these are never down.
+ */
+async function byKernel(
+  act: ImageAct,
+  seen: {readonly fault: string; readonly isAway: boolean},
+): Promise<ProbeOutcome> {
+  const {resource, context, running, resting} = act;
+  const {fault, isAway} = seen;
+  const key = keyOf(resource, context);
+  const known = running.get(key);
+  const target = known && (await runningKillTarget(act.host, resource, known));
+  const frozen = frozenVerdict(target ?? {});
+  if (frozen !== null) return frozen;
+  const left = known === undefined ? null : await lookBehind(act, known.id);
+  const hasMain =
+    known !== undefined &&
+    (await groupAround(known.pid, (name) => name.includes(known.id))) !== null;
+  if (hasMain) return {...answer('up', `process ${known.pid} runs, but ${fault}`), impaired: true};
+  const mayReturn =
+    known === undefined
+      ? /--restart[= ](?!no\b)/.test(resource.options.join(' '))
+      : !staysDown(known.policy);
+  const isEmpty =
+    known === undefined ? resting.has(key) || (await leftOfAny()) === null : left === null;
+  if (!isAway || mayReturn || !isEmpty) return answer('unknown', fault);
+  return answer('down', `no process of ${resource.name} runs, and ${fault}`);
 }
 
 /**
@@ -244,7 +293,7 @@ async function probe(act: ImageAct, loops: RestartLoops): Promise<ProbeOutcome> 
     return neutral('not monitored: with detach = no, the container runs only during the start');
   const seen = await look(act);
   if (seen === 'absent') return answer('down', `there is no container ${name}`, 'absent');
-  if ('fault' in seen) return answer('unknown', seen.fault);
+  if ('fault' in seen) return byKernel(act, seen);
   const frozen = frozenVerdict((await killTargetIfUp(act, seen)) ?? {});
   if (frozen !== null) return frozen;
   const said = `${name} is ${seen.word}`;
@@ -270,6 +319,9 @@ async function imageReady(act: ImageAct): Promise<Readiness> {
   const argv = [engine, 'image', 'inspect', '--format', '{{.Id}}', image];
   const result = await engineCall(act, 'status', argv);
   if (result.kind === 'exited' && result.code === 0) return ready(`the image ${image} is there`);
+  if (isEngineAway(result)) {
+    return notReady(`the engine of ${engine} does not run`, `systemctl start ${engine}`);
+  }
   if (!/no such (?:image|object)|image not known/i.test(result.stderr)) {
     return unknown(sentence(`${engine} image inspect`, result));
   }
@@ -290,6 +342,7 @@ async function start(act: ImageAct): Promise<Untimed> {
   const {engine, name, remove, detach} = act.resource;
   const seen = await lookToAct(act);
   if (seen !== 'absent' && 'fault' in seen) return refused(seen.fault);
+  act.resting.delete(keyOf(act.resource, act.context));
   if (seen === 'absent') return run(act);
   if (seen.state === 'up' && detach) return {kind: 'done', detail: `${name} is already running`};
   if (seen.state !== 'down') return refused(`${name} is ${seen.word}`);
@@ -346,7 +399,7 @@ async function stop(act: ImageAct): Promise<Untimed> {
   const {engine, name, remove} = resource;
   const seen = await lookToAct(act);
   if (seen === 'absent') return {kind: 'done', detail: `there is no container ${name}`};
-  if ('fault' in seen) return {kind: 'failed', detail: seen.fault};
+  if ('fault' in seen) return stopWithoutEngine(act, seen);
   if (seen.state !== 'down') {
     // Unpause the container first. Podman can not stop a paused container, and signals do not reach
     // a container while it is paused.
@@ -366,4 +419,20 @@ async function stop(act: ImageAct): Promise<Untimed> {
     await engineCall(act, 'stop', [engine, 'rm', name]);
   }
   return {kind: 'done', detail: `${name} has stopped`};
+}
+
+/** Signals need no engine. The probe that follows says whether they have ended the container. */
+async function stopWithoutEngine(
+  act: ImageAct,
+  {fault, isAway}: {readonly fault: string; readonly isAway: boolean},
+): Promise<Untimed> {
+  const {host, resource, context, running} = act;
+  if (!isAway) return {kind: 'failed', detail: fault};
+  const known = running.get(keyOf(resource, context));
+  const target = known && (await runningKillTarget(host, resource, known));
+  await endFrozen(target ?? {}, context);
+  const sets = target?.processes ?? [];
+  const ending = await endProcesses({sets, context, graceMs: Infinity, kill: 'parent'});
+  const isDown = (await byKernel(act, {fault, isAway})).state === 'down';
+  return isDown ? ending : {kind: 'failed', detail: fault};
 }

@@ -17,6 +17,10 @@ export interface Running {
   readonly policy: string;
 }
 
+export function staysDown(policy: string): boolean {
+  return policy === '' || policy === 'no';
+}
+
 /** With this option the engine ends or restarts a container whose health check fails. */
 const healing = /--health-on-failure[= ](?!none)/;
 
@@ -37,8 +41,7 @@ export async function runningKillTarget(
   running: Running,
 ): Promise<KillTarget> {
   const {engine, id, pid, policy} = running;
-  const staysDown = ['', 'no'].includes(policy);
-  const group = staysDown ? await groupAround(pid, (name) => name.includes(id)) : null;
+  const group = staysDown(policy) ? await groupAround(pid, (name) => name.includes(id)) : null;
   if (group !== null) {
     const said = options.join(' ');
     const mayWait = !healing.test(said) && (isHidden(said) || !(await hasOwnNetwork(pid)));

@@ -85,6 +85,7 @@ async function probe(act: LxcAct): Promise<ProbeOutcome> {
   const [state = '', pid] = isTold ? valuesOf(result.stdout) : [];
   const said = `${resource.name} is ${state}`;
   if (/^(?:RUNNING|FROZEN)$/.test(state)) await firsts.learn(keyOf(resource), Number(pid));
+  if (isTold) act.host.held?.note(act, state === 'RUNNING' && Number(pid) > 0 ? [Number(pid)] : []);
   // With both versions of cgroups, LXC may ask another freezer than the guard has used.
   if (state === 'RUNNING') return frozenVerdict(await killTarget(act)) ?? answer('up', said);
   if (Object.hasOwn(between, state)) return answer('unknown', `${said}: ${between[state]}`);

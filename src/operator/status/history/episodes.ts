@@ -53,6 +53,8 @@ class Reader {
   readonly #kept = new Set<string>();
   /** Silent nodes that have a new daemon. */
   readonly #reborn = new Set<string>();
+  /** Readings of "off" that came just before the silence of their node. */
+  readonly #early = new Map<string, EventRecord>();
   readonly #clones = new Clones();
 
   take(record: EventRecord): void {
@@ -67,8 +69,10 @@ class Reader {
       this.#orders.set(node, [...(this.#orders.get(node) ?? []).slice(-ordersMax), record]);
     }
     if (service !== null) this.#ofService(record, this.#track(service));
-    else if (kind === 'peer') this.#ofPeer(record, word(data['peer']));
-    else if (kind === 'fence' || kind === 'judged') this.#ofProof(record, word(data['over']));
+    else if (kind === 'peer') {
+      this.#ofPeer(record, word(data['peer']));
+      this.#addEarly(record, word(data['peer']));
+    } else if (kind === 'fence' || kind === 'judged') this.#ofProof(record, word(data['over']));
     else if (kind === 'daemon' || kind === 'stall') {
       if (data['keep'] === true) this.#kept.add(node);
       if (isDaemonStart(record)) this.#kept.delete(node);
@@ -130,6 +134,8 @@ class Reader {
 
   #ofProof(record: EventRecord, peer: string): void {
     const {kind, data} = record;
+    if (data['found'] === true && !this.#silences.has(peer))
+      return void this.#early.set(peer, record);
     const isBegin = kind === 'fence' && (data['automatic'] === false || data['off'] === true);
     const episode = isBegin ? this.#silence(record, peer) : this.#silences.get(peer);
     episode?.records.push(record);
@@ -137,6 +143,13 @@ class Reader {
     const isVain = record.data['off'] === false || record.cause.reason === 'fence-lied';
     const isStillHeard = episode?.records.every((one) => one.kind !== 'peer') === true;
     if (isVain && isStillHeard) this.#silences.delete(peer);
+  }
+
+  #addEarly({data}: EventRecord, peer: string): void {
+    const [reading, episode] = [this.#early.get(peer), this.#silences.get(peer)];
+    if (reading === undefined || data['to'] === undefined) return;
+    if (episode !== undefined && timeOf(reading) >= episode.atMs) episode.records.push(reading);
+    if (episode !== undefined) this.#early.delete(peer);
   }
 
   #ofPeer(record: EventRecord, peer: string): void {

@@ -57,6 +57,9 @@ const fence = of<FenceView>()(
     errors: [texts.exactOptional(), 'The last error of each device whose last call has failed.'],
     leftMs: [ms.exactOptional(), 'Until this node fences it automatically, if it intends to.'],
     dampedMs: [ms.exactOptional(), 'For how long `damping` still forbids that.'],
+    isBooting: [z.literal(true).exactOptional(), 'It was switched on again, and has time to boot.'],
+    callMs: [ms.exactOptional(), 'How long the last `status` of a device took.'],
+    isTimed: [flag.exactOptional(), 'Without a lease, the fence delay may follow from that time.'],
   }),
 ).meta({id: 'Fence'});
 

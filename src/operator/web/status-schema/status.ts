@@ -34,6 +34,7 @@ const takeover = of<TakeoverView>()(
       ms.nullable(),
       'The longest time from the failure to the start. Null: not automatic.',
     ],
+    usualMs: [ms.exactOptional(), 'The usual time, if the node hangs with its power on.'],
     except: [
       texts.exactOptional(),
       'Services that would stay down, also because no node is ready. `unknown` does not count.',

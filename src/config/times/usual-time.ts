@@ -1,0 +1,94 @@
+/**
+ * How long a takeover usually takes: the fault comes midway between two heartbeats, nothing stalls,
+ * and disks, etcd and fence devices answer as they did before.
+ */
+
+import {powerWaitMs} from '../../base/common/fence-agent.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import type {ProofClass} from '../../base/common/proof.ts';
+import type {ClusterConfig} from '../types.ts';
+import {probeCount, searchTimes} from './address-search.ts';
+import {biasMs, lateBeats, powerDeviceOf, promptMs, secondLookMs} from './fence-time.ts';
+import {leasesOf, markEveryMs, watchedWaitMs} from './inequalities.ts';
+import {expiryMs} from './silence.ts';
+
+/** What is known of the fencing of `node` by `by`. */
+export interface UsualFencing {
+  readonly node: NodeName;
+  readonly by: NodeName;
+  /** One `status` of a device. */
+  readonly callMs: number;
+  /** False if the delay can not follow from the devices as measured. */
+  readonly isTimed: boolean;
+  /** peer 0.4: the delay follows from the timeouts alone. */
+  readonly isOld?: boolean;
+  /** For how many fencings `by` waits. */
+  readonly turns: number;
+}
+
+/** A call of an agent that nobody has timed: the start of Python, and one answer. */
+export const usualCallMs = 250;
+
+export function usualSilenceMs({links, disks, timing}: ClusterConfig): number {
+  return Math.max(
+    ...links.map(({deadMs}) => deadMs - timing.beatMs / 2),
+    ...disks.map(({deadMs}) => deadMs),
+  );
+}
+
+function markMs({arbiter}: ClusterConfig): number {
+  if (arbiter === null) return 0;
+  return arbiter.ttlMs - arbiter.renewMs / 2 + expiryMs / 4 + markEveryMs(arbiter.ttlMs) / 2;
+}
+
+/** The other nodes report a silence this much later. */
+const reportMs = ({timing}: ClusterConfig): number => 1.5 * timing.beatMs;
+
+export function usualLeaseMs(config: ClusterConfig, proof: ProofClass): number {
+  const {disks, arbiter, quorum, watchdogs, timing} = config;
+  if (quorum?.leaseMs != null) return quorum.waitMs + reportMs(config);
+  const watchdogMs = Math.max(0, ...[...watchdogs.values()].map((one) => one.timeoutMs));
+  const watchedMs = (leaseMs: number): number =>
+    proof === 'P3' ? watchedWaitMs(leaseMs, watchdogMs, timing.clockErrorRatio) : 0;
+  const promisedMs = usualSilenceMs({...config, disks: []}) + (arbiter?.ttlMs ?? 0) / 2;
+  return Math.max(
+    ...disks.map(({waitMs, leaseMs}) => Math.max(waitMs, watchedMs(leaseMs))),
+    arbiter === null ? 0 : Math.max(markMs(config) + watchedMs(0), promisedMs),
+  );
+}
+
+/** From a panic until the device has confirmed the `off`. */
+export function usualFencingMs(config: ClusterConfig, fencing: UsualFencing): number {
+  const {node, by, callMs, isTimed, turns} = fencing;
+  const device = config.fences.find((one) => one.node === node)!;
+  const timedMs = isTimed ? callMs : Infinity;
+  const delayMs =
+    (turns > 0 ? biasMs(config, node, timedMs) : 0) + (turns > 1 ? biasMs(config, by, timedMs) : 0);
+  const silentMs = Math.max(usualSilenceMs(config), markMs(config));
+  const leaseMs = Math.max(
+    ...config.disks.map((disk) => (turns > 0 ? disk.leaseMs : 0)),
+    config.quorum?.leaseMs == null ? 0 : silentMs + reportMs(config),
+  );
+  const hasLease = leasesOf(config).length > 0 && fencing.isOld !== true;
+  const isByLease = hasLease && (turns === 0 || device.delayMs === null);
+  const {method} = device;
+  const waitMs = method.kind === 'agent' ? powerWaitMs(method.agent, method.parameters) : 0;
+  const lookMs = callMs > promptMs ? secondLookMs(config.timing) : 0;
+  // A status, the off with the agent's own two, and a status.
+  const agentMs = 3.5 * callMs + lookMs + waitMs;
+  return (isByLease ? Math.max(silentMs, leaseMs) : silentMs + delayMs) + agentMs;
+}
+
+/** From a power cut until the device has said so, and addresses were searched for. */
+export function usualReadingMs(
+  config: ClusterConfig,
+  {node, callMs}: UsualFencing,
+  {searches}: {readonly searches: boolean},
+): number {
+  if (powerDeviceOf(config, node) === null || config.links.length === 0) return Infinity;
+  const searchMs = searches ? probeCount * searchTimes(config).gapMs : 0;
+  const linksMs = (lateBeats - 0.5) * config.timing.beatMs;
+  // A slot is seen to change about when the fault comes.
+  const missedMs = Math.max(linksMs, ...config.disks.map(({renewMs}) => lateBeats * renewMs));
+  return Math.max(missedMs + callMs, linksMs + searchMs, markMs(config));
+}

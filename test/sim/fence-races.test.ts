@@ -1,0 +1,56 @@
+/** Splits of a pair whose fence devices are prompt, slow or broken, with the timeout of IPMI. */
+
+import {expect, test} from 'vitest';
+import {Chance} from '../../src/base/common/chance.ts';
+import type {NodeName} from '../../src/base/common/ids.ts';
+import type {BmcMode} from '../../src/sim/bmc.ts';
+import {configOf, defaultService, defaultShape, type ClusterShape} from '../../src/sim/shape.ts';
+import {World} from '../../src/sim/world.ts';
+
+const modes: readonly BmcMode[] = ['ok', 'ok', 'ok', 'slow', 'slow', 'hang', 'refuse'];
+const rounds = 200;
+
+interface Round {
+  readonly isPlain: boolean;
+  readonly active: NodeName;
+  readonly switchedOff: readonly NodeName[];
+}
+
+function split(seed: number): Round {
+  const chance = new Chance(seed);
+  const service = {...defaultService, serviceClass: 'data', monitorMs: 0} as const;
+  const disks = chance.pick([0, 0, 1]);
+  const shape: ClusterShape = {...defaultShape, disks, fence: 'off', services: [service]};
+  const usual = configOf(shape);
+  const config = {...usual, fences: usual.fences.map((one) => ({...one, timeoutMs: 30_000}))};
+  const switchedOff: NodeName[] = [];
+  const observers = () => [{onSwitchOff: (node: NodeName) => void switchedOff.push(node)}];
+  const world = new World({shape, config, seed, noise: true, observers});
+  const run = (ms: number): void => world.runUntil(world.clock.nowMs() + ms);
+  for (const node of world.nodes) world.apply({verb: 'boot', node});
+  run(12_000);
+  if (chance.percent(50)) world.apply({verb: 'ha', node: 'node1', command: 'switch web'});
+  run(3_000);
+  const devices = world.nodes.map(
+    (node) => ({verb: 'bmc', node, mode: chance.pick(modes)}) as const,
+  );
+  for (const action of devices) world.apply(action);
+  run(chance.between(0, 2_000));
+  const active = world.nodes.find((node) =>
+    world.machine(node).isActive(config.services[0]!.name),
+  )!;
+  const cutOff = world.nodes.filter(() => disks > 0 && chance.percent(50));
+  world.apply({verb: 'cut', link: '*', from: '*', to: '*'});
+  for (const node of cutOff) world.apply({verb: 'disk', node, disk: '*', mode: 'eio'});
+  run(60_000);
+  const isPlain = devices.every(({mode}) => mode === 'ok') && !cutOff.includes(active);
+  return {isPlain, active, switchedOff};
+}
+
+test('two nodes never switch each other off, and a split alone spares the active one', () => {
+  const played = Array.from({length: rounds}, (_, at) => ({seed: at + 1, ...split(at + 1)}));
+  expect(played.filter(({switchedOff}) => switchedOff.length > 1)).toEqual([]);
+  const plain = played.filter(({isPlain}) => isPlain);
+  expect(plain.filter(({switchedOff, active}) => switchedOff.includes(active))).toEqual([]);
+  expect(plain.filter(({switchedOff}) => switchedOff.length === 1).length).toBeGreaterThan(10);
+}, 120_000);
