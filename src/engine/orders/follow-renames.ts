@@ -2,6 +2,9 @@
  * Lets orders follow a renamed service. An order keeps its id, so that a lift finds it under any
  * name, and lists the names that its service has had. Each node takes the last one that it knows.
  * So the order binds a node that has the rename still before it, and one that has missed it.
+ *
+ * An order about a removed service lists its one name, and follows no rename that another node has
+ * seen: on the node that gave it, the new name is another service.
  */
 
 import type {ServiceName} from '../../base/common/ids.ts';
@@ -42,6 +45,7 @@ export function withOwnName({byName, storedFacts}: Engine, order: StandingOrder)
   if (order.service === undefined) return order;
   const service = (order.names ?? [order.service]).findLast((name) => byName.has(name));
   if (service !== undefined) return {...order, service};
+  if (order.names?.length === 1) return order;
   // It was given on a node that has not seen the rename.
   const seen = new Set<ServiceName>();
   let name: ServiceName | undefined = order.service;

@@ -26,7 +26,9 @@ export function giveOrder(engine: Engine, order: Omit<StandingOrder, 'id' | 'ver
   standing.count += 1;
   const id = `${hex32(mix32(hash, nonce))}.${incarnation.toString(36)}.${standing.count}`;
   const version = standing.record.version + 1;
-  writeRows(engine, [...liftsOf(engine, order), {id, version, ...order}]);
+  const {name, removed} = (order.service && engine.byName.get(order.service)?.config) ?? {};
+  const names = removed === true && {names: [name!]};
+  writeRows(engine, [...liftsOf(engine, order), {id, version, ...order, ...names}]);
 }
 
 /** Lifts the orders about a subject that this node knows. */

@@ -15,6 +15,7 @@ import {serviceName, type ServiceName} from '../../base/common/ids.ts';
 import {announceService, forgetClaim, isDown, keepClaim} from '../../state/claims.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import {hostConfigOf} from '../../state/host-names.ts';
+import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime, StartedAs} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {noFacts} from '../../state/facts.ts';
@@ -168,7 +169,14 @@ export function takenName(engine: Engine, config: ClusterConfig): readonly [stri
     const holder = other.config.name;
     if (holder === from) continue;
     const line = `${holder} runs on ${engine.node} under its old name ${name} until it stops`;
-    return [line, `Choose another name, or first type: ha restart ${holder}`];
+    // While the files of the nodes differ, a restart is refused.
+    const differs = [...engine.peers.values()].some(
+      (peer) => isAlive(peer) && peer.configDigest !== engine.config.digest,
+    );
+    return [
+      line,
+      `Choose another name, or first type: ha ${differs ? 'stop' : 'restart'} ${holder}`,
+    ];
   }
   return null;
 }
