@@ -187,7 +187,7 @@ describe.skipIf(!canRunImages)('a container of an image', {timeout: 120_000}, ()
   });
 
   it('is judged by the kernel while the engine of docker does not run', async () => {
-    const podman = store.emulation.programs!['podman']!.join(' ');
+    const podman = store.emulation.programs['podman']!.join(' ');
     const away = `${store.folder.path}/away`;
     const said = 'Cannot connect to the Docker daemon at unix:///run/docker.sock';
     // The engine ends after the first look at the running container.
