@@ -149,6 +149,26 @@ describe('a node that falls silent', () => {
     expect(pair.doubleOwners()).toEqual([]);
   });
 
+  const reboots: PairOptions = {...fenced, fence: (node) => [...ipmi(node), 'action = reboot']};
+  pairTest('with action = reboot is switched on again, and left to boot', reboots, async (pair) => {
+    await running(pair);
+    await pair.node('node1').freeze();
+    await pair.untilState('node2', 'STARTED');
+    await pair.node('node1').untilOff();
+    const bmc = pair.cluster.bmc('node1');
+    await waitFor('node1 has power', () => bmc.orders().includes('set power 1'));
+    expect(await pair.must('node2', 'status', '--json')).toMatch(/"isBooting": *true/);
+    await delay(quietMs); // a second fencing that must not happen can only be waited for
+
+    await pair.node('node1').powerOn();
+    await pair.start('node1');
+    await pair.untilPeer('node2', 'node1', 'alive');
+    await pair.untilState('node1', 'STOPPED');
+    expect(bmc.orders()).toEqual(['set power 0', 'set power 1']);
+    expect(pair.starts()).toEqual(['node1', 'node2']);
+    expect(pair.doubleOwners()).toEqual([]);
+  });
+
   pairTest('while it lives fences or is fenced: exactly one is left', fenced, async (pair) => {
     await running(pair);
     await pair.cluster.network.isolate('node1');

@@ -1,7 +1,8 @@
 /**
  * The power switch of a node, as a program that ipmi_sim calls: `get power` prints `power:1` or
  * `power:0`, `set power 0` ends all processes of the node, frozen or not. It refuses if the node is
- * off already, as some controllers do.
+ * off already, as some controllers do. After `set power 1` the node has power, and boots when the
+ * test starts it.
  */
 
 import {mkdirSync, writeFileSync} from 'node:fs';
@@ -21,7 +22,7 @@ export function loseCachesWhenFenced(shared: string): void {
 
 /**
  * Writes it into a folder of its own, and returns its path. Each call is a line of `log` beside it,
- * except an order to a node that is off: ipmitool repeats an order whose answer takes a second.
+ * except an order that changes nothing: ipmitool repeats an order whose answer takes a second.
  * With a file `lie` there it does nothing, and says what the file has. Logs of witnessed services
  * in `shared` are told that the node is off.
  */
@@ -31,8 +32,9 @@ export function makePowerSwitch(node: Powered, directory: string, shared: string
 cd ${directory}
 pids() { find ${dirname(procs)} -name cgroup.procs -exec cat {} + 2>/dev/null; }
 runs() { [ -n "$(pids)" ]; }
-[ "$1" = set ] && [ ! -e lie ] && ! runs || echo "$*" >>log
-power() { if [ -e lie ]; then cat lie; elif runs; then echo 1; else echo 0; fi; }
+! runs || rm -f booting
+power() { if [ -e lie ]; then cat lie; elif runs || [ -e booting ]; then echo 1; else echo 0; fi; }
+[ ! -e lie ] && [ "$*" = "set power $(power)" ] || echo "$*" >>log
 pull() {
   if [ -e ${coldMark(shared)} ]; then
     for pid in $(pids); do kill -STOP "$pid"; done
@@ -48,8 +50,11 @@ pull() {
 }
 if [ "$1 $2" = "get power" ]; then echo "power:$(power)"
 elif [ "$1 $2 $3" = "set power 0" ] && [ ! -e lie ]; then
-  runs || exit 1
+  [ "$(power)" = 1 ] || exit 1
+  rm -f booting
   pull
+elif [ "$1 $2 $3" = "set power 1" ] && [ ! -e lie ]; then
+  runs || : >booting
 fi
 exit 0
 `;
