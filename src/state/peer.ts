@@ -242,7 +242,7 @@ export interface FenceRuntime {
   readonly asked: number[];
 }
 
-export type Turns = 0 | 1 | 2;
+export type Turns = 0 | 1 | 2 | 'last';
 
 /** One `status` of a fence device. It has taken for ever if it failed. */
 export interface Call {

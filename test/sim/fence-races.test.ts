@@ -16,10 +16,13 @@ interface Round {
   readonly switchedOff: readonly NodeName[];
 }
 
-function split(seed: number): Round {
+/** What happens to the active node about the time of the split. */
+type Trouble = 'none' | 'stall' | 'unheard';
+
+function split(seed: number, trouble: Trouble): Round {
   const chance = new Chance(seed);
   const service = {...defaultService, serviceClass: 'data', monitorMs: 0} as const;
-  const disks = chance.pick([0, 0, 1]);
+  const disks = trouble === 'none' ? chance.pick([0, 0, 1]) : 0;
   const shape: ClusterShape = {...defaultShape, disks, fence: 'off', services: [service]};
   const usual = configOf(shape);
   const config = {...usual, fences: usual.fences.map((one) => ({...one, timeoutMs: 30_000}))};
@@ -32,7 +35,7 @@ function split(seed: number): Round {
   if (chance.percent(50)) world.apply({verb: 'ha', node: 'node1', command: 'switch web'});
   run(3_000);
   const devices = world.nodes.map(
-    (node) => ({verb: 'bmc', node, mode: chance.pick(modes)}) as const,
+    (node) => ({verb: 'bmc', node, mode: trouble === 'none' ? chance.pick(modes) : 'ok'}) as const,
   );
   for (const action of devices) world.apply(action);
   run(chance.between(0, 2_000));
@@ -40,7 +43,17 @@ function split(seed: number): Round {
     world.machine(node).isActive(config.services[0]!.name),
   )!;
   const cutOff = world.nodes.filter(() => disks > 0 && chance.percent(50));
+  if (trouble === 'unheard') {
+    world.apply({verb: 'cut', link: '*', from: active, to: '*'});
+    run(chance.between(0, 6_000));
+  }
   world.apply({verb: 'cut', link: '*', from: '*', to: '*'});
+  if (trouble === 'stall') {
+    run(chance.between(0, 5_500));
+    world.apply({verb: 'pause', node: active});
+    run(chance.between(500, 4_000));
+    world.apply({verb: 'resume', node: active});
+  }
   for (const node of cutOff) world.apply({verb: 'disk', node, disk: '*', mode: 'eio'});
   run(60_000);
   const isPlain = devices.every(({mode}) => mode === 'ok') && !cutOff.includes(active);
@@ -48,9 +61,21 @@ function split(seed: number): Round {
 }
 
 test('two nodes never switch each other off, and a split alone spares the active one', () => {
-  const played = Array.from({length: rounds}, (_, at) => ({seed: at + 1, ...split(at + 1)}));
+  const played = Array.from({length: rounds}, (_, at) => ({
+    seed: at + 1,
+    ...split(at + 1, 'none'),
+  }));
   expect(played.filter(({switchedOff}) => switchedOff.length > 1)).toEqual([]);
   const plain = played.filter(({isPlain}) => isPlain);
   expect(plain.filter(({switchedOff, active}) => switchedOff.includes(active))).toEqual([]);
   expect(plain.filter(({switchedOff}) => switchedOff.length === 1).length).toBeGreaterThan(10);
 }, 120_000);
+
+test.each(['stall', 'unheard'] as const)(
+  'a split leaves exactly one node, also if the active one is late: %s',
+  (trouble) => {
+    const played = Array.from({length: 60}, (_, at) => ({seed: at + 1, ...split(at + 1, trouble)}));
+    expect(played.filter(({switchedOff}) => switchedOff.length !== 1)).toEqual([]);
+  },
+  120_000,
+);

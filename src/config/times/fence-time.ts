@@ -71,6 +71,11 @@ export function secondLookMs({beatMs, delayMs}: Timing): number {
   return 2 * beatMs + delayMs;
 }
 
+/** From the start of a fencing until its `off`, if a `status` takes `callMs`. */
+export function beforeOffMs(timing: Timing, callMs: number): number {
+  return callMs + (callMs > 0.7 * promptMs ? secondLookMs(timing) : 0);
+}
+
 /**
  * The fence delay of `node`: how many ms a peer that runs fewer services waits before it fences
  * `node`. If both want to fence each other, this lets `node` fence first and survive.
@@ -82,8 +87,7 @@ export function secondLookMs({beatMs, delayMs}: Timing): number {
 export function biasMs(config: Fenced, node: NodeName, callMs = Infinity): number {
   const {timing} = config;
   const longestMs = firstShotMs(config, node);
-  const lookMs = callMs > 0.7 * promptMs ? secondLookMs(timing) : 0;
-  const measuredMs = skewMs(timing) + 2 * callMs + lookMs + supplyMs;
+  const measuredMs = skewMs(timing) + beforeOffMs(timing, callMs) + callMs + supplyMs;
   const isPrompt = 3 * measuredMs <= longestMs + skewMs(timing);
   return levelsOf(config.fences, node)[0]?.delayMs ?? (isPrompt ? measuredMs : longestMs);
 }

@@ -297,7 +297,7 @@ export function fenceRows(config: TimedConfig): readonly Row[] {
       rightMs,
       remedy:
         `Two nodes could switch each other off. Remove the key "delay" from ${section}: ` +
-        `its default is ${time(rightMs)}.`,
+        `its default is at most ${time(rightMs)}.`,
       place,
     };
   });

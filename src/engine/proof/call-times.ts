@@ -48,10 +48,10 @@ export function noteCall(
 }
 
 /**
- * The longest call since the peer was last heard: of this node's device, and of both. Infinity if
- * there were too few, or one has failed or was slow.
+ * The longest call since the peer was last heard, of this node's device and of the peer's. Infinity
+ * if there were too few, or one has failed or was slow.
  */
-export function callsSince(engine: Engine, peer: PeerRuntime): readonly [number, number] {
+export function callsSince(engine: Engine, peer: PeerRuntime): {ownMs: number; peerMs: number} {
   const {ownDevice, nowMs} = engine;
   const heardMs = nowMs - (heardAgeMs(engine, peer) ?? Infinity);
   const longestMs = (calls: readonly Call[], openMs = 0): number => {
@@ -60,7 +60,7 @@ export function callsSince(engine: Engine, peer: PeerRuntime): readonly [number,
     return worstMs > slowMs(Math.min(...calls.map(({tookMs}) => tookMs))) ? Infinity : worstMs;
   };
   const ownMs = longestMs(ownDevice.calls, nowMs - (ownDevice.askedMs ?? nowMs));
-  return [ownMs, Math.max(ownMs, longestMs(peer.fence.look.calls))];
+  return {ownMs, peerMs: longestMs(peer.fence.look.calls)};
 }
 
 /** The last calls of the two devices, for forecasts. */

@@ -213,7 +213,7 @@ export function whyNotSilent(engine: Engine, peer: PeerRuntime): string | null {
   return signOfLife(peerEvidence(engine, peer))?.detail ?? null;
 }
 
-function recall(engine: Engine, {name: node, fence}: PeerRuntime, sign: string): void {
+export function recall(engine: Engine, {name: node, fence}: PeerRuntime, sign: string): void {
   const {attempt} = fence;
   const secondLook = Object.assign(fence.secondLook!, {isRecalled: true, goMs: Infinity});
   const {isSent} = secondLook;

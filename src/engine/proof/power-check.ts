@@ -124,8 +124,8 @@ export function onPower(
   if (asked.test === look.tests[0]) {
     noteCall(engine, look.calls, {askedMs: asked.atMs, isGood: answer.state === 'on'});
   }
-  const isAwaited = fence.state === 'none' && (isAlive(peer) || fence.dueMs !== Infinity);
-  if (isAwaited && answer.state === 'on') timeOwnDevice(engine);
+  const isAwaited = isAlive(peer) || fence.dueMs !== Infinity;
+  if (isAwaited && fence.state === 'none' && answer.state === 'on') timeOwnDevice(engine);
   // Within the dead time the next device is only asked if this one does not know.
   if (!isAlive(peer) || answer.state === 'unknown') look.vain += 1;
   if (mayLackNodes(engine, peer)) return;

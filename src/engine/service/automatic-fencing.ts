@@ -18,7 +18,7 @@ import type {FenceConfig} from '../../config/types.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import {cause, notice} from '../../state/emit.ts';
 import {noteJudged, type Reading} from '../../ownership/evidence.ts';
-import {beginFence, lookAgain, rememberFences, whyNotSilent} from '../proof/fencing.ts';
+import {beginFence, lookAgain, recall, rememberFences, whyNotSilent} from '../proof/fencing.ts';
 import {testDevices} from '../proof/fence-test.ts';
 import {bootLeftMs, isMissing} from '../proof/missing-node.ts';
 import {betterPlaced} from '../placement/candidates.ts';
@@ -30,7 +30,7 @@ import {fencesOf, isSpent} from '../../state/fences.ts';
 import {isFrozenPeer} from '../../ownership/orders-rule.ts';
 import {wantMark} from '../../ownership/arbiter.ts';
 import {isBooting, switchOn} from '../proof/switch-on.ts';
-import {holds, mayShootBack, turnMs, turnsOf} from './fence-turn.ts';
+import {holds, lastOffMs, mayShootBack, turnEndsMs, turnMs, turnsOf} from './fence-turn.ts';
 import type {Cause} from '../../base/common/words.ts';
 
 const retryMs = 30_000;
@@ -44,6 +44,7 @@ export function driveFencing(engine: Engine, reading: () => Reading): void {
   const mayFire = isFit(engine);
   for (const peer of engine.peers.values()) {
     if (peer.fence.autoAtMs !== null && !isSpent(engine, peer)) peer.fence.autoAtMs = null;
+    keepTurn(engine, peer);
     lookAgain(engine, peer);
     const why = mayFire ? whyFence(engine, peer, reading) : null;
     if (mayFire && peer.fence.look.dark !== null) reboot(engine, peer, peer.fence.look.dark);
@@ -212,8 +213,7 @@ function aim(engine: Engine, peer: PeerRuntime, why: string | null): void {
     return;
   }
   const isNew = fence.dueMs === Infinity;
-  if (isNew)
-    fence.aimed = {atMs: nowMs, turns: mayShootBack(engine, peer) ? turnsOf(engine, peer) : 0};
+  if (isNew) fence.aimed = turnOf(engine, peer);
   const {atMs, turns} = fence.aimed;
   const rest = fence.state === 'failed' ? backoff(retryMs, fence.failures - 1, retryMsMax) : 0;
   const endMs = isMissing(engine, peer)
@@ -228,6 +228,26 @@ function aim(engine: Engine, peer: PeerRuntime, why: string | null): void {
       ? `will be fenced once its lease has run out, and at the latest in ${seconds} s`
       : `will be fenced in ${seconds} s if nothing changes`;
   notice(engine, 'warning', null, cause('fencing', `${peer.name} ${why}; ${peer.name} ${next}`));
+}
+
+function turnOf(engine: Engine, peer: PeerRuntime): PeerRuntime['fence']['aimed'] {
+  const turns = mayShootBack(engine, peer) ? turnsOf(engine, peer) : 0;
+  const isLate =
+    turns === 0 && peer.fence.state === 'none' && engine.nowMs > turnEndsMs(engine, peer);
+  return isLate ? {atMs: peer.stateSinceMs, turns: 'last'} : {atMs: engine.nowMs, turns};
+}
+
+/** The first attempt of the node that goes first sends its `off` within its turn, or not at all. */
+function keepTurn(engine: Engine, peer: PeerRuntime): void {
+  const {state, secondLook, aimed, failures, asked} = peer.fence;
+  if (state !== 'pending' || secondLook?.isSent !== false || asked.length > 0) return;
+  if (aimed.turns !== 0 || failures > 0) return;
+  const lastMs = lastOffMs(engine, peer);
+  if (engine.nowMs > lastMs) {
+    recall(engine, peer, `it is late, and ${peer.name} may be fencing this node by now`);
+  } else if (secondLook.goMs !== Infinity) {
+    secondLook.goMs = Math.min(secondLook.goMs, lastMs - engine.config.timing.beatMs / 4);
+  }
 }
 
 function fire(engine: Engine, peer: PeerRuntime, why: string): void {

@@ -3,11 +3,11 @@
  *
  * With a lease, the node that keeps its own while the other's has run out does not wait. Without
  * one, the node that runs more services does not wait, and the other one waits until an `off` of
- * that node would have hit it.
+ * that node would have hit it. A node that has missed its turn goes last.
  */
 
 import {activeStates, type ServiceState} from '../../base/common/words.ts';
-import {biasMs} from '../../config/times/fence-time.ts';
+import {beforeOffMs, biasMs, skewMs, turnSpan} from '../../config/times/fence-time.ts';
 import {leasesOf} from '../../config/times/inequalities.ts';
 import type {ServiceClass} from '../../config/types.ts';
 import {hasLostLease} from '../../judge/leases.ts';
@@ -30,18 +30,46 @@ const weights: Readonly<Record<ServiceClass, number>> = {
 /** How long this node waits, by what it knows now. Asks etcd for the mark that ends the wait. */
 export function turnMs(engine: Engine, peer: PeerRuntime, turns: Turns): number {
   const {config, node} = engine;
+  const {ownMs, peerMs} = callsSince(engine, peer);
+  if (turns === 'last') {
+    return turnSpan(config, node, peer.name).untilMs + biasMs(config, peer.name, ownMs);
+  }
   const delayMs = (ownCallMs?: number, peerCallMs?: number): number =>
     (turns > 0 ? biasMs(config, peer.name, ownCallMs) : 0) +
     (turns > 1 ? biasMs(config, node, peerCallMs) : 0);
   // peer 0.4: it goes by services and timeouts alone.
   if (isAlive(peer) || !peer.storesClaims) return delayMs();
-  if (leasesOf(config).length === 0) return delayMs(...callsSince(engine, peer));
+  if (leasesOf(config).length === 0) return delayMs(ownMs, Math.max(ownMs, peerMs));
   if (turns > 0 && fencesOf(engine, peer.name)[0]?.delayMs != null) return delayMs();
   // Of two nodes, at most one has no turn to wait for. So that one need not wait for a long lease.
   const leaseMs = turns === 0 ? 0 : Math.max(0, ...config.disks.map((disk) => disk.leaseMs));
   if (hasLostLease(peerEvidence(engine, peer), {leaseMs, deadMs: config.timing.deadMs})) return 0;
   wantMark(engine, peer);
   return Math.max(delayMs(), biasMs(config, peer.name));
+}
+
+/**
+ * Until when the node that goes first must begin, so that its `off` hits the peer before that sends
+ * its own. The peer's dead time began no sooner than the last heartbeat that it has acknowledged.
+ * A node is later than that after a stall, or if the links failed in one direction first.
+ */
+export function turnEndsMs(engine: Engine, peer: PeerRuntime): number {
+  const {config, node, peerView} = engine;
+  if (isAlive(peer) || !peer.storesClaims || leasesOf(config).length > 0) return Infinity;
+  // A written delay is the operator's own allowance for this.
+  if (fencesOf(engine, node)[0]?.delayMs !== null) return Infinity;
+  const deadMs = Math.max(...config.links.map((link) => link.deadMs));
+  return (peerView.echoSentMs(peer.name) ?? Infinity) + deadMs + skewMs(config.timing);
+}
+
+/**
+ * The same for the `off` of that fencing. A device that is slow for us is slow for the peer too.
+ */
+export function lastOffMs(engine: Engine, peer: PeerRuntime): number {
+  const {peerMs} = callsSince(engine, peer);
+  const hasStalled = (engine.stall.history.lastMs ?? -Infinity) >= peer.fence.sinceMs;
+  const callMs = hasStalled && peerMs === Infinity ? 0 : peerMs;
+  return turnEndsMs(engine, peer) + beforeOffMs(engine.config.timing, callMs);
 }
 
 /**
@@ -57,7 +85,7 @@ export function turnMs(engine: Engine, peer: PeerRuntime, turns: Turns): number 
  * needed if the peer knows of no service here, because it then fences at once. It does not know
  * of those that were taken over from it since it fell silent.
  */
-export function turnsOf(engine: Engine, peer: PeerRuntime): Turns {
+export function turnsOf(engine: Engine, peer: PeerRuntime): 0 | 1 | 2 {
   const {config, node} = engine;
   const shared = sharedWith(engine, peer);
   const ranThere = (service: ServiceRuntime): boolean => isActive(claimOf(service, peer)?.state);

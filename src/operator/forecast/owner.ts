@@ -47,7 +47,7 @@ export function forecastOwner(ground: Ground, signs: Signs, state: OwnerState): 
       return {
         ...idle,
         runsOn: false,
-        moments: [moment(ground, [0, 0], 'is off, so all its services are down')],
+        moments: [moment(ground, [0, 0], 'has stopped, so all its services are down')],
       };
     case 'unattended':
       return forecastUnattended(ground);
