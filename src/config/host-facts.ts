@@ -2,7 +2,7 @@
  * Facts collected on this host about the files, devices and programs that the configuration names.
  */
 
-import type {FenceSeconds} from '../base/common/fence-agent.ts';
+import type {FenceSeconds} from '../base/common/fence-seconds.ts';
 import type {ForeignWriter} from '../base/common/foreign-writer.ts';
 import type {Lack} from '../base/common/lack.ts';
 import type {OcfMetadata} from './read/ocf-metadata.ts';

@@ -10,7 +10,7 @@ import type {UnixServer} from '../operator/control/io/unix-server.ts';
 import {renamesBetween} from '../config/service/renames.ts';
 import type {ClusterConfig, WatchdogConfig} from '../config/types.ts';
 import {apart} from '../base/host/faults.ts';
-import {admit, newNames, nextDueMs, rehearse, step, view} from '../engine/index.ts';
+import {admit, newNames, nextDueMs, step, view} from '../engine/index.ts';
 import {hasStalled} from '../engine/serving.ts';
 import {proposalView} from '../engine/status/change-view.ts';
 import type {Effect, Engine, Input} from '../engine/index.ts';
@@ -32,6 +32,7 @@ import {Fencer} from './node/fencer.ts';
 import {levelsOf} from './log/findings-text.ts';
 import {EventFeed} from './requests/follow-events.ts';
 import {atOnce, closeInTurn, inTurn} from './process/in-turn.ts';
+import {dryRunCode} from './requests/lazy.ts';
 import {pidFilePath, removePid, writePid} from './start/instance-lock.ts';
 import {createLocalServices, type LocalServices} from './node/local-services.ts';
 import {Loop} from './loop/loop.ts';
@@ -408,7 +409,7 @@ export class Daemon {
       copies: this.#copies,
       applier: this.#applier,
       patch: () => this.#patch,
-      rehearse: (order) => rehearse(this.#live(), order),
+      rehearse: (order) => dryRunCode.get().rehearse(this.#live(), order),
       drill: (order, actor) => {
         const note = (detail: string): void => this.#note({reason: 'drill', detail});
         if (order.fault === 'pause') this.#setup.manager.allowPause(order.forMs);

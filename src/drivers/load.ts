@@ -5,6 +5,7 @@ import {lazy} from '../base/common/lazy.ts';
 import type {Driver} from '../failover/types.ts';
 import type {DriverHost} from './kit/call.ts';
 import type {ResourceConfig, ResourceOf} from './types.ts';
+import {insideCode} from './ip/lazy.ts';
 import {urlCode} from './url/lazy.ts';
 import type {DefinedDriver} from './kit/act.ts';
 
@@ -88,11 +89,12 @@ function factoryIn(file: object): (host: DriverHost) => Driver {
 
 /** Skips a type that this version does not have: another version may have stored the resource. */
 export async function loadDrivers(
-  resources: readonly (UrlCheck & {readonly type: string})[],
+  resources: readonly (UrlCheck & {readonly type: string; readonly encap?: boolean})[],
 ): Promise<void> {
   const types = new Set(resources.map(({type}) => type));
   // One by one, so that the heartbeats get their turn during a reload.
   for (const type of types) await factories.get(type)?.load();
+  if (resources.some(({encap}) => encap === true)) await insideCode.load();
   if (resources.some(needsStorageCode)) await storageCode.load();
   if (resources.some(({checkUrl}) => checkUrl !== undefined)) await urlCode.load();
 }

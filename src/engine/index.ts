@@ -27,7 +27,6 @@ import {lacksCopy} from './service/copy-record.ts';
 export {admit, type Admission} from './change/admit.ts';
 export {waitText} from './status/change-view.ts';
 export {engineName} from '../state/host-names.ts';
-export {rehearse} from './rehearse.ts';
 export type {Engine} from '../state/state.ts';
 export type * from '../state/ports.ts';
 export type * from '../state/saved-state.ts';

@@ -6,7 +6,7 @@
  */
 
 import {SeenOn} from '../config/times/fence-seen.ts';
-import {powerPollMs} from '../base/common/fence-agent.ts';
+import {powerPollMs} from '../base/common/fence-seconds.ts';
 import type {FenceConfig} from '../config/types.ts';
 import type {Effect, Input} from '../state/types.ts';
 import type {FenceReport, PowerState} from '../failover/types.ts';

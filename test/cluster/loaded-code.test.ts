@@ -22,6 +22,8 @@ const notLoaded = [
   /^drivers\/(?:types|.*\/type)$/,
   /^daemon\/apply\/(?:lead|steps|check-staged)$/,
   /^daemon\/patch\/patch/,
+  /^(?:engine\/rehearse|daemon\/requests\/plan-answer|arbitration\/io\/pinger)$/,
+  /^(?:base\/common\/xml|drivers\/ip\/inside)$/,
   /^daemon\/sync\/(?:receive-files|replicas|data-copies|array-copies|copy-fence)$/,
   /^daemon\/tasks\/tasks$/,
   /^drivers\/(?:array|copy|share|fence)\//,

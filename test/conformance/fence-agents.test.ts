@@ -13,12 +13,8 @@ import {afterAll, beforeAll, describe, expect, test} from 'vitest';
 import {mapBounded} from '../../src/config/io/bounded.ts';
 import {fenceMetadata} from '../../src/base/host/fence-metadata.ts';
 import {run} from '../../src/base/host/run.ts';
-import {
-  offMsMax,
-  whyNoPower,
-  whyUnfit,
-  type FenceMetadata,
-} from '../../src/base/common/fence-agent.ts';
+import {whyNoPower, whyUnfit, type FenceMetadata} from '../../src/base/common/fence-agent.ts';
+import {offMsMax} from '../../src/base/common/fence-seconds.ts';
 import type {Result} from '../../src/base/common/result.ts';
 import {eventually} from '../eventually.ts';
 import {freePort} from '../free-port.ts';

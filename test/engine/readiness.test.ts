@@ -3,7 +3,8 @@
 import {describe, expect, it} from 'vitest';
 import {plainPlacement, type Placement} from '../../src/config/options/placement.ts';
 import type {ServiceConfig} from '../../src/config/types.ts';
-import {rehearse, view, type Command} from '../../src/engine/index.ts';
+import {view, type Command} from '../../src/engine/index.ts';
+import {rehearse} from '../../src/engine/rehearse.ts';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {resourceId, serviceName, type NodeName} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';

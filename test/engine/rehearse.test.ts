@@ -1,7 +1,8 @@
 /** `--dry-run`: what is told is what the order then does, and telling it changes nothing. */
 
 import {describe, expect, it} from 'vitest';
-import {rehearse, type Effect} from '../../src/engine/index.ts';
+import type {Effect} from '../../src/engine/index.ts';
+import {rehearse} from '../../src/engine/rehearse.ts';
 import {parseCommand} from '../../src/sim/operator.ts';
 import {Stage} from '../sim/stage.ts';
 import {naming} from '../naming.ts';

@@ -4,7 +4,7 @@
  */
 
 import type {ConfigCode} from '../findings/codes.ts';
-import {offMsMax} from '../../base/common/fence-agent.ts';
+import {offMsMax} from '../../base/common/fence-seconds.ts';
 import {isSecretName} from '../../base/common/secret-names.ts';
 import {tellShort} from '../cluster/fence.ts';
 import {quote, type Report} from '../findings/findings.ts';

@@ -4,7 +4,8 @@
  */
 
 import {formatDuration} from '../../base/common/duration.ts';
-import {offMsMax, whyUnfit} from '../../base/common/fence-agent.ts';
+import {whyUnfit} from '../../base/common/fence-agent.ts';
+import {offMsMax} from '../../base/common/fence-seconds.ts';
 import {nodeName, type NodeName} from '../../base/common/ids.ts';
 import {quote, type Report} from '../findings/findings.ts';
 import {unquote, type IniEntry, type IniSection} from '../read/ini.ts';

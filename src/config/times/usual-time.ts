@@ -3,7 +3,7 @@
  * and disks, etcd and fence devices answer as they did before.
  */
 
-import {powerWaitMs} from '../../base/common/fence-agent.ts';
+import {powerWaitMs} from '../../base/common/fence-seconds.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {ProofClass} from '../../base/common/proof.ts';
 import type {ClusterConfig} from '../types.ts';

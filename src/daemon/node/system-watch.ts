@@ -5,7 +5,7 @@
 
 import {freemem, loadavg, totalmem} from 'node:os';
 import {performance} from 'node:perf_hooks';
-import {Pinger} from '../../arbitration/io/pinger.ts';
+import type {Pinger} from '../../arbitration/io/pinger.ts';
 import {isPlacedByLoad} from '../../config/options/placement.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {ClientNetwork} from '../../drivers/ip/client-network.ts';
@@ -16,6 +16,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import type {Hint} from '../../base/common/hint.ts';
 import {nodeLoad, type NodeLoad} from '../../base/common/node-load.ts';
 import {system} from '../../base/os/system.ts';
+import {pingCode} from '../process/optional-code.ts';
 
 /**
  * How often the load is reported, ms. The load is a 15-minute average, so more frequent reports
@@ -26,10 +27,10 @@ const loadEveryMs = 30_000;
 export class Senses {
   readonly #node: NodeName;
   readonly #give: (input: Input) => void;
-  readonly #pinger: Pinger;
   readonly #heed: (hint: Hint) => void;
   readonly #network: ClientNetwork;
   readonly #time: LocalTime;
+  #pinger: Pinger | null = null;
   #events: SystemEvents | null = null;
   #timer: NodeJS.Timeout | null = null;
 
@@ -39,14 +40,17 @@ export class Senses {
     this.#heed = heed;
     this.#time = new LocalTime(give);
     this.#network = new ClientNetwork((words) => give({type: 'interfaces', words}));
-    this.#pinger = new Pinger({
-      report: (round) => give({type: 'pinged', ...round}),
-      nowMs: () => performance.now(),
-    });
   }
 
   apply(config: ClusterConfig): void {
-    this.#pinger.apply(config.pings.get(this.#node) ?? null);
+    const ping = config.pings.get(this.#node) ?? null;
+    if (ping !== null) {
+      this.#pinger ??= new (pingCode.get().Pinger)({
+        report: (round) => this.#give({type: 'pinged', ...round}),
+        nowMs: () => performance.now(),
+      });
+    }
+    this.#pinger?.apply(ping);
     const services = config.services.filter(({nodes}) => nodes.includes(this.#node));
     this.#network.apply(services.flatMap(({track}) => track?.devices ?? []));
     this.#events ??= new SystemEvents((hint) => {
@@ -64,7 +68,7 @@ export class Senses {
   close(): void {
     this.#events?.close();
     this.#network.close();
-    this.#pinger.close();
+    this.#pinger?.close();
     this.#time.close();
     this.#stopLoad();
   }

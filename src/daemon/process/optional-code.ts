@@ -9,6 +9,7 @@ export const diskCode = lazy(
   () => import('../../heartbeat/io/disk-client.ts'),
 );
 export const fenceCode = lazy('the code for fencing', () => import('../../drivers/fence/fence.ts'));
+export const pingCode = lazy('the code for pings', () => import('../../arbitration/io/pinger.ts'));
 export const webCode = lazy('the code for HTTP', () => import('../beside/web-process.ts'));
 export const alertCode = lazy('the code for alerts', () => import('../beside/alerts.ts'));
 

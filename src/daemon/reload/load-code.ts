@@ -11,7 +11,14 @@ import {loadDrivers} from '../../drivers/load.ts';
 import {urlCode} from '../../drivers/url/lazy.ts';
 import type {ServiceFacts} from '../../state/saved-state.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {alertCode, diskCode, etcdCode, fenceCode, webCode} from '../process/optional-code.ts';
+import {
+  alertCode,
+  diskCode,
+  etcdCode,
+  fenceCode,
+  pingCode,
+  webCode,
+} from '../process/optional-code.ts';
 import {upgradeRemedy, type StartFailure} from '../process/start-failure.ts';
 import {loadCopies} from '../sync/lazy.ts';
 import {readItems} from '../../state/inventory.ts';
@@ -35,6 +42,7 @@ async function loadParts(config: ClusterConfig): Promise<void> {
   if (config.arbiter !== null) await etcdCode.load();
   if (config.disks.length > 0) await diskCode.load();
   if (config.fences.length > 0) await fenceCode.load();
+  if (config.pings.size > 0) await pingCode.load();
   if ((config.web?.size ?? 0) > 0) await webCode.load();
   if ((config.alerts?.length ?? 0) > 0) await alertCode.load();
   await loadDrivers(config.services.flatMap(({resources}) => resources));

@@ -19,7 +19,8 @@ import {ownHardware} from '../peers/for-drivers.ts';
 import {copyFenceCode} from '../sync/lazy.ts';
 import type {CopyFence} from '../sync/copy-fence.ts';
 import {narrowView} from '../../operator/control/view-parts.ts';
-import {answerPlan} from './plan-answer.ts';
+import {loadForCommand} from '../process/optional-code.ts';
+import {dryRunCode} from './lazy.ts';
 import {readSshKeys} from '../sync/ssh-keys.ts';
 import {CheckExchange} from './check-exchange.ts';
 import {CommandRequests} from './command-requests.ts';
@@ -321,7 +322,7 @@ export class Requests {
     exchange.reply({kind: 'end', ...end, data: null});
   }
 
-  #plan(request: PlanRequest, exchange: Exchange, origin: Origin): Answering {
+  async #plan(request: PlanRequest, exchange: Exchange, origin: Origin): Promise<void> {
     const {command, handed = []} = request;
     const {node} = this.#ports;
     const name = 'service' in command ? command.service : null;
@@ -330,12 +331,15 @@ export class Requests {
     if (planned && owner !== null && owner !== node && origin.forward) {
       return this.#others.forward(owner, request, exchange);
     }
+    const text = await loadForCommand(dryRunCode);
+    if (text !== null)
+      return exchange.reply({kind: 'end', exit: exitCodes.failed, text, data: null});
     const rehearsal = this.#ports.rehearse({command, handed, handedBy: origin.peer});
     const there = rehearsal.answer?.askNode ?? null;
     if (there !== null && origin.forward) return this.#others.forward(there, request, exchange);
     const {fences, services: configs} = this.#ports.config();
     const {services} = this.#ports.view();
-    return answerPlan({
+    const answer = await dryRunCode.get().answerPlan({
       node,
       command,
       rehearsal,
@@ -344,7 +348,8 @@ export class Requests {
       services,
       driverFor: (resource) => this.#ports.registry.driverFor(resource),
       startThere: (heir, moved) => this.#planThere({heir, moved}, request, exchange),
-    }).then((answer) => exchange.reply({kind: 'end', ...answer}));
+    });
+    exchange.reply({kind: 'end', ...answer});
   }
 
   async #planThere(

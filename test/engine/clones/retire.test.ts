@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest';
 import {exitCodes} from '../../../src/base/common/exit-codes.ts';
 import {serviceName} from '../../../src/base/common/ids.ts';
 import {plainPlacement} from '../../../src/config/options/placement.ts';
-import {rehearse} from '../../../src/engine/index.ts';
+import {rehearse} from '../../../src/engine/rehearse.ts';
 import {freeze, web} from '../rig.ts';
 import {configOf, node, Nodes} from './nodes.ts';
 

@@ -15,7 +15,7 @@ import {recentReads} from '../../kit/shared-read.ts';
 import {answer} from '../../kit/verdict.ts';
 import {Announcer} from '../../kit/network/announce.ts';
 import {addAddress, removeHeld} from './change.ts';
-import {actInside, probeInside} from '../inside.ts';
+import {insideCode} from '../lazy.ts';
 import {AddressMonitor} from './monitor.ts';
 import {probeAddress} from './probe.ts';
 import {firstIp, Searches} from './searches.ts';
@@ -108,7 +108,8 @@ class IpDriver {
 
   async probe(resource: IpResource, context: ActContext): Promise<ProbeOutcome> {
     const address = await this.#addressOf(resource, context);
-    if (resource.encap) return probeInside({host: this.#host, resource, context}, address);
+    if (resource.encap)
+      return insideCode.get().probeInside({host: this.#host, resource, context}, address);
     if (typeof address === 'string') return answer('unknown', address);
     if (this.#ofServices.size < ofServicesMax) this.#ofServices.add(address.text);
     return probeAddress(resource, address);
@@ -236,7 +237,9 @@ class IpDriver {
     const address = await this.#addressOf(resource, context);
     if (typeof address === 'string') return {kind: 'failed', detail: address};
     const ended = await (resource.encap
-      ? actInside({host: this.#host, resource: {...resource, address}, context}, 'stop')
+      ? insideCode
+          .get()
+          .actInside({host: this.#host, resource: {...resource, address}, context}, 'stop')
       : this.#takeDown(resource, address, context));
     if (ended.kind === 'done') this.#names.release(resource.name);
     return ended;
@@ -282,7 +285,9 @@ class IpDriver {
     const address = await this.#addressOf(resource, context);
     if (typeof address === 'string') return refused(address);
     if (resource.address === null) await this.#names.take(resource.name, address);
-    return actInside({host: this.#host, resource: {...resource, address}, context}, 'start');
+    return insideCode
+      .get()
+      .actInside({host: this.#host, resource: {...resource, address}, context}, 'start');
   }
 
   #remove(resource: IpResource, context: ActContext, found: Held): Promise<Untimed> {
