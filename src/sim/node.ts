@@ -429,7 +429,9 @@ export class SimNode {
         if (!this.#isHung) this.boot();
       },
       hasLink: (from) =>
-        link === undefined || (!isCut(link, from, name) && !isCut(link, name, from)),
+        from === this.name ||
+        link === undefined ||
+        (!isCut(link, from, name) && !isCut(link, name, from)),
     });
   }
 

@@ -14,9 +14,10 @@ let folder: Folder;
 beforeAll(async () => (folder = await makeFolder()));
 afterAll(() => folder.remove());
 
-const daemonAway =
-  'Cannot connect to the Docker daemon at unix:///var/run/docker.sock. ' +
-  'Is the docker daemon running?';
+/** If the engine does not run at all, the kernel is asked: see container-image.test.ts. */
+const denied =
+  'permission denied while trying to connect to the Docker daemon socket at ' +
+  'unix:///var/run/docker.sock';
 
 it.each([
   ['running', "echo '/web running 0 0 '", 'up'],
@@ -27,7 +28,7 @@ it.each([
   ['removing', "echo '/web removing 0 0 '", 'unknown'],
   ['dead', "echo '/web dead 0 0 '", 'unknown'],
   ['not there', 'echo "Error response from daemon: No such container: web" >&2; exit 1', 'down'],
-  ['not to be asked', `echo "${daemonAway}" >&2; exit 1`, 'unknown'],
+  ['not to be asked', `echo "${denied}" >&2; exit 1`, 'unknown'],
 ])('a container of docker that is %s', async (_, inspect, state) => {
   const docker = await folder.script('docker', inspect);
   const text = '[container#0]\ntype = docker\nimage = box:1\nname = web\n';

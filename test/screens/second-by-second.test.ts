@@ -32,8 +32,12 @@ async function watch(stage: Stage, seconds: number): Promise<string> {
 
 test.each(Object.entries(pairs))('no link is blamed for a power cut: %s', async (_, pair) => {
   const stage = started(pair);
+  // A fence device that says "off" at once would leave no screen before the takeover.
+  stage.do('bmc node1 hang');
   stage.do('crash node1');
-  const screens = await watch(stage, 20);
+  const before = await watch(stage, 4);
+  stage.do('bmc node1 ok');
+  const screens = `${before} ${await watch(stage, 16)}`;
   expect(screens).toContain('no heartbeat from node1');
   expect(screens).toContain('web runs on node2');
   expect(screens).not.toMatch(ofOneWay);
