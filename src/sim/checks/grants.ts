@@ -61,11 +61,11 @@ export const unproved: readonly Excuse<Passed>[] = [
 
 export const heardLately: readonly Excuse<Passed>[] = [
   {
-    when: 'The node that was heard lately has shut down, was confirmed dead, or is fenced and off.',
+    when: 'The node has shut down, was confirmed dead, or was fenced and has no daemon again yet.',
     covers: ({ledger, other, reason}) =>
       reason === 'clean-leave' ||
       reason === 'operator-confirmed-dead' ||
-      (reason === 'fenced' && !ledger.world.machine(other).powered),
+      (reason === 'fenced' && ledger.wasSwitchedOff(other)),
   },
   {
     when: 'A fence device has reported the running node as off.',

@@ -96,6 +96,7 @@ export class Ledger implements Observer {
   readonly #facts = new Map<string, ServiceFacts>();
   readonly #nodeFrozen = new Map<NodeName, boolean>();
   readonly #plans = new Map<string, RecordEntry>();
+  readonly #booting = new Set<NodeName>();
   readonly #liedAbout = new Set<NodeName>();
   readonly #verdicts = new Map<string, KnownVerdict[]>();
   #clonedMs = -Infinity;
@@ -224,6 +225,8 @@ export class Ledger implements Observer {
 
   onDaemon(node: NodeName, event: DaemonEvent, atMs: number): void {
     if (event === 'power-off') this.#liedAbout.delete(node);
+    if (event === 'power-on') this.#booting.add(node);
+    if (event === 'up') this.#booting.delete(node);
     const span = this.#blind.get(node);
     const lasts = span?.untilMs === Infinity;
     // A node that wakes reads the heartbeats that a clone has sent meanwhile.
@@ -246,6 +249,11 @@ export class Ledger implements Observer {
    */
   isLiedAbout(node: NodeName): boolean {
     return this.#liedAbout.has(node);
+  }
+
+  /** True if the machine is off, or was off and its daemon has not started yet. */
+  wasSwitchedOff(node: NodeName): boolean {
+    return !this.world.machine(node).powered || this.#booting.has(node);
   }
 
   onFenceEnd(node: NodeName, over: NodeName, {off}: FenceReport): void {
