@@ -44,6 +44,8 @@ export interface Hiccup {
   readonly resetFor: ReadonlySet<ServiceName>;
   /** The services that were stopped on a node, or started on another one, since the fault began. */
   readonly moved: ReadonlySet<ServiceName>;
+  /** The services that the owner was about to take over. */
+  readonly awaited: ReadonlySet<ServiceName>;
 }
 
 function hasWatchdog({world, owner, service}: Hiccup): boolean {
@@ -166,8 +168,9 @@ function isResetForOther(hiccup: Hiccup): boolean {
   );
 }
 
-function hasRelativeMoved({service: {placement}, moved}: Hiccup): boolean {
+function hasRelativeMoved({service: {placement}, moved, awaited}: Hiccup): boolean {
   const {parents, hardAffinity, hardAntiAffinity} = placement;
+  if (hardAntiAffinity.some((name) => awaited.has(name))) return true;
   const needed = parents.map((one) => parentOf(one).service);
   return [...needed, ...hardAffinity, ...hardAntiAffinity].some((name) => moved.has(name));
 }
@@ -180,7 +183,7 @@ export const outageExcuses: readonly OutageExcuse[] = [
     covers: isResetForOther,
   },
   {
-    when: 'A service of its `parents` or hard affinities is stopped or taken over.',
+    when: 'A service of its `parents` or hard affinities is stopped, or is to be taken over.',
     costs: 'restart',
     covers: hasRelativeMoved,
   },

@@ -75,6 +75,7 @@ interface Episode extends Hiccup {
   readonly suffered: Set<Harm>;
   readonly resetFor: Set<ServiceName>;
   readonly moved: Set<ServiceName>;
+  readonly awaited: Set<ServiceName>;
   /** The nodes on which each service ran when the fault began. */
   readonly homes: ReadonlyMap<ServiceName, readonly NodeName[]>;
 }
@@ -138,6 +139,11 @@ export class Outage implements Observer {
 
   onDecision({node, effects}: Turn): void {
     if (this.#episodes.size === 0) return;
+    for (const {owner, service, awaited} of this.#episodes.values()) {
+      for (const name of service.placement.hardAntiAffinity) {
+        if (this.#ledger.state(owner, name)?.state === 'START_READY') awaited.add(name);
+      }
+    }
     for (const effect of effects) {
       if (effect.type !== 'record' || effect.entry.cause.reason !== 'self-fenced') continue;
       if (effect.entry.service !== null) this.#noteReset(node, effect.entry.service);
@@ -205,6 +211,7 @@ export class Outage implements Observer {
         suffered: new Set(),
         resetFor: new Set(),
         moved: new Set(),
+        awaited: new Set(),
         homes,
       });
     }
