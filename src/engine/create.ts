@@ -79,7 +79,7 @@ function emptyEngine(options: EngineOptions): Engine {
     peerView: createPeerView({...options, known: knownLives(options.facts.node)}),
     viewSinceMs: nowMs,
     leasesLeft: null,
-    longLease: null,
+    lastLease: null,
     load: options.load ?? null,
     peers: new Map(),
     peersByHash: new Map(),

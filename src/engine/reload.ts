@@ -10,7 +10,7 @@ import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 import {createArbiter} from './proof/arbiter.ts';
-import {endLongLease} from './proof/long-lease.ts';
+import {endLastLease} from './proof/last-node.ts';
 import {planTests} from './proof/fence-test.ts';
 import {announceService, forgetClaim, keepClaim, isDown} from '../state/claims.ts';
 import {addPeer, addService, createMedia, createPeerView, savedFacts} from './create.ts';
@@ -33,7 +33,7 @@ import {followFile, presumeHolds} from './inventory/new-files.ts';
 
 export function onReload(engine: Engine, config: ClusterConfig): void {
   const before = engine.config;
-  if (config.digest !== before.digest) endLongLease(engine);
+  if (config.digest !== before.digest) endLastLease(engine);
   engine.leasesLeft = leasesLeft(engine);
   engine.config = config;
   engine.contests = contestsIn(config);

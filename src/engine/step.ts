@@ -19,7 +19,7 @@ import {answer, cause, notice, record, reply} from '../state/emit.ts';
 import {Reading} from '../ownership/evidence.ts';
 import {driveFencing, fencingDueMs} from './service/automatic-fencing.ts';
 import {onGuard, tendGuard} from './proof/guard.ts';
-import {noteSlotWritten, tendLongLease} from './proof/long-lease.ts';
+import {noteSlotWritten, tendLastLease} from './proof/last-node.ts';
 import {onFenceNews} from './proof/fencing.ts';
 import {newsDueMs, sendDue} from './turn/frames.ts';
 import {recordJudged} from './proof/verdict-log.ts';
@@ -203,7 +203,7 @@ function act(engine: Engine): readonly ServiceRuntime[] {
   }
   endGraceEarly(engine);
   noteTold(engine);
-  tendLongLease(engine);
+  tendLastLease(engine);
   const reading = new Reading(engine);
   if (beat) lapseCopies(engine, reading.nodeLease);
   if (beat || nowMs >= engine.serviceDueMs) {

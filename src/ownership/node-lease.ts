@@ -8,7 +8,7 @@
  * - Every other node acknowledges its heartbeats. A node that acknowledges a heartbeat does not
  *   take over for the next dead time.
  *
- * The leases of the last node last longer (engine/proof/long-lease.ts).
+ * The leases of the last node last longer (engine/proof/last-node.ts).
  *
  * The permission always ends before another node may take over (rules I5 and I13).
  */
@@ -119,7 +119,7 @@ export class NodeLease {
     this.#leases = [...leases, ...former.leases];
     this.#linkDeadMs = Math.min(promiseMs(engine.config), former.promisedMs);
     this.#diskMs = diskLeaseEndMs(engine, basis);
-    this.#arbiterMs = Math.max(arbiterMs(engine, basis), engine.longLease?.arbiterMs ?? -Infinity);
+    this.#arbiterMs = Math.max(arbiterMs(engine, basis), engine.lastLease?.arbiterMs ?? -Infinity);
     this.#quorumMs = quorumMs(engine, basis);
     this.#trustedMs = basis === 'presumed' ? engine.guard.trustedMs : -Infinity;
     this.#promisesMs = promisesOf(engine, basis);
@@ -234,7 +234,7 @@ function diskLeaseEndMs(engine: Engine, basis: LeaseBasis): number {
   const ends = disks.map((disk) =>
     Math.max(
       leaseEndOnDiskMs(engine, disk, basis),
-      engine.longLease?.disksMs.get(disk.id) ?? -Infinity,
+      engine.lastLease?.disksMs.get(disk.id) ?? -Infinity,
     ),
   );
   ends.sort((left, right) => right - left);

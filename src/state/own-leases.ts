@@ -125,8 +125,8 @@ export interface LeasesLeft {
   readonly arbiterMs: number | null;
 }
 
-/** The long lease of the last node (proof/long-lease.ts). */
-export interface LongLease {
+/** The long lease of the last node (proof/last-node.ts). */
+export interface LastLease {
   /** The first of our heartbeats that announces it. */
   readonly sequence: number;
   /** True if our entry in etcd announces it too. */

@@ -17,7 +17,7 @@ import type {
   WatchdogRuntime,
   LeasesLeft,
   PingRuntime,
-  LongLease,
+  LastLease,
 } from './own-leases.ts';
 import type {OwnDevice, PeerClaim, PeerRuntime} from './peer.ts';
 import type {ServiceRuntime} from './service.ts';
@@ -133,7 +133,7 @@ export interface Engine {
    * configuration has not changed since the daemon started.
    */
   leasesLeft: LeasesLeft | null;
-  longLease: LongLease | null;
+  lastLease: LastLease | null;
   readonly peers: Map<NodeName, PeerRuntime>;
   readonly peersByHash: Map<number, PeerRuntime>;
   media: MediumRuntime[];

@@ -26,10 +26,10 @@ export const rights: readonly Defect[] = [
   },
   {
     name: 'a write that has hung gives the long lease',
-    file: 'engine/proof/long-lease.ts',
+    file: 'engine/proof/last-node.ts',
     find: 'Math.max(issuedMs + leaseMs / 2,',
     replace: 'Math.max(issuedMs + leaseMs * 2,',
-    by: {test: 'test/engine/proof/long-lease.test.ts'},
+    by: {test: 'test/engine/proof/last-node.test.ts'},
   },
   {
     name: 'a right that was lost counts again at once',

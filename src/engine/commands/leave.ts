@@ -15,7 +15,7 @@ import {abortPlan} from '../service/plans.ts';
 import {isTellingRole} from '../service/role-commands.ts';
 import {stopStandby} from '../resources/standby.ts';
 import {giveOrder} from '../orders/write.ts';
-import {rememberSlots} from '../proof/long-lease.ts';
+import {rememberSlots} from '../proof/last-node.ts';
 import {dateOf, markAllDirty, type Engine} from '../../state/state.ts';
 import {guardHoldsLeave, sayLeftGuarded} from '../proof/guard.ts';
 import {holdsLeave, sayLeftArmed} from '../proof/watchdog.ts';

@@ -8,7 +8,7 @@ import type {MemberEntry} from '../../arbitration/arbiter.ts';
 import type {ArbiterConfig} from '../../config/types.ts';
 import {isDown} from '../../state/claims.ts';
 import type {Engine} from '../../state/state.ts';
-import {arbiterExtraMs} from './long-lease.ts';
+import {arbiterExtraMs} from './last-node.ts';
 import {attestedMs} from './watchdog.ts';
 import {storedCopies} from './copy-reports.ts';
 

@@ -19,7 +19,7 @@ import {heldMs, markEveryMs} from '../../config/times/inequalities.ts';
 import type {ArbiterConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {isSameMember, memberOf} from './arbiter-member.ts';
-import {noteLeaseHeld} from './long-lease.ts';
+import {noteLeaseHeld} from './last-node.ts';
 import {isHeld} from '../../ownership/arbiter.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import type {ArbiterRuntime} from '../../state/own-leases.ts';
@@ -365,7 +365,7 @@ function failed(engine: Engine, {fault: kind, detail}: Fault): void {
   if (kind === 'foreign') {
     lose(engine);
     arbiter.lease.distrust();
-    if (engine.longLease !== null) engine.longLease.arbiterMs = -Infinity;
+    if (engine.lastLease !== null) engine.lastLease.arbiterMs = -Infinity;
   }
   const {timeoutMs = 0} = config.arbiter ?? {};
   const pauseMs = kind === 'unreachable' ? timeoutMs / 4 : timeoutMs;

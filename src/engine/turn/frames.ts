@@ -14,7 +14,7 @@ import {ownClaim, ownDigest} from '../../state/claims.ts';
 import {isInGrace} from './stall.ts';
 import type {Engine, MediumRuntime, NewsRuntime} from '../../state/state.ts';
 import {guardFlags} from '../proof/guard.ts';
-import {announcedLeaseMs} from '../proof/long-lease.ts';
+import {announcedLeaseMs} from '../proof/last-node.ts';
 import {offReports} from '../proof/told-off.ts';
 import {attestedMs} from '../proof/watchdog.ts';
 import type {ServiceRuntime} from '../../state/service.ts';

@@ -29,7 +29,7 @@ const written = (...agesMs: readonly number[]): Twist => [
   agesMs.map((ms, index) => disk({writeMs: ago(ms)}, index)),
 ];
 const long = (change: object): Twist =>
-  own({longLease: {disksMs: new Map(), arbiterMs: -Infinity, ...change}});
+  own({lastLease: {disksMs: new Map(), arbiterMs: -Infinity, ...change}});
 const trusted = (ms: number): Twist => guard({trustedMs: now + ms, deadlines: new Map([[web, 0]])});
 /** The daemon has started a second ago, and has obtained nothing yet. */
 const newDaemon: Twist = [

@@ -17,30 +17,30 @@ import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
 
 /** Begins or ends the long lease. Called in each turn, before anything reads this node's lease. */
-export function tendLongLease(engine: Engine): void {
+export function tendLastLease(engine: Engine): void {
   const {config, peers, services} = engine;
   if (!isWanted(engine)) {
-    if (engine.longLease === null) return;
+    if (engine.lastLease === null) return;
     // A node that comes back during an outage must first acknowledge our heartbeats.
-    const ordinary = new NodeLease({...engine, longLease: null}, 'proven');
-    if (!services.some((one) => !isDown(one.state) && ordinary.isOver(one))) endLongLease(engine);
+    const ordinary = new NodeLease({...engine, lastLease: null}, 'proven');
+    if (!services.some((one) => !isDown(one.state) && ordinary.isOver(one))) endLastLease(engine);
     return;
   }
   const inArbiter =
     config.arbiter !== null && [...peers.values()].every((peer) => hasLeftArbiter(engine, peer));
-  if (engine.longLease !== null) engine.longLease.inArbiter ||= inArbiter;
+  if (engine.lastLease !== null) engine.lastLease.inArbiter ||= inArbiter;
   else if (inArbiter || config.disks.length > 0) {
     const sequence = engine.sequence + 1;
-    engine.longLease = {sequence, inArbiter, disksMs: new Map(), arbiterMs: -Infinity};
+    engine.lastLease = {sequence, inArbiter, disksMs: new Map(), arbiterMs: -Infinity};
     const leaseMs = announcedLeaseMs(engine) || config.arbiter!.ttlMs + arbiterExtraMs(engine);
     const detail = `the lease of this node now lasts ${formatDuration(leaseMs)}`;
     tell(engine, `all other nodes have shut down, so ${detail}`);
   }
 }
 
-export function endLongLease(engine: Engine): void {
-  if (engine.longLease === null) return;
-  engine.longLease = null;
+export function endLastLease(engine: Engine): void {
+  if (engine.lastLease === null) return;
+  engine.lastLease = null;
   engine.guard.isStale = true;
   markAllDirty(engine);
   tell(engine, 'the lease of this node has its ordinary length again');
@@ -48,7 +48,7 @@ export function endLongLease(engine: Engine): void {
 
 function tell(engine: Engine, detail: string): void {
   const why = cause('last-node', detail);
-  const data = {isLong: engine.longLease !== null};
+  const data = {isLong: engine.lastLease !== null};
   record(engine, {kind: 'daemon', service: null, cause: why, data});
   notice(engine, 'info', null, why);
   engine.announce = true;
@@ -76,14 +76,14 @@ function hasLeftArbiter({arbiter}: Engine, {name, latestIncarnation}: PeerRuntim
 }
 
 /** The disk lease that our heartbeats announce. Every release waits for that time (rule I5). */
-export function announcedLeaseMs({config, longLease}: Engine): number {
+export function announcedLeaseMs({config, lastLease}: Engine): number {
   const leaseMs = config.disks.reduce((most, disk) => Math.max(most, disk.leaseMs), 0);
-  return longLease === null ? leaseMs : leaseMs + extraLeaseMs(leaseMs);
+  return lastLease === null ? leaseMs : leaseMs + extraLeaseMs(leaseMs);
 }
 
 /** How long our entry in etcd asks other nodes to wait after their takeover claim. */
-export function arbiterExtraMs({config, longLease}: Engine): number {
-  return longLease?.inArbiter === true ? extraLeaseMs(config.arbiter?.ttlMs ?? 0) : 0;
+export function arbiterExtraMs({config, lastLease}: Engine): number {
+  return lastLease?.inArbiter === true ? extraLeaseMs(config.arbiter?.ttlMs ?? 0) : 0;
 }
 
 /** Call this after a successful write of our slot, with the number of the heartbeat in it. */
@@ -91,21 +91,21 @@ export function noteSlotWritten(
   engine: Engine,
   write: {readonly disk: DiskId; readonly issuedMs: number; readonly sequence?: number},
 ): void {
-  const {longLease, config, nowMs} = engine;
+  const {lastLease, config, nowMs} = engine;
   const {disk, issuedMs, sequence = 0} = write;
-  if (longLease === null || sequence < longLease.sequence) return;
+  if (lastLease === null || sequence < lastLease.sequence) return;
   const {leaseMs = 0} = config.disks.find(({id}) => id === disk) ?? {};
   // A write that has hung may have reached the disk after another node's wait had ended.
-  if (nowMs >= Math.max(issuedMs + leaseMs / 2, longLease.disksMs.get(disk) ?? 0)) return;
-  longLease.disksMs.set(disk, issuedMs + announcedLeaseMs(engine));
+  if (nowMs >= Math.max(issuedMs + leaseMs / 2, lastLease.disksMs.get(disk) ?? 0)) return;
+  lastLease.disksMs.set(disk, issuedMs + announcedLeaseMs(engine));
 }
 
 /** Call this when etcd has granted or renewed our lease. No claim is written before that ends. */
 export function noteLeaseHeld(engine: Engine): void {
-  const {longLease, arbiter, config, node} = engine;
-  if (longLease?.inArbiter !== true) return;
+  const {lastLease, arbiter, config, node} = engine;
+  if (lastLease?.inArbiter !== true) return;
   const extraMs = arbiter.rows.get(node)?.member?.extraMs ?? 0;
-  longLease.arbiterMs = arbiter.lease.untilMs + heldMs(extraMs, config.timing.clockErrorRatio);
+  lastLease.arbiterMs = arbiter.lease.untilMs + heldMs(extraMs, config.timing.clockErrorRatio);
 }
 
 /**
