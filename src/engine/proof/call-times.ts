@@ -63,14 +63,19 @@ export function callsSince(engine: Engine, peer: PeerRuntime): {ownMs: number; p
   return {ownMs, peerMs: longestMs(peer.fence.look.calls)};
 }
 
-/** The last calls of the two devices, for forecasts. */
+/** Infinity if the last call has failed. One slow call must not change a forecast. */
+function usualMs(calls: readonly Call[]): number {
+  const timesMs = calls.map(({tookMs}) => tookMs).filter((ms) => ms < Infinity);
+  if (calls.at(-1)?.tookMs === Infinity) return Infinity;
+  return timesMs.toSorted((left, right) => left - right)[(timesMs.length - 1) >> 1] ?? Infinity;
+}
+
+/** The usual call of the two devices, for forecasts. */
 export function lastCalls(
   engine: Engine,
   {fence, storesClaims, incarnation}: PeerRuntime,
 ): FenceTimes & {readonly isTimed: boolean} {
-  const [ownMs = Infinity, peerMs = Infinity] = [engine.ownDevice.calls, fence.look.calls].map(
-    (calls) => calls.at(-1)?.tookMs,
-  );
+  const [ownMs, peerMs] = [usualMs(engine.ownDevice.calls), usualMs(fence.look.calls)];
   // Forecasts are kept for each value, so there must be few.
   const callMs = Math.ceil((peerMs < Infinity ? peerMs : ownMs) / 50) * 50;
   const isTimed = storesClaims && ownMs < Infinity;
