@@ -1,8 +1,9 @@
 /**
  * Types for the requests to the arbiter (etcd), and for its responses. The arbiter holds up to
- * three entries per node:
+ * four entries per node:
  * - `node` exists while the node holds its lease.
  * - `member` records that the node uses the arbiter, and with which settings.
+ * - `term` says whether the node has the short lease, which a `mark` may end at once.
  * - `mark` is written by another node that wants to take over. A marked node must stop its services
  *   before it gets a new lease.
  *
@@ -74,6 +75,12 @@ export interface MarkEntry {
   readonly life: number;
 }
 
+/** The entry `term`. It is only about the daemon `life`. Releases up to 0.4 do not read it. */
+export interface TermEntry {
+  readonly life: number;
+  readonly isShort: boolean;
+}
+
 /** An entry as it was read. `revision` is the etcd revision of its last change. */
 export type Read<Entry> = Entry & {readonly revision: number};
 
@@ -84,6 +91,7 @@ export interface ArbiterRow {
   readonly present: (Read<NodeEntry> & {readonly leaseId: string}) | null;
   readonly member: Read<MemberEntry> | null;
   readonly mark: Read<MarkEntry> | null;
+  readonly term?: Read<TermEntry>;
 }
 
 export type ArbiterQuestion =
@@ -112,18 +120,30 @@ export type ArbiterQuestion =
       readonly member: MemberEntry | null;
       readonly testsWrite?: true;
     }
+  /**
+   * Writes `term` if this node still has its lease. A short lease names the `revision` that it
+   * replaces, so that it can not undo a later request for the long one.
+   */
+  | {
+      readonly kind: 'term';
+      readonly leaseId: string;
+      readonly entry: TermEntry;
+      readonly revision?: number;
+    }
   /** Gives up the own lease, because no service runs here any more, and writes `member`. */
   | {readonly kind: 'release'; readonly leaseId: string; readonly member?: MemberEntry}
   /**
    * Announces a takeover by writing the peer's `mark` entry. The peer must then stop its services
    * before it gets a new lease. The write succeeds only if this node holds a lease, and the peer
-   * has a `member` entry but no lease.
+   * has a `member` entry but no lease. With `short` it ends the lease instead, if the peer's
+   * entries still have these revisions.
    */
   | {
       readonly kind: 'mark';
       readonly peer: NodeName;
       readonly leaseId: string;
       readonly entry: MarkEntry;
+      readonly short?: {readonly termRevision: number; readonly memberRevision: number};
     };
 
 /**

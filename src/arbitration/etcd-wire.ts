@@ -7,7 +7,8 @@
 import {copyRecordField} from '../base/common/copy-record-field.ts';
 import {choice, entries, object, optional, parseJson, readOrNull} from '../base/common/fields.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
-import type {ArbiterQuestion, ArbiterRow, MarkEntry, MemberEntry, NodeEntry} from './arbiter.ts';
+import type {ArbiterQuestion, ArbiterRow, MarkEntry, MemberEntry} from './arbiter.ts';
+import type {NodeEntry, TermEntry} from './arbiter.ts';
 
 /**
  * Signs and verifies etcd entries with the cluster key. `close` returns the text with a signature.
@@ -54,7 +55,7 @@ export type WireResult =
  * The entry types, as they appear in etcd keys. `out` is the etcd name of the takeover entry that
  * the rest of the code calls `mark`. Each node has at most one entry of each type.
  */
-const kinds = ['node', 'member', 'out'] as const;
+const kinds = ['node', 'member', 'out', 'term'] as const;
 type Kind = (typeof kinds)[number];
 
 const keyOf = (context: WireContext, kind: Kind, node: NodeName): string =>
@@ -102,16 +103,28 @@ export function txnBody(context: WireContext, question: ArbiterQuestion): Json |
       if (member === null) return null;
       return both([compareLease(context, own, leaseId)], [putMember(context, member)]);
     }
+    case 'term': {
+      const {leaseId, entry, revision} = question;
+      const term = keyOf(context, 'term', context.self);
+      const same = revision === undefined ? [] : [compareRevision(context, term, revision)];
+      return both([compareLease(context, own, leaseId), ...same], [put(context, term, {entry})]);
+    }
     case 'mark': {
-      const {peer, leaseId, entry} = question;
-      const member = context.toBase64(keyOf(context, 'member', peer));
+      const {peer, leaseId, entry, short} = question;
+      const key = (kind: Kind): string => keyOf(context, kind, peer);
+      const [held, mark] = [compareLease(context, own, leaseId), put(context, key('out'), {entry})];
+      if (short === undefined) {
+        const member = context.toBase64(key('member'));
+        const isMember = {target: 'CREATE', key: member, result: 'GREATER', create_revision: '0'};
+        return both([compareRevision(context, key('node'), 0), held, isMember], [mark]);
+      }
       return both(
         [
-          compareRevision(context, keyOf(context, 'node', peer), 0),
-          compareLease(context, own, leaseId),
-          {target: 'CREATE', key: member, result: 'GREATER', create_revision: '0'},
+          compareRevision(context, key('term'), short.termRevision),
+          compareRevision(context, key('member'), short.memberRevision),
+          held,
         ],
-        [put(context, keyOf(context, 'out', peer), {entry})],
+        [{request_delete_range: {key: context.toBase64(key('node'))}}, mark],
       );
     }
     case 'read':
@@ -248,6 +261,7 @@ function readEntry(
   if (kind === 'node') {
     row.present = {...nodeEntry(value), revision, leaseId: textIn(kv, 'lease') ?? '0'};
   } else if (kind === 'member') row.member = {...memberEntry(value), revision};
+  else if (kind === 'term') row.term = {...termEntry(value), revision};
   else row.mark = {...markEntry(value), revision};
   return null;
 }
@@ -259,6 +273,7 @@ function readEntry(
  * - `member`: the entry is ignored. It may have been signed with an old cluster key.
  * - `out` (a takeover mark): the entry still counts, because ignoring a takeover would be unsafe.
  *   It too may have been signed with an old key.
+ * - `term`: it counts as a request for the long lease.
  */
 function foreignEntry(
   row: Row,
@@ -271,6 +286,7 @@ function foreignEntry(
       'or by a node with a different secret.key';
     return {ok: false, fault: 'foreign', detail};
   }
+  if (kind === 'term') row.term = {life: 0, isShort: false, revision};
   if (kind === 'out') row.mark = {by: '' as NodeName, life: 0, revision};
   return null;
 }
@@ -308,6 +324,10 @@ function memberEntry(value: Json): MemberEntry {
     ...(left === true && {left}),
     ...(copies !== null && {copies}),
   };
+}
+
+function termEntry(value: Json): TermEntry {
+  return {life: numberIn(value, 'life') ?? 0, isShort: value['isShort'] === true};
 }
 
 function markEntry(value: Json): MarkEntry {

@@ -56,6 +56,7 @@ const disk = fields<DiskEvidence>({
   stopMs: number,
   fault: orNull(anyText),
   isLong: optional(flag),
+  isSilent: optional(flag),
   watchdogMs: number,
 });
 
@@ -77,6 +78,7 @@ const peer = fields<PeerEvidence>({
   ),
   fence: orNull(choice(['none', 'pending', 'confirmed', 'failed', 'damped'])),
   wentOff: optional(flag),
+  short: optional(fields<NonNullable<PeerEvidence['short']>>({onDisks: flag, byMajority: flag})),
   arbiter: orNull(
     fields<Arbiter>({
       medium: anyText,

@@ -3,7 +3,6 @@
 import {flushCompileCache} from 'node:module';
 import {performance} from 'node:perf_hooks';
 import {isatty} from 'node:tty';
-import {lostProtection} from '../config/times/protection.ts';
 import type {ClusterConfig} from '../config/types.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import {Boundary} from './process/boundary.ts';
@@ -15,6 +14,7 @@ import type {Reader} from './files/reader.ts';
 import {LogWriter} from './log/log-writer.ts';
 import {createLog, stepLevel, type Log} from './log/log.ts';
 import {endProcess} from './process/end-process.ts';
+import {loadForCommand, lossCode} from './process/optional-code.ts';
 import {parseOptions} from './process/options.ts';
 import {urgency} from '../base/os/urgency.ts';
 import {loadSavedPatch} from './patch/on-demand.ts';
@@ -73,9 +73,8 @@ export async function boot(reader: Reader): Promise<void> {
     `understudy ${version}, start number ${incarnation}, cluster ${prepared.value.config.name}`,
   );
   const {former, config, before, proposed} = prepared.value;
-  if ((before ?? proposed) !== undefined) {
-    for (const loss of lostProtection(before ?? config, proposed?.config ?? config)) log.warn(loss);
-  }
+  if ((before ?? proposed) !== undefined)
+    await warnOfLosses(before ?? config, proposed?.config ?? config, log);
   if (former !== null) {
     for (const line of formerLines(former)) log.error({reason: 'config-refused'}, line);
   }
@@ -98,6 +97,12 @@ export async function boot(reader: Reader): Promise<void> {
   if (started === undefined) return;
   if (!started.ok) fail(started.error);
   else await warnOfShutdown(prepared.value.config, log);
+}
+
+async function warnOfLosses(before: ClusterConfig, after: ClusterConfig, log: Log): Promise<void> {
+  const unloaded = await loadForCommand(lossCode);
+  const lines = unloaded === null ? lossCode.get().lostProtection(before, after) : [unloaded];
+  for (const line of lines) log.warn(line);
 }
 
 async function warnOfShutdown({services}: ClusterConfig, log: Log): Promise<void> {

@@ -15,7 +15,6 @@ import {hasStalled} from '../engine/serving.ts';
 import {proposalView} from '../engine/status/change-view.ts';
 import type {Effect, Engine, Input} from '../engine/index.ts';
 import type {GuardReport} from '../guard/types.ts';
-import {watchOf} from '../guard/lease-watcher.ts';
 import {HmacAuthenticator} from '../heartbeat/io/hmac-auth.ts';
 import type {ClusterKey} from '../heartbeat/io/key-file.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
@@ -30,9 +29,8 @@ import type {EffectPorts} from './loop/effects.ts';
 import type {Executor} from './loop/executor.ts';
 import {Fencer} from './node/fencer.ts';
 import {levelsOf} from './log/findings-text.ts';
-import {EventFeed} from './requests/follow-events.ts';
 import {atOnce, closeInTurn, inTurn} from './process/in-turn.ts';
-import {dryRunCode} from './requests/lazy.ts';
+import {dryRunCode, feedOnDemand, type Feed} from './requests/lazy.ts';
 import {pidFilePath, removePid, writePid} from './start/instance-lock.ts';
 import {createLocalServices, type LocalServices} from './node/local-services.ts';
 import {Loop} from './loop/loop.ts';
@@ -78,7 +76,7 @@ export class Daemon {
   readonly #applier: Applier;
   readonly #auth: HmacAuthenticator;
   readonly #turns = new ReaderTurns();
-  readonly #events: EventFeed;
+  readonly #events: Feed;
   readonly #requests: Requests;
   readonly #patch: NodePatch;
   #config: ClusterConfig;
@@ -141,7 +139,7 @@ export class Daemon {
     this.#tasks = this.#createTasks();
     this.#copies = this.#createCopies();
     this.#applier = this.#createApplier();
-    this.#events = new EventFeed(prepared.journal, this.#services.news, this.#turns);
+    this.#events = feedOnDemand(prepared.journal, this.#services.news, this.#turns);
     const ports = this.#requestPorts();
     this.#requests = new Requests(ports);
     this.#patch = createPatch(ports, {...options, bootId: prepared.bootId, note: this.#note});
@@ -280,7 +278,7 @@ export class Daemon {
       record: (entry) => this.#executor.submit([{type: 'record', entry}]),
       guard: {
         setup: {run: options.run, state: options.state, version: life.version},
-        watch: () => ({...watchOf(this.#engine!, this.#media.lastRead), keys: this.#keys}),
+        lease: () => ({engine: this.#engine!, slots: this.#media.lastRead, keys: this.#keys}),
         report: (report) => {
           if (this.#engine === null) this.#guardReports.push(report);
           else this.#loop.give({type: 'guard', report});

@@ -40,6 +40,7 @@ import {createStanding} from '../state/standing.ts';
 import {createFailback} from '../state/failback.ts';
 import {createReady} from '../state/readiness.ts';
 import {savedCopies} from './create-copies.ts';
+import {createOwnLease} from './proof/own-lease.ts';
 import {tellCopies} from './proof/copy-reports.ts';
 import {LeaseHold} from '../state/lease-hold.ts';
 import {Announcement} from '../state/announcement.ts';
@@ -80,6 +81,7 @@ function emptyEngine(options: EngineOptions): Engine {
     viewSinceMs: nowMs,
     leasesLeft: null,
     lastLease: null,
+    ownLease: createOwnLease(),
     load: options.load ?? null,
     peers: new Map(),
     peersByHash: new Map(),
@@ -288,6 +290,10 @@ export function addPeer(engine: Engine, name: NodeName): void {
     watchdogMs: 0,
     guard: null,
     storesClaims: false,
+    lease: null,
+    askedOn: new Set(),
+    lookedMs: -Infinity,
+    reportedMs: -Infinity,
     guarded: new Set(),
     peerPort: 0,
     load: null,

@@ -54,7 +54,11 @@ export function servingNow(
     const {name} = service.config;
     const word = isStalled || service.state === 'UNKNOWN' ? words.get(name) : service.state;
     if (word === undefined) return [];
-    return [{service: name, word, untilMs: guardActsMs(engine, service, nodeLease) ?? unheldMs}];
+    const untilMs = guardActsMs(engine, service, nodeLease) ?? unheldMs;
+    const {isShort, shortMs} = engine.ownLease;
+    return [
+      {service: name, word, untilMs, ...(isShort && willSuspend(engine, service) && {shortMs})},
+    ];
   });
 }
 

@@ -20,6 +20,9 @@ import {Reading} from '../ownership/evidence.ts';
 import {driveFencing, fencingDueMs} from './service/automatic-fencing.ts';
 import {onGuard, tendGuard} from './proof/guard.ts';
 import {noteSlotWritten, tendLastLease} from './proof/last-node.ts';
+import {giveUpSlots, lookDueMs, lookForRequests} from './proof/look-for-request.ts';
+import {noteAware} from './proof/lease-request.ts';
+import {ownLeaseDueMs, tendOwnLease} from './proof/own-lease.ts';
 import {onFenceNews} from './proof/fencing.ts';
 import {newsDueMs, sendDue} from './turn/frames.ts';
 import {recordJudged} from './proof/verdict-log.ts';
@@ -203,7 +206,9 @@ function act(engine: Engine): readonly ServiceRuntime[] {
   }
   endGraceEarly(engine);
   noteTold(engine);
+  noteAware(engine);
   tendLastLease(engine);
+  lookForRequests(engine);
   const reading = new Reading(engine);
   if (beat) lapseCopies(engine, reading.nodeLease);
   if (beat || nowMs >= engine.serviceDueMs) {
@@ -224,6 +229,7 @@ function act(engine: Engine): readonly ServiceRuntime[] {
     wakeOverdue(engine);
     refreshAlarms(engine);
   }
+  tendOwnLease(engine, beat);
   tendGuard(engine, reading, beat);
   if (!isReviewing(engine)) continueLeave(engine);
   tendWatchdog(engine, reading, beat);
@@ -337,6 +343,7 @@ function onDiskState(engine: Engine, input: Input & {readonly type: 'disk-state'
     if (input.action === 'write') {
       medium.sentMs = input.issuedMs;
       medium.writeSequence = input.sequence ?? 0;
+      medium.isAsked = input.isAsked === true;
       noteSlotWritten(engine, input);
     } else {
       if (input.issuedMs >= (medium.writeMs ?? Infinity))
@@ -363,7 +370,9 @@ function onDiskState(engine: Engine, input: Input & {readonly type: 'disk-state'
  * new data may show that the peer's lease has expired.
  */
 function wakeWhoWaitsForDisk(engine: Engine): void {
-  for (const peer of engine.peers.values()) if (peer.fence.isUnheard) refreshPeer(engine, peer);
+  for (const peer of engine.peers.values()) {
+    if (giveUpSlots(engine, peer) || peer.fence.isUnheard) refreshPeer(engine, peer);
+  }
   for (const service of engine.services) {
     const reason = service.waiting?.reason;
     const waits = reason === 'disk-wait' || reason === 'disk-unreadable' || reason === 'fencing';
@@ -392,6 +401,7 @@ function nextDue(engine: Engine): number {
   let dueMs = Math.min(engine.nextBeatMs, engine.burst[0] ?? Infinity, engine.serviceDueMs);
   dueMs = Math.min(dueMs, newsDueMs(engine), engine.standing.dueMs);
   dueMs = Math.min(dueMs, watchdogDueMs(engine), fencingDueMs(engine), arbiterDueMs(engine));
+  dueMs = Math.min(dueMs, ownLeaseDueMs(engine), lookDueMs(engine));
   if (engine.wanted) dueMs = Math.min(dueMs, engine.answerFromMs);
   engine.peerDueMs = engine.peerView.nextDueMs(engine.nowMs) ?? Infinity;
   engine.expectDueMs = expectDueMs(engine);

@@ -10,7 +10,7 @@ import type {KillTarget} from '../base/common/kill-target.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 import {Hold, lookMs, stalledMs, type HoldPorts, type Situation} from './hold.ts';
 import type {Renewal} from './renewals.ts';
-import type {FoundHold, KillTargets, GuardNews, GuardOrder, Term} from './types.ts';
+import type {Ask, FoundHold, Grant, KillTargets, GuardNews, GuardOrder, Term} from './types.ts';
 
 export interface GuardPorts extends HoldPorts {
   /** The service is not held any more. Cancels its ordinary stop. */
@@ -20,6 +20,8 @@ export interface GuardPorts extends HoldPorts {
 /** The lease watcher gets its time after at most this many stalls in a row. */
 const stallsMax = 3;
 
+const nothingGranted = {service: -Infinity, addresses: -Infinity};
+
 export class Guard {
   readonly #ports: GuardPorts;
   readonly #holds = new Map<ServiceName, Hold>();
@@ -28,12 +30,15 @@ export class Guard {
   #dueMs = Infinity;
   #resettableMs = Infinity;
   #stallCount = 0;
+  #ask: Ask | undefined;
+  /** When the lease last became short. */
+  #shortMs = -Infinity;
 
   /** `lagMs`: the clock of a guard that stands in for another one is this much behind. */
   constructor(ports: GuardPorts, lagMs = 0) {
     this.#ports = ports;
     const never = {absentMs: -Infinity, keptMs: -Infinity, wokeMs: -Infinity};
-    const unset = {isExpecting: false, mayReset: false, isAlone: false};
+    const unset = {isExpecting: false, mayReset: false, isAlone: false, grantedMs: nothingGranted};
     const verify = (service: ServiceName): void => this.#verify(service);
     this.#now = {ports, lagMs, killTargets: this.#killTargets, verify, ...never, ...unset};
   }
@@ -51,6 +56,11 @@ export class Guard {
   /** The last time that was given to `keep`. */
   get keptMs(): number {
     return this.#now.keptMs;
+  }
+
+  /** Of the last order. */
+  get ask(): Ask | undefined {
+    return this.#ask;
   }
 
   isDaemonAbsent(nowMs: number): boolean {
@@ -71,12 +81,33 @@ export class Guard {
    * The lease watcher has found that no node has taken anything over, and none can until `untilMs`.
    */
   keep(untilMs: number): void {
+    if (this.#ask !== undefined) return;
     this.#now.keptMs = Math.max(this.#now.keptMs, untilMs);
     this.#stallCount = 0;
     for (const hold of this.#holds.values()) hold.keep(untilMs);
   }
 
-  order({atMs, quietMs, mayReset, isAlone, terms, resumed, released}: GuardOrder): void {
+  grant({askedMs, atMs, untilMs}: Grant): void {
+    if (askedMs < this.#shortMs) return;
+    const {service, addresses} = this.#now.grantedMs;
+    this.#now.grantedMs = {
+      service: Math.max(service, untilMs.service),
+      addresses: Math.max(addresses, untilMs.addresses),
+    };
+    for (const hold of this.#holds.values()) hold.grant(atMs);
+  }
+
+  /** The end of a long lease leaves no deadline beyond the short one. */
+  #follow(ask: Ask | undefined): void {
+    this.#ask = ask;
+    if (ask === undefined || ask.sinceMs <= this.#shortMs) return;
+    this.#shortMs = ask.sinceMs;
+    this.#now.keptMs = -Infinity;
+    this.#now.grantedMs = nothingGranted;
+  }
+
+  order({atMs, quietMs, mayReset, isAlone, ask, terms, resumed, released}: GuardOrder): void {
+    this.#follow(ask);
     this.#now.absentMs = atMs + quietMs;
     this.#now.isExpecting = false;
     this.#now.mayReset = mayReset;

@@ -10,7 +10,7 @@ import {backupMs, checkMs, lastStepsMs} from '../base/common/ending.ts';
 import {noKillTarget, type KillTarget} from '../base/common/kill-target.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 import {canSuspend, removalOf, Suspension, type ResourcePorts} from './suspension.ts';
-import type {FoundHold, GuardNews, Term} from './types.ts';
+import type {FoundHold, Grant, GuardNews, Term} from './types.ts';
 
 /** None of these functions may throw or wait. */
 export interface HoldPorts extends ResourcePorts {
@@ -39,6 +39,8 @@ export interface Situation {
   readonly isAlone: boolean;
   /** The lease watcher has found that no node can take over until this time. */
   readonly keptMs: number;
+  /** The deadlines that the guard's own request for the long lease has gained. */
+  readonly grantedMs: Grant['untilMs'];
   /** When the guard last woke from a stall. */
   readonly wokeMs: number;
 }
@@ -164,10 +166,16 @@ export class Hold {
     if (this.#term.scope === 'service') this.#endWait();
   }
 
+  /** A request counts only if it has ended before the deadline. Another node reads after that. */
+  grant(atMs: number): void {
+    if (this.#isWaiting && atMs < this.endMs) this.#term = this.#kept(this.#term);
+  }
+
   #kept(term: Term): Term {
-    const {keptMs} = this.#guard;
-    if (term.scope !== 'service' || keptMs <= term.endMs) return term;
-    return {...term, stopMs: term.stopMs + (keptMs - term.endMs), endMs: keptMs};
+    const {keptMs, grantedMs} = this.#guard;
+    const endMs = Math.max(grantedMs[term.scope], term.scope === 'service' ? keptMs : -Infinity);
+    if (endMs <= term.endMs) return term;
+    return {...term, stopMs: term.stopMs + (endMs - term.endMs), endMs};
   }
 
   /** Waits for the lease watcher after a stall. A deadline that can still be met is met. */

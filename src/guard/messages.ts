@@ -4,15 +4,28 @@
  */
 
 import type {ServiceName} from '../base/common/ids.ts';
-import type {FoundHold, GuardNews, GuardOrder, KillTargets} from './types.ts';
+import type {FoundHold, Grant, GuardNews, GuardOrder, KillTargets} from './types.ts';
 
 /** An order for a helper process. The guard passes it on without reading it. */
 export type Parcel = string | object;
+
+/** Neither function is called after `kill`. */
+export interface ChildListener<From> {
+  hear(message: From): void;
+  ended(): void;
+}
+
+export interface Child<To> {
+  tell(message: To): void;
+  kill(): void;
+}
 
 export type ToGuard =
   | {readonly order: GuardOrder}
   /** A `WatchOrder`, sent when it has changed. Null if no lease watcher is wanted. */
   | {readonly watch: Parcel | null}
+  /** A `RequestOrder`, sent when it has changed. */
+  | {readonly request: Parcel}
   /** `stop` is a `StopOrder`, sent when the configuration has changed. */
   | {readonly service: ServiceName; readonly grips: KillTargets; readonly stop?: Parcel};
 
@@ -35,14 +48,16 @@ export type FromGuard = {readonly hello: Hello} | GuardUpdate;
 
 export type GuardUpdate =
   | {readonly news: GuardNews; readonly atMs: number}
-  | FromLeaseWatcher
+  | {readonly keptMs: number}
+  | {readonly grant: Grant}
   /** The answer to an order. With a ticket it may be renewed without a message: renewals.ts. */
   | {readonly alive: true; readonly ticket?: number};
 
-/** See `Guard.keep`. */
-export interface FromLeaseWatcher {
-  readonly keptMs: number;
-}
+export type FromLeaseWatcher =
+  /** See `Guard.keep`. */
+  | {readonly keptMs: number}
+  /** The request for the long lease is on a majority of the disks, or in etcd. */
+  | {readonly stored: 'disks' | 'arbiter'};
 
 export type ToStopHelper = {readonly stop: Parcel} | {readonly cancel: ServiceName};
 

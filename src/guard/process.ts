@@ -1,14 +1,17 @@
 /**
  * The guard's process. A daemon starts it, and any later daemon may connect to it. It ends when no
  * daemon is connected and no deadline is left. Whatever needs a disk or the network runs in a
- * helper process: stop-helper.ts and lease-watcher.ts.
+ * helper process: stop-helper.ts, lease-watcher.ts and lease-request.ts.
  */
 
 import {checkMs, noteMs} from '../base/common/ending.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 import {Guard} from './guard.ts';
 import {resetNode, ticker, type GuardHost} from './host.ts';
+import {Requests} from './lease-request.ts';
 import type {
+  Child,
+  ChildListener,
   FromGuard,
   FromLeaseWatcher,
   FromStopHelper,
@@ -18,18 +21,7 @@ import type {
   ToStopHelper,
 } from './messages.ts';
 import {RenewalReader, type SharedMemory} from './renewals.ts';
-import type {GuardNews, GuardOrder} from './types.ts';
-
-/** Neither function is called after `kill`. */
-export interface ChildListener<From> {
-  hear(message: From): void;
-  ended(): void;
-}
-
-export interface Child<To> {
-  tell(message: To): void;
-  kill(): void;
-}
+import type {Grant, GuardNews, GuardOrder} from './types.ts';
 
 export interface ProcessPorts {
   readonly host: GuardHost;
@@ -39,7 +31,10 @@ export interface ProcessPorts {
   /** Runs `work`, and resets the machine if that takes longer than `ms`. */
   deadMan<Value>(ms: number, work: () => Value): Value;
   startStopHelper(listener: ChildListener<FromStopHelper>): Child<ToStopHelper>;
+  /** The same program stores a request. */
   startLeaseWatcher(listener: ChildListener<FromLeaseWatcher>): Child<Parcel>;
+  /** Tells the HTTP port, which outlives the daemon. */
+  publish?(grant: Grant): void;
   exit(): void;
 }
 
@@ -60,6 +55,7 @@ export class GuardProcess {
   readonly #ports: ProcessPorts;
   readonly #guard: Guard;
   readonly #stops: Stops;
+  readonly #requests: Requests;
   readonly #renewals: RenewalReader | null;
   readonly #reasonsToStay = new Set<() => void>();
   readonly #connected: () => void;
@@ -86,6 +82,16 @@ export class GuardProcess {
     });
     this.wake = ticker(host, () => this.#tick());
     this.#stops = new Stops(ports, this.#guard, this.wake);
+    this.#requests = new Requests({
+      nowMs: () => host.nowMs(),
+      start: (listener) => ports.startLeaseWatcher(listener),
+      granted: (grant) => {
+        this.#guard.grant(grant);
+        this.#daemon?.say({grant});
+        ports.publish?.(grant);
+        this.wake();
+      },
+    });
     this.#connected = this.#stay();
   }
 
@@ -108,6 +114,8 @@ export class GuardProcess {
       guard.order(message.order);
       if (guard.keptMs > this.#ports.host.nowMs()) this.#daemon?.say({keptMs: guard.keptMs});
       this.#daemon?.say({alive: true, ...(ticket !== undefined && {ticket})});
+    } else if ('request' in message) {
+      this.#requests.order = message.request;
     } else if ('watch' in message) {
       this.#watch(message.watch);
     } else {
@@ -148,9 +156,11 @@ export class GuardProcess {
     this.#renew(nowMs);
     const dueMs = this.#guard.tick(nowMs);
     this.#stops.rest();
-    const isNeeded = this.#daemon !== null || this.#reasonsToStay.size > 0 || this.#stops.isBusy;
+    const askMs = this.#requests.tend(this.#guard.ask, this.#daemon === null);
+    const isBusy = this.#stops.isBusy || this.#requests.isBusy(nowMs);
+    const isNeeded = this.#daemon !== null || this.#reasonsToStay.size > 0 || isBusy;
     if (!isNeeded && this.#guard.isIdle) this.#ports.exit();
-    return Math.min(dueMs, this.#renewals?.dueMs(nowMs) ?? Infinity);
+    return Math.min(dueMs, askMs, this.#renewals?.dueMs(nowMs) ?? Infinity);
   }
 
   /** A call into a kernel that hangs must not put off the reset that is due after a deadline. */
@@ -194,7 +204,9 @@ export class GuardProcess {
     this.#endWatch = undefined;
     if (order === null) return;
     const watcher = this.#ports.startLeaseWatcher({
-      hear: ({keptMs}) => {
+      hear: (message) => {
+        if (!('keptMs' in message)) return;
+        const {keptMs} = message;
         this.#guard.keep(keptMs);
         if (!this.#guard.isDaemonAbsent(host.nowMs())) this.#daemon?.say({keptMs});
         this.wake();

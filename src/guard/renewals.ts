@@ -6,7 +6,7 @@
  * message, and it is void after the next order and for the next daemon.
  */
 
-import type {GuardOrder} from './types.ts';
+import {askTimes, type GuardOrder} from './types.ts';
 
 /** Neither function throws or waits. They return false if they have failed. */
 export interface SharedMemory {
@@ -17,10 +17,11 @@ export interface SharedMemory {
 /**
  * The memory holds the time of the guard's last look, and two slots that are written in turn: one
  * is whole while the other is being written. A slot is a checksum, the ticket, the count of the
- * renewal, `atMs`, and the two times of each term.
+ * renewal, `atMs`, the times of `ask`, and the two times of each term.
  */
 const slotSize = 255;
-const headSize = 4;
+const askAt = 4;
+const headSize = askAt + askTimes.length;
 export const sharedSize = 1 + 2 * slotSize;
 const slotAt = (count: number): number => 1 + (count % 2) * slotSize;
 
@@ -63,7 +64,10 @@ export class RenewalWriter {
     if (!isLater(order, last.order, nowMs) || !this.#isRead(nowMs)) return false;
     this.#count += 1;
     const slot = new Float64Array(headSize + 2 * order.terms.length);
-    slot.set([this.#ticket, this.#count, order.atMs], 1);
+    slot.set(
+      [this.#ticket, this.#count, order.atMs, ...askTimes.map((name) => order.ask?.[name] ?? 0)],
+      1,
+    );
     order.terms.forEach(({stopMs, endMs}, at) => slot.set([stopMs, endMs], headSize + 2 * at));
     slot[0] = sumOf(slot);
     if (!this.#memory.write(slotAt(this.#count), slot)) return false;
@@ -137,13 +141,20 @@ export class RenewalReader {
     this.#memory.write(0, Float64Array.of(nowMs));
     if (newest === null) return null;
     this.#count = newest[2]!;
-    const times = newest.subarray(headSize);
-    const terms = before.terms.map((term, at) => {
-      return {...term, stopMs: times[2 * at]!, endMs: times[2 * at + 1]!};
-    });
-    this.#order = {...before, terms};
+    this.#order = withTimes(before, newest);
     return {order: this.#order, atMs: newest[3]!, movedMs: leastMoveMs(this.#order, before)};
   }
+}
+
+function withTimes(order: GuardOrder, slot: Float64Array): GuardOrder {
+  const times = slot.subarray(headSize);
+  const terms = order.terms.map((term, at) => {
+    return {...term, stopMs: times[2 * at]!, endMs: times[2 * at + 1]!};
+  });
+  if (order.ask === undefined) return {...order, terms};
+  const ask = {...order.ask};
+  askTimes.forEach((name, at) => (ask[name] = slot[askAt + at]!));
+  return {...order, terms, ask};
 }
 
 /** A stop, a suspension and a node that is alone are rare, and their orders stay messages. */
@@ -156,7 +167,7 @@ function isRenewable({terms, released, resumed, isAlone}: GuardOrder): boolean {
 /** All of an order but its times. */
 function shapeOf(order: GuardOrder): string {
   const terms = order.terms.map((term) => ({...term, stopMs: 0, endMs: 0}));
-  return JSON.stringify({...order, atMs: 0, terms});
+  return JSON.stringify({...order, atMs: 0, terms, ask: order.ask?.sinceMs});
 }
 
 /** True if no time moves earlier, and none of the former ones has come. */

@@ -13,9 +13,11 @@ import type {PlanProgress} from '../failover/types.ts';
 import {Guard} from './guard.ts';
 import {resetNode, ticker, type GuardHost} from './host.ts';
 import {againMs, KillTargetBook, reportOf, type KillTargetsPorts} from './kill-target-book.ts';
+import type {RequestOrder} from './lease-request.ts';
 import type {GuardUpdate, Hello, Parcel, ToGuard} from './messages.ts';
 import {RenewalWriter, type SharedMemory} from './renewals.ts';
 import type {StopOrder} from './stop-helper.ts';
+import {askTimes, type Grant} from './types.ts';
 import type {FoundHold, GuardNews, GuardOrder, GuardReport, KillTargets} from './types.ts';
 
 /** The daemon's end of the connection to one guard process. */
@@ -43,6 +45,9 @@ export interface SupervisorPorts extends Pick<KillTargetsPorts, 'ask'> {
   pack(order: StopOrder): Parcel;
   /** The order for the lease watcher. It is the same value for as long as nothing has changed. */
   watch(): Parcel;
+  /** The order for a request, and how it is packed. */
+  request(): RequestOrder;
+  packRequest(order: RequestOrder): Parcel;
   /** Loads what the stand-in needs, because a disk may hang by the time of a deadline. */
   prepare(): void;
   /** Starts a guard process. It never throws. */
@@ -78,6 +83,8 @@ export class Supervisor {
   #unanswered = 0;
   /** What the guard has for its lease watcher. Undefined if that is not known. */
   #watch: Parcel | null | undefined;
+  /** What the guard has for a request. */
+  #request: RequestOrder | undefined;
   #isWanted = false;
   #fault = '';
   /** Cancels the next poll, or the next try to start a guard. */
@@ -130,6 +137,7 @@ export class Supervisor {
 
   order(order: GuardOrder): void {
     for (const name of this.#book.follow(order)) this.#described.delete(name);
+    if (order.ask !== undefined) this.#describeRequest();
     this.#pass(shifted(order, this.#ports.offsetMs));
     const watch = order.isAlone === true ? this.#ports.watch() : null;
     if (watch !== this.#watch) this.#line?.send({watch});
@@ -160,6 +168,9 @@ export class Supervisor {
       this.#renewals?.allow(undefined);
       this.#standIn.settle(news, this.#ports.host.nowMs() - backupMs);
       this.#ports.report({kind: 'news', news, ...(ageMs > pollMs && {ageMs})});
+    } else if ('grant' in message) {
+      this.#standIn.grant(shiftedGrant(message.grant, -this.#ports.offsetMs));
+      this.#wakeStandIn();
     } else if ('keptMs' in message) {
       this.#standIn.keep(message.keptMs - this.#ports.offsetMs);
       this.#wakeStandIn();
@@ -177,6 +188,13 @@ export class Supervisor {
 
   get #lines(): readonly Line[] {
     return this.#line === null ? this.#former : [this.#line, ...this.#former];
+  }
+
+  #describeRequest(): void {
+    const order = this.#ports.request();
+    if (order.config === this.#request?.config && order.leaseId === this.#request.leaseId) return;
+    this.#request = order;
+    this.#line?.send({request: this.#ports.packRequest(order)});
   }
 
   #pass(order: GuardOrder): void {
@@ -250,7 +268,7 @@ export class Supervisor {
     this.#renewals = line.memory && new RenewalWriter(line.memory);
     this.#fault = '';
     this.#described.clear();
-    this.#watch = undefined;
+    this.#watch = this.#request = undefined;
     this.#book.repeat();
     ports.report({kind: 'holding', pid: line.pid, resetFault: ports.resetFault(), found});
   }
@@ -273,5 +291,12 @@ function shifted(order: GuardOrder, ms: number): GuardOrder {
     stopMs: one.stopMs + ms,
     endMs: one.endMs + ms,
   }));
-  return {...order, atMs: order.atMs + ms, terms};
+  const ask = order.ask && {...order.ask, sinceMs: order.ask.sinceMs + ms};
+  for (const name of askTimes) if (ask) ask[name] += ms;
+  return {...order, atMs: order.atMs + ms, terms, ...(ask && {ask})};
+}
+
+function shiftedGrant({askedMs, atMs, untilMs}: Grant, ms: number): Grant {
+  const [service, addresses] = [untilMs.service + ms, untilMs.addresses + ms];
+  return {askedMs: askedMs + ms, atMs: atMs + ms, untilMs: {service, addresses}};
 }

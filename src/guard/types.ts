@@ -22,6 +22,30 @@ export interface Term {
   readonly isTaken?: true;
 }
 
+/** How the guard asks for the long lease, if the daemon fails to. */
+export interface Ask {
+  /** When the lease became short. No earlier request counts. */
+  readonly sinceMs: number;
+  /** When the guard asks. */
+  readonly atMs: number;
+  /** The deadline of the services after a request on the disks, and after one in etcd. */
+  readonly diskMs: number;
+  readonly arbiterMs: number;
+  /** That of class `address` after a request on the disks. */
+  readonly addressesMs: number;
+}
+
+/** The times of an `Ask` that move with each renewal. */
+export const askTimes = ['atMs', 'diskMs', 'arbiterMs', 'addressesMs'] as const;
+
+/** A request of the guard has succeeded. */
+export interface Grant {
+  /** When it began, and when it had ended. */
+  readonly askedMs: number;
+  readonly atMs: number;
+  readonly untilMs: Readonly<Record<Term['scope'], number>>;
+}
+
 export interface GuardOrder {
   /** When the engine decided this. */
   readonly atMs: number;
@@ -32,6 +56,8 @@ export interface GuardOrder {
    * Set while all other nodes are off. A lease watcher then moves the deadlines too: `Guard.keep`.
    */
   readonly isAlone?: true;
+  /** Set while a disk or etcd may take the lease for short. */
+  readonly ask?: Ask;
   readonly terms: readonly Term[];
   /** The suspended services that have a permit to go on. `terms` has their new deadline. */
   readonly resumed?: readonly ServiceName[];

@@ -174,6 +174,7 @@ export function parseFrame(header: FrameHeader): Frame | DropReason {
     claims,
     ...extensions.ofNode,
     ...readGuard(view.getUint16(at.flags)),
+    ...readLease(view.getUint16(at.flags)),
     ...((view.getUint16(at.flags) & layout.flagBit.claims) !== 0 && {storesClaims: true}),
     ...((view.getUint16(at.flags) & layout.flagBit.orders) !== 0 && {
       orders: readOrders(view, extensionsAt, end),
@@ -359,6 +360,11 @@ function rowsOf(start: number, bytes: number, claimsCount: number): readonly num
   const rowBytes = layout.lookHeadBytes + claimsCount * layout.lookBytes;
   const count = Math.min(nodesMax, Math.floor(bytes / rowBytes));
   return Array.from({length: count}, (_, row) => start + row * rowBytes);
+}
+
+function readLease(bits: number): Pick<Frame, 'lease'> {
+  if ((bits & layout.flagBit.offersShort) === 0) return {};
+  return {lease: (bits & layout.flagBit.short) === 0 ? 'long' : 'short'};
 }
 
 function readGuard(bits: number): Pick<Frame, 'guard'> {

@@ -172,7 +172,7 @@ function writeHeader(frame: Frame, auth: Authenticator): void {
   const checksBit = frame.claims[0]?.ready === undefined ? 0 : layout.flagBit.checks;
   const claimsBit = frame.storesClaims === true ? layout.flagBit.claims : 0;
   const abilities = ordersBit | checksBit | claimsBit | guardBits[frame.guard ?? 'none'];
-  view.setUint16(at.flags, flagsToBits(frame.flags) | abilities);
+  view.setUint16(at.flags, flagsToBits(frame.flags) | abilities | leaseBits[frame.lease ?? 'none']);
   view.setUint32(at.sender, frame.sender);
   view.setUint32(at.medium, frame.medium);
   view.setUint32(at.nonce, frame.nonce);
@@ -372,6 +372,12 @@ function fits(heard: readonly Heard[], end: number): boolean {
   }
   return bytes <= end;
 }
+
+const leaseBits = {
+  none: 0,
+  long: layout.flagBit.offersShort,
+  short: layout.flagBit.offersShort | layout.flagBit.short,
+} as const;
 
 const guardBits = {
   none: 0,

@@ -179,6 +179,8 @@ export const flagBit = {
   orders: 0x0200,
   checks: 0x0400,
   claims: 0x0800,
+  offersShort: 0x1000,
+  short: 0x2000,
 } as const;
 
 /** One row of the table of fields. */
@@ -201,7 +203,8 @@ export const headerFields: readonly FieldDoc[] = [
     bytes: 2,
     meaning:
       'sum of: leaving=1, keeping=2, frozen=4, drained=8, wantAll=16, unfit=32, ' +
-      'diskless=64, guard=128, unguarded=256, orders=512, checks=1024, claims=2048',
+      'diskless=64, guard=128, unguarded=256, orders=512, checks=1024, claims=2048, ' +
+      'offersShort=4096, short=8192',
   },
   {name: 'sender', bytes: 4, meaning: 'FNV-1a hash of the node name'},
   {

@@ -63,6 +63,8 @@ export interface LinkHealth {
    * yet.
    */
   readonly watchedMs: number;
+  /** For a disk: set if the node's short lease has ended, and with it the dead time. */
+  readonly isGivenUp?: true;
 }
 
 /** After a failure, this many heartbeats in a row are needed until the link counts as up. */
@@ -108,6 +110,7 @@ export class LinkTrack {
    */
   #baseMs: number;
   #lastMs = never;
+  #isGivenUp = false;
   #provenMs = never;
   #ackMs = never;
   #readMs = never;
@@ -179,6 +182,16 @@ export class LinkTrack {
     else this.#runCount += 1;
     this.#runLastMs = nowMs;
     this.#lastMs = nowMs;
+    this.#isGivenUp = false;
+  }
+
+  /** Ends the dead time now. The node is silent here until it is heard again. */
+  giveUp(): void {
+    this.#isGivenUp = true;
+  }
+
+  get isGivenUp(): boolean {
+    return this.#isGivenUp;
   }
 
   /**
@@ -246,7 +259,7 @@ export class LinkTrack {
   }
 
   isFresh(nowMs: number): boolean {
-    return nowMs - this.#lastMs < this.medium.deadMs;
+    return !this.#isGivenUp && nowMs - this.#lastMs < this.medium.deadMs;
   }
 
   /**
@@ -308,6 +321,7 @@ export class LinkTrack {
       lostMs: this.#lostMs(state),
       fault: this.#fault,
       watchedMs: this.isWatched ? Math.max(0, nowMs - this.#watchedSinceMs) : 0,
+      ...(this.#isGivenUp && {isGivenUp: true}),
     };
   }
 

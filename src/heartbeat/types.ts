@@ -214,6 +214,11 @@ export interface Frame {
   readonly guard?: 'whole' | 'partial';
   /** Set if the sender stores a takeover on the disks before it starts. Release 0.4 does not. */
   readonly storesClaims?: true;
+  /**
+   * `short`: the sender relies on no long lease, until it asks again. Absent if it always has the
+   * long one, and waits for that of others.
+   */
+  readonly lease?: 'short' | 'long';
   /** The sender's record of orders. Absent if it keeps none, as release 0.2. */
   readonly orders?: OrdersReport;
   /** The nodes that a fence device has shown to the sender as off. Absent if there are none. */

@@ -1,6 +1,6 @@
 /**
  * Decides whether this node may assume that a peer has stopped its services. This is a pure
- * function of the evidence, and implements rules D1-D26 of docs/reference/rules.md. It asks these
+ * function of the evidence, and implements rules D1-D27 of docs/reference/rules.md. It asks these
  * questions in turn, and the first one that applies decides:
  * - Does this node have a fault itself?
  * - Does the peer show a sign of life? Any sign vetoes every proof.
@@ -20,7 +20,7 @@ import type {
   ProofClass,
   Verdict,
 } from './types.ts';
-import {restOfDisk, signOfLife} from './signs-of-life.ts';
+import {hasChanged, restOfDisk, signOfLife} from './signs-of-life.ts';
 import {judgeLeases} from './leases.ts';
 
 /**
@@ -289,7 +289,7 @@ function gather(peer: PeerEvidence): Evidence[] {
   }));
   const disks = peer.disks.map((disk) => ({
     medium: disk.medium,
-    says: isRecent(disk.changeAgeMs, disk.deadMs) ? 'alive' : 'unchanged',
+    says: peer.wentOff !== true && hasChanged(disk) ? 'alive' : 'unchanged',
     ageMs: disk.changeAgeMs,
   }));
   const {arbiter} = peer;

@@ -8,6 +8,9 @@
  *   The write succeeds only if the peer has used the arbiter before and has no lease now.
  * - Majority: a node may run services only while a majority acknowledges its heartbeats. So it is a
  *   proof if a majority, including this node, has not heard the peer for long enough.
+ *
+ * A short lease ends within the dead time. It is enough to know that the peer has not asked for
+ * more.
  */
 
 import {formatAge} from '../base/common/duration.ts';
@@ -46,12 +49,14 @@ export function judgeLeases(peer: PeerEvidence): Part | null {
  * none.
  */
 export function hasLostLease(
-  {disks, arbiter, quorum}: PeerEvidence,
+  {disks, arbiter, quorum, short}: PeerEvidence,
   {leaseMs, deadMs}: {readonly leaseMs: number; readonly deadMs: number},
 ): boolean {
   if (quorum !== null) return quorum.quietMs.filter((ms) => ms >= deadMs).length >= quorum.needed;
   const still = disks.filter(
-    (disk) => isUsable(disk) && seenUnchangedMs(disk) >= Math.max(leaseMs, disk.deadMs),
+    (disk) =>
+      isUsable(disk) &&
+      (short?.onDisks === true || seenUnchangedMs(disk) >= Math.max(leaseMs, disk.deadMs)),
   );
   const isOffDisks = disks.length === 0 || 2 * still.length > disks.length;
   return isOffDisks && (arbiter === null || arbiter.markedMs !== null);
@@ -76,6 +81,16 @@ function judgeDisks(peer: PeerEvidence): Part | null {
     const detail = `${names(unusable)} ${verb} nothing: ${why}`;
     return {decision: 'refuse', reason: 'disk-unreadable', detail, clauses: ['D9']};
   }
+  if (peer.short?.onDisks !== true) return judgeLongLease(peer, usable);
+  const detail = `${shortEnded(peer)}, and ${names(usable)} has no request for the long one`;
+  return {decision: 'take', proof: 'P2', reason: 'disk-lease-expired', detail, clauses: ['D27']};
+}
+
+function shortEnded({node}: PeerEvidence): string {
+  return `the short lease of ${node} has ended`;
+}
+
+function judgeLongLease(peer: PeerEvidence, usable: readonly DiskEvidence[]): Part {
   const waitMs = Math.max(
     ...usable.map((disk) => disk.waitMs - unchangedMs(disk)),
     ...usable.map((disk) => restOfPromise(peer, disk.stopMs)),
@@ -194,6 +209,10 @@ function judgeQuorum(peer: PeerEvidence): Part | null {
   const {quorum} = peer;
   if (quorum === null) return null;
   const {needed, waitMs, stopMs, stepMs} = quorum;
+  if (peer.short?.byMajority === true) {
+    const detail = `${shortEnded(peer)}, and ${needed} nodes have heard no request for more`;
+    return {decision: 'take', proof: 'P2', reason: 'quorum-granted', detail, clauses: ['D27']};
+  }
   const longestFirst = quorum.quietMs.toSorted((left, right) => right - left);
   const quietMs = longestFirst[needed - 1];
   const wait = {decision: 'wait', reason: 'quorum-wait', clauses: ['D22']} as const;
@@ -230,9 +249,11 @@ function judgeQuorum(peer: PeerEvidence): Part | null {
  * Returns for how many more ms the peer's services might still be running. By acknowledging the
  * peer's last heartbeat, this node promised not to take over for one dead time. Relying on that
  * promise, the peer keeps running its services for that long, even if it has lost its lease. It
- * then needs up to `stopMs` to stop them (rule I13 in docs/reference/rules.md).
+ * then needs up to `stopMs` to stop them (rule I13 in docs/reference/rules.md). With the short
+ * lease that time lies inside the dead time.
  */
 function restOfPromise(peer: PeerEvidence, stopMs: number): number {
+  if (peer.short !== undefined) return 0;
   const silent = (link: PeerEvidence['links'][number]): number =>
     Math.min(link.ageMs ?? Infinity, link.watchedMs);
   return Math.max(0, ...peer.links.map((link) => link.deadMs + stopMs - silent(link)));

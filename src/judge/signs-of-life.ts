@@ -36,7 +36,7 @@ function onLink({node, links}: PeerEvidence): Part | null {
 
 /** Rule D5. */
 function onDisk({node, disks}: PeerEvidence): Part | null {
-  const living = disks.find((disk) => disk.changeAgeMs !== null && disk.changeAgeMs < disk.deadMs);
+  const living = disks.find(hasChanged);
   if (living === undefined) return null;
   const ago = `${age(living.changeAgeMs)} ago`;
   const detail = `the disk heartbeat of ${node} on ${living.medium} changed ${ago}`;
@@ -84,9 +84,17 @@ function isFresh(link: LinkEvidence): boolean {
   return link.ageMs !== null && link.ageMs < link.deadMs;
 }
 
+export function hasChanged({
+  changeAgeMs,
+  deadMs,
+  isSilent,
+}: PeerEvidence['disks'][number]): boolean {
+  return isSilent !== true && changeAgeMs !== null && changeAgeMs < deadMs;
+}
+
 export function restOfDisk(disk: PeerEvidence['disks'][number]): number {
   // Do not wait for a disk on which this node has never seen a heartbeat of the peer.
-  if (disk.watchedMs === 0) return 0;
+  if (disk.watchedMs === 0 || disk.isSilent === true) return 0;
   return Math.max(0, disk.deadMs - Math.min(disk.changeAgeMs ?? Infinity, disk.watchedMs));
 }
 

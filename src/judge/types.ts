@@ -80,6 +80,8 @@ export interface DiskEvidence {
   readonly fault: string | null;
   /** Set if the peer announces a longer lease than the configured one, as the last node does. */
   readonly isLong?: true;
+  /** Set if the peer's short lease has ended without a request. That ends `deadMs` too. */
+  readonly isSilent?: true;
   /** The watchdog timeout in the peer's last disk heartbeat. 0 means no watchdog. */
   readonly watchdogMs: number;
 }
@@ -188,6 +190,12 @@ export interface PeerEvidence {
    * heard before is then no sign of life, and the dead time is over.
    */
   readonly wentOff?: true;
+  /**
+   * Set if the peer had the short lease, and no acknowledgement of this node counts any more.
+   * `onDisks`: the disks were read since, and had no request for the long lease. `byMajority`: a
+   * majority has said since that it has heard none.
+   */
+  readonly short?: {readonly onDisks: boolean; readonly byMajority: boolean};
   /** The evidence of the arbiter. Null if none is configured. */
   readonly arbiter: ArbiterEvidence | null;
   /**

@@ -2,8 +2,9 @@
  * When a service may outlive its daemon, because all other nodes are off (docs/reference/rules.md).
  */
 
+import {hasShortLease} from '../config/times/short-lease.ts';
 import type {PeerRuntime} from '../state/peer.ts';
-import type {Engine} from '../state/state.ts';
+import type {Engine, MediumRuntime} from '../state/state.ts';
 import {leaseOf} from './arbiter.ts';
 import {isCountedOut} from './quorum.ts';
 import {slotDoubt} from './slot-trust.ts';
@@ -22,8 +23,25 @@ export function hasMedium({media, config, arbiter}: Engine): boolean {
  */
 export function isAlone(engine: Engine): boolean {
   for (const peer of engine.peers.values()) if (!isSeenOff(engine, peer)) return false;
+  if (mayLookShort(engine)) return false;
   // An access that was under way during a stall has timed out, and says nothing about the medium.
   return hasMedium(engine) || engine.nowMs < engine.guard.trustedMs;
+}
+
+/** A node that comes back would then wait for no lease. The slot may be an earlier daemon's. */
+function mayLookShort({config, media, ownLease}: Engine): boolean {
+  const isUnwritten = ({kind, writeMs}: MediumRuntime): boolean =>
+    kind === 'disk' && writeMs === null;
+  const written = config.disks.length - media.filter(isUnwritten).length;
+  const isOld =
+    hasShortLease(config) && config.disks.length > 0 && 2 * written <= config.disks.length;
+  return isOld || hasUnawareMedium({config, ownLease});
+}
+
+/** True if a disk or the arbiter may take this node's lease for short. */
+export function hasUnawareMedium({config, ownLease}: Pick<Engine, 'config' | 'ownLease'>): boolean {
+  const media = [...config.disks, ...(config.arbiter === null ? [] : [config.arbiter])];
+  return media.some(({id}) => ownLease.unaware.has(id));
 }
 
 function isSeenOff(engine: Engine, peer: PeerRuntime): boolean {

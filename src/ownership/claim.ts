@@ -24,7 +24,8 @@ export function findsNoClaim(engine: Engine, service: ServiceRuntime, peer: Peer
   const isRead = readsSlotOf(engine, peer, ({id, readMs, writeMs}, {leaseMs}) => {
     const isRenewed = writeMs !== null && writeMs > Math.max(endMs, engine.nowMs - leaseMs / 2);
     const hasSlot = engine.peerView.health(peer.name, id, engine.nowMs).watchedMs > 0;
-    return isRenewed && hasSlot && (readMs ?? -Infinity) >= writeMs;
+    const isLong = !engine.ownLease.unaware.has(id);
+    return isRenewed && isLong && hasSlot && (readMs ?? -Infinity) >= writeMs;
   });
   return isRead && (isOlderThan(engine, peer, endMs) || reportsNoStart(engine, service, peer));
 }

@@ -16,10 +16,11 @@ export interface BothLeases {
  * deadline that it holds now, or Infinity.
  *
  * Only a lease that was really obtained moves the deadline later: a daemon that starts again and
- * again must not keep a service alive. If a lease vanishes at once, time for a stop is left.
+ * again must not keep a service alive. If a long lease vanishes at once, time for a stop is left.
+ * The short lease leaves none, and no deadline from the long one.
  */
 export function deadlineOf(
-  {nowMs}: Engine,
+  {nowMs, ownLease}: Engine,
   service: ServiceRuntime,
   {
     nodeLease: {presumed, proven},
@@ -30,7 +31,8 @@ export function deadlineOf(
   const provenMs = proven.endsMs(service);
   const isNew = lastMs === Infinity && service.state === 'STARTING';
   const graceMs = Math.max(presumed.endsMs(service), isNew ? -Infinity : nowMs + reserveMs);
-  const endMs = Math.max(provenMs, Math.min(lastMs, graceMs));
+  const isStrict = ownLease.isShort || (lastMs === Infinity && ownLease.unaware.size > 0);
+  const endMs = isStrict ? provenMs : Math.max(provenMs, Math.min(lastMs, graceMs));
   // A new daemon gets half of the time for the stop to obtain a lease of its own.
   if (endMs > provenMs) return {stopMs: endMs - reserveMs / 2, endMs};
   return {stopMs: guardStopMs({beginMs: proven.stopBeginsMs(service), endMs, reserveMs}), endMs};
@@ -50,7 +52,9 @@ export function addressesEndMs(engine: Engine, {config}: ServiceRuntime): number
   // The others count the silence from our last heartbeat. One that is due is sent in this turn.
   const {nowMs, nextBeatMs, guard} = engine;
   const lastMs = Math.max(guard.beatMs, nextBeatMs - engine.config.timing.beatMs);
-  return (nextBeatMs > nowMs ? lastMs : nowMs) + addressHoldMs(engine.config);
+  const isLong = engine.config.disks.every(({id}) => !engine.ownLease.unaware.has(id));
+  const holdMs = addressHoldMs(isLong ? engine.config : {...engine.config, disks: []});
+  return (nextBeatMs > nowMs ? lastMs : nowMs) + holdMs;
 }
 
 /**

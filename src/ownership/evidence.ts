@@ -28,6 +28,7 @@ import {outlivesOn} from '../state/guard.ts';
 import {pingReachable} from '../state/ping.ts';
 import {judgedBurst} from '../base/common/limits.ts';
 import {isOutdated} from './endings.ts';
+import {shortEvidence} from './short-lease.ts';
 import {slotDoubt} from './slot-trust.ts';
 import {hasOtherConfig} from './skew.ts';
 import {isFrozenThere} from './orders-rule.ts';
@@ -131,6 +132,7 @@ export function peerEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence {
     ...(hearsay === null ? {} : {hearsay}),
     fence: fenceEvidence(engine, peer),
     ...(wentOff(engine, peer) && {wentOff: true}),
+    ...shortEvidence(engine, peer),
     arbiter: arbiterEvidence(engine, peer),
     quorum: quorumEvidence(engine, peer, links),
     heardThisLife: peer.heardThisLife,
@@ -228,6 +230,7 @@ function diskEvidence(engine: Engine, peer: PeerRuntime, medium: MediumRuntime):
     stopMs: ownerEndsMs(owner, disk?.leaseMs ?? 0),
     fault: health.fault ?? slotDoubt(peer, medium.id as DiskId),
     ...(engine.config.disks.every(({leaseMs}) => peer.leaseMs > leaseMs) && {isLong: true}),
+    ...(health.isGivenUp && {isSilent: true}),
     watchdogMs: peer.watchdogMs,
   };
 }

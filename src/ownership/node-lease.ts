@@ -8,7 +8,9 @@
  * - Every other node acknowledges its heartbeats. A node that acknowledges a heartbeat does not
  *   take over for the next dead time.
  *
- * The leases of the last node last longer (engine/proof/last-node.ts).
+ * Each of these is the long lease. It counts only where this node has asked for it, or has never
+ * had the short one (engine/proof/own-lease.ts). Else an acknowledgement gives the short lease. The
+ * leases of the last node last longer (engine/proof/last-node.ts).
  *
  * The permission always ends before another node may take over (rules I5 and I13).
  */
@@ -23,13 +25,15 @@ import {
   arbiterLeadMs,
   promiseSlackMs,
 } from '../config/times/inequalities.ts';
+import {lastStepsMs} from '../base/common/ending.ts';
+import {shortLeaseMs} from '../config/times/short-lease.ts';
 import type {DiskConfig} from '../config/types.ts';
 import {siteNodes} from '../config/times/sites.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {Leases, LeasesLeft} from '../state/own-leases.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {arbiterLeaseEndMs} from './arbiter.ts';
-import {quorumLeaseEndMs, isCountedOut} from './quorum.ts';
+import {quorumLeaseEndMs, isCountedOut, shortQuorumEndMs} from './quorum.ts';
 import type {Engine} from '../state/state.ts';
 
 /**
@@ -102,6 +106,8 @@ export class NodeLease {
   readonly #diskMs: number;
   readonly #arbiterMs: number;
   readonly #quorumMs: number;
+  /** The short lease has no time for a stop to spare. */
+  readonly #shortQuorumMs: number;
   readonly #trustedMs: number;
   /**
    * A peer that acknowledges our heartbeat promises not to take over for a while. This map holds
@@ -118,9 +124,12 @@ export class NodeLease {
     this.#byMajority = isLeasedByMajority(engine.config);
     this.#leases = [...leases, ...former.leases];
     this.#linkDeadMs = Math.min(promiseMs(engine.config), former.promisedMs);
-    this.#diskMs = diskLeaseEndMs(engine, basis);
-    this.#arbiterMs = Math.max(arbiterMs(engine, basis), engine.lastLease?.arbiterMs ?? -Infinity);
+    this.#diskMs = diskLeaseEndMs(engine, basis, engine.ownLease.unaware);
+    this.#arbiterMs = isAwareArbiter(engine)
+      ? Math.max(arbiterMs(engine, basis), engine.lastLease?.arbiterMs ?? -Infinity)
+      : -Infinity;
     this.#quorumMs = quorumMs(engine, basis);
+    this.#shortQuorumMs = shortQuorumEndMs(engine);
     this.#trustedMs = basis === 'presumed' ? engine.guard.trustedMs : -Infinity;
     this.#promisesMs = promisesOf(engine, basis);
   }
@@ -131,7 +140,7 @@ export class NodeLease {
 
   /** Returns the time when this node must have stopped the service. */
   untilMs(service: ServiceRuntime): number {
-    return Math.max(this.#leaseMs, this.#promiseMs(service));
+    return Math.max(this.#leaseMs, this.#promiseMs(service, 0));
   }
 
   /**
@@ -142,10 +151,10 @@ export class NodeLease {
     // At most half of the shortest lease can be reserved for the stop.
     const stopMs = stopReserveMs(service.config, this.#leases);
     const lease = this.#leaseMs - stopMs;
-    const promise = this.#promiseMs(service) - promiseReserveMs(stopMs, this.#linkDeadMs);
+    const promise = this.#promiseMs(service, -promiseReserveMs(stopMs, this.#linkDeadMs));
     const isTrusted =
       this.#trustedMs > lease && this.#engine.guard.deadlines.has(service.config.name);
-    return Math.max(isTrusted ? this.#trustedMs : lease, promise);
+    return Math.max(isTrusted ? this.#trustedMs : lease, promise, this.#shortQuorumMs);
   }
 
   /** The time that is reserved for the stop of the service. */
@@ -157,7 +166,7 @@ export class NodeLease {
   endsMs(service: ServiceRuntime): number {
     const arbiterEndMs = this.#arbiterMs - arbiterLeadMs(this.reserveMs(service));
     const shortestMs = Math.min(...this.#leases.map(({leaseMs}) => leaseMs));
-    const promisedMs = this.#promiseMs(service) + promiseSlackMs(shortestMs, this.#linkDeadMs);
+    const promisedMs = this.#promiseMs(service, promiseSlackMs(shortestMs, this.#linkDeadMs));
     return Math.max(this.#diskMs, arbiterEndMs, this.#quorumMs, promisedMs);
   }
 
@@ -185,14 +194,29 @@ export class NodeLease {
     return isBoundByLease({serviceClass, nodeCount, leaseCount, mayAttest, byMajority});
   }
 
-  #promiseMs(service: ServiceRuntime): number {
+  /** `longMs` is added to the promise of a node that knows of our long lease. */
+  #promiseMs(service: ServiceRuntime, longMs: number): number {
     if (this.#byMajority) return -Infinity;
+    const {config, ownLease} = this.#engine;
     let untilMs = Infinity;
     for (const node of contenders(this.#engine, service)) {
-      untilMs = Math.min(untilMs, this.#promisesMs.get(node) ?? Infinity);
+      const moreMs = ownLease.unaware.has(node) ? shortLeaseMs(config) - promiseMs(config) : longMs;
+      untilMs = Math.min(untilMs, (this.#promisesMs.get(node) ?? Infinity) + moreMs);
     }
     return untilMs;
   }
+}
+
+export function isAwareArbiter({config, ownLease}: Engine): boolean {
+  return config.arbiter === null || !ownLease.unaware.has(config.arbiter.id);
+}
+
+/** The deadlines that a request on the disks, or one in etcd, would give. */
+export function longEndsMs(engine: Engine): {readonly diskMs: number; readonly arbiterMs: number} {
+  return {
+    diskMs: diskLeaseEndMs(engine, 'proven', new Set()),
+    arbiterMs: engine.arbiter.lease.untilMs - lastStepsMs,
+  };
 }
 
 /**
@@ -228,14 +252,16 @@ function formerTimes({
  * Returns the time until which this node's disk leases allow it to run services. With several
  * disks, the node needs a valid lease on a majority of them.
  */
-function diskLeaseEndMs(engine: Engine, basis: LeaseBasis): number {
+function diskLeaseEndMs(engine: Engine, basis: LeaseBasis, unaware: ReadonlySet<string>): number {
   const {disks} = engine.config;
   if (disks.length === 0) return leasesOf(engine.config).length === 0 ? Infinity : -Infinity;
   const ends = disks.map((disk) =>
-    Math.max(
-      leaseEndOnDiskMs(engine, disk, basis),
-      engine.lastLease?.disksMs.get(disk.id) ?? -Infinity,
-    ),
+    unaware.has(disk.id)
+      ? -Infinity
+      : Math.max(
+          leaseEndOnDiskMs(engine, disk, basis),
+          engine.lastLease?.disksMs.get(disk.id) ?? -Infinity,
+        ),
   );
   ends.sort((left, right) => right - left);
   return ends[Math.floor(ends.length / 2)]!;

@@ -5,6 +5,7 @@
  * then looks shorter than it was, never longer.
  */
 
+import {shortLeaseMs} from '../config/times/short-lease.ts';
 import type {PeerEvidence} from '../judge/types.ts';
 import {isAlive, type PeerRuntime, type Witness} from '../state/peer.ts';
 import type {Engine} from '../state/state.ts';
@@ -49,7 +50,7 @@ export function hearsayOf(
   return latest === null ? null : {...latest, restMs: deadMs - latest.ageMs};
 }
 
-function isLaterThanOurs({incarnation, sequence}: Witness, peer: PeerRuntime): boolean {
+export function isLaterThanOurs({incarnation, sequence}: Witness, peer: PeerRuntime): boolean {
   return (incarnation - peer.incarnation || sequence - peer.appliedSequence) > 0;
 }
 
@@ -63,24 +64,41 @@ export function hasQuorum(engine: Engine): boolean | null {
 
 /**
  * Returns the time until which this node is allowed to run services because it belongs to a
- * majority. That time is one lease period after we sent the last heartbeat that a majority has
+ * majority. Each node allows that for one lease after we sent the last heartbeat that it has
  * acknowledged. Returns -Infinity if no majority lease is configured.
  */
 export function quorumLeaseEndMs(
   engine: Engine,
   basis: 'presumed' | 'proven' = 'presumed',
 ): number {
-  const {config, peers, peerView, startedMs, nowMs} = engine;
-  const {quorum} = config;
-  if (quorum?.leaseMs == null) return -Infinity;
-  const answeredMs = [...peers.keys()].map((peer) => peerView.echoSentMs(peer) ?? -Infinity);
-  answeredMs.sort((left, right) => right - left);
-  const last = [nowMs, ...answeredMs][majorityOf(engine) - 1] ?? -Infinity;
+  const {config, peers, peerView, startedMs, nowMs, ownLease} = engine;
+  const leaseMs = config.quorum?.leaseMs;
+  if (leaseMs == null) return -Infinity;
+  const endsMs = [...peers.keys()].map(
+    (peer) =>
+      (peerView.echoSentMs(peer) ?? -Infinity) +
+      (ownLease.unaware.has(peer) ? shortLeaseMs(config) : leaseMs),
+  );
   const sparedMs = [...peers.values()].map(({spared}) => spared?.quorumMs ?? -Infinity);
   // A daemon that has just started has no majority yet. It gets one lease period to find one, and
   // its services keep running meanwhile.
-  const sinceMs = Math.max(last, basis === 'presumed' ? startedMs : -Infinity);
-  return Math.max(sinceMs + quorum.leaseMs, ...sparedMs);
+  const isPresumed = basis === 'presumed' && ownLease.unaware.size === 0;
+  const graceMs = isPresumed ? startedMs + leaseMs : -Infinity;
+  return Math.max(ofMajority(engine, nowMs + leaseMs, endsMs), graceMs, ...sparedMs);
+}
+
+/** The end of the short lease from a majority. -Infinity if all nodes know of the long one. */
+export function shortQuorumEndMs(engine: Engine): number {
+  const {config, ownLease, peers, peerView, nowMs} = engine;
+  if (config.quorum?.leaseMs == null || ownLease.unaware.size === 0) return -Infinity;
+  const sentMs = [...peers.keys()].map((peer) => peerView.echoSentMs(peer) ?? -Infinity);
+  return ofMajority(engine, nowMs, sentMs) + shortLeaseMs(config);
+}
+
+/** The latest time that a majority reaches. */
+function ofMajority(engine: Engine, ownMs: number, othersMs: readonly number[]): number {
+  const latestFirst = othersMs.toSorted((left, right) => right - left);
+  return [ownMs, ...latestFirst][majorityOf(engine) - 1] ?? -Infinity;
 }
 
 export function quorumEvidence(
@@ -106,6 +124,6 @@ export function quorumEvidence(
   return {needed, quietMs, waitMs, stopMs: leaseMs / 2, stepMs: config.timing.beatMs};
 }
 
-function isAnswering(peer: PeerRuntime): boolean {
+export function isAnswering(peer: PeerRuntime): boolean {
   return peer.proven && isAlive(peer);
 }

@@ -15,7 +15,7 @@ import {findsNoClaim} from './claim.ts';
 import {hasForgotten} from './doubts.ts';
 import type {Reading} from './evidence.ts';
 import {peersOf} from './instance.ts';
-import {contenders, NodeLease} from './node-lease.ts';
+import {contenders, isAwareArbiter, NodeLease} from './node-lease.ts';
 import {passPeer} from './pass-peers.ts';
 import {no, type Refusal} from './refusal.ts';
 
@@ -121,8 +121,8 @@ function doubtAbout(question: Question, peer: PeerRuntime): Refusal | null {
 /** A takeover by a lease needs the disks and etcd if there are both, so either is enough here. */
 function hasNotClaimed({engine, service}: Question, peer: PeerRuntime): boolean {
   if (isLeasedByMajority(engine.config)) return wasUnheardByMajority(engine, service, peer);
-  // No new lease is granted beside a claim.
-  if (isHeld(engine) && engine.arbiter.markedUs === null) return true;
+  // No new lease is granted beside a claim, and neither is a request for the long one.
+  if (isHeld(engine) && isAwareArbiter(engine) && engine.arbiter.markedUs === null) return true;
   return findsNoClaim(engine, service, peer);
 }
 

@@ -15,6 +15,7 @@ import type {
   MemberEntry,
   NodeEntry,
   Read,
+  TermEntry,
 } from '../arbitration/arbiter.ts';
 import type {ArbiterConfig} from '../config/types.ts';
 import {assert} from '../base/common/assert.ts';
@@ -38,6 +39,7 @@ interface Row {
   present: (Read<NodeEntry> & {readonly leaseId: string}) | null;
   member: Read<MemberEntry> | null;
   mark: Read<MarkEntry> | null;
+  term?: Read<TermEntry>;
 }
 
 interface Image {
@@ -112,6 +114,7 @@ export class SimEtcd {
     this.#revision = image.revision;
     this.#leases.clear();
     for (const [node, row] of image.rows) {
+      delete this.#row(node).term;
       Object.assign(this.#row(node), row);
       if (row.present !== null) this.#prolong(row.present.leaseId);
     }
@@ -199,14 +202,29 @@ export class SimEtcd {
         this.#next();
         own.present = null;
         return true;
-      case 'mark': {
-        const row = this.#row(question.peer);
-        const isOut = row.present === null && row.member !== null;
-        if (!isOut || own.present?.leaseId !== question.leaseId) return false;
-        row.mark = {...question.entry, revision: this.#next()};
+      case 'term': {
+        const {leaseId, entry, revision} = question;
+        const isSame = revision === undefined || revision === (own.term?.revision ?? 0);
+        if (own.present?.leaseId !== leaseId || !isSame) return false;
+        own.term = {...entry, revision: this.#next()};
         return true;
       }
+      case 'mark':
+        return own.present?.leaseId === question.leaseId && this.#mark(question);
     }
+  }
+
+  #mark({peer, entry, short}: ArbiterQuestion & {readonly kind: 'mark'}): boolean {
+    const row = this.#row(peer);
+    const isOut =
+      short === undefined
+        ? row.present === null && row.member !== null
+        : row.term?.revision === short.termRevision &&
+          row.member?.revision === short.memberRevision;
+    if (!isOut) return false;
+    row.mark = {...entry, revision: this.#next()};
+    row.present = null;
+    return true;
   }
 
   #prolong(leaseId: string): void {

@@ -46,6 +46,8 @@ interface Round {
   readonly bytes: Uint8Array | null;
   /** The disk accesses that were not reported yet. */
   actions: readonly Action[];
+  /** True if the slot had a request of the guard after the write. */
+  isAsked?: boolean;
   cancelTimer: () => void;
 }
 
@@ -115,6 +117,7 @@ export class Helper {
       if (!isInside && (this.#closed || nowMs() > round.untilMs))
         return 'the write timed out in the queue';
       disk.land(node, bytes);
+      round.isAsked = disk.isAsked(node);
       return null;
     };
     disk.access(node, work, (error) => {
@@ -170,9 +173,10 @@ export class Helper {
     });
   }
 
-  #state(action: Action, {issuedMs, bytes}: Round, fault: string | null): void {
+  #state(action: Action, {issuedMs, bytes, isAsked}: Round, fault: string | null): void {
     const {id} = this.#ports.disk.config;
     const sequence = bytes === null ? 0 : sequenceOf(frameOrder(bytes));
-    this.#ports.give({type: 'disk-state', disk: id, action, issuedMs, fault, sequence});
+    const state = {action, issuedMs, fault, sequence, ...(isAsked === true && {isAsked})};
+    this.#ports.give({type: 'disk-state', disk: id, ...state});
   }
 }

@@ -6,6 +6,7 @@
 
 import type {DiskConfig} from '../config/types.ts';
 import type {Chance} from '../base/common/chance.ts';
+import {mayHoldRequest, requestBytes, requestRecord} from '../base/common/lease-request.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {VirtualClock} from '../base/common/virtual-clock.ts';
 
@@ -148,7 +149,9 @@ export class SharedDisk {
     const path = this.#path(node);
     this.#keepImage();
     if (!path.tearsNext) {
-      path.volume.set(node, {bytes, writtenMs: this.#clock.nowMs()});
+      const before = path.volume.get(node)!.bytes;
+      const whole = bytes.length < before.length ? over(before, bytes, 0) : bytes;
+      path.volume.set(node, {bytes: whole, writtenMs: this.#clock.nowMs()});
       return;
     }
     path.tearsNext = false;
@@ -158,6 +161,19 @@ export class SharedDisk {
     // the node is alive, provided that the first record was written completely.
     const isAlive = torn.subarray(0, recordBytes).every((byte, at) => byte === bytes[at]);
     path.volume.set(node, {bytes: torn, writtenMs: isAlive ? this.#clock.nowMs() : null});
+  }
+
+  /** Writes the guard's request into the slot of `node`. */
+  landRequest(node: NodeName): null {
+    const {volume} = this.#path(node);
+    const slot = volume.get(node)!;
+    const bytes = over(slot.bytes, requestRecord(), slot.bytes.length - requestBytes);
+    volume.set(node, {...slot, bytes});
+    return null;
+  }
+
+  isAsked(node: NodeName): boolean {
+    return mayHoldRequest(this.#path(node).volume.get(node)!.bytes);
   }
 
   #keepImage(): void {
@@ -181,4 +197,10 @@ export class SharedDisk {
   #path(node: NodeName): Path {
     return this.#paths.get(node)!;
   }
+}
+
+function over(before: Uint8Array, bytes: Uint8Array, at: number): Uint8Array {
+  const after = before.slice();
+  after.set(bytes, at);
+  return after;
 }

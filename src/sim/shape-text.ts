@@ -21,6 +21,8 @@ export function formatShape(shape: ClusterShape): readonly string[] {
     links: [shape.links, defaultShape.links],
     disks: [shape.disks, defaultShape.disks],
     profile: [shape.profile, defaultShape.profile],
+    dead: [shape.deadMs === undefined ? '' : formatDuration(shape.deadMs), ''],
+    lease: [shape.lease ?? 'long', 'long'],
     takeover: [shape.takeover, defaultShape.takeover],
     damping: [formatDuration(shape.dampingMs), formatDuration(defaultShape.dampingMs)],
     watchdog: [formatDuration(shape.watchdogMs ?? 0), formatDuration(0)],
@@ -97,6 +99,8 @@ export function parseCluster(text: string, faults: string[]): ClusterShape {
     'links',
     'disks',
     'profile',
+    'dead',
+    'lease',
     'takeover',
     'damping',
     'watchdog',
@@ -111,7 +115,9 @@ export function parseCluster(text: string, faults: string[]): ClusterShape {
     'stopfailed',
     'reset',
   ]);
-  const {fence} = given;
+  const {fence, lease = 'long'} = given;
+  if (lease !== 'short' && lease !== 'long')
+    faults.push(`expected lease=short, found lease=${lease}`);
   const kind = watchdogKinds.find((one) => one === given['driver']);
   const quorum = (['freeze', 'stop', 'self-fence'] as const).find((one) => one === given['quorum']);
   return {
@@ -119,6 +125,8 @@ export function parseCluster(text: string, faults: string[]): ClusterShape {
     links: count(given['links'], defaultShape.links),
     disks: count(given['disks'], defaultShape.disks),
     profile: given['profile'] === 'fast' ? 'fast' : 'default',
+    ...(given['dead'] === undefined ? {} : {deadMs: duration(given['dead'], 5_000)}),
+    ...(given['lease'] === 'short' ? {lease: 'short'} : {}),
     takeover: given['takeover'] === 'manual' ? 'manual' : 'proven',
     dampingMs: duration(given['damping'], defaultShape.dampingMs),
     ...(given['watchdog'] === undefined ? {} : {watchdogMs: duration(given['watchdog'], 0)}),

@@ -14,6 +14,8 @@ import {
   type ParentsDown,
   type PlacementPolicy,
 } from '../config/options/placement.ts';
+import {beatsPerDead} from '../config/cluster/timing.ts';
+import {requestBlocks} from '../base/common/lease-request.ts';
 import {quorumOf} from '../config/cluster/quorum.ts';
 import type {
   ArbiterConfig,
@@ -104,6 +106,10 @@ export interface ClusterShape {
   readonly links: number;
   readonly disks: number;
   readonly profile: 'default' | 'fast';
+  /** `dead`, if it is not that of the profile. A beat is a fifth of it. */
+  readonly deadMs?: number;
+  /** Set for `lease = short`. */
+  readonly lease?: 'short';
   readonly takeover: 'proven' | 'manual';
   readonly dampingMs: number;
   /** The timeout of each node's watchdog. 0 or absent if there is none. */
@@ -225,6 +231,7 @@ export function configOf(shape: ClusterShape): ClusterConfig {
     nodes,
     takeover: shape.takeover,
     ...(shape.stopFailed && {stopFailed: shape.stopFailed}),
+    lease: shape.lease ?? null,
     timing,
     links,
     disks,
@@ -252,7 +259,9 @@ function uniform<Config>(config: {
 }
 
 function timingOf(shape: ClusterShape): Timing {
-  const {beatMs, deadMs} = profiles[shape.profile];
+  const profile = profiles[shape.profile];
+  const {deadMs = profile.deadMs} = shape;
+  const beatMs = Math.min(profile.beatMs, Math.floor(deadMs / beatsPerDead));
   const delayMs = clusterKeys.delay.default;
   return uniform<Timing>({
     beatMs,
@@ -333,10 +342,9 @@ function linkOf(number: number, nodes: readonly NodeName[], timing: Timing): Lin
   };
 }
 
-/** A slot has two records: the heartbeat, and the states of the services. */
-const slotBlocks = 2;
-
 function diskOf(shape: ClusterShape, number: number, nodes: readonly NodeName[]): DiskConfig {
+  // Two records hold the heartbeat, and the states of the services.
+  const slotBlocks = shape.lease === 'short' ? 2 * requestBlocks : 2;
   const places = {
     id: diskId(`hb#${number}`),
     device: new Map(nodes.map((node) => [node, `/dev/disk${number}`])),

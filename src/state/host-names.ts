@@ -8,7 +8,7 @@
  */
 
 import type {ServiceConfig} from '../config/types.ts';
-import type {GuardOrder, GuardReport} from '../guard/types.ts';
+import type {Ask, GuardOrder, GuardReport} from '../guard/types.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {Engine} from './state.ts';
@@ -78,7 +78,7 @@ function orderWithNames(order: GuardOrder, names: Names): GuardOrder {
   const {terms, resumed, released, ...rest} = order;
   return {
     // The compiler refuses a new list here, which could have names too.
-    ...(rest satisfies Record<string, number | boolean>),
+    ...(rest satisfies Record<string, number | boolean | Ask>),
     terms: terms.map((term) => ({...term, services: term.services.map(names)})),
     ...(resumed && {resumed: resumed.map(names)}),
     released: released === 'others' ? released : released.map(names),

@@ -125,7 +125,33 @@ export interface LeasesLeft {
   readonly arbiterMs: number | null;
 }
 
-/** The long lease of the last node (proof/last-node.ts). */
+/** Whether this node has the short lease or the long one (proof/own-lease.ts). */
+export interface OwnLease {
+  isShort: boolean;
+  /** Why it is long. Empty if it is short, or if the files have no short lease. */
+  why: string;
+  /**
+   * The nodes and disks, and the arbiter, that may take our lease for short. Their long lease does
+   * not count. While the lease is short, all are listed.
+   */
+  readonly unaware: Set<string>;
+  /** When it last became short, and when long again, with the first heartbeat that said so. */
+  shortMs: number;
+  askedMs: number;
+  askedSequence: number;
+  /** When an acknowledgement was last overdue. */
+  overdueMs: number;
+  /** When the guard asks, unless an acknowledgement comes. */
+  guardAsksMs: number;
+  /** The last heartbeat that was written over a request of the guard. */
+  clearedSequence: number;
+  /** The revision of our entry `term` in etcd when the lease became short. */
+  revision: number;
+  /** The earliest time for the next write of that entry. */
+  nextWriteMs: number;
+}
+
+/** The lease of the last node (proof/last-node.ts). */
 export interface LastLease {
   /** The first of our heartbeats that announces it. */
   readonly sequence: number;

@@ -78,6 +78,14 @@ export interface PeerRuntime {
   guard: 'whole' | 'partial' | null;
   /** True if it stores a takeover on the disks before it starts (ownership/claim.ts). */
   storesClaims: boolean;
+  /** What its newest heartbeat says of its lease. Null if it knows only the long one. */
+  lease: 'short' | 'long' | null;
+  /** The disks on which its guard has asked for the long lease, as last read. */
+  readonly askedOn: Set<DiskId>;
+  /** When we last looked for a request, because its short lease had ended. */
+  lookedMs: number;
+  /** Its reports in `witness` were made after this time. */
+  reportedMs: number;
   /** While `guard` is `partial`: the services that it has since reported as guarded. */
   readonly guarded: Set<ServiceName>;
   peerPort: number;

@@ -18,6 +18,7 @@ import type {
   LeasesLeft,
   PingRuntime,
   LastLease,
+  OwnLease,
 } from './own-leases.ts';
 import type {OwnDevice, PeerClaim, PeerRuntime} from './peer.ts';
 import type {ServiceRuntime} from './service.ts';
@@ -68,6 +69,8 @@ export interface MediumRuntime {
   writeSequence?: number;
   /** For a disk, the heartbeat that was in our slot when the last read began. */
   readSequence?: number;
+  /** For a disk, true if our last write has found a request of the guard, and left it there. */
+  isAsked?: boolean;
   /** For a disk, true if our slot has no room for all services. */
   isCramped?: boolean;
   /**
@@ -134,6 +137,7 @@ export interface Engine {
    */
   leasesLeft: LeasesLeft | null;
   lastLease: LastLease | null;
+  readonly ownLease: OwnLease;
   readonly peers: Map<NodeName, PeerRuntime>;
   readonly peersByHash: Map<number, PeerRuntime>;
   media: MediumRuntime[];

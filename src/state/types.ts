@@ -153,6 +153,7 @@ type News =
       readonly fault: string | null;
       /** The number of the heartbeat that was written. */
       readonly sequence?: number;
+      readonly isAsked?: true;
     }
   | {readonly type: 'tick'}
   /** The response to the effect `drain`: all packets that were waiting have been read. */

@@ -82,6 +82,9 @@ export interface NodeView {
   readonly fence?: FenceView | null;
   /** What the node says about its guard. Absent if nothing. */
   readonly guard?: 'whole' | 'partial';
+  /** Absent if the node has no `lease = short`. `leaseReason`: why this node has the long one. */
+  readonly lease?: 'short' | 'long';
+  readonly leaseReason?: string;
 }
 
 export interface FenceView {

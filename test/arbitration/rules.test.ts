@@ -1,5 +1,5 @@
 /**
- * D1-D26: every rule has a situation here in which it decides, or the place where it is kept. Then
+ * D1-D27: every rule has a situation here in which it decides, or the place where it is kept. Then
  * two situations at once: which of the rules goes first is a table, and each pair is tried.
  */
 
@@ -101,6 +101,7 @@ const elsewhere: Readonly<Record<string, readonly [why: string, place: string]>>
   D24: ['it only withholds a goodbye, a fencing or a confirmation', 'test/ownership/signs.test.ts'],
   D25: ['it only withholds an expired lease', 'test/ownership/signs.test.ts'],
   D26: ['it only withholds every automatic proof', 'test/ownership/signs.test.ts'],
+  D27: ['it only ends a lease sooner', 'test/scenarios/short-lease-disk.txt'],
   D17: ['a frozen instance is a clause of may-start', 'test/scenarios/frozen-owner-dies.txt'],
   D19: ['two that are ready are ranked by may-start', 'test/scenarios/unfrozen-at-once.txt'],
   D20: [

@@ -34,6 +34,7 @@ const {values} = parseArgs({
     rounds: {type: 'string', default: '100'},
     parallel: {type: 'string', default: '1'},
     old: {type: 'string'},
+    short: {type: 'boolean', default: false},
   },
 });
 const oldProgram = values.old === undefined ? null : join(await builtVersion(values.old), 'bin/ha');
@@ -70,19 +71,26 @@ async function playSeed(stage: ChaosStage, seed: number): Promise<void> {
     said.push(text);
     process.stdout.write(`${seed}: ${text}\n`);
   };
-  const variant = variants[seed % variants.length]!;
+  // Only a service that can be suspended has the short lease.
+  const variant = variants[seed % variants.length || Number(values.short)]!;
   // Each variant is played with either node as the old one.
   const name = `node${(Math.floor(seed / variants.length) % 2) + 1}`;
   const old = oldProgram === null ? null : {name, program: oldProgram};
   say(`${stage.name}, ${variant.name}${old === null ? '' : `, ${name} runs ${values.old}`}`);
-  const options = {...stage.options, ...variant.options, smallState: true};
+  const options = {
+    ...stage.options,
+    ...variant.options,
+    smallState: true,
+    ...(values.short && {dead: '2750ms'}),
+  };
   const cluster = await startCluster(options);
   await stage.prepare?.(cluster);
   const resources = [...(options.resources ?? []), ...writtenResources(cluster.shared)];
   // A link that fails in every round would soon count again only after a minute.
   // An older version delays its second takeover, and does not tell the node that promises it.
   const undamped = old === null ? [] : ['damping = 0'];
-  const settings = [...(options.settings ?? []), 'hold_down = 2s', ...undamped];
+  const short = values.short ? ['lease = short'] : [];
+  const settings = [...(options.settings ?? []), 'hold_down = 2s', ...undamped, ...short];
   const pair = new Pair(cluster, {...options, resources, settings, behaviour: {hasPulse: true}});
   const hands = new Hands(pair, await Writes.begin(cluster), old);
   const found = await play(hands, {stage, chance: new Chance(seed), say});

@@ -12,6 +12,8 @@ const reasonIs =
 const counted: Readonly<Record<string, (record: JournalRecord) => boolean>> = {
   'takeovers': ({kind, data}) =>
     kind === 'verdict' && data['decision'] === 'take' && /^P[2-4]$/.test(String(data['proof'])),
+  'of them on a short lease': ({kind, data}) =>
+    kind === 'verdict' && data['decision'] === 'take' && JSON.stringify(data).includes('"short":{'),
   'suspensions': reasonIs('guard-suspended'),
   'resumptions': ({kind, cause}) => kind === 'transition' && cause.reason === 'guard-resumed',
   'stops begun by the guard': reasonIs('guard-stopping'),

@@ -146,7 +146,7 @@ describe('ha check', () => {
     const place = await initialised();
     const path = `${place.env['HA_CONF']!}/cluster.conf`;
     const text = readFileSync(path, 'utf8');
-    writeFileSync(path, text.replace('profile = default', 'beat = 1s\ndead = 3s'));
+    writeFileSync(path, text.replace(/^dead = .*/m, 'beat = 1s\ndead = 3s'));
     const {exit, stdout} = await place.ha(['check']);
     expect(exit).toBe(78);
     expect(stdout).toEqual(naming('hb#1', '4.05s', 'HA_CONF_I1_DEAD', 'dead = 4.1s', 'rules.md'));
@@ -164,7 +164,7 @@ describe('ha check', () => {
   test('says place, expected, found and what to write, and ends with 78', async () => {
     const place = await initialised();
     const path = `${place.env['HA_CONF']!}/cluster.conf`;
-    writeFileSync(path, readFileSync(path, 'utf8').replace('profile = default', 'profile = quick'));
+    writeFileSync(path, readFileSync(path, 'utf8').replace('lease = short', 'profile = quick'));
     const {exit, stdout} = await place.ha(['check']);
     expect(exit).toBe(78);
     expect(stdout).toContain(

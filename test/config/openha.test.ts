@@ -67,6 +67,7 @@ describe("OpenHA's own files", () => {
         ],
         "fences": [],
         "freezeSecondaryOnStart": false,
+        "lease": null,
         "links": [
           {
             "deadMs": 10000,

@@ -97,13 +97,15 @@ function readme(part: Part): string {
       const found = own.find(({what}) => what === name);
       return found === undefined ? '-' : valueOf(found);
     };
-    const {crash, panic, planned, cpu, memory} = compared;
+    const {crash, byDefault, panic, planned, cpu, memory} = compared;
     const worst = worstOf(own.filter(isEvent));
-    return [product, cell(crash), cell(panic), cell(planned), worst, cell(cpu), cell(memory)];
+    const times = [crash, byDefault, panic, planned].map(cell);
+    return [product, ...times, worst, cell(cpu), cell(memory)];
   });
   const head = [
     '',
     'crash',
+    'crash, own defaults',
     'panic',
     'planned switch',
     'worst hiccup',

@@ -76,6 +76,8 @@ function site(faultOf: (whole: SharedMemory) => Partial<Record<Side, SharedMemor
       ask: ignore,
       pack: () => '',
       watch: () => '',
+      request: () => expect.unreachable('no order has `ask`'),
+      packRequest: (order) => order,
       prepare: ignore,
       start: (done) => (Number.isNaN(seen.killedMs) ? done(ok(line)) : undefined),
       resetFault: () => null,

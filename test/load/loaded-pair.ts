@@ -1,4 +1,7 @@
-/** The README's first cluster under pressure, with services that tell if they were ever ended. */
+/**
+ * A pair with the shortest times of `ha init`, under pressure, with services that tell if they were
+ * ever ended.
+ */
 
 import {existsSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
@@ -13,6 +16,8 @@ import type {Pressure} from './pressure.ts';
 
 const clusterConf = `[cluster]
 nodes = node1 node2
+dead = 2750ms
+lease = short
 [hb#1]
 type = multicast
 iface = eth0

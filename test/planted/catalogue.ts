@@ -19,6 +19,7 @@ import {processes} from './shell/processes.ts';
 import {programs} from './shell/programs.ts';
 import {requests} from './shell/requests.ts';
 import {resources} from './shell/resources.ts';
+import {shortLease} from './short-lease.ts';
 import {starts} from './starts.ts';
 import {things} from './things.ts';
 import {verdicts} from './verdicts.ts';
@@ -30,6 +31,7 @@ export const catalogue: readonly Defect[] = [
   ...clients,
   ...memory,
   ...rights,
+  ...shortLease,
   ...guard,
   ...words,
   ...fencing,

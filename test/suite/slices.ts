@@ -80,6 +80,12 @@ export const slices: readonly Slice[] = [
   simulated('edits', 4_300_000, 400),
   simulated('copies', 5_300_000, 400),
   simulated('meddling', 6_300_000, 400),
+  simulated('short-storms', 10_300_000, 200),
+  simulated('short-clones', 12_300_000, 100),
+  simulated('short-hiccups', 13_300_000, 400),
+  simulated('short-edits', 14_300_000, 300),
+  simulated('short-copies', 15_300_000, 500),
+  simulated('short-meddling', 16_300_000, 500),
   ...byFiles('search', {models: 'model', proofs: 'etcd fence quorum', promises: 'power-cut seeds'}),
   ...numbered('planted/', 4, (number) => `sim:planted --shard ${number}/4`),
   {name: 'mutants/machine', steps: ['mutants fsm/']},
@@ -112,6 +118,10 @@ export const slices: readonly Slice[] = [
   ...['disk', 'etcd', 'fence', 'majority'].map((stage) =>
     chaos(`chaos/${stage}`, `--stage ${stage} --parallel 2`, 4),
   ),
+  ...['disk', 'etcd', 'majority'].map((stage) =>
+    chaos(`chaos/short-${stage}`, `--stage ${stage} --short --parallel 5`, 20),
+  ),
+  chaos('chaos/short-mixed', `--old ${neighbourCommit} --short --parallel 4`, 8),
   ...[1, 2].map((number) =>
     chaos(`chaos/mixed-${number}`, `--old ${neighbourCommit} --parallel 2`, 4, number * 1_000_000),
   ),

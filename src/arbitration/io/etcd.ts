@@ -80,6 +80,7 @@ export class EtcdArbiter {
       case 'release':
         return this.#release(question, untilMs);
       case 'read':
+      case 'term':
       case 'mark':
         return this.#read(question, untilMs);
     }

@@ -33,6 +33,7 @@ import {daemonView, guardFacts, measuredStops} from '../config/guard-facts.ts';
 import {loadConfiguration} from '../config/load-config.ts';
 import {parentsNotes} from '../config/parents-notes.ts';
 import {poolFaultLines, poolFaults} from '../config/pool-faults.ts';
+import {shortLeaseLines} from '../output/lease-lines.ts';
 import {printJson, printLines} from '../terminal/print.ts';
 
 /**
@@ -87,6 +88,7 @@ export async function check(invocation: Invocation): Promise<number> {
       blank,
       ...failureLines(config, line),
       ...riskLines(line, weak),
+      ...shortLeaseLines(config, new Set(weak.map((one) => one.node))),
       ...(all ? detailLines(line) : resetLines(line.guarded)),
       ...nextLines(line.services, {all, valid: true}),
     ]);

@@ -9,7 +9,8 @@ import {mkdir, readFile} from 'node:fs/promises';
 import {hostname} from 'node:os';
 import {messageOf} from '../../base/common/result.ts';
 import {silent} from '../../config/findings/findings.ts';
-import {initialClusterConf, type InitialChoice} from '../../config/edit/initial.ts';
+import {isVirtualMachine} from '../../config/io/host.ts';
+import {initialClusterConf, initialDead, type InitialChoice} from '../../config/edit/initial.ts';
 import {createFile} from '../../config/io/create-file.ts';
 import {readNodes} from '../../config/read/openha-lines.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -32,11 +33,12 @@ export async function init(invocation: Invocation): Promise<number> {
     }
     await mkdir(paths.conf, {recursive: true, mode: 0o755});
     const key = await createFile(`${paths.conf}/secret.key`, keyText(), 0o600);
-    const text = initialClusterConf(withFamilies(choice));
+    const isPhysical = (await isVirtualMachine()) === false;
+    const text = initialClusterConf({...withFamilies(choice), isPhysical});
     const conf = await createFile(`${paths.conf}/cluster.conf`, text, 0o644);
     world.stdout.write(`${paths.conf}/secret.key: ${key ? 'made' : 'exists, not changed'}\n`);
     world.stdout.write(`${paths.conf}/cluster.conf: ${conf ? 'made' : 'exists, not changed'}\n`);
-    if (conf) world.stdout.write(outlook(choice));
+    if (conf) world.stdout.write(deadLine({...choice, isPhysical}) + outlook(choice));
     world.stdout.write(nextSteps);
     return exitCodes.done;
   } catch (error) {
@@ -92,6 +94,12 @@ function keyText(): string {
     '# Cluster key: the same file on every node, mode 0600. ' +
     'If there are two keys, ha signs with the first.';
   return `${head}\n1 ${randomBytes(keyBytes).toString('hex')}\n`;
+}
+
+function deadLine(choice: InitialChoice): string {
+  if (choice.nodes.length < 2 || choice.openha?.includes('monitor') === true) return '';
+  const dead = initialDead(choice);
+  return `dead = ${dead}: a crash costs about that long, and a longer pause moves services.\n`;
 }
 
 /** Which services the new file lets fail over. */

@@ -14,6 +14,7 @@ import {plural} from '../../base/common/plural.ts';
 import type {Violation} from '../../sim/checks/index.ts';
 import {drawEdits, isEditSeed} from '../../sim/edits/draw.ts';
 import {optionsOf, runSchedule, shrink} from '../../sim/explore.ts';
+import {drawShort, isShortSeed} from '../../sim/short-lease.ts';
 import {drawHiccups, isHiccupSeed} from '../../sim/hiccups.ts';
 import {drawMeddling, isMeddlingSeed} from '../../sim/meddling.ts';
 import {parseScenario, playScenario} from '../../sim/scenario.ts';
@@ -158,6 +159,7 @@ function commandFor({density, nodes}: Plan, seed: number): string {
 }
 
 function runsOf(seed: number, plan: Plan): readonly Schedule[] {
+  if (isShortSeed(seed)) return drawShort(seed, (plain) => runsOf(plain, plan));
   if (isEditSeed(seed)) return [drawEdits(seed, plan)];
   if (isHiccupSeed(seed)) return [drawHiccups(seed, plan)];
   if (isMeddlingSeed(seed)) return [drawMeddling(seed, plan)];

@@ -17,6 +17,8 @@ export interface InitialChoice {
   readonly ipv6?: readonly string[];
   /** Path of a disk that all nodes share. */
   readonly disk?: string | null;
+  /** True if this machine is known to be no virtual one. */
+  readonly isPhysical?: boolean;
   /**
    * The OpenHA files that exist in the directory. They already define the nodes or the heartbeats.
    */
@@ -35,8 +37,7 @@ ${nodeLines(choice)}
 # proven: another node takes a service over when it is sure that the failed node has stopped it.
 # manual: only after you have typed "ha confirm-dead NODE".
 takeover = proven
-# A node is silent after 5s without a heartbeat. With fast after 1s: for quiet machines only.
-profile = default
+${timeLines(choice)}
 # A node that loses its lease (see below) and can not end a service resets itself. With no it never
 # does, and such a service does not fail over on a lease.
 # guard_reset = yes
@@ -65,6 +66,22 @@ function nodeLines({nodes, openha = []}: InitialChoice): string {
   if (openha.includes('nodes')) return `# The nodes are read from OpenHA's file "nodes".`;
   const order = 'A service prefers the first listed node that can run it.';
   return `# Names as "uname -n" prints them. ${order}\nnodes = ${nodes.join(' ')}`;
+}
+
+/** A snapshot or a migration pauses a virtual machine for seconds. */
+export function initialDead({isPhysical = false}: InitialChoice): string {
+  return isPhysical ? '2750ms' : '5s';
+}
+
+/** OpenHA's heartbeats have their own dead times. */
+function timeLines(choice: InitialChoice): string {
+  const off = choice.openha?.includes('monitor') === true ? '# ' : '';
+  return `\
+# A crash costs about this time, and a machine that is paused for longer loses its services.
+# 2750ms suits physical machines, and 5s virtual ones.
+${off}dead = ${initialDead(choice)}
+# short: a lease (see below) adds nothing to that time. long: it adds 4s to 12s.
+${off}lease = short`;
 }
 
 const proofs = `\

@@ -103,10 +103,15 @@ export async function mountdFact(): Promise<HostFacts['mountd']> {
   return system.storage.mountd?.obstacle(query);
 }
 
+/** Null if this is unknown. */
+export function isVirtualMachine(): Promise<boolean | null> {
+  return system.watchdog.isVirtual(ask);
+}
+
 /** Inspects the watchdog without opening it, because opening would arm it. */
 export async function watchdogFact(path: string): Promise<HostFacts['watchdog']> {
   const {watchdog} = system;
-  const isVirtual = await watchdog.isVirtual(ask);
+  const isVirtual = await isVirtualMachine();
   if (watchdog.lack !== null) return {kind: 'missing', isVirtual, lack: watchdog.lack};
   try {
     const found = await stat(watchdog.pathOf(path));

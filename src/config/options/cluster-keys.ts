@@ -66,6 +66,12 @@ export const clusterKeys = {
       'Shorter values detect a failure earlier, but may treat a busy node as silent.',
     {range: ['200ms', '1h'], otherwise: '5s, fast 1s', agree: true, feeds: 'timing'},
   ),
+  lease: key.choice(
+    '`short`: the lease [ends within the dead time](reference/rules.md#the-short-lease), so a ' +
+      'crash costs no more than `dead`. A machine that is paused for longer loses its services. ' +
+      '`long`: a takeover waits for the `lease` of the disk, the `ttl` or three dead times.',
+    {choices: ['long', 'short'], otherwise: '`long`; `ha init` writes `short`'},
+  ),
   stall: key.duration(
     'If the daemon did not run for longer than this, it checks everything before it acts (S).',
     {range: ['20ms', '1m'], otherwise: 'one beat', agree: true, feeds: 'timing'},

@@ -238,6 +238,7 @@ function uniqueEntries(entries: readonly IniEntry[], report: Report): readonly I
       first.set(name, entry);
       continue;
     }
+    if (entry.raw === earlier.raw) continue;
     const message = `the key ${quote(name)} is already set in line ${earlier.line}`;
     report('HA_CONF_DUPLICATE_KEY', entry, message);
   }

@@ -10,6 +10,7 @@ import {
   type Reach,
 } from './guard.ts';
 import {isBoundByLease, isLeasedByMajority, leasesOf} from './inequalities.ts';
+import {hasShortLease} from './short-lease.ts';
 import {mainNodes} from './sites.ts';
 import type {ClusterConfig, ServiceConfig} from '../types.ts';
 
@@ -70,6 +71,19 @@ export function holdOf(
   if (never.length + measured.length === 0) return held('ends');
   if (sharesMachine(config)) return held('trusted');
   return held(never.length > 0 ? 'unguarded' : 'measured');
+}
+
+/** True if the service lets its node keep the short lease, as far as the configuration tells. */
+export function allowsShortLease(
+  config: ClusterConfig,
+  service: ServiceConfig,
+  weak: ReadonlySet<NodeName>,
+): boolean {
+  const allows = (node: NodeName): boolean => {
+    const {way, suspends} = holdOf(config, service, node, weak);
+    return suspends || way === 'free' || way === 'addresses';
+  };
+  return hasShortLease(config) && mainNodes(service).every(allows);
 }
 
 function losesAddresses({takeover}: ClusterConfig, service: ServiceConfig): boolean {

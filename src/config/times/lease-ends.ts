@@ -11,6 +11,7 @@ import {
   arbiterLeadMs,
   promiseSlackMs,
 } from './inequalities.ts';
+import {shortLeaseMs} from './short-lease.ts';
 import type {ArbiterConfig, ClusterConfig, ServiceConfig} from '../types.ts';
 
 /** The earliest and the latest time, ms. They depend on the last renewal before the fault. */
@@ -35,8 +36,22 @@ export function promiseEndsMs(config: ClusterConfig): Range {
   return [promisedMs - 2 * beatMs - 3 * delayMs, promisedMs];
 }
 
-/** The cluster must have a lease. */
-export function leaseEnds(config: ClusterConfig, service: ServiceConfig): LeaseEnds {
+/**
+ * The cluster must have a lease. With `mayBeShort` the earliest times are those of the short one.
+ */
+export function leaseEnds(
+  config: ClusterConfig,
+  service: ServiceConfig,
+  mayBeShort = false,
+): LeaseEnds {
+  const long = longLeaseEnds(config, service);
+  if (!mayBeShort) return long;
+  const fromMs = promiseEndsMs(config)[0] - promiseMs(config) + shortLeaseMs(config);
+  const from = ([, untilMs]: Range): Range => [fromMs, untilMs];
+  return {beginMs: from(long.beginMs), endMs: from(long.endMs), deadlineMs: from(long.deadlineMs)};
+}
+
+function longLeaseEnds(config: ClusterConfig, service: ServiceConfig): LeaseEnds {
   const {arbiter, disks, quorum, timing} = config;
   const leases = disks.map(({renewMs, ioMs, leaseMs}): Range => [
     leaseMs - renewMs - ioMs,

@@ -14,7 +14,8 @@ import type {
   LinkEvidence,
   QuorumEvidence,
 } from '../../judge/types.ts';
-import {contenderWaitMs, markEveryMs, ownerEndsMs, watchedWaitMs} from './inequalities.ts';
+import {contenderWaitMs, markEveryMs, ownerEndsMs} from './inequalities.ts';
+import {promiseMs, watchedWaitMs} from './inequalities.ts';
 import type {ArbiterConfig, ClusterConfig, DiskConfig, ServiceConfig} from '../types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 
@@ -29,6 +30,8 @@ export interface Silence {
   /** The timeout that the owner has announced. 0 unless its watchdog is armed. */
   readonly watchdogMs: number;
   readonly isUnguarded: boolean;
+  /** True if the owner has the short lease, and does not ask for the long one. */
+  readonly isShort?: boolean;
 }
 
 /**
@@ -99,6 +102,11 @@ export function markedMs({ttlMs, renewMs, timeoutMs}: ArbiterConfig, phase: Phas
   return ttlMs + expiryMs + markEveryMs(ttlMs) + 2 * timeoutMs;
 }
 
+/** When the takeover node knows that a short lease has ended. */
+function shortEndMs(config: ClusterConfig, phase: Phase): number {
+  return heardMs(config, phase) + promiseMs(config);
+}
+
 function arbiterAt(
   silence: Silence,
   signs: SignsOfLife,
@@ -109,7 +117,8 @@ function arbiterAt(
   if (arbiter === null) return null;
   const {clockErrorRatio} = config.timing;
   const owner = {leaseMs: arbiter.ttlMs, watchdogMs, clockErrorRatio};
-  const agoMs = ms - markedMs(arbiter, phase);
+  const agoMs =
+    ms - (silence.isShort === true ? shortEndMs(config, phase) : markedMs(arbiter, phase));
   const isMarked = !signs.arbiter && agoMs >= 0;
   return {
     medium: arbiter.id,
@@ -145,6 +154,25 @@ function quorumAt(
   };
 }
 
+function linksAt(
+  {config}: Silence,
+  signs: SignsOfLife,
+  at: {readonly phase: Phase; readonly ms: number},
+): readonly LinkEvidence[] {
+  return config.links.map(({id, deadMs}): LinkEvidence => {
+    const ageMs = signs.links ? 0 : at.ms - heardMs(config, at.phase);
+    return {
+      medium: id,
+      ageMs: Math.max(0, ageMs),
+      watchedMs: healthyMs,
+      deadMs,
+      proven: true,
+      localFault: null,
+      authFailing: false,
+    };
+  });
+}
+
 export function questionAt(
   silence: Silence,
   signs: SignsOfLife,
@@ -157,18 +185,7 @@ export function questionAt(
   const {config, service, owner, contender, watchdogMs} = silence;
   const leaseMs = Math.max(0, ...config.disks.map((disk) => disk.leaseMs));
   const numbers = {leaseMs, watchdogMs, clockErrorRatio: config.timing.clockErrorRatio};
-  const links = config.links.map(({id, deadMs}): LinkEvidence => {
-    const ageMs = signs.links ? 0 : at.ms - heardMs(config, at.phase);
-    return {
-      medium: id,
-      ageMs: Math.max(0, ageMs),
-      watchedMs: healthyMs,
-      deadMs,
-      proven: true,
-      localFault: null,
-      authFailing: false,
-    };
-  });
+  const hasEnded = silence.isShort === true && at.ms >= shortEndMs(config, at.phase);
   const disks = config.disks.map((disk): DiskEvidence => {
     const lookMs = againMs(disk, at.phase);
     return {
@@ -181,6 +198,7 @@ export function questionAt(
       deadMs: disk.deadMs,
       stopMs: ownerEndsMs(numbers, disk.leaseMs),
       fault: null,
+      ...(hasEnded && {isSilent: true}),
       watchdogMs,
     };
   });
@@ -190,7 +208,7 @@ export function questionAt(
     takeover: config.takeover,
     peer: {
       node: owner,
-      links,
+      links: linksAt(silence, signs, at),
       disks,
       left: false,
       keepingMs: null,
@@ -199,6 +217,7 @@ export function questionAt(
       arbiter: arbiterAt(silence, signs, at),
       quorum: quorumAt(silence, signs, at),
       heardThisLife: true,
+      ...(hasEnded && {short: {onDisks: true, byMajority: true}}),
       ...(silence.isUnguarded && {unguarded: 'service'}),
     },
     own: {

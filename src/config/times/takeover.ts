@@ -7,7 +7,8 @@ import {serviceName, type NodeName} from '../../base/common/ids.ts';
 import {proofNeeded as needs, proofRank, type ProofClass} from '../../base/common/proof.ts';
 import {searchMsMax} from './address-search.ts';
 import {fenceMsMax, turnSpan} from './fence-time.ts';
-import {markEveryMs, watchedWaitMs} from './inequalities.ts';
+import {isLeasedByMajority, markEveryMs, watchedWaitMs} from './inequalities.ts';
+import {hasShortLease} from './short-lease.ts';
 import type {ArbiterConfig, ClusterConfig, DiskConfig, ServiceClass} from '../types.ts';
 import {expiryMs, healthyMs, markedMs, questionAt, rereadMs} from './silence.ts';
 import {usualCallMs, usualFencingMs, usualLeaseMs, usualReadingMs} from './usual-time.ts';
@@ -94,6 +95,8 @@ export interface Among {
   /** True if the service has an address, for which the node searches before it adds it. */
   readonly searches?: boolean;
   readonly fencing?: FenceTimes;
+  /** False if the node has the long lease, whatever the files say. Only the usual time differs. */
+  readonly isShort?: boolean;
 }
 
 interface Question extends Required<Among> {
@@ -139,21 +142,25 @@ export function takeoverOf(
     return {...base, source: 'none', possible: false, worstMs: null, parts: []};
   }
   const {source, parts} = first;
+  // A service of class `data` arms the watchdog, or can not be suspended for a majority.
+  const isHeld =
+    serviceClass === 'data' && (config.watchdogs.size > 0 || isLeasedByMajority(config));
   const usual = usualOf(
-    question,
+    {...question, isShort: question.isShort && (among.isShort ?? !isHeld)},
     enough.map((one) => one.source),
   );
   return {...base, source: source.name, possible: true, worstMs: sumOf(parts), parts, ...usual};
 }
 
 function usualOf(
-  {config, nodes, searches, fencing: known, means}: Question,
+  {config, nodes, searches, fencing: known, means, isShort}: Question,
   sources: readonly ProofSource[],
 ): Pick<Takeover, 'usualMs' | 'usualOffMs'> {
   const usual = {node: nodes[0]!, by: nodes[1]!, callMs: usualCallMs, isTimed: true, turns: 1};
-  const fencing = {...usual, ...known};
+  const fencing = {...usual, ...known, isShort};
   const timeOf = ({proof}: ProofSource): number => {
     if (proof === 'P4') return usualFencingMs(config, fencing);
+    if (isShort) return usualSilenceMs({...config, disks: []});
     const leaseMs = proofRank(proof) < proofRank('P2') ? 0 : usualLeaseMs(config, proof);
     return Math.max(usualSilenceMs(config), leaseMs);
   };
@@ -178,7 +185,8 @@ export function gradeOf(config: ClusterConfig, among: Among = {}): Grade {
 function questionOf(config: ClusterConfig, among: Among): Question {
   const {nodes = config.nodes, weak = new Set(), means = allMeans} = among;
   const {unguarded = false, searches = false, fencing = {}} = among;
-  return {config, nodes, weak, means, unguarded, searches, fencing};
+  const isShort = among.isShort !== false && hasShortLease(config);
+  return {config, nodes, weak, means, unguarded, searches, fencing, isShort};
 }
 
 /** The sources for which the judge finds a proof, the weakest first. Silence is always one. */

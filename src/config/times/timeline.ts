@@ -5,7 +5,7 @@
 
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {hasAddress} from './address-search.ts';
-import {isUnguarded} from './guard-hold.ts';
+import {allowsShortLease, isUnguarded} from './guard-hold.ts';
 import type {Inequality} from './inequalities.ts';
 import {absentRules, inequalities, type AbsentRule} from './rules.ts';
 import {gradeOf, takeoverOf, type FenceTimes, type Grade, type Takeover} from './takeover.ts';
@@ -29,6 +29,13 @@ export interface Timeline {
   readonly takeovers: readonly Takeover[];
 }
 
+interface Known {
+  readonly weak: ReadonlySet<NodeName>;
+  readonly fencing: FenceTimes;
+  /** The nodes that may run a service for which they need the long lease. */
+  readonly long: ReadonlySet<NodeName>;
+}
+
 /**
  * Computes one service's grade (A to D: how well its data is protected) and the steps and duration
  * of its takeover. Only the nodes of the main site count, because the disaster site starts the
@@ -37,10 +44,11 @@ export interface Timeline {
 function gradeService(
   config: ClusterConfig,
   service: ServiceConfig,
-  {weak, fencing}: {readonly weak: ReadonlySet<NodeName>; readonly fencing: FenceTimes},
+  {weak, fencing, long}: Known,
 ): ServiceGrade {
   const nodes = mainNodes(service);
-  const among = {nodes, weak, fencing, unguarded: isUnguarded(config, service, weak)};
+  const isShort = !nodes.some((node) => long.has(node));
+  const among = {nodes, weak, fencing, isShort, unguarded: isUnguarded(config, service, weak)};
   return {
     service: service.name,
     nodes,
@@ -59,10 +67,12 @@ export function timeline(
   fencing: FenceTimes = {},
 ): Timeline {
   const timed = {...config, place: {file: 'cluster.conf', line: 0}};
+  const unable = config.services.filter((one) => !allowsShortLease(config, one, weak));
+  const known = {weak, fencing, long: new Set(unable.flatMap((one) => mainNodes(one)))};
   const searches = config.services.some(hasAddress);
   return {
     grade: gradeOf(config, {weak}),
-    services: config.services.map((service) => gradeService(config, service, {weak, fencing})),
+    services: config.services.map((service) => gradeService(config, service, known)),
     inequalities: inequalities(timed),
     absent: absentRules(timed),
     takeovers: serviceClasses.map((entry) => takeoverOf(config, entry, {weak, searches, fencing})),

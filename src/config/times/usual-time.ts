@@ -22,6 +22,8 @@ export interface UsualFencing {
   readonly isTimed: boolean;
   /** peer 0.4: the delay follows from the timeouts alone. */
   readonly isOld?: boolean;
+  /** True if `node` has the short lease. */
+  readonly isShort?: boolean;
   /** For how many fencings `by` waits. */
   readonly turns: number;
 }
@@ -64,9 +66,10 @@ export function usualFencingMs(config: ClusterConfig, fencing: UsualFencing): nu
   const timedMs = isTimed ? callMs : Infinity;
   const delayMs =
     (turns > 0 ? biasMs(config, node, timedMs) : 0) + (turns > 1 ? biasMs(config, by, timedMs) : 0);
-  const silentMs = Math.max(usualSilenceMs(config), markMs(config));
+  const left = fencing.isShort === true ? {...config, disks: [], arbiter: null} : config;
+  const silentMs = Math.max(usualSilenceMs(left), markMs(left));
   const leaseMs = Math.max(
-    ...config.disks.map((disk) => (turns > 0 ? disk.leaseMs : 0)),
+    ...left.disks.map((disk) => (turns > 0 ? disk.leaseMs : 0)),
     config.quorum?.leaseMs == null ? 0 : silentMs + reportMs(config),
   );
   const hasLease = leasesOf(config).length > 0 && fencing.isOld !== true;

@@ -1,39 +1,80 @@
-/** The program of the guard's lease watcher. It reads its order from its standard input. */
+/**
+ * The program that watches the leases for the guard, or stores its request for the long one. It
+ * reads its order from its standard input.
+ */
 
 import {createInterface} from 'node:readline';
-import {EtcdArbiter} from '../../arbitration/io/etcd.ts';
-import {createSeal} from '../../arbitration/io/seal.ts';
+import type {ArbiterAnswer} from '../../arbitration/arbiter.ts';
+import {requestBlocks, requestRecord} from '../../base/common/lease-request.ts';
 import {awaited} from '../../base/common/work.ts';
 import {hostRuntime} from '../../base/host/runtime.ts';
+import type {DiskConfig} from '../../config/types.ts';
 import {lineOf, machineMs as nowMs} from '../../guard/io/wire.ts';
-import {watchLeases, type WatcherPorts} from '../../guard/lease-watcher.ts';
+import {storeRequest, type RequestOrder} from '../../guard/lease-request.ts';
+import {watchLeases, type WatchOrder, type WatcherPorts} from '../../guard/lease-watcher.ts';
 import {DiskClient} from '../../heartbeat/io/disk-client.ts';
-import {unpack, type WatchWithKeys} from './parcel.ts';
+import {unpack, type WithKeys} from './parcel.ts';
 
-function askOf({node, config: {arbiter, name, nodes}, keys}: WatchWithKeys): WatcherPorts['ask'] {
+type Order = WithKeys<WatchOrder> | WithKeys<RequestOrder>;
+
+/** The code for etcd loads only if it is needed, because a request has little time. */
+async function askOf(order: Order): Promise<WatcherPorts['ask']> {
+  const {node, config, keys} = order;
+  const {arbiter, name: cluster, nodes} = config;
   const files = arbiter?.files.get(node);
   if (arbiter === null || files === undefined) return null;
-  const names = {cluster: name, self: node, nodes};
-  const etcd = new EtcdArbiter({
-    ...names,
-    config: arbiter,
-    files,
-    seal: createSeal(() => keys),
+  const [{EtcdArbiter}, {createSeal}] = await Promise.all([
+    import('../../arbitration/io/etcd.ts'),
+    import('../../arbitration/io/seal.ts'),
+  ]);
+  const seal = createSeal(() => keys);
+  // A request has no time to find out which member is off, so it goes to all at once.
+  const groups = 'slots' in order ? [arbiter.endpoints] : arbiter.endpoints.map((one) => [one]);
+  const common = {cluster, self: node, nodes, files, seal, nowMs};
+  const clients = groups.map(
+    (endpoints) => new EtcdArbiter({...common, config: {...arbiter, endpoints}}),
+  );
+  return (question) => awaited(firstGood(clients.map((etcd) => etcd.ask(0, question))));
+}
+
+function firstGood(asked: readonly Promise<ArbiterAnswer>[]): Promise<ArbiterAnswer> {
+  const all = Promise.all(asked);
+  const each = asked.map(async (one) =>
+    (await one).outcome.ok ? one : ((await all).find(({outcome}) => outcome.ok) ?? one),
+  );
+  return Promise.race(each);
+}
+
+function writeRequest({node}: Order, disk: DiskConfig, done: () => void): void {
+  const block = disk.slotBlock.get(node)! + disk.slotBlocks - requestBlocks;
+  const client: DiskClient = new DiskClient({
+    disk: {...disk, slotBlock: new Map([[node, block]]), slotBlocks: requestBlocks},
+    node,
     nowMs,
+    onSlot: () => undefined,
+    onNote: () => undefined,
+    onState: ({action, fault}) => {
+      if (action !== 'write' || fault !== null) return;
+      client.close();
+      done();
+    },
   });
-  return (question) => awaited(etcd.ask(0, question));
+  client.write(requestRecord());
+}
+
+async function serve(order: Order): Promise<void> {
+  const ports: WatcherPorts = {
+    timers: {...hostRuntime, nowMs},
+    readDisk: (disk, listener) =>
+      new DiskClient({...listener, disk, node: order.node, nowMs, onNote: () => undefined}),
+    ask: await askOf(order),
+    say: (message) => void process.stdout.write(lineOf(message)),
+  };
+  if ('slots' in order) watchLeases(order, ports);
+  else storeRequest(order, {...ports, writeRequest: (...write) => writeRequest(order, ...write)});
 }
 
 process.title = 'ha-lease-watch';
 createInterface({input: process.stdin})
-  .once('line', (line) => {
-    const order = unpack(line) as WatchWithKeys;
-    watchLeases(order, {
-      timers: {...hostRuntime, nowMs},
-      readDisk: (disk, listener) =>
-        new DiskClient({...listener, disk, node: order.node, nowMs, onNote: () => undefined}),
-      ask: askOf(order),
-      say: (message) => void process.stdout.write(lineOf(message)),
-    });
-  })
+  .once('line', (line) => void serve(unpack(line) as Order))
   .once('close', () => process.exit(0));

@@ -3,13 +3,14 @@
 import {deserialize, serialize} from 'node:v8';
 import type {SealKey} from '../../arbitration/io/seal.ts';
 import type {DriverHost} from '../../drivers/kit/call.ts';
+import type {RequestOrder} from '../../guard/lease-request.ts';
 import type {WatchOrder} from '../../guard/lease-watcher.ts';
 
 export type StopHelperSetup = Pick<DriverHost, 'node' | 'environment'>;
 
-export interface WatchWithKeys extends WatchOrder {
+export type WithKeys<Order extends WatchOrder | RequestOrder> = Order & {
   readonly keys: readonly SealKey[];
-}
+};
 
 export function pack(order: object): string {
   return serialize(order).toString('base64');

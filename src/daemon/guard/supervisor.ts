@@ -11,17 +11,26 @@ import type {Driver, PlanProgress} from '../../failover/types.ts';
 import {guardHost} from '../../guard/io/last-steps.ts';
 import {dropNotes, readNotes} from '../../guard/io/notes.ts';
 import {machineMs, type GuardSetup} from '../../guard/io/wire.ts';
+import {requestOf, type RequestOrder} from '../../guard/lease-request.ts';
+import {watchOf, type WatchOrder} from '../../guard/lease-watcher.ts';
+import type {SealKey} from '../../arbitration/io/seal.ts';
+import type {Engine} from '../../state/state.ts';
 import {Supervisor, type SupervisorPorts} from '../../guard/supervisor.ts';
 import type {GuardOrder} from '../../guard/types.ts';
 import {askKillTarget} from './ask-kill-target.ts';
 import {GuardLine} from './line.ts';
-import {pack, type StopHelperSetup, type WatchWithKeys} from './parcel.ts';
+import {pack, type StopHelperSetup} from './parcel.ts';
 
 export interface SupervisorOptions extends Pick<SupervisorPorts, 'service' | 'report'> {
   readonly driverFor: (resource: ResourceConfig) => Driver;
   readonly setup: Omit<GuardSetup, 'stopper' | 'lookout'>;
   readonly stopHelper: StopHelperSetup;
-  watch(): WatchWithKeys;
+  /** What the orders for the guard's helper are made of. */
+  lease(): {
+    readonly engine: Engine;
+    readonly slots: WatchOrder['slots'];
+    readonly keys: readonly SealKey[];
+  };
 }
 
 export class GuardSupervisor {
@@ -32,6 +41,11 @@ export class GuardSupervisor {
   constructor(options: SupervisorOptions) {
     const {state, version} = options.setup;
     const start = () => GuardLine.start(setupOf(options), this.#supervisor);
+    const packed = (order: WatchOrder | RequestOrder): string => {
+      const {name, nodes, timing, disks, arbiter} = order.config;
+      const {keys} = options.lease();
+      return pack({...order, keys, config: {name, nodes, timing, disks, arbiter}});
+    };
     this.#options = options;
     this.#supervisor = new Supervisor({
       host: guardHost(state, () => performance.now()),
@@ -45,10 +59,11 @@ export class GuardSupervisor {
       },
       pack,
       watch() {
-        const order = options.watch();
-        const {name, nodes, timing, disks, arbiter} = order.config;
-        return pack({...order, config: {name, nodes, timing, disks, arbiter}});
+        const {engine, slots} = options.lease();
+        return packed(watchOf(engine, slots));
       },
+      request: () => requestOf(options.lease().engine),
+      packRequest: packed,
       prepare: () => apart('preparing the removal of addresses', prepareRemoval),
       start: (done) => void settled('starting the guard', start, err).then(done),
       resetFault: () => this.#resetFault,

@@ -42,7 +42,7 @@ export interface LocalServicesPorts {
   readonly peer: (node: NodeName) => PeerClient | null;
   readonly give: (input: Input) => boolean;
   readonly record: WakeSetup['record'];
-  readonly guard: Pick<SupervisorOptions, 'setup' | 'watch' | 'report'>;
+  readonly guard: Pick<SupervisorOptions, 'setup' | 'lease' | 'report'>;
 }
 
 export interface LocalServices {

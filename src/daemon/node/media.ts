@@ -10,7 +10,6 @@ import type {Input} from '../../state/types.ts';
 import {apart, attempt} from '../../base/host/faults.ts';
 import type {DiskClient} from '../../heartbeat/io/disk-client.ts';
 import {UdpLink} from '../../heartbeat/io/udp-link.ts';
-import {recordBytes} from '../../heartbeat/layout.ts';
 import type {DrillOrder} from '../../base/common/drill.ts';
 import type {DiskId, LinkId, NodeName} from '../../base/common/ids.ts';
 import {heartbeatIn, slotKey} from '../../guard/lease-watcher.ts';
@@ -32,7 +31,6 @@ interface OpenLink {
 interface OpenDisk {
   readonly key: string;
   readonly disk: DiskClient;
-  readonly slotBytes: number;
   /**
    * `handedMs` is when the latest write to the disk was requested. `endedMs` is also a time of
    * request: that of the last write that has finished. So a write is still running as long as
@@ -152,7 +150,7 @@ export class Media {
     const open = this.#disks.get(id);
     // If a reload has changed the size of the slots, one slot of the old size may still arrive. It
     // is dropped.
-    if (open === undefined || bytes.length !== open.slotBytes) return;
+    if (open === undefined || !open.disk.fits(bytes)) return;
     const issuedMs = performance.now();
     if (this.#outages.isMute(id)) {
       const state = {action: 'write', issuedMs, fault: drillFault} as const;
@@ -246,8 +244,7 @@ export class Media {
       },
       onNote: (text) => log.warn(`${id}: ${text}`),
     });
-    const slotBytes = config.slotBlocks * recordBytes;
-    const open: OpenDisk = {key: diskKey(config), disk, slotBytes, handedMs: 0, endedMs: 0};
+    const open: OpenDisk = {key: diskKey(config), disk, handedMs: 0, endedMs: 0};
     return open;
   }
 }

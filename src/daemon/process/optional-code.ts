@@ -12,6 +12,10 @@ export const fenceCode = lazy('the code for fencing', () => import('../../driver
 export const pingCode = lazy('the code for pings', () => import('../../arbitration/io/pinger.ts'));
 export const webCode = lazy('the code for HTTP', () => import('../beside/web-process.ts'));
 export const alertCode = lazy('the code for alerts', () => import('../beside/alerts.ts'));
+export const lossCode = lazy(
+  'the code that compares configurations',
+  () => import('../../config/times/protection.ts'),
+);
 
 /** Loads code that only a command needs. Resolves to null, or to the words of the refusal. */
 export function loadForCommand(code: Pick<Lazy<unknown>, 'load'>): Promise<string | null> {

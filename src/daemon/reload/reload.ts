@@ -9,7 +9,6 @@ import {performance} from 'node:perf_hooks';
 import {setTimeout as delay} from 'node:timers/promises';
 import type {Finding} from '../../config/findings/place.ts';
 import {newDoubleClaims} from '../../config/service/claims.ts';
-import {lostProtection} from '../../config/times/protection.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {settled} from '../../base/host/faults.ts';
 import {waitText, type Admission, type Awaited, type EngineView} from '../../engine/index.ts';
@@ -19,6 +18,7 @@ import {plural} from '../../base/common/plural.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {findingLine, levelsOf, warningLines} from '../log/findings-text.ts';
 import type {Log} from '../log/log.ts';
+import {loadForCommand, lossCode} from '../process/optional-code.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import type {StartConf} from '../files/former-files.ts';
 import {otherName} from '../files/judge-files.ts';
@@ -171,6 +171,9 @@ export class Reload {
     const {config, findings} = conf.value;
     const unloaded = await loadCode([config]);
     if (unloaded !== null) return this.#refuse(actor, unloaded);
+    const noLossCode = await loadForCommand(lossCode);
+    if (noLossCode !== null)
+      return this.#refuse(actor, {exit: exitCodes.failed, lines: noLossCode.split('\n')});
     const {name} = inForce();
     if (config.name !== name) {
       const found = otherName(name, config.name);
@@ -184,7 +187,7 @@ export class Reload {
     if (admission.way === 'refuse')
       return this.#refuse(actor, {exit: exitCodes.unsafe, lines: admission.lines});
     for (const [line, level] of levelsOf(findings)) log[level](line);
-    const losses = lostProtection(inForce(), config);
+    const losses = lossCode.get().lostProtection(inForce(), config);
     for (const loss of losses) log.warn(loss);
     const warnings = [...warningLines(findings), ...losses.map((loss) => `warning: ${loss}`)];
     const overloaded = {exit: exitCodes.busy, lines: [busy]};

@@ -13,7 +13,7 @@ import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Applier} from '../apply/applier.ts';
 import type {ActionNews} from '../log/action-news.ts';
 import type {BothClocks} from '../saved-state/facts-format.ts';
-import type {EventFeed} from './follow-events.ts';
+import type {Feed} from './lazy.ts';
 import type {ReaderTurns} from './reader-turns.ts';
 import type {Log} from '../log/log.ts';
 import type {Orders} from '../loop/waiting-clients.ts';
@@ -25,7 +25,7 @@ import type {Wake} from '../wake/wake.ts';
 export interface RequestPorts {
   readonly node: NodeName;
   readonly orders: Orders;
-  readonly events: EventFeed;
+  readonly events: Feed;
   readonly turns: ReaderTurns;
   readonly news: Pick<ActionNews, 'read' | 'recent'>;
   clocks(): BothClocks;

@@ -20,6 +20,8 @@ import type {ArbiterConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {isSameMember, memberOf} from './arbiter-member.ts';
 import {noteLeaseHeld} from './last-node.ts';
+import {noteRequestStored, termQuestion} from './lease-request.ts';
+import {shortInArbiter} from '../../ownership/short-lease.ts';
 import {isHeld} from '../../ownership/arbiter.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import type {ArbiterRuntime} from '../../state/own-leases.ts';
@@ -60,12 +62,14 @@ export function createArbiter(nowMs: number): ArbiterRuntime {
 }
 
 /** The time when `tendArbiter` has something to do. */
-export function arbiterDueMs({arbiter, config, leaving}: Engine): number {
+export function arbiterDueMs(engine: Engine): number {
+  const {arbiter, config, leaving, ownLease} = engine;
   if (config.arbiter === null || leaving === 'gone') return Infinity;
   if (arbiter.asked !== null) return arbiter.asked.untilMs;
   if (arbiter.releasing !== 'no') return arbiter.releasing === 'asked' ? -Infinity : Infinity;
   const isWanted = arbiter.wanted.size > 0 && arbiter.lease.id !== null;
-  return isWanted ? Math.min(arbiter.nextMs, arbiter.nextMarkMs) : arbiter.nextMs;
+  const termMs = termQuestion(engine) === null ? Infinity : ownLease.nextWriteMs;
+  return Math.min(arbiter.nextMs, termMs, isWanted ? arbiter.nextMarkMs : Infinity);
 }
 
 /**
@@ -89,20 +93,34 @@ export function tendArbiter(engine: Engine, beat: boolean): void {
   if (arbiter.asked?.question.kind === 'release') arbiter.releasing = 'over';
   arbiter.asked = null;
   if (arbiter.releasing !== 'no') return release(engine, config.arbiter);
+  const term = nowMs < engine.ownLease.nextWriteMs ? null : termQuestion(engine);
+  if (term !== null) {
+    // A write that fails again and again must leave time for the renewals.
+    engine.ownLease.nextWriteMs = nowMs + 2 * config.arbiter.timeoutMs;
+    return ask(engine, config.arbiter, term);
+  }
   const hasNews = beat && arbiter.lease.id !== null && memberNews(engine) !== null;
   if (nowMs >= arbiter.nextMs || hasNews) {
     arbiter.nextMs = nowMs + config.arbiter.renewMs;
     ask(engine, config.arbiter, dueQuestion(engine, config.arbiter));
     return;
   }
+  if (nowMs >= arbiter.nextMarkMs) markNext(engine, config.arbiter);
+}
+
+function markNext(engine: Engine, config: ArbiterConfig): void {
+  const {arbiter, nowMs} = engine;
   const [peer] = arbiter.wanted;
-  if (peer === undefined || arbiter.lease.id === null || nowMs < arbiter.nextMarkMs) return;
+  const leaseId = arbiter.lease.id;
+  if (peer === undefined || leaseId === null) return;
   arbiter.wanted.delete(peer);
   // Each call asks the arbiter to mark one peer as dead. Start the pause between such requests only
   // when no peer is left in `wanted`. Otherwise the remaining peers would be marked late.
-  if (arbiter.wanted.size === 0) arbiter.nextMarkMs = nowMs + markEveryMs(config.arbiter.ttlMs);
+  if (arbiter.wanted.size === 0) arbiter.nextMarkMs = nowMs + markEveryMs(config.ttlMs);
   const entry = {by: engine.node, life: engine.incarnation};
-  ask(engine, config.arbiter, {kind: 'mark', peer, leaseId: arbiter.lease.id, entry});
+  const known = engine.peers.get(peer);
+  const short = known && shortInArbiter(engine, known);
+  ask(engine, config, {kind: 'mark', peer, leaseId, entry, ...(short && {short})});
 }
 
 /**
@@ -241,6 +259,7 @@ export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
   // What has cut this node off may have cut off the others too. Let them come back first.
   if (arbiter.fault?.kind === 'unreachable') {
     arbiter.nextMarkMs = Math.max(arbiter.nextMarkMs, engine.nowMs + 2 * config.timing.beatMs);
+    if (arbiter.write.fault === null) engine.ownLease.nextWriteMs = engine.nowMs;
   }
   arbiter.fault = null;
   const wasHeld = isHeld(engine);
@@ -274,6 +293,9 @@ function apply(engine: Engine, config: ArbiterConfig, answered: Answered): void 
       if (outcome.done) hold(engine, config, answered);
       else lose(engine);
       return;
+    case 'term':
+      if (question.entry.isShort) return;
+      return outcome.done ? noteRequestStored(engine, config.id) : lose(engine);
     case 'mark': {
       const {peer, leaseId} = question;
       const isLate = issuedMs <= (arbiter.lifeMs.get(peer) ?? -1) || leaseId !== arbiter.lease.id;

@@ -10,15 +10,16 @@ import {
   sharesMachine,
   suspendLimitMs,
 } from '../../config/times/guard.ts';
-import type {GuardNews, GuardReport, Term} from '../../guard/types.ts';
+import {addressHoldMs} from '../../config/times/inequalities.ts';
+import type {Ask, GuardNews, GuardReport, Term} from '../../guard/types.ts';
 import type {Frame} from '../../heartbeat/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {Cause} from '../../base/common/words.ts';
-import {hasMedium, isAlone, isBeyondLease} from '../../ownership/alone.ts';
+import {hasMedium, hasUnawareMedium, isAlone, isBeyondLease} from '../../ownership/alone.ts';
 import {addressesEndMs, deadlineOf, type BothLeases} from '../../ownership/deadline.ts';
 import {isCountedOut} from '../../ownership/quorum.ts';
 import type {Reading} from '../../ownership/evidence.ts';
-import {isLeased, mayAttestP3, NodeLease} from '../../ownership/node-lease.ts';
+import {isLeased, longEndsMs, mayAttestP3, NodeLease} from '../../ownership/node-lease.ts';
 import {announceService, isDown} from '../../state/claims.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import {isAlive} from '../../state/peer.ts';
@@ -81,7 +82,8 @@ export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void
   if (!isAll && guard.changed.size === 0) return;
   proven ??= new NodeLease(engine, 'proven');
   const nodeLease = {presumed: reading.nodeLease, proven};
-  if (isAll) guard.followsLeases = false;
+  const ask = askOf(engine);
+  if (isAll) guard.followsLeases = ask !== null;
   noteTold(engine);
   const changed = () => [...guard.changed].flatMap((name) => engine.byName.get(name) ?? []);
   const terms: (Term & {readonly services: ServiceName[]})[] = [];
@@ -110,10 +112,26 @@ export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void
       mayReset: noResetWhy(engine) === null,
       terms,
       released: isAll ? 'others' : released,
+      ...(ask && {ask}),
       ...watched,
       ...resumed,
     },
   });
+}
+
+/** What the guard needs to ask for the long lease. Null if the disks and etcd have a request. */
+function askOf(engine: Engine): Ask | null {
+  const {ownLease, guard, config, leaving, services} = engine;
+  if (!hasUnawareMedium(engine)) return null;
+  if (leaving !== 'no' && services.every(({state}) => isDown(state))) return null;
+  const {diskMs, arbiterMs} = longEndsMs(engine);
+  return {
+    sinceMs: ownLease.shortMs,
+    atMs: ownLease.guardAsksMs,
+    diskMs: Math.max(0, diskMs),
+    arbiterMs: Math.max(0, arbiterMs),
+    addressesMs: guard.beatMs + addressHoldMs(config),
+  };
 }
 
 const termFields = Object.keys({

@@ -71,10 +71,12 @@ function expectationOf(engine: Engine, service: ServiceRuntime): Omit<Expectatio
 /**
  * The search only begins when a heartbeat is missing. A fence device may end the dead time then.
  */
-function overdueMs({peerView, config}: Engine, {name, fence}: PeerRuntime): number {
+function overdueMs({peerView, config}: Engine, {name, fence, lease}: PeerRuntime): number {
   const mayEndEarly = fence.look.known !== null && config.links.length > 0;
   let atMs = -Infinity;
   for (const track of peerView.tracksOf(name)) {
+    // The short lease ends the dead time of the disks.
+    if (lease === 'short' && track.medium.kind === 'disk') continue;
     if (!mayEndEarly) atMs = Math.max(atMs, track.lastMs + track.medium.deadMs - leadMs(config));
     atMs = Math.max(atMs, track.freshUntilMs(lateBeats));
   }

@@ -50,6 +50,8 @@ const forecasts = new WeakMap<ClusterConfig, Map<string, Takeover>>();
 
 interface Circumstances {
   readonly fencing?: FenceTimes;
+  /** True if the active node has the short lease. */
+  readonly isShort?: boolean;
   readonly means: Means;
   /** True if the service may outlive its lease on the active node. */
   readonly unguarded: boolean;
@@ -61,7 +63,7 @@ interface Circumstances {
 export function takeoverWith(
   {config}: Engine,
   service: ServiceConfig,
-  {means, unguarded, unwatched = false, fencing = {}}: Circumstances,
+  {means, unguarded, unwatched = false, fencing = {}, isShort = false}: Circumstances,
 ): Takeover | null {
   const {serviceClass, nodes} = service;
   const searches = hasAddress(service);
@@ -73,6 +75,7 @@ export function takeoverWith(
     unguarded,
     unwatched,
     searches,
+    isShort,
     keyOf(means),
     JSON.stringify(fencing),
     ...nodes,
@@ -81,7 +84,7 @@ export function takeoverWith(
     const weak = new Set(unwatched ? nodes : []);
     known.set(
       key,
-      takeoverOf(config, serviceClass, {nodes, means, unguarded, weak, searches, fencing}),
+      takeoverOf(config, serviceClass, {nodes, means, unguarded, weak, searches, fencing, isShort}),
     );
     forecasts.set(config, known);
   }

@@ -141,14 +141,15 @@ function forecastOf(engine: Engine, service: ServiceRuntime, known: Known): Fore
   // A frozen or drained node takes nothing over, but a third node may.
   const isShutHere = (engine.facts.frozen ?? engine.facts.drained) !== null;
   if (isShutHere && isActiveHere(service)) return null;
+  const isShort = owner === undefined ? engine.ownLease.isShort : owner.lease === 'short';
   const own = isShutHere
     ? null
-    : takeoverWith(engine, config, {means, unguarded, unwatched, fencing});
+    : takeoverWith(engine, config, {means, unguarded, unwatched, fencing, isShort});
   const reported = toldUnproved(service, peers);
   // What the active node can prove about the others does not help when it has failed.
   if (isActiveHere(service) && reported.length > 0 && reported.every(Boolean)) return null;
   if (own === null || (owner !== undefined && needsMove(engine, service))) {
-    const takeover = takeoverWith(engine, config, {means: allMeans, unguarded, fencing});
+    const takeover = takeoverWith(engine, config, {means: allMeans, unguarded, fencing, isShort});
     return takeover !== null && reported.includes(false) ? {takeover, damping: null} : null;
   }
   if (owner === undefined) return {takeover: own, damping: null};
@@ -160,6 +161,7 @@ function forecastOf(engine: Engine, service: ServiceRuntime, known: Known): Fore
     means: {...means, hasFence: false},
     unguarded,
     unwatched,
+    isShort,
   });
   if (lease === null) return byFence;
   const takenOverAtMs = isDamped(engine, lease.proof) ? service.takenOverAtMs : null;

@@ -16,6 +16,7 @@ import {
   suspendMsOf,
   willSuspend,
 } from '../proof/guard.ts';
+import {leaseFlags} from '../proof/own-lease.ts';
 import {unguardedOn} from '../../state/guard.ts';
 import {keepRisk} from '../proof/watchdog.ts';
 import {isAlive, type PeerRuntime, isTooOld} from '../../state/peer.ts';
@@ -156,6 +157,8 @@ function ownNodeView(engine: Engine): NodeView {
     addresses: {},
     peerPort: engine.config.peerPort.get(engine.node) ?? 0,
     ...guardFlags(engine),
+    ...leaseFlags(engine),
+    ...(engine.ownLease.why !== '' && {leaseReason: engine.ownLease.why}),
   };
 }
 
@@ -180,6 +183,7 @@ function peerNodeView(engine: Engine, peer: PeerRuntime): NodeView {
     ...(isOverdue(engine, peer) && {isOverdue: true}),
     ...(isTooOld(peer) && {takesNoOrders: true}),
     ...(peer.guard !== null && {guard: peer.guard}),
+    ...(peer.lease !== null && {lease: peer.lease}),
   };
 }
 

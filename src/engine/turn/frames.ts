@@ -15,6 +15,10 @@ import {isInGrace} from './stall.ts';
 import type {Engine, MediumRuntime, NewsRuntime} from '../../state/state.ts';
 import {guardFlags} from '../proof/guard.ts';
 import {announcedLeaseMs} from '../proof/last-node.ts';
+import {awaitsReports} from '../proof/look-for-request.ts';
+import {leaseFlags} from '../proof/own-lease.ts';
+import {requestBlocks, requestBytes} from '../../base/common/lease-request.ts';
+import {hasShortLease} from '../../config/times/short-lease.ts';
 import {offReports} from '../proof/told-off.ts';
 import {attestedMs} from '../proof/watchdog.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -63,13 +67,16 @@ export function sendDue(engine: Engine): boolean {
   if (news) engine.burst = burstOffsetsMs.map((offsetMs) => nowMs + offsetMs);
   else if (copy) engine.burst.shift();
   const sends = beat || copy || wanted || news;
+  // `readsAgain` means that the shared disks must be read again. We trigger a write for that,
+  // because the disk process has no separate read request: it reads all slots after every write.
+  const isUrgent = news || wanted || engine.readsAgain || (beat && awaitsAnswer(engine));
+  // A routine slot goes before a heartbeat, so that its late reading is no later sign of life.
+  if (beat && !isUrgent && hasShortLease(engine.config)) writeSlots(engine, nextBeat(engine));
   if (sends) {
     sendBeside(engine);
     sendOnLinks(engine, wanted);
   }
-  // `readsAgain` means that the shared disks must be read again. We trigger a write for that,
-  // because the disk process has no separate read request: it reads all slots after every write.
-  writeSlots(engine, news || wanted || engine.readsAgain || (beat && awaitsAnswer(engine)));
+  writeSlots(engine, isUrgent ? Infinity : nowMs);
   engine.readsAgain = false;
   if (beat) engine.nextBeatMs = nextBeat(engine);
   return sends;
@@ -155,19 +162,19 @@ function ordersReport({standing}: Engine, piece: OrdersPiece | null): OrdersRepo
 }
 
 /**
- * Writes our slot on each shared disk whose next write is due, or on all disks if `now` is true.
+ * Writes our slot on each shared disk whose next write is due by `untilMs`.
  *
  * Normally, a service state is marked as sent only by a network heartbeat. In a cluster without
  * network links, writing the state to a disk marks it as sent.
  */
-function writeSlots(engine: Engine, now: boolean): void {
+function writeSlots(engine: Engine, untilMs: number): void {
   const isAlone = engine.config.links.length === 0;
   for (const medium of engine.media) {
-    if (medium.kind !== 'disk' || (!now && engine.nowMs < medium.nextWriteMs)) continue;
+    if (medium.kind !== 'disk' || untilMs < medium.nextWriteMs) continue;
     const disk = engine.config.disks.find((entry) => entry.id === medium.id);
     if (disk === undefined) continue;
     medium.nextWriteMs = engine.nowMs + disk.renewMs;
-    const {slotBlocks} = disk;
+    const slotBlocks = disk.slotBlocks - (hasShortLease(engine.config) ? requestBlocks : 0);
     const services = nextToSay(engine, slotBlocks * claimsMax(recordBytes));
     const claims = services.map((service) => ownClaim(engine, service));
     const frame = frameOf(engine, medium, claims);
@@ -175,13 +182,25 @@ function writeSlots(engine: Engine, now: boolean): void {
     const orders = due && {piece: nextPiece(due.parcel, medium.id), isUrgent: due.isUrgent};
     const slot = encodeSlot(frame, {slotBlocks, auth: engine.auth, ...orders});
     if (due !== null) notePieceSent(due.parcel, medium.id, slot.pieceWritten);
-    const {bytes, claimsWritten, claimsAtOnce} = slot;
+    const {claimsWritten, claimsAtOnce} = slot;
+    const bytes = clearingRequest(engine, medium, slot.bytes);
     engine.isPartial ||= claimsAtOnce < engine.services.length;
     medium.isCramped = claimsWritten < engine.services.length;
     if (isAlone) noteClaimsSent(engine, services, claimsWritten);
     const {sequence} = frame;
     engine.out.push({type: 'write-slot', disk: medium.id as DiskId, bytes, sequence});
   }
+}
+
+/** The guard's request is written over once the slot itself asks for the long lease. */
+function clearingRequest(engine: Engine, medium: MediumRuntime, bytes: Uint8Array): Uint8Array {
+  const {ownLease, config} = engine;
+  if (medium.isAsked !== true || ownLease.unaware.has(medium.id) || !hasShortLease(config))
+    return bytes;
+  ownLease.clearedSequence = engine.sequence;
+  const whole = new Uint8Array(bytes.length + requestBytes);
+  whole.set(bytes);
+  return whole;
 }
 
 /** Creates the next heartbeat, with a new sequence number. */
@@ -204,7 +223,8 @@ function frameOf(
       keeping: engine.leaving === 'keeping',
       frozen: facts.frozen !== null || facts.clusterFrozen !== null,
       drained: facts.drained !== null,
-      wantAll: lacksClaims(engine) || isInGrace(engine) || awaitsAnswer(engine),
+      wantAll:
+        lacksClaims(engine) || isInGrace(engine) || awaitsAnswer(engine) || awaitsReports(engine),
       unfit:
         engine.leaving === 'stopping' || engine.stall.isDraining || engine.storageFault !== null,
       diskless: isDiskless(engine),
@@ -224,6 +244,7 @@ function frameOf(
     heard: engine.peerView.heardList(engine.nowMs),
     claims,
     ...guardFlags(engine),
+    ...leaseFlags(engine),
     ...proposalReport(engine),
     ...heldReport(engine),
   };

@@ -6,6 +6,7 @@
 
 import type {Frame, Heard} from '../../heartbeat/types.ts';
 import type {DiskId, LinkId, NodeName} from '../../base/common/ids.ts';
+import {mayHoldRequest} from '../../base/common/lease-request.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import {activeStates} from '../../base/common/words.ts';
 import {noteArbiterLife} from '../proof/arbiter.ts';
@@ -63,6 +64,8 @@ export function onPacket(
   const word = {frame: got.frame, heard: heardOf(engine, got.frame)};
   if (got.fresh && isNow(word)) expectSlots(engine, peer, got.frame.flags.diskless);
   applyFrame(engine, peer, word);
+  if (got.fresh && got.frame.sequence === peer.appliedSequence)
+    peer.reportedMs = engine.peerView.echoSentMs(peer.name) ?? -Infinity;
   refreshPeer(engine, peer);
 }
 
@@ -75,7 +78,10 @@ export function onSlot(
   const got = engine.peerView.receiveSlot(slot, slot.bytes, engine.nowMs, options);
   refreshDuplicate(engine);
   const peer = engine.peers.get(slot.node);
-  if (got.kind !== 'accepted' || peer === undefined) return;
+  if (peer === undefined) return;
+  if (mayHoldRequest(slot.bytes)) peer.askedOn.add(slot.disk);
+  else peer.askedOn.delete(slot.disk);
+  if (got.kind !== 'accepted') return;
   const liveness = got.frames[0];
   if (liveness === undefined) return;
   if (got.firstOfLife) beginLife(engine, peer, liveness.incarnation);
@@ -221,7 +227,8 @@ function noteHeard(engine: Engine, peer: PeerRuntime, frame: Frame): void {
     for (const service of engine.services) {
       const waits = service.state === 'START_READY' && service.announcement.sequence > 0;
       if (waits && heard.sequence >= service.announcement.sequence) markDirty(engine, service);
-      if (service.lease.suspension !== null) markDirty(engine, service);
+      const awaitsReport = service.waiting?.reason === 'quorum-wait' && frame.lease !== undefined;
+      if (awaitsReport || service.lease.suspension !== null) markDirty(engine, service);
     }
   }
 }
@@ -252,6 +259,7 @@ function applyFlags(engine: Engine, peer: PeerRuntime, word: Word): void {
   peer.watchdogMs = frame.watchdogMs;
   peer.guard = frame.guard ?? null;
   peer.storesClaims = frame.storesClaims === true;
+  peer.lease = frame.lease ?? null;
   if (peer.guard !== 'partial') peer.guarded.clear();
   // The heartbeat may not have room for all services.
   for (const service of isFreezeNews ? engine.services : []) {
@@ -422,7 +430,8 @@ function nodeStateOf(engine: Engine, peer: PeerRuntime): NodeState {
     anyFresh ||= fresh;
     if (fresh && track.isProven(nowMs)) peer.proven = true;
     if (!track.isUp(nowMs)) allUp = false;
-    if (nowMs - engine.media[index]!.watchedSinceMs < track.medium.deadMs) allSilent = false;
+    const watchedMs = nowMs - engine.media[index]!.watchedSinceMs;
+    if (watchedMs < track.medium.deadMs && !track.isGivenUp) allSilent = false;
   }
   if (peer.left) return 'left';
   if (anyFresh) return peer.proven && allUp ? 'alive' : 'degraded';

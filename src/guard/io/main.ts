@@ -1,13 +1,14 @@
 /** The guard's program: process.ts with real sockets, processes and signals. */
 
-import {unlinkSync} from 'node:fs';
+import {truncate, unlinkSync, writeFile} from 'node:fs';
 import {createServer, type Socket} from 'node:net';
+import {grantName, type ServingGrant} from '../../base/common/serving.ts';
 import {openDeadMan} from '../../base/host/dead-man.ts';
 import {prepareRemoval} from '../../base/host/remove-address.ts';
 import {startHelper, type Helper} from '../../base/host/start-helper.ts';
 import {urgency} from '../../base/os/urgency.ts';
-import type {ToGuard} from '../messages.ts';
-import {GuardProcess, type ChildListener, type Connection} from '../process.ts';
+import type {ChildListener, ToGuard} from '../messages.ts';
+import {GuardProcess, type Connection} from '../process.ts';
 import {guardHost} from './last-steps.ts';
 import {createShared} from './shared-memory.ts';
 import {hearStartupNotices} from './startup-notice.ts';
@@ -33,6 +34,11 @@ function start<From>(
     onText: readLines((message) => listener.hear(message as From)),
     onEnd: () => listener.ended(),
   });
+}
+
+/** In place, because the port has the file open. */
+function publish(grant: ServingGrant): void {
+  writeFile(`${setup.run}/${grantName}`, JSON.stringify(grant), {mode: 0o600}, () => undefined);
 }
 
 function accept(socket: Socket): void {
@@ -68,6 +74,7 @@ const guard = new GuardProcess({
     const helper = start({url: setup.lookout, argument: ''}, watcherFlags, listener);
     return {...helper, tell: (order) => helper.tell(`${order as string}\n`)};
   },
+  publish: ({askedMs, atMs, untilMs}) => publish({askedMs, atMs, untilMs: untilMs.service}),
   exit() {
     try {
       unlinkSync(socketPath);
@@ -81,6 +88,8 @@ process.title = 'ha-guard';
 process.on('uncaughtException', () => setTimeout(guard.wake, 100));
 for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.on(signal, guard.wake);
 process.umask(0o077);
+// A run directory may outlast a boot, and with it the times of another clock.
+truncate(`${setup.run}/${grantName}`, () => undefined);
 hearStartupNotices(setup.run, () => guard.hearStartupNotice());
 const server = createServer(accept);
 server.on('error', (error) => {

@@ -1,6 +1,12 @@
 /** The messages of the guard are lines of JSON. Only root can reach its socket. */
 
-import type {FromGuard, FromStopHelper, ToGuard, ToStopHelper} from '../messages.ts';
+import type {
+  FromGuard,
+  FromLeaseWatcher,
+  FromStopHelper,
+  ToGuard,
+  ToStopHelper,
+} from '../messages.ts';
 
 /** What the guard is started with. */
 export interface GuardSetup {
@@ -24,7 +30,9 @@ export function machineMs(): number {
   return Number(process.hrtime.bigint() / 1_000n) / 1_000;
 }
 
-export function lineOf(message: ToGuard | FromGuard | ToStopHelper | FromStopHelper): string {
+export function lineOf(
+  message: ToGuard | FromGuard | ToStopHelper | FromStopHelper | FromLeaseWatcher,
+): string {
   return `${JSON.stringify(message)}\n`;
 }
 

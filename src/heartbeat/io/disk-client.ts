@@ -10,6 +10,7 @@ import {attempt} from '../../base/host/faults.ts';
 import {programUrl, startHelper, type Helper} from '../../base/host/start-helper.ts';
 import {assert} from '../../base/common/assert.ts';
 import type {NodeName} from '../../base/common/ids.ts';
+import {requestBytes} from '../../base/common/lease-request.ts';
 import {at, recordBytes} from '../layout.ts';
 import {monotonicMs, packSlot, unpackSlot} from './disk-messages.ts';
 import type {DiskAction, DiskCommand, DiskReport, DiskTask, SlotRange} from './disk-messages.ts';
@@ -26,6 +27,8 @@ export interface DiskState {
   readonly fault: string | null;
   /** The number of the heartbeat that was written. */
   readonly sequence?: number;
+  /** Set if the slot holds a request of the guard after this write. */
+  readonly isAsked?: true;
 }
 
 export interface DiskClientOptions {
@@ -110,12 +113,17 @@ export class DiskClient {
     return this.#helper?.pid ?? null;
   }
 
+  /** True if that is a whole slot, or all of it but the place of the guard's request. */
+  fits({length}: Uint8Array): boolean {
+    return [length, length + requestBytes].includes(this.#task.own.lengthBytes);
+  }
+
   /**
    * Writes this node's slot. If a disk access is still running, the write is queued until that
    * access has ended. Only one write is queued: a newer call replaces the data of an older one.
    */
   write(bytes: Uint8Array): void {
-    assert(bytes.length === this.#task.own.lengthBytes, 'a slot has the wrong length');
+    assert(this.fits(bytes), 'a slot has the wrong length');
     if (this.#closed) return;
     this.#pending = {bytes, issuedMs: this.#options.nowMs()};
     this.#next();
@@ -192,6 +200,7 @@ export class DiskClient {
     const command: DiskCommand = {
       id: this.#lastId,
       write: pending && packSlot(pending.bytes),
+      writeBytes: pending?.bytes.length ?? 0,
       untilMs: monotonicMs() + this.#options.disk.ioMs,
     };
     this.#helper?.tell(`${JSON.stringify(command)}\n`);
@@ -233,7 +242,7 @@ export class DiskClient {
       return;
     }
     round.timer = this.#stuckTimer();
-    if (message.type === 'wrote') this.#tell(round, 'write', null);
+    if (message.type === 'wrote') this.#tell(round, 'write', null, message.isAsked);
     else if (message.type === 'failed') this.#tell(round, message.action, message.text);
     else {
       const bytes = new Uint8Array(unpackSlot(message.packed, this.#task.own.lengthBytes));
@@ -246,12 +255,13 @@ export class DiskClient {
    * not count as a result: if an operation finishes after its timeout was reported, its result is
    * still reported here.
    */
-  #tell(round: Round, action: DiskAction, text: string | null): void {
+  #tell(round: Round, action: DiskAction, text: string | null, isAsked = false): void {
     if (!round.actions.includes(action)) return;
     round.actions = round.actions.filter((other) => other !== action);
     const {issuedMs, sequence} = round;
     if (action !== 'write' || text !== null) this.#state(action, issuedMs, text);
-    else this.#options.onState({action, issuedMs, fault: null, sequence});
+    else
+      this.#options.onState({action, issuedMs, fault: null, sequence, ...(isAsked && {isAsked})});
   }
 
   #state(action: DiskAction, issuedMs: number, text: string | null): void {

@@ -9,6 +9,7 @@
  */
 
 import {closeSync, constants, fstatSync, openSync, readSync, writeSync} from 'node:fs';
+import {isRequest, mayHoldRequest, requestBytes} from '../../base/common/lease-request.ts';
 import {messageOf} from '../../base/common/result.ts';
 import {system} from '../../base/os/system.ts';
 import type {DiskAction, DiskCommand, DiskReport, DiskTask, SlotRange} from './disk-messages.ts';
@@ -72,11 +73,11 @@ function serve(): void {
  * heartbeats can be read even from a read-only disk.
  */
 function round(command: DiskCommand): void {
-  const {id, write, untilMs} = command;
+  const {id, write, writeBytes, untilMs} = command;
   if (write !== null) {
     attempt(id, 'write', (open) => {
-      writeOwn(open, unpackSlot(write, task.own.lengthBytes), untilMs);
-      report({type: 'wrote', id});
+      const before = writeOwn(open, unpackSlot(write, writeBytes), untilMs);
+      report({type: 'wrote', id, isAsked: writeBytes < before.length && mayHoldRequest(before)});
     });
   }
   attempt(id, 'read', (open) => {
@@ -103,11 +104,14 @@ function attempt(id: number, action: DiskAction, work: (open: OpenDevice) => voi
   }
 }
 
-function writeOwn(open: OpenDevice, bytes: Buffer, untilMs: number): void {
+/** Returns what the slot held before. */
+function writeOwn(open: OpenDevice, bytes: Buffer, untilMs: number): Buffer {
   const {offsetBytes} = task.own;
   const start = alignDown(offsetBytes, open.blockBytes);
   const before = readRange(open, task.own);
-  const stolen = written !== null && !before.equals(written);
+  const isShared = bytes.length < before.length || isRequest(before.subarray(-requestBytes));
+  const ours = written?.subarray(0, isShared ? before.length - requestBytes : undefined);
+  const stolen = ours !== undefined && !before.subarray(0, ours.length).equals(ours);
   // Only whole blocks can be written. `readRange` has just read the blocks that contain our slot
   // into `buffer`. Overwrite our slot in `buffer`, and write the surrounding bytes back unchanged.
   // `checkNeighbours` has made sure that they do not belong to another node's slot.
@@ -122,6 +126,7 @@ function writeOwn(open: OpenDevice, bytes: Buffer, untilMs: number): void {
   if (count !== length) throw new DiskFailure(`wrote ${count} of ${length} bytes`);
   written = bytes;
   if (stolen) throw new DiskFailure('another program wrote to the slot of this node');
+  return before;
 }
 
 /** Reads the whole blocks around a slot into `buffer`, and returns the bytes of the slot. */

@@ -26,6 +26,8 @@ export interface DiskCommand {
   readonly id: number;
   /** The slot of this node as `packSlot` returns it. Null if nothing must be written. */
   readonly write: string | null;
+  /** How much of the slot is written. The rest is left to the guard's request. */
+  readonly writeBytes: number;
   /**
    * The deadline for starting the write, in ms of process.hrtime. If the write has not begun by
    * then, it is cancelled, because its data would be outdated.
@@ -40,7 +42,8 @@ export type DiskReport =
   | {readonly type: 'ready'}
   /** The device was opened. `note` is information for the operator, or null. */
   | {readonly type: 'open'; readonly blockBytes: number; readonly note: string | null}
-  | {readonly type: 'wrote'; readonly id: number}
+  /** `isAsked`: the part of the slot that was not written may hold a request of the guard. */
+  | {readonly type: 'wrote'; readonly id: number; readonly isAsked: boolean}
   /** `packed` is the result of packSlot. */
   | {readonly type: 'slot'; readonly id: number; readonly node: string; readonly packed: string}
   | {

@@ -11,6 +11,7 @@ import type {Verdict} from '../../judge/types.ts';
 import {seenOffMs, shotOf} from './fencing.ts';
 import {againMs, heardMs, markedMs, questionAt, seenMs} from '../../config/times/silence.ts';
 import type {Phase, Silence} from '../../config/times/silence.ts';
+import {staysShort} from './owner.ts';
 import type {Ground, Moment, Signs, Span} from './types.ts';
 import {reasons} from '../../base/common/reasons.ts';
 import {mainNodes} from '../../config/times/sites.ts';
@@ -27,6 +28,8 @@ export interface ContenderForecast {
   /** The final verdict in the worst case, when every step takes as long as possible. */
   readonly verdict: Verdict;
   readonly start: Span | null;
+  /** The start that the moments lead to. Only a short lease has an earlier one. */
+  readonly longStart: Span | null;
 }
 
 /**
@@ -45,7 +48,24 @@ export function forecastContender(ground: Ground, signs: Signs): ContenderForeca
     const fromMs = same === undefined ? look.atMs : Math.min(same.atMs, look.atMs);
     return {...spanOf(ground, fromMs, look.atMs), node: ground.contender, ...wordsOf(look)};
   });
-  return {moments, verdict: last.verdict, start: startOf(ground, early.at(-1)!, last)};
+  const longStart = startOf(ground, early.at(-1)!, last);
+  const short = longStart && shortStartOf(ground, signs);
+  if (short === null) return {moments, verdict: last.verdict, start: longStart, longStart};
+  const text =
+    `starts ${ground.service.name} if ${ground.owner} had the short lease, which is usual. ` +
+    'Its other steps are for the long lease';
+  return {
+    moments: [{...short, node: ground.contender, text, reason: null}, ...moments],
+    verdict: last.verdict,
+    start: {...longStart!, fromMs: Math.min(short.fromMs, longStart!.fromMs)},
+    longStart,
+  };
+}
+
+function shortStartOf(ground: Ground, signs: Signs): Span | null {
+  if (!staysShort(ground, signs)) return null;
+  const lastOf = (phase: Phase): Look => looksOf(ground, {...signs, isShort: true}, phase).at(-1)!;
+  return startOf(ground, lastOf('early'), lastOf('late'));
 }
 
 function wordsOf({verdict}: Look): Pick<Moment, 'text' | 'reason'> {
@@ -77,7 +97,7 @@ function startOf(ground: Ground, early: Look, late: Look): Span | null {
   return spanOf(ground, early.atMs, late.atMs + timing.stallMs + graceMs + searchMs);
 }
 
-function silenceOf(ground: Ground, phase: Phase): Silence {
+function silenceOf(ground: Ground, signs: Signs, phase: Phase): Silence {
   const {config, service, owner, weak} = ground;
   const isUnguarded = holdOf(config, service, owner, weak).way === 'unguarded';
   const timeoutMs = weak.has(owner) ? 0 : (config.watchdogs.get(owner)?.timeoutMs ?? 0);
@@ -86,13 +106,14 @@ function silenceOf(ground: Ground, phase: Phase): Silence {
   // watchdog timeout. The `late` case is the slowest takeover, so it always assumes an armed
   // watchdog, except for an unguarded service, which is not taken over at all without one.
   const isArmed = service.serviceClass === 'data' || (phase === 'late' && !isUnguarded);
-  return {...ground, isUnguarded, watchdogMs: isArmed ? timeoutMs : 0};
+  const isShort = signs.isShort === true;
+  return {...ground, isUnguarded, isShort, watchdogMs: isArmed ? timeoutMs : 0};
 }
 
 function looksOf(ground: Ground, signs: Signs, phase: Phase): readonly Look[] {
   const offMs = phase === 'early' ? seenOffMs(ground, signs) : null;
   if (offMs !== null) {
-    const asked = questionAt(silenceOf(ground, phase), signs, {
+    const asked = questionAt(silenceOf(ground, signs, phase), signs, {
       phase,
       ms: offMs,
       fence: 'confirmed',
@@ -107,7 +128,9 @@ function looksOf(ground: Ground, signs: Signs, phase: Phase): readonly Look[] {
   let atMs = 0;
   for (let asked = 0; asked < looksMax; asked += 1) {
     const fence = shot === null ? null : fenceAt(atMs - firedMs, shot.agentMs);
-    const verdict = judge(questionAt(silenceOf(ground, phase), signs, {phase, ms: atMs, fence}));
+    const verdict = judge(
+      questionAt(silenceOf(ground, signs, phase), signs, {phase, ms: atMs, fence}),
+    );
     const last = looks.at(-1)?.verdict;
     const isNews =
       last?.cause.reason !== verdict.cause.reason || last.decision !== verdict.decision;
@@ -143,7 +166,7 @@ function fenceAt(sinceMs: number, agentMs: number): 'none' | 'pending' | 'confir
 function instantsOf(ground: Ground, signs: Signs, phase: Phase): readonly number[] {
   const {config} = ground;
   const silent = signs.links ? [] : config.links.map(({deadMs}) => heardMs(config, phase) + deadMs);
-  const {peer} = questionAt(silenceOf(ground, phase), signs, {phase, ms: 0, fence: null});
+  const {peer} = questionAt(silenceOf(ground, signs, phase), signs, {phase, ms: 0, fence: null});
   const {arbiter} = peer;
   if (config.arbiter !== null && arbiter !== null) {
     const markMs = markedMs(config.arbiter, phase);

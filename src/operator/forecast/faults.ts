@@ -49,7 +49,7 @@ export const faultSpecs: readonly FaultSpec[] = [
   {
     id: 'daemon-crash',
     title: (owner) => `the daemon of ${owner} dies or hangs, and is not replaced`,
-    signs: ownerGone,
+    signs: {...ownerGone, hasGuard: true},
     owner: 'unattended',
     absent: always,
   },

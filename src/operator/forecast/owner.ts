@@ -3,10 +3,11 @@
  * stop begins, and what ends the service if the stop fails. The engine uses the same functions.
  */
 
-import {holdOf, type Hold} from '../../config/times/guard-hold.ts';
+import {allowsShortLease, holdOf, type Hold} from '../../config/times/guard-hold.ts';
 import {leasedResources} from '../../config/times/guard.ts';
 import {
   feedsPerTimeout,
+  isLeasedByMajority,
   leasesOf,
   stopBudgetMs,
   stopReserveMs,
@@ -50,7 +51,7 @@ export function forecastOwner(ground: Ground, signs: Signs, state: OwnerState): 
         moments: [moment(ground, [0, 0], 'has stopped, so all its services are down')],
       };
     case 'unattended':
-      return forecastUnattended(ground);
+      return forecastUnattended(ground, signs);
     case 'asleep':
       return {...idle, ...withoutGuard(ground, 'hangs')};
     case 'alive':
@@ -95,13 +96,13 @@ function withoutGuard(ground: Ground, what: string): Pick<OwnerForecast, 'moment
   return {moments: [begin], runsOn: true};
 }
 
-function forecastUnattended(ground: Ground): OwnerForecast {
+function forecastUnattended(ground: Ground, signs: Signs): OwnerForecast {
   const {config, service, owner, weak} = ground;
   const alone = withoutGuard(ground, `no daemon supervises ${service.name}`);
   const hold = holdOf(config, service, owner, weak);
   if (hold.way === 'free') return {...idle, ...alone};
   if (hold.way === 'addresses') return {...idle, ...unplugged(ground, alone.moments)};
-  const ends = leaseEnds(config, service);
+  const ends = leaseEnds(config, service, staysShort(ground, signs));
   if (hold.suspends) {
     const suspension = suspending(ground, ends);
     return {...stopping(ground, hold, suspension), moments: [...alone.moments, suspension]};
@@ -187,8 +188,17 @@ function forecastAlive(ground: Ground, signs: Signs): OwnerForecast {
 }
 
 /** Null if the node need not stop the service: it still renews a lease, or hears the other node. */
-function rightsOf({config, service}: Ground, signs: Signs): LeaseEnds | null {
+function rightsOf(ground: Ground, signs: Signs): LeaseEnds | null {
+  const {config, service} = ground;
   const {arbiter, disks, links} = config;
   const isRenewed = (disks.length > 0 && signs.disk) || (arbiter !== null && signs.arbiter);
-  return isRenewed || (signs.links && links.length > 0) ? null : leaseEnds(config, service);
+  if (isRenewed || (signs.links && links.length > 0)) return null;
+  return leaseEnds(config, service, staysShort(ground, signs));
+}
+
+/** True if the node may have the short lease, and can not ask for the long one after the fault. */
+export function staysShort({config, service, weak}: Ground, signs: Signs): boolean {
+  const hasMedium = signs.disk || signs.arbiter || signs.hasGuard === true;
+  const asks = signs.links || (hasMedium && !isLeasedByMajority(config));
+  return !asks && allowsShortLease(config, service, weak);
 }

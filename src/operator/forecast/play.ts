@@ -80,11 +80,11 @@ function play(ground: Ground, spec: FaultSpec): FaultForecast {
   const contender = forecastContender(ground, spec.signs);
   const owner = ownerOf(ground, spec, contender);
   const outcome = outcomeOf(owner, contender);
-  const {start} = contender;
+  const {start, longStart} = contender;
   const moments = [...owner.moments, ...contender.moments];
-  if (start !== null) {
+  if (longStart !== null) {
     const text = `records the decision, then starts ${ground.service.name}`;
-    moments.push({...start, node: ground.contender, text, reason: null});
+    moments.push({...longStart, node: ground.contender, text, reason: null});
   }
   moments.sort((left, right) => left.fromMs - right.fromMs);
   const condition = conditionOf(ground, {spec, owner, outcome});

@@ -30,6 +30,10 @@ export interface Signs extends SignsOfLife {
    * sees "off" at the first missed heartbeat.
    */
   readonly powerless?: true;
+  /** True if its guard works, and reaches the disks and etcd. */
+  readonly hasGuard?: true;
+  /** True if it had the short lease. */
+  readonly isShort?: true;
 }
 
 /**

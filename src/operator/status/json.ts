@@ -68,6 +68,8 @@ function nodeJson(view: DaemonView, node: NodeView) {
     heardAgeMs: node.heardAgeMs,
     configSkew: node.configSkew,
     guard: node.guard ?? null,
+    ...(node.lease !== undefined && {lease: node.lease}),
+    ...(node.leaseReason !== undefined && {leaseReason: node.leaseReason}),
     ...(node.local ? {} : {differences: view.differences?.[node.name] ?? null}),
     ...(node.local ? {} : {fence: node.fence ?? null}),
     ...(node.local ? {} : {links: nodeLinks(view, node.name), addresses: node.addresses}),

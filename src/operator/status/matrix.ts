@@ -5,7 +5,7 @@ import type {InstanceView, NodeState, NodeView, ServiceView} from '../../state/v
 import type {ServiceState} from '../../base/common/words.ts';
 import type {Line, Piece, Tone} from './lines.ts';
 import {blank, dim, pageWidth, paragraph, strong} from './lines.ts';
-import {isDown, isMoving, isOff, isSuspended, runsTwice} from './model.ts';
+import {isDown, isMoving, isOff, isPresent, isSuspended, runningNodes, runsTwice} from './model.ts';
 import {isReadyThere} from './readiness.ts';
 import {table} from './table.ts';
 import {instancesText, roleWord, stateWords} from './instances.ts';
@@ -53,8 +53,19 @@ export function matrix(view: DaemonView, options: {readonly all: boolean}): read
   const rest = view.services.length - shown.length;
   if (rest > 0)
     lines.push([dim(`and ${rest} more without problems; to list them: ha status --all`)]);
-  const summaries = shown.flatMap(instanceLines);
+  const summaries = [...shown.flatMap(instanceLines), ...leaseLines(view)];
   return summaries.length === 0 ? lines : [...lines, blank, ...summaries];
+}
+
+/** A crash of such a node costs more than the dead time. */
+function leaseLines({nodes, services}: DaemonView): readonly Line[] {
+  const present = nodes.filter(isPresent);
+  const runsOne = ({name}: NodeView): boolean =>
+    services.some((one) => runningNodes(one).includes(name));
+  const long = present.filter((one) => one.lease === 'long' && runsOne(one));
+  return (present.length < 2 ? [] : long).flatMap(({name, leaseReason}) =>
+    paragraph(`${name} has the long lease: ${leaseReason ?? 'its own status says why'}`),
+  );
 }
 
 /** The number of a clone's instances, or the roles with their lag. */

@@ -238,9 +238,10 @@ export class Grants implements Observer {
     const {service, other, proof} = passed;
     // Use the dead times configured on the starting node, because configurations may differ between
     // nodes.
-    const {links, disks} = world.daemon(start.node)?.engine.config ?? world.config;
+    const {links, disks, lease} = world.daemon(start.node)?.engine.config ?? world.config;
     const media = [...links, ...disks];
-    const silentMs = start.atMs - this.#ledger.heardMs(start.node, other);
+    const silentMs =
+      start.atMs - this.#ledger[lease === 'short' ? 'latestMs' : 'heardMs'](start.node, other);
     const latchedTurn = this.#latched.get(`${other}/${service.name}`);
     if (latchedTurn !== undefined && !isExcused(pastFailedStop, {...passed, latchedTurn})) {
       this.#fail('S10', start, `the service was started although ${other} could not stop it`);

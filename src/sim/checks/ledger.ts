@@ -49,6 +49,8 @@ interface Ear {
    * kept when the receiving daemon restarts.
    */
   readonly newest: Map<string, number>;
+  /** When the newest of all those arrived, and the one before it. */
+  latestMs?: readonly [number, number];
 }
 
 /**
@@ -120,6 +122,12 @@ export class Ledger implements Observer {
     // heartbeat that arrived at exactly the current time came too late for the decision that is
     // being checked. In that case, use the previous heartbeat.
     return run.lastMs < this.world.clock.nowMs() ? run.lastMs : run.beforeMs;
+  }
+
+  /** Like `heardMs`, but without a slot or a packet that is older than one heard before. */
+  latestMs(to: NodeName, from: NodeName): number {
+    const [lastMs, beforeMs] = this.#ears.of(to, from).latestMs ?? [-Infinity, -Infinity];
+    return Math.min(this.heardMs(to, from), lastMs < this.world.clock.nowMs() ? lastMs : beforeMs);
   }
 
   /**
@@ -208,6 +216,7 @@ export class Ledger implements Observer {
     if (!isNews) return;
     // A duplicate, or a heartbeat that was overtaken by a newer one, contains nothing new.
     if (order <= (ear.newest.get(medium) ?? 0)) return;
+    if (order > Math.max(...ear.newest.values())) ear.latestMs = [atMs, ear.latestMs?.[0] ?? 0];
     ear.newest.set(medium, order);
     const {run} = ear;
     const known = run?.made ?? neverMade;

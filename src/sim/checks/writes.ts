@@ -11,7 +11,7 @@ import type {Action} from '../actions.ts';
 import type {Copy} from '../copies/copy.ts';
 import {commonOf, lackOf, origin, type Point} from '../copies/history.ts';
 import type {Client, Replication} from '../replication.ts';
-import type {Observer} from '../observer.ts';
+import type {DaemonEvent, Observer} from '../observer.ts';
 import type {World} from '../world.ts';
 import {ByHand} from './by-hand.ts';
 import {Circumstances} from './circumstances.ts';
@@ -39,8 +39,9 @@ const switchedOff: Excuse<World> = {
 
 const forgotten: Excuse<ReadonlySet<NodeName>> = {
   when:
-    'The last writer, or a copy that it awaits, has lost its state directory or got an old one. ' +
-    '`ha start --force` on that writer must then help.',
+    'The last writer, or a copy that it awaits, has lost its state directory or got an old one, ' +
+    'or its daemon has ended while that was full. `ha start --force` on that writer must then ' +
+    'help.',
   covers: (nodes) => nodes.size > 0,
 };
 
@@ -127,6 +128,12 @@ class Writes implements Observer, Client {
     const isEmpty = this.#world.machine(node).storage.accepted === null;
     this.#losses.set(node, isEmpty ? 'empty' : 'old');
     if (this.#needs(node)) this.#forgetful.add(node);
+  }
+
+  /** What the daemon could not save is lost, and the next one can not tell that from a restore. */
+  onDaemon(node: NodeName, event: DaemonEvent): void {
+    const isUnsaved = event === 'down' && this.#world.machine(node).storage.mode === 'full';
+    if (isUnsaved && this.#needs(node)) this.#forgetful.add(node);
   }
 
   onPromoted(copy: Copy): void {

@@ -4,9 +4,11 @@ import {plansParallelMax} from '../../base/common/limits.ts';
 import {wait} from '../../base/common/work.ts';
 import {PlanRunner} from '../../failover/run/runner.ts';
 import type {GuardHost} from '../../guard/host.ts';
-import {watchLeases, type WatchOrder} from '../../guard/lease-watcher.ts';
+import {watchLeases, type WatcherPorts, type WatchOrder} from '../../guard/lease-watcher.ts';
 import type {FromLeaseWatcher, FromStopHelper, Hello, ToStopHelper} from '../../guard/messages.ts';
-import {GuardProcess, type Child, type Connection} from '../../guard/process.ts';
+import type {Child} from '../../guard/messages.ts';
+import {storeRequest, type RequestOrder} from '../../guard/lease-request.ts';
+import {GuardProcess, type Connection} from '../../guard/process.ts';
 import {sharedSize, type SharedMemory} from '../../guard/renewals.ts';
 import {serveStops, type StopOrder} from '../../guard/stop-helper.ts';
 import type {Line, LineListener} from '../../guard/supervisor.ts';
@@ -36,7 +38,7 @@ export class SimGuard {
   readonly #pid: number;
   readonly #guard: GuardProcess;
   readonly #memory = memoryOf(new Float64Array(sharedSize));
-  #watcher: SimProcess | null = null;
+  readonly #watchers = new Set<SimProcess>();
   #daemon: Connection | null = null;
 
   constructor(on: GuardMachine, pid: number) {
@@ -51,11 +53,16 @@ export class SimGuard {
       startStopHelper: (listener) =>
         startStopHelper(on, (message) => process.event(() => listener.hear(message))),
       startLeaseWatcher: (listener) => {
-        const life = (this.#watcher = on.spawn());
+        const life = on.spawn();
+        this.#watchers.add(life);
         const say = (message: FromLeaseWatcher) => process.event(() => listener.hear(message));
         return {
-          tell: (order) => life.later(loadMs, () => watch(order as WatchOrder, on, {life, say})),
-          kill: () => life.kill(),
+          tell: (order) =>
+            life.later(loadMs, () => watch(order as WatchOrder | RequestOrder, on, {life, say})),
+          kill: () => {
+            this.#watchers.delete(life);
+            life.kill();
+          },
         };
       },
       exit: () => this.kill(),
@@ -88,7 +95,7 @@ export class SimGuard {
   kill(): void {
     if (!this.process.isAlive) return;
     this.process.kill();
-    this.#watcher?.kill();
+    for (const watcher of this.#watchers) watcher.kill();
     this.#daemon?.close();
   }
 }
@@ -144,13 +151,13 @@ function startStopHelper(
 }
 
 function watch(
-  order: WatchOrder,
-  {media: {disks, etcd}}: GuardMachine,
+  order: WatchOrder | RequestOrder,
+  {media: {disks, etcd}, machine}: GuardMachine,
   {life, say}: {readonly life: Life; readonly say: (message: FromLeaseWatcher) => void},
 ): void {
   const {node, config} = order;
   const peers = config.nodes.filter((peer) => peer !== node);
-  watchLeases(order, {
+  const ports: WatcherPorts = {
     timers: life,
     readDisk({id, renewMs}, {onSlot, onState}) {
       const disk = disks.find((one) => one.config.id === id)!;
@@ -170,5 +177,16 @@ function watch(
           etcd.ask(node, asked, (answer) => life.event(() => resume(answer)));
         })),
     say,
+  };
+  if ('slots' in order) return watchLeases(order, ports);
+  storeRequest(order, {
+    ...ports,
+    writeRequest({id}, done) {
+      const disk = disks.find((one) => one.config.id === id);
+      const {bootCount} = machine;
+      const write = (): string | null =>
+        machine.powered && machine.bootCount === bootCount ? disk!.landRequest(node) : 'no power';
+      disk?.access(node, write, (error) => life.event(() => (error === null ? done() : undefined)));
+    },
   });
 }

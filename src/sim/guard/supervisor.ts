@@ -11,6 +11,7 @@ import {
   watchOf,
   type WatchOrder,
 } from '../../guard/lease-watcher.ts';
+import {requestOf} from '../../guard/lease-request.ts';
 import {Supervisor, type SupervisorPorts} from '../../guard/supervisor.ts';
 import type {Life} from '../life.ts';
 import {version} from './guard.ts';
@@ -46,6 +47,8 @@ export class SimSupervisor extends Supervisor {
         ),
       pack: (order) => order,
       watch: () => this.#watchOrder(),
+      request: () => requestOf(ports.engine()),
+      packRequest: (order) => order,
       prepare: () => undefined,
       start: (done) => {
         const start = (): void => {

@@ -52,6 +52,38 @@ describe.skipIf(!hasEtcd)('etcd with one member', () => {
     expect(seen.mark).toBeNull();
   });
 
+  describe('with a short lease of node1', () => {
+    const term = (isShort: boolean, revision?: number): ArbiterQuestion => ({
+      kind: 'term',
+      leaseId: `${count}01`,
+      entry: {life: 1, isShort},
+      ...(revision !== undefined && {revision}),
+    });
+    /** Returns the claim of node2, by what it has read. */
+    const begin = async (): Promise<() => Promise<boolean>> => {
+      count += 1;
+      await good(fresh(), acquire(`${count}01`, {ttlMs: 60_000}));
+      await good(fresh({self: node2}), acquire(`${count}02`, {ttlMs: 60_000}));
+      const row = rowOf(await good(fresh(), term(true, 0)), 'node1');
+      const short = {termRevision: row.term!.revision, memberRevision: row.member!.revision};
+      const claim = {...mark(`${count}02`), short};
+      return async () => (await good(fresh({self: node2}), claim)).done;
+    };
+
+    it('lets a claim end the lease, so that no request follows', async () => {
+      const claim = await begin();
+      expect(await claim()).toBe(true);
+      const late = await good(fresh(), term(false));
+      expect([late.done, rowOf(late, 'node1').present]).toEqual([false, null]);
+    });
+
+    it('refuses the claim after a request, and a late word that the lease is short', async () => {
+      const claim = await begin();
+      expect((await good(fresh(), term(false))).done).toBe(true);
+      expect([await claim(), (await good(fresh(), term(true, 0))).done]).toEqual([false, false]);
+    });
+  });
+
   it('refuses a lease where the entry has changed since it was read', async () => {
     count += 1;
     await good(fresh(), acquire('111'));

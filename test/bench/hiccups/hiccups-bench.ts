@@ -10,11 +10,11 @@ import {sweepDeadRuns} from '../../cluster/harness/sweep.ts';
 import {canCompare} from '../address/site.ts';
 import {row, spreadOf, type Row} from '../measure.ts';
 import {idleRows} from '../products/idle.ts';
-import {keepalived} from '../products/keepalived.ts';
+import {keepalived, keepalivedByDefault} from '../products/keepalived.ts';
 import {compared, names} from '../products/names.ts';
-import {pacemaker} from '../products/pacemaker.ts';
+import {pacemaker, pacemakerByDefault} from '../products/pacemaker.ts';
 import {patroni} from '../products/patroni.ts';
-import {understudy, understudyForPostgresql} from '../products/understudy.ts';
+import {understudy, understudyByDefault, understudyForPostgresql} from '../products/understudy.ts';
 import {loneMachine, serviceAddress} from '../products/web.ts';
 import {database, serverAt} from './clients.ts';
 import {hiccups, type Hiccup} from './events.ts';
@@ -41,6 +41,8 @@ const entrants: Readonly<Record<string, Entrant>> = {
   postgresql: {product: understudyForPostgresql, plug: database},
   patroni: {product: patroni, plug: database},
 };
+
+const byDefault = [understudyByDefault, keepalivedByDefault, pacemakerByDefault];
 
 /** Each lane is a site of its own. Two cores carry about ten. */
 const eventsPerLane = 13;
@@ -109,6 +111,17 @@ async function timeRow(lane: Lane, what: string, trial: typeof crash, runs: numb
   return row({what, at: lane.name, value: p50, worst: max, unit: 'ms', runs: count});
 }
 
+async function defaultRows(lanes: readonly Lane[], runs: number): Promise<Row[]> {
+  const products = byDefault.filter(({name}) => lanes.some((lane) => lane.name === name));
+  const rows = products.map(async (product) => {
+    const lane = new Lane({product, plug: serverAt(serviceAddress)}, {isTimed: true});
+    const found = await timeRow(lane, compared.byDefault, crash, runs);
+    await lane.close();
+    return found;
+  });
+  return Promise.all(rows);
+}
+
 /** What would be disturbed by other work: the idle cost, planned switches, crashes and panics. */
 async function quietRows(lanes: readonly Lane[], {runs, idleMs}: Choice): Promise<Row[]> {
   await Promise.all(lanes.map((lane) => lane.run('ready', (site) => site.moveHome())));
@@ -126,7 +139,13 @@ async function quietRows(lanes: readonly Lane[], {runs, idleMs}: Choice): Promis
   const crashes = await Promise.all(lanes.map((one) => timeRow(one, compared.crash, crash, runs)));
   const panics = await Promise.all(lanes.map((one) => timeRow(one, compared.panic, panic, runs)));
   await Promise.all(lanes.map((lane) => lane.close()));
-  return [...crashes, ...panics, ...switches, ...idle.flatMap((rows) => rows ?? [])];
+  return [
+    ...crashes,
+    ...(await defaultRows(lanes, runs)),
+    ...panics,
+    ...switches,
+    ...idle.flatMap((rows) => rows ?? []),
+  ];
 }
 
 function chosen(option: string, wanted: readonly string[] | null, known: string[]): Set<string> {

@@ -11,7 +11,7 @@ import {installScript, script, serviceAddress} from './web.ts';
 const conf = '/etc/keepalived.conf';
 const leaveFile = '/run/leave';
 /** A backup waits for 3 advertisements and (256 - priority) / 256 of one: 1 s, or 5 s. */
-export const advertMs = {address: 310, server: 1_550} as const;
+export const advertMs = {address: 310, server: 1_550, default: 1_000} as const;
 
 const check = `global_defs {
   script_user root
@@ -24,7 +24,7 @@ vrrp_script web {
 `;
 
 function confOf(node: ClusterNode, address: string, kind: keyof typeof advertMs): string {
-  const [head, track] = kind === 'server' ? [check, 'track_script {\n    web\n  }'] : ['', ''];
+  const [head, track] = kind !== 'address' ? [check, 'track_script {\n    web\n  }'] : ['', ''];
   return `${head}track_file leave {
   file ${leaveFile}
   init_file 0
@@ -56,10 +56,10 @@ function install(cluster: Cluster, address: string, kind: keyof typeof advertMs)
       .output(node)
       .match(/(?<=Entering )\w+(?= STATE)/g)
       ?.at(-1);
-  if (kind === 'server') installScript(cluster);
+  if (kind !== 'address') installScript(cluster);
   return {
     start: async (node) => {
-      if (kind === 'server') await node.must([script, 'start']);
+      if (kind !== 'address') await node.must([script, 'start']);
       writeFileSync(node.path(conf), confOf(node, address, kind));
       await daemon.start(node);
     },
@@ -93,3 +93,4 @@ const productOf = (address: string, kind: keyof typeof advertMs): Product => ({
 
 export const keepalivedForAddress = (address: string): Product => productOf(address, 'address');
 export const keepalived = productOf(serviceAddress, 'server');
+export const keepalivedByDefault = productOf(serviceAddress, 'default');

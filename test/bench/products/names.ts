@@ -11,6 +11,7 @@ export const names = {
 
 export const compared = {
   crash: 'crash: the client gets no answer for',
+  byDefault: 'crash with its own default times',
   panic: 'panic: the client gets no answer for',
   planned: 'planned switch: the client gets no answer for',
   cold: 'both nodes start: until the first answer',

@@ -22,13 +22,13 @@ const member = (number: number): string => `  node {
   }`;
 
 /** As `pcs cluster setup` writes it, but no daemon may take the processors from the clients. */
-const corosyncConf = `totem {
+const corosyncConf = (token: string): string => `totem {
   version: 2
   cluster_name: bench
   transport: knet
   crypto_cipher: aes256
   crypto_hash: sha256
-  token: ${tokenMs}
+  ${token}
 }
 nodelist {
 ${member(1)}
@@ -130,14 +130,14 @@ async function activeOf(nodes: readonly ClusterNode[]): Promise<ClusterNode> {
   return found;
 }
 
-function install(cluster: Cluster): Installed {
+function install(cluster: Cluster, token: string): Installed {
   const {nodes} = cluster;
   const corosync = new Unit('corosync', ['corosync', '-f']);
   const daemon = new Unit('pacemakerd', ['pacemakerd']);
   const authkey = randomBytes(128).toString('hex');
   installScript(cluster);
   for (const node of nodes)
-    node.configure({'corosync.conf': corosyncConf, 'cib.xml': cib, authkey});
+    node.configure({'corosync.conf': corosyncConf(token), 'cib.xml': cib, authkey});
   const setMaintenance = async (node: ClusterNode, value: string): Promise<void> => {
     await node.must(['crm_attribute', '--name', 'maintenance-mode', '--update', value]);
     await node.must(['crm_resource', '--wait'], patient);
@@ -175,5 +175,7 @@ export const pacemaker: Product = {
   hardware: {disk: 'none', bmcs: true},
   // At least one round of the token in an idle ring.
   beatMs: 1_000,
-  install,
+  install: (cluster) => install(cluster, `token: ${tokenMs}`),
 };
+
+export const pacemakerByDefault: Product = {...pacemaker, install: (one) => install(one, '')};

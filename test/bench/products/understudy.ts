@@ -1,5 +1,6 @@
 /** understudy with an address alone, with the server, and with PostgreSQL. */
 
+import {initialDead} from '../../../src/config/edit/initial.ts';
 import {dataFolder, equipment} from '../../chaos/postgresql/database.ts';
 import {recipeSection, undamped} from '../../chaos/postgresql/set-up.ts';
 import type {Cluster} from '../../cluster/harness/cluster.ts';
@@ -17,6 +18,7 @@ import {installScript, script, serviceAddress} from './web.ts';
 const clusterConf = (dead: string): string => `[cluster]
 nodes = node1 node2
 dead = ${dead}
+lease = short
 damping = 0
 hold_down = 0
 [hb#1]
@@ -69,18 +71,22 @@ export const understudyForAddress = (address: string): Product => ({
 });
 
 /** The first configuration of the README, with an address. */
-export const understudy: Product = {
+const withServer = (dead: string, beatMs: number): Product => ({
   name: names.understudy,
   hardware: {disk: 'faulty'},
-  beatMs: 1_000,
+  beatMs,
   install: (cluster) => {
     installScript(cluster);
     const disk = `[hb#3]\ntype = disk\ndevice = ${diskPath}\n`;
     const app = `[app#1]\nscript = ${script}\nstart = yes\nstop = yes\ncheck = yes\n`;
     const service = withAddress('exclusive', serviceAddress) + app;
-    return withFiles(cluster, clusterConf('5s') + disk, service);
+    return withFiles(cluster, clusterConf(dead) + disk, service);
   },
-};
+});
+
+export const understudy = withServer('5s', 1_000);
+/** With what `ha init` writes on a physical machine. */
+export const understudyByDefault = withServer(initialDead({nodes: [], isPhysical: true}), 550);
 
 /** By the recipe, except that we run the daemons. */
 export const understudyForPostgresql: Product = {

@@ -47,7 +47,7 @@ function site() {
         ...registry.driverFor(resource),
         killTarget: async () => killTarget,
       }),
-      watch: () => expect.unreachable('no order of these tests is that of a node alone'),
+      lease: () => expect.unreachable('no order of these tests needs a helper'),
       report: (report) => reports.push(report),
     });
     onTestFinished(() => supervisor.close());

@@ -158,6 +158,7 @@ export class Site {
       if (other.present === null) other.mark = {...question.entry, revision};
       return other.present === null;
     }
+    if (question.kind === 'term') return false;
     if (question.member) own.member = {...question.member, revision};
     own.endMs = question.kind === 'release' ? 0 : this.#nowMs + arbiter.ttlMs;
     return true;

@@ -33,7 +33,7 @@ function site(
     timers,
     readDisk: (_disk, listener) => void disks.push(listener),
     ask,
-    say: ({keptMs}) => log(`keeps ${keptMs}`),
+    say: (said) => log(`keeps ${'keptMs' in said ? said.keptMs : said.stored}`),
   });
   const read = (
     issuedMs: number,

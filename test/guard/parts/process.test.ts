@@ -1,11 +1,11 @@
 /** The guard's process, with a daemon and helpers that the test plays. */
 
 import {describe, expect, it} from 'vitest';
-import type {FromLeaseWatcher, FromStopHelper} from '../../../src/guard/messages.ts';
+import type {ChildListener, FromLeaseWatcher, FromStopHelper} from '../../../src/guard/messages.ts';
 import {GuardProcess, type ProcessPorts} from '../../../src/guard/process.ts';
-import type {ChildListener, Connection} from '../../../src/guard/process.ts';
+import type {Connection} from '../../../src/guard/process.ts';
 import type {GuardOrder, Term} from '../../../src/guard/types.ts';
-import {program, web} from '../rig.ts';
+import {program, rig, web} from '../rig.ts';
 import {machine, orderAt} from './host.ts';
 
 function site(shared: ProcessPorts['shared'] = null) {
@@ -254,5 +254,62 @@ describe('the lease watcher', () => {
     expect(said.slice(2)).toEqual([{keptMs: 9_000}, {keptMs: 10_000}, {alive: true}]);
     guard.closed(daemon);
     expect(runTo(7_000)).toEqual(['6000 helper starts']);
+  });
+});
+
+describe('the request for the long lease', () => {
+  const ask = {sinceMs: 0, atMs: 1_300, diskMs: 8_000, arbiterMs: 9_000, addressesMs: 6_000};
+  const short = {stopMs: 2_000, endMs: 2_000, suspendMs: 60_000};
+  const asking = () => {
+    const own = site();
+    const daemon = own.hold();
+    own.guard.hear({request: 'it'});
+    own.order(short, {ask});
+    return {...own, daemon};
+  };
+  const frozenMs = (lines: readonly string[]): number =>
+    Number.parseInt(lines.find((line) => line.endsWith(' freeze')) ?? '', 10);
+
+  it.each([
+    ['disks', 8_000],
+    ['arbiter', 9_000],
+  ] as const)('is made once, and gives the deadline of the %s', (stored, endMs) => {
+    const {children, runTo} = asking();
+    expect(runTo(1_999)).toEqual(['1300 watcher starts', '1300 watcher "it"']);
+    children.watcher.hear({stored});
+    const lines = runTo(20_000);
+    expect(frozenMs(lines)).toBe(endMs);
+    expect(lines.join()).not.toContain('watcher starts');
+  });
+
+  it('is made at once when the daemon ends', () => {
+    const {guard, daemon, runTo} = asking();
+    runTo(100);
+    guard.closed(daemon);
+    expect(runTo(200)).toContain('100 watcher starts');
+  });
+
+  it('is not made while the acknowledgements come', () => {
+    const {order, runTo} = asking();
+    runTo(1_200);
+    order({...short, stopMs: 3_200, endMs: 3_200}, {ask: {...ask, atMs: 2_500}});
+    expect(runTo(2_499)).toEqual([]);
+  });
+
+  it('does not count if it ends late, even before the guard has acted', () => {
+    const {guard, order, runTo} = rig();
+    order(short, {ask});
+    guard.grant({askedMs: 1_300, atMs: 2_000, untilMs: {service: 8_000, addresses: 0}});
+    runTo(2_000);
+    expect(guard.found()).toMatchObject([{endMs: 2_000, isSuspended: true}]);
+  });
+
+  it.each(['before', 'after'])('is void if it ends %s the lease gets short again', (when) => {
+    const {children, order, runTo} = asking();
+    runTo(1_500);
+    if (when === 'before') children.watcher.hear({stored: 'disks'});
+    order({...short, stopMs: 3_500, endMs: 3_500}, {ask: {...ask, sinceMs: 1_500, atMs: 9_000}});
+    if (when === 'after') children.watcher.hear({stored: 'disks'});
+    expect(frozenMs(runTo(20_000))).toBe(3_500);
   });
 });

@@ -61,8 +61,8 @@ describe('a renewal', () => {
 
 it.each([
   ['a plain one', orderOf(0), true],
-  ['one with 125 terms', orderOf(0, {}, 125), true],
-  ['one with 126', orderOf(0, {}, 126), false],
+  ['one with 123 terms', orderOf(0, {}, 123), true],
+  ['one with 124', orderOf(0, {}, 124), false],
   ['one that names what it releases', {...orderOf(0), released: []}, false],
   ['one that resumes', {...orderOf(0), resumed: [web]}, false],
   ['one of a node that is alone', {...orderOf(0), isAlone: true as const}, false],

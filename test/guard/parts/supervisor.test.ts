@@ -27,6 +27,8 @@ function site() {
     ask: (_service, _resources, done) => ((files.askCount += 1), done([program])),
     pack: ({epoch}) => `stop ${epoch}`,
     watch: () => 'watch',
+    request: () => expect.unreachable('no order has `ask`'),
+    packRequest: (order) => order,
     prepare: () => log('prepare'),
     start: (done) => (log('start'), void starts.push(done)),
     resetFault: () => 'EPERM',

@@ -9,7 +9,8 @@
 import {closeSync, constants, fstatSync, openSync, readSync, writeFileSync} from 'node:fs';
 import {readFile, rm, truncate, writeFile} from 'node:fs/promises';
 import {crc32} from 'node:zlib';
-import type {ServingList} from '../../../base/common/serving.ts';
+import {number, parseJson, object, readOrNull} from '../../../base/common/fields.ts';
+import {grantName, withGrant, type ServingList} from '../../../base/common/serving.ts';
 
 type Stored = ServingList & {readonly bootId: string};
 
@@ -54,12 +55,14 @@ export function removeServing(run: string): Promise<void> {
 /** Returns what the previous daemon has left, unless the machine has booted since. */
 export async function leftServing(run: string, bootId: string): Promise<ServingList> {
   const stored = storedIn(await readFile(pathIn(run), 'utf8').catch(() => ''));
-  return stored?.bootId === bootId ? shifted(stored, -offsetMs) : nothing;
+  const grant = await readFile(`${run}/${grantName}`, 'utf8').catch(() => '');
+  return stored?.bootId === bootId ? shifted(granted(stored, grant), -offsetMs) : nothing;
 }
 
 /** Opens the file for the life of this process. Returns a function that reads it. */
 export function followServing(run: string): () => ServingList {
-  const file = openSync(pathIn(run), constants.O_RDONLY | constants.O_CREAT, 0o600);
+  const open = (path: string) => openSync(path, constants.O_RDONLY | constants.O_CREAT, 0o600);
+  const [file, grantFile] = [open(pathIn(run)), open(`${run}/${grantName}`)];
   let list = nothing;
   let readMs = -Infinity;
   return () => {
@@ -67,12 +70,23 @@ export function followServing(run: string): () => ServingList {
     readMs = performance.now();
     const {size, nlink} = fstatSync(file);
     if (size === 0 || nlink === 0) return (list = nothing);
-    const bytes = Buffer.alloc(size);
-    const stored = storedIn(bytes.toString('utf8', 0, readSync(file, bytes, 0, size, 0)));
+    const stored = storedIn(textOf(file, size));
     // The checksum is wrong while the daemon writes.
-    if (stored !== null) list = shifted(stored, -offsetMs);
+    if (stored !== null) list = shifted(granted(stored, textOf(grantFile, 256)), -offsetMs);
     return list;
   };
+}
+
+function textOf(file: number, size: number): string {
+  const bytes = Buffer.alloc(size);
+  return bytes.toString('utf8', 0, readSync(file, bytes, 0, size, 0));
+}
+
+const grantField = object({askedMs: number, atMs: number, untilMs: number});
+
+function granted(list: ServingList, text: string): ServingList {
+  const grant = readOrNull(grantField, parseJson(text));
+  return grant === null ? list : withGrant(list, grant);
 }
 
 function storedIn(content: string): Stored | null {
@@ -82,7 +96,11 @@ function storedIn(content: string): Stored | null {
 
 function shifted({services, closeMs}: ServingList, byMs: number): ServingList {
   return {
-    services: services.map((one) => ({...one, untilMs: Math.floor(one.untilMs + byMs)})),
+    services: services.map((one) => ({
+      ...one,
+      untilMs: Math.floor(one.untilMs + byMs),
+      ...(one.shortMs !== undefined && {shortMs: one.shortMs + byMs}),
+    })),
     closeMs: Math.floor(closeMs + byMs),
   };
 }

@@ -80,6 +80,8 @@ export const node = withKeysOf<StatusJson['nodes'][string]>()(
       z.enum(['whole', 'partial']).nullable(),
       '`partial`: a service is unguarded. Null: the node says nothing of a guard.',
     ],
+    lease: [z.enum(['short', 'long']).exactOptional(), 'Its lease now, with `lease = short`.'],
+    leaseReason: [z.string().exactOptional(), 'Why this node has the long lease.'],
     differences: [
       texts.nullable().exactOptional(),
       'Only of other nodes: how its configuration differs, in sentences.',

@@ -1,0 +1,62 @@
+/** Slips in the short lease, and in the request for the long one. */
+
+import type {Defect} from './defect.ts';
+
+export const shortLease: readonly Defect[] = [
+  {
+    name: 'short lease: the request of the guard is overlooked',
+    file: 'ownership/short-lease.ts',
+    find: 'peer.askedOn.has(id)',
+    replace: 'peer.askedOn.has(id) && nowMs < 0',
+    by: {scenario: 'short-lease-disk'},
+  },
+  {
+    name: 'short lease: a node that has asked is taken for short',
+    file: 'ownership/short-lease.ts',
+    find: "peer.lease !== 'short' ||",
+    replace: 'peer.lease === null ||',
+    by: {scenario: 'short-lease-granted'},
+  },
+  {
+    name: 'short lease: the disk counts before it has the request',
+    file: 'ownership/node-lease.ts',
+    find: 'diskLeaseEndMs(engine, basis, engine.ownLease.unaware)',
+    replace: 'diskLeaseEndMs(engine, basis, new Set())',
+    by: {seeds: 100, from: 13_000_000},
+  },
+  {
+    name: 'short lease: etcd counts before it has the request',
+    file: 'ownership/node-lease.ts',
+    find: '!ownLease.unaware.has(config.arbiter.id)',
+    replace: 'ownLease.unaware.size >= 0',
+    by: {seeds: 100, from: 13_000_000},
+  },
+  {
+    name: 'short lease: an acknowledgement from before the request gives the long one',
+    file: 'engine/proof/lease-request.ts',
+    find: '> ownLease.askedMs',
+    replace: '> 0',
+    by: {seeds: 100, from: 13_000_000},
+  },
+  {
+    name: 'short lease: the long one leaves its deadline',
+    file: 'guard/guard.ts',
+    find: 'this.#now.grantedMs = nothingGranted;',
+    replace: '',
+    by: {test: 'test/guard/parts/process.test.ts', title: 'gets short again'},
+  },
+  {
+    name: 'short lease: a request counts although it has ended late',
+    file: 'guard/hold.ts',
+    find: 'this.#isWaiting && atMs < this.endMs',
+    replace: 'this.#isWaiting && atMs > 0',
+    by: {test: 'test/guard/parts/process.test.ts', title: 'ends late'},
+  },
+  {
+    name: 'short lease: a majority gives the long one without a request',
+    file: 'ownership/quorum.ts',
+    find: '(ownLease.unaware.has(peer) ? shortLeaseMs(config) : leaseMs)',
+    replace: 'leaseMs',
+    by: {scenario: 'short-lease-majority'},
+  },
+];
