@@ -2,7 +2,7 @@
 
 import {commands} from '../../src/cli/command-table/commands.ts';
 import type {CommandSpec} from '../../src/cli/command-line/command-spec.ts';
-import {opensvcVerbs} from '../../src/cli/other-names/program-names.ts';
+import {opensvcVerbs} from '../../src/cli/other-names/svcmgr-line.ts';
 import {options} from '../../src/cli/command-line/options.ts';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {syncVerbs} from '../../src/base/common/sync-verbs.ts';

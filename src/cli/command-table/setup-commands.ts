@@ -247,6 +247,7 @@ export const setupCommands: readonly CommandSpec[] = [
       ['ha config create web --kw app#1.start=/opt/web', 'create web.conf with this key'],
       ['ha config get web app#1.start', 'print one value as it is written in the file'],
       ['ha config set web env.port=8080', 'set one key, unless the new value would cause an error'],
+      ['ha config set cluster cluster.lease=short', 'the same in cluster.conf'],
       ['ha config unset web env.port', 'remove one key; the other lines stay as they are'],
       ['ha config edit web', 'edit web.conf in $EDITOR, then check it'],
       ['ha config validate web', 'check web.conf, and list each problem with its line'],

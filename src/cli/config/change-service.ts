@@ -1,4 +1,4 @@
-/** Changes a service file for `ha config set`, `unset` and `edit`. */
+/** Changes a service file or `cluster.conf` for `ha config set`, `unset` and `edit`. */
 
 import {findKey, setKey, unsetKey} from '../../config/edit/ini.ts';
 import {silent} from '../../config/findings/findings.ts';
@@ -9,11 +9,11 @@ import type {HaError, Result} from '../../base/common/result.ts';
 import {printable} from '../../operator/status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {install} from './install-file.ts';
-import {openServiceFile} from './service-file.ts';
+import {openClusterFile, openServiceFile} from './service-file.ts';
 
 export async function changeService(invocation: Invocation): Promise<number> {
   const {operands} = invocation;
-  const opened = await openServiceFile(invocation);
+  const opened = await (operands[1] === 'cluster' ? openClusterFile : openServiceFile)(invocation);
   if (typeof opened === 'number') return opened;
   if (operands[0] === 'edit') {
     const {editService} = await import('./edit-service.ts');

@@ -34,6 +34,16 @@ export async function openServiceFile(invocation: Invocation): Promise<ServiceFi
   return {service, file, path: `${paths.conf}/${file}`, text, loaded};
 }
 
+/** The same for `cluster.conf`. No service can have its name. */
+export async function openClusterFile({paths, world}: Invocation): Promise<ServiceFile | number> {
+  const loaded = await loadConfiguration(paths);
+  const file = 'cluster.conf';
+  const [path, text] = [`${paths.conf}/${file}`, loaded.files.texts.get(file)];
+  if (text !== undefined) return {service: 'cluster', file, path, text, loaded};
+  world.stderr.write(`ha: there is no ${printable(path)}. To create it, type: ha init\n`);
+  return exitCodes.noSuch;
+}
+
 function noFile(files: ConfigFiles, service: string, directory: string): string {
   const names = serviceFileNames(files);
   const near = nearest(service, names);

@@ -6,6 +6,7 @@ import {askView} from '../ask-daemon/ask.ts';
 import {program} from '../command-table/run-command.ts';
 import {pathsOf} from '../terminal/paths.ts';
 import type {World} from '../terminal/process-context.ts';
+import {ownLine} from './svcmgr-line.ts';
 import {svcmon} from './svcmon.ts';
 import {habitsOf} from '../../base/os/habits.ts';
 
@@ -22,7 +23,7 @@ export async function nodeAction(
   subject: string,
   [verb = '', ...rest]: readonly string[],
 ): Promise<number> {
-  const {conf, nodeName} = pathsOf(world, {});
+  const {nodeName} = pathsOf(world, {});
   if (verb === 'daemon') return nodeAction(world, verb, rest);
   if (verb === 'status') return svcmon(world);
   if (subject === 'daemon') {
@@ -36,12 +37,9 @@ export async function nodeAction(
   }
   if (verb === 'print' && rest.join(' ') === 'config')
     return program.run(world, ['config', 'print']);
-  if (verb === 'set' || verb === 'unset' || verb === 'edit') {
-    const advice =
-      `Heartbeats and other settings are in ${conf}/cluster.conf, which "ha init" creates with ` +
-      'a first heartbeat. Edit it, then type: ha apply';
-    return instead(world, advice);
-  }
+  const isEdit = verb === 'set' || verb === 'unset' || verb === 'edit';
+  const line = isEdit ? ownLine('cluster', [verb, ...rest]) : null;
+  if (line !== null) return program.run(world, [line.command, ...line.args]);
   return instead(world, 'The settings: ha config print. All commands: ha help --all');
 }
 

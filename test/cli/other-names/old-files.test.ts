@@ -4,6 +4,7 @@ import {readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {expect, test} from 'vitest';
 import {folderOf} from '../../import/kit.ts';
+import {naming} from '../../naming.ts';
 import {Place} from '../cli.ts';
 
 const head = '[DEFAULT]\nnodes = node1 node2\n';
@@ -43,9 +44,19 @@ test('om cluster print config prints the settings', async () => {
   expect([exit, stdout.split('\n')[0]]).toEqual([0, '[cluster]']);
 });
 
-test('nodemgr set says what to type', async () => {
-  const {exit, stderr} = await new Place().ha(['set', '--param', 'hb#1.type'], {
-    programName: 'nodemgr',
-  });
-  expect([exit, stderr.includes('ha apply')]).toEqual([2, true]);
+test('nodemgr set changes cluster.conf, unless that adds an error', async () => {
+  const place = new Place();
+  const nodemgr = (line: string) => place.ha(line.split(' '), {programName: 'nodemgr'});
+  const text = (): string => readFileSync(join(place.env['HA_CONF']!, 'cluster.conf'), 'utf8');
+  const unicast = 'set --param hb#1.type --value unicast';
+  expect(await nodemgr(unicast)).toMatchObject({exit: 5, stderr: naming('ha init')});
+
+  await place.ha(['init', '--nodes', 'node1,node2']);
+  const before = text();
+  expect(await nodemgr('set --kw hb#1.type=pigeon')).toMatchObject({exit: 78});
+  expect(text()).toBe(before);
+  expect(await nodemgr(unicast)).toMatchObject({exit: 0});
+  expect(text()).toBe(before.replace(/^type = multicast/m, 'type = unicast'));
+  expect(await nodemgr('unset --param cluster.lease')).toMatchObject({exit: 0});
+  expect(text()).not.toMatch(/^lease/m);
 });

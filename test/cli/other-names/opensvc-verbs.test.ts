@@ -3,7 +3,7 @@
 import {existsSync, readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect, test} from 'vitest';
-import {ownLine} from '../../../src/cli/other-names/program-names.ts';
+import {ownLine} from '../../../src/cli/other-names/svcmgr-line.ts';
 import {exitCodes} from '../../../src/base/common/exit-codes.ts';
 import {Place} from '../cli.ts';
 
