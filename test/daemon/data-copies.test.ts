@@ -206,6 +206,18 @@ describe.skipIf(!hasRsync)('a copy of folders', () => {
     );
   });
 
+  test('is as new as what its node has sent, when the roles change again', async () => {
+    const done = {kind: 'done', detail: 'sent', durationMs: 1} as const;
+    const {node1, node2} = pair(toNodes(), {copy: async () => done});
+    const ages = () => [node1, node2].map((copies) => copies.views()[0]!.lags![0]!.ageMs);
+    await run(node1);
+    [owner, nowMs] = [nodeName('node2'), nowMs + 5 * hourMs];
+    expect(ages()).toEqual([null, null]);
+    expect(await run(node2)).toMatchObject({exit: 0});
+    [owner, nowMs] = [nodeName('node1'), nowMs + hourMs];
+    expect(ages()).toEqual([hourMs, hourMs]);
+  });
+
   test('of several datasets is as old as the oldest of them, which is named', async () => {
     const datasets = [
       {name: 'tank/web/db', asOfMs: nowMs - 2 * hourMs},

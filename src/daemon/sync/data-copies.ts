@@ -222,6 +222,7 @@ export class DataCopies {
     if (request.op === 'copy-done') {
       const asOfMs = this.#ports.wallMs() - (request.ageMs ?? 0);
       this.#status.note(keyOf(copy), {asOfMs, detail: 'received'});
+      this.#status.noteHeld(`${keyOf(copy)}@${sender}`, asOfMs);
       this.#status.noteFault(keyOf(copy), null);
       if (isFolderCopy(copy)) await this.#folders.receiver.received(copy, sender);
       if (!this.#ports.saysReady(name)) this.#ports.recheck(name);
@@ -439,6 +440,7 @@ export class DataCopies {
       return this.#failed({copy, node, order}, {exit: exitCodes.failed, text: detail});
     }
     this.#status.noteFault(key, null);
+    if (node !== null) this.#status.noteHeld(keyOf(copy), isAsOfMs!);
     if (node !== null) this.#ports.give({...about, type: 'copied', to: node});
     const ageMs = Math.max(0, this.#ports.wallMs() - isAsOfMs!);
     const told = {op: 'copy-done', service: service.name, rid: resource.rid, ageMs} as const;

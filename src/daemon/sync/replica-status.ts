@@ -2,9 +2,11 @@
  * Tracks each replica's age, the progress of a running transfer and the last error. The status of a
  * sync resource is derived from these.
  *
- * The keys have two forms:
+ * The keys have three forms:
  * - `SERVICE/RID@NODE`: this node sends the data to NODE.
  * - `SERVICE/RID`: this node receives the data.
+ * - `SERVICE/RID@NODE/held`, `SERVICE/RID/held`: what that node, or this one, held as the sender.
+ *   After a change of roles its replica is at least as new.
  */
 
 import {join} from 'node:path';
@@ -67,9 +69,27 @@ export class ReplicaStatus {
 
   /** Records that the replica is current as of `asOfMs`. */
   note(key: string, {asOfMs, detail}: {readonly asOfMs: number; readonly detail: string}): void {
-    const atMs = this.#ports.wallMs();
-    this.#history.renew(key, {begunMs: asOfMs, endedMs: atMs, ok: true, detail});
-    this.#lags.put(key, withCopy(this.#lags.get(key) ?? [], {atMs, asOfMs}));
+    this.#renew(key, {asOfMs, detail});
+    this.#plot(key, asOfMs);
+  }
+
+  /**
+   * Records that the sender of a transfer had the data of `asOfMs`. `key` is that of its replica.
+   * One that never got a copy stays without an age, because nothing says that it can get one.
+   */
+  noteHeld(key: string, asOfMs: number): void {
+    if (this.#history.lastOf(key) === null) return;
+    this.#renew(`${key}/held`, {asOfMs, detail: 'sent'});
+    this.#datasets.delete(key);
+    this.#plot(key, asOfMs);
+  }
+
+  #renew(key: string, {asOfMs, detail}: {readonly asOfMs: number; readonly detail: string}): void {
+    this.#history.renew(key, {begunMs: asOfMs, endedMs: this.#ports.wallMs(), ok: true, detail});
+  }
+
+  #plot(key: string, asOfMs: number): void {
+    this.#lags.put(key, withCopy(this.#lags.get(key) ?? [], {atMs: this.#ports.wallMs(), asOfMs}));
     this.#saveLagsLater();
   }
 
@@ -163,7 +183,8 @@ export class ReplicaStatus {
   }
 
   #lag(key: string, node: string, {maxDelayMs: maxMs}: DataCopyResource): CopyLag {
-    const last = this.#history.lastOf(key);
+    const [copied, held] = [this.#history.lastOf(key), this.#history.lastOf(`${key}/held`)];
+    const last = (held?.endedMs ?? 0) > (copied?.endedMs ?? 0) ? held : copied;
     // If the clock was set back, the age may be negative. Use the absolute value, so that such a
     // replica does not look up to date.
     const since = (asOfMs: number): number => Math.abs(this.#ports.wallMs() - asOfMs);
