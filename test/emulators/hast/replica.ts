@@ -74,6 +74,8 @@ export class Replica {
   /** `flush` was called, so its caller names all written extents. */
   #isTold = false;
   #isVirgin = false;
+  /** `localcnt` was raised since this worker began, or last met the other node. */
+  #isCounted = false;
 
   constructor(conf: EmulatedResource, owner: Owner) {
     this.#conf = conf;
@@ -87,6 +89,7 @@ export class Replica {
     this.#isVirgin = metadata.resuid === '0';
     if (this.#isVirgin) metadata.resuid = String(process.pid) + String(Date.now());
     metadata.prevrole = 'primary';
+    this.#isCounted = false;
     this.#shadow = readFileSync(this.#conf.local);
     this.#timer = setInterval(() => this.#scan(), scanMs);
     this.#keep();
@@ -191,11 +194,12 @@ export class Replica {
     else this.#sent.delete(extent);
   }
 
-  /** sbin/hastd/primary.c: ggate_recv_thread() counts up at the first write without the other. */
+  /** sbin/hastd/primary.c: write_complete() counts up at the first write without the other. */
   #miss(extents: readonly number[]): void {
     if (extents.length === 0) return;
     const metadata = this.metadata!;
-    if (metadata.dirty.length === 0) metadata.localcnt += 1;
+    if (!this.#isCounted) metadata.localcnt += 1;
+    this.#isCounted = true;
     metadata.dirty = [...new Set([...metadata.dirty, ...extents])];
     this.#keep();
   }
@@ -306,6 +310,7 @@ export class Replica {
       this.#hand(extent, this.#shadow.subarray(extent * bytes, (extent + 1) * bytes));
     }
     metadata.dirty = [];
+    this.#isCounted = false;
     metadata.remotecnt = peer.localcnt ?? metadata.remotecnt;
     this.#keep();
     if (missing.length > 0) this.#owner.hook('syncdone');
