@@ -16,6 +16,7 @@ import {
   packagePackages,
   wanted,
 } from './lib/packages.mjs';
+import {play} from './lib/play.mjs';
 import {prepare} from './lib/prepare.mjs';
 import {run, root, say} from './lib/process.mjs';
 import {remakeDocs, test, testFolder, testRecipes, testUpgrade} from './lib/test.mjs';
@@ -44,6 +45,7 @@ async function start(args) {
 
 const verbs = {
   start,
+  play,
   'test': anyTests,
   'test:gate': slices('gate'),
   'test:nightly': slices('nightly'),
@@ -83,5 +85,5 @@ if (!existsSync('package-lock.json')) {
   say(`${root} has no package-lock.json: run this from a checkout of understudy`);
   process.exit(1);
 }
-const ready = verb === 'prepare' ? 0 : await install();
+const ready = verb === 'prepare' || verb === 'play' ? 0 : await install();
 process.exitCode = ready || (await chore(args));

@@ -123,7 +123,7 @@ const marker = '# written by the test set-up of understudy';
 /** Installing takes seconds; a stuck mirror must not stop a run for ever. */
 const aptMs = 10 * 60_000;
 
-function missing(packages) {
+export function missing(packages) {
   const names = Object.keys(packages);
   const query = ['-W', '-f', '${Package} ${db:Status-Status}\n', ...names];
   const answer = spawnSync('dpkg-query', query, {encoding: 'utf8'});
@@ -132,7 +132,7 @@ function missing(packages) {
 }
 
 /** Why the packages can not be installed here, or '' where they can be. */
-function hindrance() {
+export function hindrance() {
   if (!existsSync('/etc/debian_version') || !existsSync('/usr/bin/apt-get')) {
     return 'this is not Debian';
   }
@@ -176,7 +176,7 @@ function withoutStarts(work) {
 }
 
 /** Installs what is missing where that is possible. The tests say themselves what they lack. */
-export function installPackages(packages = wanted) {
+export function installPackages(packages = wanted, {isQuiet = false} = {}) {
   const names = missing(packages);
   if (names.length === 0) {
     return;
@@ -187,7 +187,7 @@ export function installPackages(packages = wanted) {
     return;
   }
   say(`installing the Debian packages ${names.join(', ')} ...`);
-  if (!withoutStarts(() => installAll(names))) {
+  if (!withoutStarts(() => installAll(names)) && !isQuiet) {
     say(`apt-get could not install ${missing(packages).join(', ')}: its message above says why`);
   }
 }

@@ -16,7 +16,7 @@ import {Bench} from '../emulators/threepar/bench.ts';
 import {makeCertificate} from '../emulators/threepar/proxy.ts';
 import {naming} from '../naming.ts';
 import {groupSection, proxyConfig, proxyRefusal} from './arrays/printed.ts';
-import {done, read, screenOf, type, write} from './arrays/screen.ts';
+import {done, read, screenOf, type, write} from '../cluster/kit/screen.ts';
 
 const options = {disk: 'none', links: 1} as const;
 const home = '/srv/svcproxy.opensvc.com';

@@ -12,6 +12,7 @@ import type {Cluster} from '../cluster/harness/cluster.ts';
 import {clusterTest} from '../cluster/harness/cluster-test.ts';
 import {must} from '../cluster/harness/command.ts';
 import {projectRoot, type ClusterNode} from '../cluster/harness/node.ts';
+import {chapter, checked, happens, unseen} from '../cluster/harness/session.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {Lvm} from '../cluster/kit/lvm.ts';
 import {lockState, readState, writeState} from '../emulators/state-file.ts';
@@ -19,7 +20,7 @@ import type {Box} from '../emulators/symcli.ts';
 import {naming} from '../naming.ts';
 import {quickNode} from '../quick-node.ts';
 import {cloneTemplate} from './arrays/printed.ts';
-import {done, read, readAll, screenOf, type, untilStates, write} from './arrays/screen.ts';
+import {done, read, readAll, screenOf, type, untilStates, write} from '../cluster/kit/screen.ts';
 
 const service = 'aastmphpux';
 const svcmgr = `svcmgr -s ${service}`;
@@ -102,6 +103,7 @@ class Symmetrix {
       'set -e',
       `mkdir /dev/vgCVI && mknod /dev/vgCVI/lv_CVI b 7 ${minor} && mknod /dev/sdq b 7 ${minor}`,
       'mount -t tmpfs none /srv',
+      'ip route add default dev eth0',
       `mkdir /run/bin && ln -s ${join(projectRoot, 'bin/ha')} /run/bin/svcmgr`,
       'ln -s /usr/symcli/bin/* /run/bin',
     ];
@@ -114,6 +116,7 @@ class Symmetrix {
     await must(['mkdir', '-p', folder]);
     writeFileSync(join(folder, 'orders'), text);
     await must(['mkfs.ext4', '-qF', '-d', folder, this.#production]);
+    happens(`production writes "${text}" to its disk`);
   }
 
   produced(): Promise<string> {
@@ -131,6 +134,7 @@ class Symmetrix {
     box.sessions[0]!.state = '';
     writeState(this.#box, box);
     release();
+    happens('somebody ends the session of the clones at the array');
   }
 }
 
@@ -153,15 +157,13 @@ async function moveIn(node: ClusterNode): Promise<void> {
   await done(node, 'ha check');
 
   // With all lines of the template, no key is unknown.
-  await done(
-    node,
-    `cp -a /etc/ha /tmp/whole && sed -i '/^;symid/d; /^;pairs/d; s/^;//' /tmp/whole/*.env`,
-  );
-  const whole = await type(node, 'ha check --conf /tmp/whole');
+  const all = "cp -a /etc/ha /tmp/whole; sed -i '/^;symid/d; /^;pairs/d; s/^;//' /tmp/whole/*.env";
+  const whole = await unseen(() => type(node, `${all}; ha check --conf /tmp/whole`));
   expect(whole.stdout).not.toContain('HA_CONF_UNKNOWN_KEY');
   expect(readAll(whole.stdout, /\w+(?= is not used)/)).toEqual(
-    Array.from({length: 16}, () => expect.stringMatching(/provision$|_sync_(?:nodes|drp)$/)),
+    Array.from({length: 8}, () => expect.stringMatching(/provision$/)),
   );
+  checked('each key of the template has an effect, except those for provisioning');
   await node.start(['ha', 'daemon'], 'daemon');
   // As in OpenSVC, a file without `orchestrate` starts only on command.
   await untilStates(node, service, {node1: 'STOPPED'});
@@ -176,6 +178,17 @@ async function untilShows(node: ClusterNode, rid: string, word: string): Promise
   });
 }
 
+async function copyFiles(node: ClusterNode): Promise<void> {
+  chapter('A trigger and a condition of sync_nodes');
+  const trigger = "'sync#0.pre_sync_nodes=/bin/mkdir /run/triggered'";
+  await done(node, `${svcmgr} set --kw ${trigger} --kw 'sync#0.sync_nodes_depends=fs#1(down)'`);
+  const refused = await type(node, `${svcmgr} sync nodes`);
+  expect([refused.code, refused.stderr]).toEqual([1, naming('sync#0', 'fs#1')]);
+  await done(node, `${svcmgr} set --kw 'sync#0.sync_nodes_depends=fs#1(up)'`);
+  await done(node, `test ! -e /run/triggered && ${svcmgr} sync nodes && ls -d /run/triggered`);
+  checked('`sync nodes` obeys the condition of a clone, and runs its trigger');
+}
+
 async function session(cluster: Cluster): Promise<void> {
   const node = cluster.node('node1');
   const array = new Symmetrix(cluster);
@@ -184,7 +197,8 @@ async function session(cluster: Cluster): Promise<void> {
     await done(node, `${svcmgr} stop`);
     await waitFor('all is copied', () => array.states().every((state) => state === 'Copied'));
   };
-  await array.plug(cluster, node);
+  await unseen(() => array.plug(cluster, node));
+  chapter('The clones are made, and the service file is imported');
   await array.produce('monday');
   await done(node, 'symdg create -type REGULAR DGCVI');
   await done(node, 'symld -g DGCVI add dev 1234 DEV001');
@@ -195,13 +209,16 @@ async function session(cluster: Cluster): Promise<void> {
   await untilShows(node, 'sync#2', 'up');
   await untilShows(node, 'sync#0', 'warn');
 
-  // A file system would lose its disk.
+  chapter('A resync is refused while a file system would lose its disk');
   await array.produce('tuesday');
   for (const verb of ['resync', 'update']) {
     const refused = await type(node, `${svcmgr} sync ${verb}`);
     expect([refused.code, refused.stderr]).toEqual([107, naming(`ha stop ${service}`)]);
   }
   expect(await orders()).toBe('monday');
+  checked('the clones of a running service are not overwritten');
+
+  chapter('Stop, resync, start');
   await stop();
   const symclone = '/usr/symcli/bin/symclone -g DGCVI -noprompt';
   const pair = '-i 20 -c 30 DEV001 sym ld CLONE001';
@@ -218,28 +235,34 @@ async function session(cluster: Cluster): Promise<void> {
   ]);
   expect(await orders()).toBe('wednesday');
   await untilShows(node, 'sync#0', 'up');
+  checked('a start activates the clones before it mounts them, with the data of that moment');
 
-  // The clones have the moment of the break, not that of the start.
+  await copyFiles(node);
+
+  chapter('The clones have the moment of a break, not that of the start');
   await stop();
   await array.produce('thursday');
   for (const verb of ['update', 'break']) await done(node, `${svcmgr} sync ${verb}`);
   await array.produce('ruined');
   await done(node, `${svcmgr} start`);
   expect(await orders()).toBe('thursday');
+  checked('what production writes after a break does not reach the clones');
 
-  // The owner of production wants what the clones have.
+  chapter('The owner of production wants what the clones have');
   await stop();
   const restore = `${svcmgr} sync restore --rid 'sync#2'`;
   const careless = await type(node, restore);
   expect([careless.code, await array.produced()]).toEqual([107, 'ruined']);
   await done(node, `${restore} ${read(careless.stderr, /--force/)}`);
   expect(await array.produced()).toBe('thursday');
+  checked('a restore overwrites production only with --force');
 
   array.endSession();
   await untilShows(node, 'sync#2', 'down');
   const lost = await type(node, `${svcmgr} start`);
   expect([lost.code, lost.stderr]).toEqual([1, naming('sync#2', 'CLONE001')]);
   expect((await type(node, `mountpoint -q ${mountPoint}`)).code).not.toBe(0);
+  checked('without its clones the service does not start, and mounts nothing');
 }
 
 describe('a service on clones', () => {

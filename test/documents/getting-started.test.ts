@@ -12,6 +12,7 @@ import {naming} from '../naming.ts';
 import type {CommandResult} from '../cluster/harness/command.ts';
 import {must} from '../cluster/harness/command.ts';
 import {projectRoot} from '../cluster/harness/node.ts';
+import {chapter, checked, happens} from '../cluster/harness/session.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {bmcFences} from '../cluster/kit/bmc-fences.ts';
 import {logLines} from '../cluster/kit/log-lines.ts';
@@ -21,6 +22,7 @@ import {pairTest, type Pair, type PairOptions} from '../cluster/kit/pair.ts';
 const service = 'p26.opensvc.com';
 const address = '10.50.0.126';
 const init = '/srv/svc1/app/init.d';
+const typed = {isTyped: true};
 const volumes = ['lvappsvc1', 'lvdatasvc1'] as const;
 const serviceFile = gettingStarted.replaceAll('mnt = /svc1', 'mnt = /srv/svc1');
 
@@ -94,7 +96,7 @@ class Guide {
     return guide;
   }
 
-  /** What is below the agent: volumes, the name of the address, and the two old commands. */
+  /** What is below the agent: volumes, the name of the address, and the old commands. */
   async #plug(name: string): Promise<void> {
     const numbers = this.#devices.get(name)!.map((path) => path.replace('/dev/loop', ''));
     const lines = [
@@ -102,8 +104,10 @@ class Guide {
       ...volumes.map((volume, at) => `mknod /dev/mapper/vgsvc1-${volume} b 7 ${numbers[at]}`),
       'mount -t tmpfs none /srv',
       `echo '${address} ${service}' >> /etc/hosts`,
+      "printf '10.50.0.%s node%s\\n' 1 1 2 2 >> /etc/hosts",
       'mkdir /run/bin',
       `ln -s ${join(projectRoot, 'bin/ha')} /run/bin/svcmgr`,
+      'ln -s /run/bin/svcmgr /run/bin/nodemgr',
       `ln -s /run/bin/svcmgr /run/bin/${service}`,
     ];
     await this.pair.node(name).must(['sh', '-c', lines.join('\n')]);
@@ -111,7 +115,9 @@ class Guide {
 
   /** `p26.opensvc.com WORDS` on that node. */
   run(name: string, ...words: readonly string[]): Promise<CommandResult> {
-    return this.pair.node(name).exec([`/run/bin/${service}`, ...words], {deadlineMs: 60_000});
+    return this.pair
+      .node(name)
+      .exec([`/run/bin/${service}`, ...words], {...typed, deadlineMs: 60_000});
   }
 
   /**
@@ -141,7 +147,11 @@ class Guide {
   async page(name: string): Promise<string> {
     const code = `fetch('http://${service}:8080').then((r) => r.text()).then(console.log)`;
     const ask = [process.execPath, '-e', code];
-    return waitFor(`the webserver answers ${name}`, () => this.pair.node(name).must(ask));
+    const page = await waitFor(`the webserver answers ${name}`, () =>
+      this.pair.node(name).must(ask),
+    );
+    happens(`a client on ${name} gets the page "${page.trim()}"`);
+    return page;
   }
 }
 
@@ -149,6 +159,7 @@ describe("OpenSVC's getting started guide", () => {
   pairTest('works as it is written', options, async (pair) => {
     const guide = await Guide.prepare(pair);
     await pair.start();
+    chapter("OpenSVC's service file is on node1, and both daemons run");
     await guide.untilState('node1', 'STOPPED');
     expect((await guide.tree('node1')).split('\n')).toEqual([
       'p26.opensvc.com',
@@ -166,14 +177,14 @@ describe("OpenSVC's getting started guide", () => {
       "   '- hb#1           .... up       eth0:239.192.71.1:10000",
     ]);
 
-    // The files come to the other node, and the service begins its life.
+    chapter('The files come to the other node, and the service starts');
     const svcmgr = ['/run/bin/svcmgr', '-s', service, 'syncnodes', '--force'];
-    expect(await pair.node('node1').must(svcmgr)).toContain(`${service}.env: new`);
+    expect(await pair.node('node1').must(svcmgr, typed)).toContain(`${service}.env: new`);
     await guide.untilState('node1', 'STARTED');
 
     // The launcher is linked while the service runs, and the next start calls it.
     const links = 'for n in S10 K90 C10; do ln -s weblauncher ${n}weblauncher; done';
-    await pair.node('node1').must(['sh', '-c', `cd ${init}; ${links}`]);
+    await pair.node('node1').must(['sh', '-c', `cd ${init}; ${links}`], typed);
     await waitFor('a start is taken', async () => (await guide.run('node1', 'start')).code === 0);
     expect(await guide.page('node2')).toBe('It Works !\n');
     const stopped = await guide.run('node1', 'stop');
@@ -193,7 +204,7 @@ describe("OpenSVC's getting started guide", () => {
       ]
     `);
 
-    const plan = await pair.node('node1').must(['ha', 'start', service, '--dry-run']);
+    const plan = await pair.node('node1').must(['ha', 'start', service, '--dry-run'], typed);
     expect(plan.split('\n').filter((line) => /^ *[a-z]+(?:#\d)?: /.test(line))).toEqual([
       '       ip#0: ping -n -q -c 1 -w 1 10.50.0.126',
       naming('ip#0: # ARP', 'eth0', '10.50.0.126', 3),
@@ -208,7 +219,7 @@ describe("OpenSVC's getting started guide", () => {
       naming('app: # /etc/ha/p26.opensvc.com.d/S* start', '/srv/svc1/app'),
     ]);
 
-    // Relocated by hand.
+    chapter('Relocation by hand');
     await pair.untilSeen('node2', 'node1', 'FROZEN_STOP', service);
     const started = await guide.run('node2', 'start');
     expect([started.code, logLines(started)]).toMatchInlineSnapshot(`
@@ -249,12 +260,16 @@ describe("OpenSVC's getting started guide", () => {
       "   '- hb#1           .... up       eth0:239.192.71.1:10000",
     ]);
     expect(await guide.page('node1')).toBe('It Works !\n');
+    checked('a stop and a start run the commands of the guide, in its order');
 
-    // Launchers that are added to the running service: each is called once, and alone.
+    chapter('Launchers that are added to the running service are called once, and alone');
     const add = (name: string, line: string): Promise<string> =>
-      pair.node('node2').must(['sh', '-c', 'cat >"$0"; chmod +x "$0"', `${init}/${name}`], {
-        input: `#!/bin/sh\n${line}\n`,
-      });
+      pair
+        .node('node2')
+        .must(['sh', '-c', `cd ${init}; touch ${name}; chmod +x ${name}; cat >${name}`], {
+          ...typed,
+          input: `#!/bin/sh\n${line}\n`,
+        });
     const pid = await pair.node('node2').must(['cat', '/run/web']);
     await add('S05added', 'echo called >>/run/added');
     for (let count = 0; count < 2; count += 1) {
@@ -263,7 +278,7 @@ describe("OpenSVC's getting started guide", () => {
     }
     await add('S06broken', 'exit 1');
     expect(await guide.run('node2', 'start')).toMatchObject({code: 1, stderr: naming('S06broken')});
-    await pair.node('node2').must(['rm', `${init}/S06broken`]);
+    await pair.node('node2').must(['rm', `${init}/S06broken`], typed);
     expect(await pair.node('node2').must(['cat', '/run/web'])).toBe(pid);
     await pair.untilSeen('node1', 'node2', 'STARTED', service);
     const twice = await guide.run('node1', 'start');
@@ -271,17 +286,26 @@ describe("OpenSVC's getting started guide", () => {
       106,
       naming('STARTED on node2', `ha switch ${service} --to node1`, `ha explain ${service}`),
     ]);
+    checked('a second start is refused while the service runs on the other node');
 
-    // By the daemon.
+    chapter('A second heartbeat');
+    const set = ['/run/bin/nodemgr', 'set', '--param', 'hb#2.type', '--value', 'unicast'];
+    for (const words of [set, ['ha', 'apply']]) await pair.node('node1').must(words, typed);
+    await waitFor('it is up', async () => / hb#2 +\.+ up /.test(await guide.tree('node2')));
+    checked('`nodemgr set` adds a heartbeat to the running cluster');
+
+    chapter('A failover that nobody orders');
     await pair.untilKnown('node1');
     await pair.powerOff('node2');
     await guide.untilState('node1', 'STARTED');
     expect(await guide.page('node1')).toBe('It Works !\n');
+    checked('after a power cut the other node fences, and serves the same page');
 
-    // The other node can not be asked to keep off.
+    chapter('A conflict');
     await guide.run('node1', 'stop', '--node', 'node1');
     const other = pair.cluster.network.namespaceOf('sw');
     await must(['ip', '-n', other, 'addr', 'add', `${address}/24`, 'dev', 'br0']);
+    happens('another machine takes the address');
     const refused = await guide.run('node1', 'start');
     expect(refused.code).toBe(1);
     expect(logLines(refused).split('\n').slice(0, 4)).toEqual([
@@ -291,5 +315,6 @@ describe("OpenSVC's getting started guide", () => {
       naming(/^INFO +P26.OPENSVC.COM /, 'skip rollback'),
     ]);
     expect(refused.stderr).toEqual(naming(`ip#0 conflict: ${address}`));
+    checked('an address that is in use stops the start before any disk is touched');
   });
 });

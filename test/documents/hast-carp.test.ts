@@ -4,6 +4,7 @@
  */
 
 import {expect} from 'vitest';
+import {chapter, checked, happens, unseen} from '../cluster/harness/session.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {askStatus} from '../cluster/kit/status.ts';
 import {naming} from '../naming.ts';
@@ -42,7 +43,7 @@ function untilShows(machine: Machine, command: string, words: string): Promise<s
 
 /** Waits until the service could move: every node is ready for it, and nothing is impaired. */
 async function untilMovable(pair: Pair): Promise<void> {
-  for (const machine of pair) await untilComplete(machine);
+  for (const machine of pair) await unseen(() => untilComplete(machine));
   const isCalm = async (): Promise<boolean> => {
     const views = await Promise.all(pair.map(({node}) => askStatus(node)));
     const alarms = views.flatMap((view) => view.alarms);
@@ -89,22 +90,23 @@ async function adopt(pair: Pair, client: Client): Promise<void> {
   await client.served();
   expect(client.failedSince(first)).toEqual([]);
   expect(elections(pair)).toEqual(before);
-  expect(await hast1.type('cat /run/hast/hastd.log')).not.toContain('(secondary)');
-  expect((await hast1.type('cat /run/hast/hastd.log')).match(/created/g)).toHaveLength(3);
+  const log = await hast1.node.must(['cat', '/run/hast/hastd.log']);
+  expect(log).not.toContain('(secondary)');
+  expect(log.match(/created/g)).toHaveLength(3);
   expect(await hast1.type('zpool history zhast')).not.toMatch(/export|import/);
+  checked('the adoption moves neither address, roles nor pool, and no write of the client fails');
 }
 
-/** The one test of the guide. It prints how long the move took. */
+/** The one test of the guide. */
 async function takeLinkDown([from, to]: Pair, device: string, service: string): Promise<void> {
   await from.type(`ifconfig ${device} down`);
-  const downMs = performance.now();
+  happens(`${device} of ${from.name} is down`);
   await untilRuns(to, service);
-  console.info(
-    `${service} moved ${(performance.now() - downMs).toFixed(0)} ms after ${device} down`,
-  );
+  happens(`${to.name} runs ${service}`);
   expect(await stateOn(from, service)).toBe('STOPPED');
   expect(await from.type('hastctl status')).not.toContain('primary');
   expect(await to.type('hastctl status')).not.toContain('secondary');
+  checked('an interface that goes down moves the service with all roles of HAST');
 }
 
 /** The guide's script would take over at once. Here the screen asks for a proof. */
@@ -114,12 +116,14 @@ async function cutPower([active, other]: Pair): Promise<void> {
   await untilShows(other, 'ha status', confirm);
   expect(await stateOn(other)).toBe('STOPPED');
   expect(await other.type('hastctl status')).not.toContain('primary');
+  checked('after a power cut no disk becomes primary without a proof');
   await other.type(`${confirm} --i-have-checked`);
 }
 
 /** The guide's cure for a copy that stays degraded is to create it again. */
 async function splitBrain([active, other]: Pair, client: Client): Promise<void> {
   await active.type('ifconfig re1 down');
+  happens('HAST has lost its link');
   await untilShows(active, 'ha status', 'not yet replicated');
   await untilShows(other, 'ha status', 'gets no data');
   await client.served();
@@ -133,6 +137,7 @@ async function splitBrain([active, other]: Pair, client: Client): Promise<void> 
   );
   await active.type(hastctl('role init', 'create', 'role secondary'));
   await untilMovable([active, other]);
+  checked('an old copy starts only by force, and the screen says how to mend the split brain');
 }
 
 const machines = {nodes: ['hast1', 'hast2'], disks: ['ad1', 'ad2', 'ad3'], driver: 're', boot};
@@ -140,10 +145,14 @@ const machines = {nodes: ['hast1', 'hast2'], disks: ['ad1', 'ad2', 'ad3'], drive
 freebsdTest('the pair of the guide is adopted, and fails over', machines, async (all, cluster) => {
   const pair = all as Pair;
   const [hast1, hast2] = pair;
+  chapter('The pair of the guide, with its script for devd');
   await followGuide(hast1, hast2);
   const client = await plugClient(cluster);
+  happens('a client begins to write to the pool, five times a second');
+  chapter('ha adopts it');
   await adopt(pair, client);
 
+  chapter('The test of the guide, and the way back');
   await takeLinkDown(pair, 're0', 'storage');
   await client.served();
   await hast1.type('ifconfig re0 up');
@@ -153,13 +162,16 @@ freebsdTest('the pair of the guide is adopted, and fails over', machines, async 
   await untilRuns(hast1);
   await untilMovable(pair);
 
+  chapter('A power cut');
   await cutPower(pair);
   await untilRuns(hast2);
   await client.served();
   expect(await client.missing()).toEqual([]);
+  checked('the pool has each write that was confirmed to the client');
   await hast1.powerOn();
   await untilMovable(pair);
 
+  chapter('A split brain');
   await splitBrain([hast2, hast1], client);
   await client.served();
   await client.lost();

@@ -12,6 +12,7 @@ import {clusterTest} from '../cluster/harness/cluster-test.ts';
 import type {Cluster} from '../cluster/harness/cluster.ts';
 import {projectRoot, type ClusterNode} from '../cluster/harness/node.ts';
 import {makeSecret, transitionsOf} from '../cluster/kit/pair.ts';
+import {chapter, checked, happens} from '../cluster/harness/session.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {witnessedService, type WitnessedService} from '../cluster/harness/witnessed-service.ts';
 
@@ -32,6 +33,7 @@ node2 dio ${lun} 2 10
 `,
 };
 const secret = makeSecret();
+const typed = {isTyped: true};
 
 /** What OpenSVC knows of the service; without its last section OpenSVC ran it alone. */
 const env = (app: string): string => `[DEFAULT]
@@ -81,19 +83,17 @@ async function prepare(node: ClusterNode, app: string): Promise<void> {
     [`/etc/opensvc/${service}`, 'start'],
     ['/usr/local/cluster/ezha.init', 'start'],
   ]) {
-    expect(await node.exec(words)).toMatchObject({code: 3, stderr: naming('ha import openha')});
+    expect(await node.exec(words, typed)).toMatchObject({
+      code: 3,
+      stderr: naming('ha import openha'),
+    });
   }
-  await node.must(['ha', 'import', 'openha']);
-  await node.must(['cp', `/etc/opensvc/${service}.env`, '/etc/ha']);
-  const created = await node.must([
-    `${bin}/service`,
-    '-a',
-    service,
-    script,
-    'node1',
-    'node2',
-    '/bin/true',
-  ]);
+  await node.must(['ha', 'import', 'openha'], typed);
+  await node.must(['cp', `/etc/opensvc/${service}.env`, '/etc/ha'], typed);
+  const created = await node.must(
+    [`${bin}/service`, '-a', service, script, 'node1', 'node2', '/bin/true'],
+    typed,
+  );
   expect(created.split('\n')).toEqual([naming(service), naming('done'), 'Done.', '']);
 }
 
@@ -108,7 +108,7 @@ Service: ${service}
 /** Asks as the user does, again and again, and keeps each answer that differs from the last one. */
 async function watch(node: ClusterNode, seen: string[], last: string): Promise<void> {
   await waitFor(`service -s shows\n${last}`, async () => {
-    const text = await node.must([`${bin}/service`, '-s']);
+    const text = await node.must([`${bin}/service`, '-s'], typed);
     if (seen.at(-1) !== text) seen.push(text);
     return text === last;
   });
@@ -122,12 +122,14 @@ async function session(cluster: Cluster): Promise<void> {
   const [node1, node2] = [cluster.node('node1'), cluster.node('node2')];
   const witnessed = witnessedService('p26', cluster.shared);
   const mayStart = join(cluster.shared, 'may-start');
+  chapter('A new pair with the files of OpenHA: heartbeats by multicast and on a shared disk');
   for (const node of cluster.nodes) await prepare(node, slowStart(witnessed, mayStart));
   for (const node of cluster.nodes) await node.start(['ha', 'daemon'], 'daemon');
+  happens('both daemons start');
 
   for (const node of cluster.nodes) await watch(node, [], table('FROZEN_STOP', 'FROZEN_STOP'));
   await waitFor('hb -s shows four lines that are UP', async () => {
-    const lines = (await node1.must([`${bin}/hb`, '-s'])).trimEnd().split('\n');
+    const lines = (await node1.must([`${bin}/hb`, '-s'], typed)).trimEnd().split('\n');
     const at = String.raw`updated at [A-Z][a-z]{2} [ \d]\d \d\d:\d\d:\d\d`;
     const media = ['eth0:239.131.50.10:1234', `${lun}:0`, 'eth0:239.131.50.10:4321', `${lun}:2`];
     return (
@@ -140,8 +142,11 @@ async function session(cluster: Cluster): Promise<void> {
     );
   });
 
+  checked('a new service is FROZEN_STOP on both nodes, and all four heartbeats are UP');
+
+  chapter('Unfreeze');
   const seen: string[] = [];
-  await node1.must([`${bin}/service`, '-A', service, 'unfreeze']);
+  await node1.must([`${bin}/service`, '-A', service, 'unfreeze'], typed);
   await watch(node1, seen, table('STARTING', 'FROZEN_STOP'));
   writeFileSync(mayStart, '');
   await watch(node1, seen, table('STARTED', 'FROZEN_STOP'));
@@ -150,37 +155,42 @@ async function session(cluster: Cluster): Promise<void> {
   const tables = order.map((state) => table(state, 'FROZEN_STOP'));
   expect(tables.filter((one) => seen.includes(one))).toEqual(seen);
   expect((await transitions(node1)).slice(-order.length)).toEqual(order);
+  checked(`an unfreeze leads through ${order.join(', ')}`);
 
-  await node2.must([`${bin}/service`, '-A', service, 'unfreeze']);
+  await node2.must([`${bin}/service`, '-A', service, 'unfreeze'], typed);
   for (const node of cluster.nodes) await watch(node, [], table('STARTED', 'STOPPED'));
 
-  const tree = await node1.must([`/etc/opensvc/${service}`, 'print', 'status']);
+  const tree = await node1.must([`/etc/opensvc/${service}`, 'print', 'status'], typed);
   expect(tree).toMatch(/^p26\.opensvc\.com\noverall {19}up\n\|- avail {18}up\n/);
   expect(tree).toMatch(/ app#0 +\S{4} up /);
-  const refused = await node1.exec([`/etc/opensvc/${service}`, 'stop']);
+  const refused = await node1.exec([`/etc/opensvc/${service}`, 'stop'], typed);
   expect(refused).toMatchObject({code: 1, stdout: expect.stringContaining(refusal)});
-  expect(await node1.must([`${bin}/service`, '-s'])).toBe(table('STARTED', 'STOPPED'));
+  expect(await node1.must([`${bin}/service`, '-s'], typed)).toBe(table('STARTED', 'STOPPED'));
+  checked('a stop that bypasses the cluster is refused');
 
   expect(witnessed.entries().map(({node, what}) => `${node} ${what}`)).toEqual([
     'node1 start',
     'node1 started',
   ]);
   expect(readFileSync(join(node1.directory, 'conf/services'), 'utf8')).toContain(service);
-  expect(await node1.must([`${bin}/svcmon`])).toMatch(/^Threads[^]*^Nodes[^]*STARTED +STOPPED/m);
-  expect(await node1.must([`${bin}/om`, service, 'print', 'status'])).toMatch(/avail +up/);
+  expect(await node1.must([`${bin}/svcmon`], typed)).toMatch(
+    /^Threads[^]*^Nodes[^]*STARTED +STOPPED/m,
+  );
+  expect(await node1.must([`${bin}/om`, service, 'print', 'status'], typed)).toMatch(/avail +up/);
 
-  // The service holds data, and nothing proves that node1 is off: the screen says what to type.
+  chapter('The service holds data, and nothing proves that node1 is off');
   await node1.powerOff();
   witnessed.noteOff('node1');
   await waitFor('the status says what to type', async () =>
-    (await node2.exec(['ha', 'status'])).stdout.includes('ha confirm-dead node1'),
+    (await node2.exec(['ha', 'status'], typed)).stdout.includes('ha confirm-dead node1'),
   );
   await waitFor('the confirmation is taken', () =>
-    node2.must(['ha', 'confirm-dead', 'node1', '--i-have-checked']),
+    node2.must(['ha', 'confirm-dead', 'node1', '--i-have-checked'], typed),
   );
   await waitFor('node2 runs the service', async () =>
-    (await node2.must([`${bin}/service`, '-s'])).includes('node2, STARTED'),
+    (await node2.must([`${bin}/service`, '-s'], typed)).includes('node2, STARTED'),
   );
+  checked('without fencing the screen asks for `ha confirm-dead`, and then node2 takes over');
 }
 
 describe("OpenHA's own session", () => {

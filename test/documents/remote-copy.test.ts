@@ -9,6 +9,7 @@ import {describe, expect} from 'vitest';
 import type {Cluster} from '../cluster/harness/cluster.ts';
 import {clusterTest} from '../cluster/harness/cluster-test.ts';
 import type {ClusterNode} from '../cluster/harness/node.ts';
+import {chapter, checked, happens, unseen} from '../cluster/harness/session.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {askStatus} from '../cluster/kit/status.ts';
 import {Terminal} from '../cluster/kit/terminal.ts';
@@ -16,7 +17,7 @@ import type {Group} from '../emulators/threepar/state.ts';
 import {naming} from '../naming.ts';
 import {arrays, Geocluster, mountPoint, service} from './arrays/geocluster.ts';
 import {arraySections} from './arrays/printed.ts';
-import {done, read, readAll, screenOf, type, untilStates} from './arrays/screen.ts';
+import {done, read, readAll, screenOf, type, untilStates} from '../cluster/kit/screen.ts';
 
 const options = {disk: 'none', links: 1} as const;
 const clusterFile = `[cluster]
@@ -28,6 +29,8 @@ intf = eth0
 timeout = 10
 
 `;
+
+const build: typeof Geocluster.build = (...parts) => unseen(() => Geocluster.build(...parts));
 
 /** Types a command at a terminal, agrees to its question, and returns the screen. */
 async function agreed(node: ClusterNode, line: string): Promise<string> {
@@ -41,17 +44,18 @@ async function agreed(node: ClusterNode, line: string): Promise<string> {
 /** From the files of OpenSVC to a service that runs on node1. */
 async function moveIn(cluster: Cluster): Promise<void> {
   const [node1, node2] = [cluster.node('node1'), cluster.node('node2')];
+  chapter('From the files of OpenSVC to a running service');
   const first = await type(node1, `${service} print status`);
   const imported = screenOf(await type(node1, read(screenOf(first), /ha import opensvc/)));
   await type(node1, 'ha init');
 
   // The user opensvc could exchange the key.
-  const checked = await type(node1, 'ha check');
-  expect([checked.code, screenOf(checked)]).toEqual([78, naming('HA_CONF_FILE_WRITABLE')]);
-  for (const line of readAll(screenOf(checked), /install [^"]+/)) {
+  const found = await type(node1, 'ha check');
+  expect([found.code, screenOf(found)]).toEqual([78, naming('HA_CONF_FILE_WRITABLE')]);
+  for (const line of readAll(screenOf(found), /install [^"]+/)) {
     for (const node of cluster.nodes) await done(node, line);
   }
-  for (const line of readAll(screenOf(checked), /key = \S+\.key/)) {
+  for (const line of readAll(screenOf(found), /key = \S+\.key/)) {
     await done(node1, `sed -i '0,\\|^key = /home.*|s||${line}|' /etc/ha/cluster.conf`);
   }
   const checks = readAll(imported, /ha array check [\w.]+\w/);
@@ -60,8 +64,9 @@ async function moveIn(cluster: Cluster): Promise<void> {
     expect(await agreed(node1, line)).toEqual(naming('SHA256', 'super', 'MYRCG'));
   }
   for (const name of ['cluster.conf', `${service}.env`, 'secret.key']) {
-    node2.configure({[name]: await done(node1, `cat /etc/ha/${name}`)});
+    node2.configure({[name]: await node1.must(['cat', `/etc/ha/${name}`])});
   }
+  happens('/etc/ha is copied to node2, and both daemons start');
   for (const node of cluster.nodes) await node.start(['ha', 'daemon'], 'daemon');
   for (const node of cluster.nodes) {
     await untilStates(node, service, {node1: 'STOPPED', node2: 'STOPPED'});
@@ -105,7 +110,7 @@ const notes = (node: ClusterNode): Promise<string> => done(node, `xargs <${mount
 
 async function relocation(cluster: Cluster): Promise<void> {
   const [node1, node2] = [cluster.node('node1'), cluster.node('node2')];
-  const sites = await Geocluster.build(cluster, {'cluster.conf': clusterFile + arraySections});
+  const sites = await build(cluster, {'cluster.conf': clusterFile + arraySections});
   await moveIn(cluster);
   await untilTree(node1, 'up', 'MYRCG');
   await untilTree(node2, 'down', 'MYRCG.r12345');
@@ -113,6 +118,7 @@ async function relocation(cluster: Cluster): Promise<void> {
   await note(node1, 'one');
   await sites.mapPartition(node1);
 
+  chapter('Relocation to the second site');
   const stopped = await done(node1, `${service} stop`);
   expect(commandsOf(stopped)).toEqual([
     'lxc-stop',
@@ -156,14 +162,18 @@ async function relocation(cluster: Cluster): Promise<void> {
   );
   await untilTree(node2, 'up', 'MYRCG.r12345');
 
-  // Back by the same commands.
-  await sites.protect(node1);
+  checked('a relocation sends the last changes, and only then reverses the group');
+  checked('replication stays stopped until `sync resume`');
+
+  chapter('Back, by the same commands');
+  await unseen(() => sites.protect(node1));
   for (const verb of ['stop', 'sync update']) await done(node2, `${service} ${verb}`);
   await untilStates(node1, service, {node2: 'FROZEN_STOP'});
   for (const verb of ['start', 'sync resume']) await done(node1, `${service} ${verb}`);
   expect(await notes(node1)).toBe('one two\n');
+  checked('what was written at either site is there after the way back');
 
-  // A swap is for the secondary, and only while the service is stopped.
+  chapter('A swap is for the secondary, and only while the service is stopped');
   await untilStates(node2, service, {node1: 'STARTED'});
   const early = await type(node2, `${service} sync swap`);
   await done(node1, read(screenOf(early), /ha stop \S+/));
@@ -172,19 +182,22 @@ async function relocation(cluster: Cluster): Promise<void> {
   await done(node2, `${service} sync swap`);
   const group = sites.bench.read().arrays[arrays[1]]!.groups['MYRCG.r12345'];
   expect(group).toMatchObject({current: 'primary', status: 'Started'});
+  checked('a swap is refused while the service runs, and at the primary');
 }
 
 async function disaster(cluster: Cluster): Promise<void> {
   const [node1, node2] = [cluster.node('node1'), cluster.node('node2')];
   // Where OpenSVC 1.x has the arrays.
   const auth = arraySections.replaceAll('array#', '');
-  const sites = await Geocluster.build(cluster, {'cluster.conf': clusterFile, 'auth.conf': auth});
-  await moveIn(cluster);
+  const sites = await build(cluster, {'cluster.conf': clusterFile, 'auth.conf': auth});
+  chapter('A new pair, moved in as before. Then its first site is lost');
+  await unseen(() => moveIn(cluster));
   await note(node1, 'one');
   await done(node1, `${service} sync update`);
   // Written after the last update: it is lost, and nothing else.
   await note(node1, 'late');
   await sites.loseFirst();
+  happens('the first array is gone too');
   sites.sent();
   await waitFor('node1 is silent', async () => {
     return (await askStatus(node2)).nodes['node1']?.state === 'silent';
@@ -198,11 +211,13 @@ async function disaster(cluster: Cluster): Promise<void> {
   const unordered = await type(node2, `${service} start`);
   expect([unordered.code, unordered.stderr]).toEqual([1, naming('(no-order)')]);
   expect(sites.sent()).toEqual([]);
+  checked('after a disaster no array is touched without a proof and an order');
   const forced = await agreed(node2, read(screenOf(unordered), /ha start \S+ --force/));
   const failover = 'setrcopygroup failover -f -waittask MYRCG.r12345';
   expect(forced.split('continue: ')[0]).toEqual(naming(failover, / after \d{4}-/));
   expect(sites.sent()).toEqual([`${arrays[1]}: ${failover}`]);
   expect(await notes(node2)).toBe('one\n');
+  checked('the disaster costs only what was written since the last update');
   await note(node2, 'two');
 
   // The dead node does not hold back a revert. Only the loss of data does.
@@ -211,7 +226,9 @@ async function disaster(cluster: Cluster): Promise<void> {
   expect([revert.code, revert.stderr]).toEqual([107, naming('--force')]);
   await done(node2, `${service} start`);
 
-  await sites.bringFirstBack();
+  chapter('The way back');
+  await unseen(() => sites.bringFirstBack());
+  happens('the first site is back, with its old data');
   await node1.start(['ha', 'daemon'], 'daemon');
   for (const node of cluster.nodes) {
     await untilStates(node, service, {node1: 'STOPPED', node2: 'STARTED'});
@@ -241,6 +258,7 @@ async function wayBack(cluster: Cluster, sites: Geocluster): Promise<void> {
   expect(await done(node1, `${service} start`)).toContain('blockdev --setrw /dev/sdgq');
   expect(await notes(node1)).toBe('one two\n');
   await untilTree(node1, 'up', 'MYRCG');
+  checked('the old data of the first array is never used, in whatever state it returns');
 }
 
 describe('a service of two sites', () => {

@@ -11,6 +11,7 @@ import {needOf} from './needs.ts';
  * start first, in this order.
  */
 export const long: readonly string[] = [
+  'cluster/zfs-iscsi',
   'recipes/two-sites',
   'cluster/pacemaker-migration',
   'recipes/*',

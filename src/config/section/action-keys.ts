@@ -72,6 +72,16 @@ export function isActionKey(key: string): boolean {
 
 /** The actions of nearly every resource. */
 export const plainActions: readonly ActionName[] = ['start', 'stop'];
+/** The actions of the copy group of a storage array. */
+export const arrayActions: readonly ActionName[] = [
+  ...plainActions,
+  'sync',
+  'sync_nodes',
+  'sync_drp',
+  'sync_update',
+  'sync_resync',
+  'sync_break',
+];
 /**
  * The actions of a whole service that can have commands before and after them. OpenSVC's
  * `provision` is not among them, because ha does not create storage.

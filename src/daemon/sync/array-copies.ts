@@ -8,11 +8,12 @@ import type {ArrayCopy} from '../../drivers/types.ts';
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {CopyRun} from '../../drivers/array/hp3par/driver.ts';
 import type {DriverContext, StepOutcome} from '../../failover/types.ts';
+import {unmetOf} from '../../failover/conditions.ts';
 import {isSelected} from '../../failover/selection.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {SyncVerb} from '../../base/common/sync-verbs.ts';
-import {copyActionOf, copyBetween, type WorkPorts} from './copy-work.ts';
+import {copyActionOf, copyBetween, orderBetween, partsOf, type WorkPorts} from './copy-work.ts';
 import type {End, SyncPorts} from './ports.ts';
 import type {TimedCopy} from './timed-copies.ts';
 
@@ -128,6 +129,30 @@ export async function runGroups(
     if (kind !== 'done') return {exit: exitCodes.failed, text: lines.join('\n')};
   }
   return {exit: exitCodes.done, text: lines.join('\n')};
+}
+
+/**
+ * An array sends nothing for `ha sync nodes` and `ha sync drp`. So the conditions and triggers that
+ * its section has for them are around all that the command does.
+ */
+export async function besideGroups(
+  {verb, rid, context}: Pick<ArrayOrder, 'verb' | 'rid'> & {readonly context: DriverContext},
+  ports: WorkPorts,
+  work: () => Promise<End>,
+): Promise<End> {
+  if (!['nodes', 'drp', 'all'].includes(verb)) return work();
+  const {service} = context;
+  const actions = partsOf(verb).map(copyActionOf);
+  const groups = service.resources.filter(isCopy).filter((one) => isSelected(one, rid));
+  for (const group of groups) {
+    const conditions = group.workRequires.filter(({action}) => actions.includes(action));
+    const unmet = conditions.length === 0 ? null : unmetOf(conditions, await ports.look(service));
+    if (unmet !== null) return {exit: exitCodes.failed, text: `${group.rid}: ${unmet}`};
+  }
+  const wrap = (inner: typeof work, {rid: own, triggers}: ArrayCopy): typeof work => {
+    return () => orderBetween({verb, context, whose: {rid: own, triggers}}, ports, inner);
+  };
+  return groups.reduceRight(wrap, work)();
 }
 
 /** A restore gets more time, because the array must copy all differences from the clone. */

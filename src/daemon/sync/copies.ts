@@ -55,6 +55,8 @@ export type CopiesPorts = ComparePorts &
 
 type SyncOrder = Extract<Request, {readonly op: 'sync'}>;
 
+type Selection = Pick<SyncOrder, 'verb' | 'rid'>;
+
 interface ActorOrder extends Pick<SyncOrder, 'verb' | 'rid' | 'force' | 'dryRun'> {
   readonly actor: string;
   readonly progress: (text: string) => void;
@@ -68,10 +70,7 @@ interface ActorOrder extends Pick<SyncOrder, 'verb' | 'rid' | 'force' | 'dryRun'
 interface SyncActor {
   /** True for the configuration files of the service. */
   readonly isFiles: boolean;
-  /**
-   * True if the `ha sync` command should act on this item: the user selected the item, and the item
-   * supports the command.
-   */
+  /** True if the user has selected this item, and it supports the command. */
   readonly isMeant: boolean;
   readonly run: () => Promise<End>;
 }
@@ -356,9 +355,8 @@ export class Copies {
       const text = `${order.service} has no resource that supports "ha sync ${order.verb}"${among}`;
       return {exit: exitCodes.noSuch, text};
     }
-    const {verb, dryRun} = order;
     const runAll = (): Promise<End> => this.#runAll(service, meant);
-    return dryRun ? runAll() : this.#between(service, verb, runAll);
+    return order.dryRun ? runAll() : this.#between(service, order, runAll);
   }
 
   /** The files on disk are those of the proposal. Sending them is how it comes into force. */
@@ -367,8 +365,10 @@ export class Copies {
   }
 
   /** Runs the configured commands before and after the work. */
-  #between(service: ServiceConfig, verb: SyncVerb, work: () => Promise<End>): Promise<End> {
-    return orderBetween({verb, context: this.#contextOf(service)}, this.#ports, work);
+  #between(service: ServiceConfig, {verb, rid}: Selection, work: () => Promise<End>): Promise<End> {
+    const order = {verb, rid, context: this.#contextOf(service)};
+    const inner = () => this.#replicas?.besideGroups(order, this.#ports, work) ?? work();
+    return orderBetween(order, this.#ports, inner);
   }
 
   #contextOf(service: ServiceConfig): DriverContext {
@@ -479,7 +479,10 @@ export class Copies {
       return disabled ? [] : [{...copy, rid, schedule, run: () => data.run(copy, 'all')}];
     });
     const as = (verb: SyncVerb, all: readonly TimedCopy[]): readonly TimedCopy[] =>
-      all.map((one) => ({...one, run: () => this.#between(one.service, verb, one.run)}));
+      all.map((one) => ({
+        ...one,
+        run: () => this.#between(one.service, {verb, rid: null}, one.run),
+      }));
     return [...as('update', groups), ...as('all', [...this.#timedFiles(services), ...copies])];
   }
 

@@ -1,7 +1,7 @@
 /** What only a node with copies of data, or with a schedule for its files, needs (see lazy.ts). */
 
 import {inTurn} from '../process/in-turn.ts';
-import {groupsFor, runGroups, timedGroups} from './array-copies.ts';
+import {besideGroups, groupsFor, runGroups, timedGroups} from './array-copies.ts';
 import {DataCopies, type DataPorts} from './data-copies.ts';
 import {timeCopies} from './timed-copies.ts';
 import {runTrial} from './trials.ts';
@@ -15,5 +15,5 @@ export function createReplicas(ports: DataPorts, copiesIn: Parameters<typeof tim
     'reading the history of scheduled transfers': () => timed.timetable.history.load(),
     'reading the history of data transfers': () => data.load(),
   });
-  return {...timed, data, read, groupsFor, runGroups, timedGroups, runTrial};
+  return {...timed, data, read, besideGroups, groupsFor, runGroups, timedGroups, runTrial};
 }

@@ -11,6 +11,7 @@ import type {NodeSystem} from './node-system.ts';
 import {ClusterNode, diskPath} from './node.ts';
 import {makePowerSwitch} from './power-switch.ts';
 import {claimRun} from './run-names.ts';
+import {note} from './session.ts';
 import {startStallWitness, type Stall, type StallWitness} from './stall-witness.ts';
 import {sweep} from './sweep.ts';
 
@@ -114,6 +115,7 @@ export async function startCluster({
 }: ClusterOptions = {}): Promise<Cluster> {
   const run = claimRun();
   const witness = await startStallWitness(run);
+  note('run', run.directory);
   try {
     const {tag, directory} = run;
     const shared = join(directory, 'shared');

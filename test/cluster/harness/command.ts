@@ -14,12 +14,16 @@ export interface CommandOptions {
   /** After this the command is killed and the call fails. Default 20,000. */
   readonly deadlineMs?: number;
   readonly env?: NodeJS.ProcessEnv;
+  /** Gets both streams, in the order of their arrival. */
+  readonly onText?: (text: string) => void;
+  /** An operator types it on a node, so it is part of the session (session.ts). */
+  readonly isTyped?: boolean;
 }
 
 /** Runs to the end, whatever the exit code. Fails when the deadline passes or it can not start. */
 export function runCommand(
   argv: readonly string[],
-  {input = '', deadlineMs = 20_000, env = process.env}: CommandOptions = {},
+  {input = '', deadlineMs = 20_000, env = process.env, onText}: CommandOptions = {},
 ): Promise<CommandResult> {
   const [file = '', ...args] = argv;
   const {promise, resolve, reject} = Promise.withResolvers<CommandResult>();
@@ -27,6 +31,7 @@ export function runCommand(
   const output = {stdout: '', stderr: ''};
   child.stdout.setEncoding('utf8').on('data', (text: string) => (output.stdout += text));
   child.stderr.setEncoding('utf8').on('data', (text: string) => (output.stderr += text));
+  if (onText !== undefined) for (const one of [child.stdout, child.stderr]) one.on('data', onText);
   // A command that does not read its input closes it early: that is no error of the harness.
   child.stdin.on('error', () => undefined).end(input);
   const timer = setTimeout(() => {

@@ -16,6 +16,7 @@ import {configureStation} from './network.ts';
 import {removeGroupsBelow, unifiedProcs, type NodeCgroups} from './node-cgroups.ts';
 import {setupScript} from './node-setup.ts';
 import {initScope, type NodeSystem} from './node-system.ts';
+import {happens, lineOf, showTyped} from './session.ts';
 import {waitFor} from './wait-for.ts';
 
 export const projectRoot = resolve(dirname(fileURLToPath(import.meta.url)), '../../..');
@@ -134,6 +135,7 @@ export class ClusterNode {
   /** Boots: a new boot id, empty memory file systems, network up. Nothing of ours runs yet. */
   async powerOn(): Promise<void> {
     const {name, namespace, directory, disk, number, links, cgroups = 'v2', system} = this.#options;
+    if (this.#pid !== 0) happens(`${name} has power again`);
     for (const file of this.#procsFiles) removeGroupsBelow(dirname(file));
     writeFileSync(join(directory, 'boot_id'), `${randomUUID()}\n`);
     await this.#options.setCarrier(true);
@@ -176,6 +178,7 @@ export class ClusterNode {
   async powerOff(): Promise<void> {
     const {setCarrier, name} = this.#options;
     if (this.#keeper === null) throw new Error(`${name} is off already`);
+    happens(`${name} loses its power`);
     process.kill(this.#pid, 'SIGKILL');
     await setCarrier(false);
     this.#freezer.thaw();
@@ -193,7 +196,13 @@ export class ClusterNode {
 
   /** Runs a program inside to its end. */
   async exec(argv: readonly string[], options: CommandOptions = {}): Promise<CommandResult> {
-    return runCommand(this.#enter(argv), {...options, env: this.#environment(options.env)});
+    const env = this.#environment(options.env);
+    let screen = '';
+    const onText = (text: string): void => void (screen += text);
+    const result = await runCommand(this.#enter(argv), {...options, env, onText});
+    const input = (options.input ?? '') === '' ? '' : ` <<END\n${options.input}END`;
+    if (options.isTyped === true) showTyped(this.name, lineOf(argv) + input, screen, result.code);
+    return result;
   }
 
   /** Like exec, but a failure of the program is one of the test; returns what it printed. */

@@ -4,6 +4,7 @@ import {accessSync, constants} from 'node:fs';
 import {join} from 'node:path';
 import {freezerFlavour} from './freezer.ts';
 import {unifiedRoot} from './node-cgroups.ts';
+import {isPlayed} from './session.ts';
 
 const programs = [
   'ip',
@@ -45,7 +46,8 @@ function findProgram(name: string): boolean {
 export function clusterObstacle(): string | null {
   if (process.platform !== 'linux') return 'nodes are made of Linux namespaces';
   if (process.getuid?.() !== 0) return 'making namespaces needs root';
-  const missing = programs.filter((name) => !findProgram(name));
+  // `npm run play` has checked the few that its test needs.
+  const missing = isPlayed ? [] : programs.filter((name) => !findProgram(name));
   if (missing.length > 0) return `these programs are missing: ${missing.join(', ')}`;
   if (unifiedRoot === null) return 'cgroup v2 is not mounted';
   return freezerFlavour() === null ? 'there is no freezer for control groups' : null;

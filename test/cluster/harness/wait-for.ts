@@ -1,11 +1,15 @@
 /** Waiting for a named condition: no test sleeps for a time and hopes. */
 
 import {setTimeout as delay} from 'node:timers/promises';
+import {askedAgain} from './session.ts';
 
 /** Generous: a slow machine must not fail a test; only something that never comes does. */
 export const patienceMs = 60_000;
 /** Shortest pause between two looks; as long as a look took, where that is longer. */
 const pollMs = 20;
+
+const isThere = <Value>(value: Value | false | null | undefined): value is Value =>
+  value !== false && value !== null && value !== undefined;
 
 /**
  * Resolves to the first value of `look` that is neither false, null nor undefined. A throwing
@@ -21,8 +25,8 @@ export async function waitFor<Value>(
   for (;;) {
     const beginMs = performance.now();
     try {
-      const value = await look();
-      if (value !== false && value !== null && value !== undefined) return value;
+      const value = await askedAgain(look, isThere);
+      if (isThere(value)) return value;
       last = value;
     } catch (error) {
       last = error;

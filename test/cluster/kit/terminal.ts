@@ -1,6 +1,7 @@
 /** A person at a terminal of a node, who waits for a question and types the answer. */
 
 import type {ClusterNode, NodeProcess} from '../harness/node.ts';
+import {showTyped} from '../harness/session.ts';
 import {waitFor} from '../harness/wait-for.ts';
 
 let opened = 0;
@@ -9,10 +10,12 @@ export class Terminal {
   readonly #node: ClusterNode;
   readonly #program: NodeProcess;
   readonly #keys: string;
+  readonly #line: string;
   /** How much of the screen the person has read. */
   #read = 0;
 
-  private constructor(node: ClusterNode, program: NodeProcess, keys: string) {
+  private constructor(node: ClusterNode, program: NodeProcess, keys: string, line: string) {
+    this.#line = line;
     this.#node = node;
     this.#program = program;
     this.#keys = keys;
@@ -25,7 +28,7 @@ export class Terminal {
     await node.must(['mkfifo', keys]);
     const shell = 'exec 3<>"$1" && exec script -qefc "$2" /dev/null <&3';
     const program = await node.start(['sh', '-c', shell, 'sh', keys, line], `terminal-${opened}`);
-    return new Terminal(node, program, keys);
+    return new Terminal(node, program, keys, line);
   }
 
   /** Reads on until these words. Returns what was new. */
@@ -49,6 +52,8 @@ export class Terminal {
 
   /** The exit code, and the whole screen. */
   async ends(): Promise<{readonly code: number | null; readonly screen: string}> {
-    return {code: await this.#program.ended, screen: this.#program.output()};
+    const [code, screen] = [await this.#program.ended, this.#program.output()];
+    showTyped(this.#node.name, this.#line, screen, code);
+    return {code, screen};
   }
 }

@@ -16,7 +16,7 @@ import {ScsiTarget} from '../../emulators/scsi.ts';
 import {Bench, type Door} from '../../emulators/threepar/bench.ts';
 import {setLinks} from '../../emulators/threepar/state.ts';
 import {groupSection} from './printed.ts';
-import {done, write} from './screen.ts';
+import {done, write} from '../../cluster/kit/screen.ts';
 
 export const service = 'svc1.opensvc.com';
 export const arrays = ['hp3par1.opensvc.com', 'hp3par2.opensvc.com'] as const;

@@ -3,6 +3,7 @@
  *
  *   iscsi-numbers URL INITIATOR NUMBER   stores it; exit code 0 after the disk has confirmed it
  *   iscsi-numbers URL INITIATOR          prints all stored numbers
+ *   iscsi-numbers URL INITIATOR naa      prints the identities of the disk
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -43,6 +44,20 @@ static int store(struct iscsi_context *session, int lun, const char *number)
   return !is_done(session, iscsi_write10_sync(session, lun, at, block, BLOCK, BLOCK, 0, 0, 0, 0, 0));
 }
 
+/* SPC-4, 7.8.6: the designators of type 3 in the page Device Identification. */
+static int identify(struct iscsi_context *session, int lun)
+{
+  struct scsi_task *task = iscsi_inquiry_sync(session, lun, 1, 0x83, 255);
+  if (!is_done(session, task)) return 1;
+  const unsigned char *page = task->datain.data;
+  for (int at = 4; at + 4 <= task->datain.size; at += 4 + page[at + 3]) {
+    if ((page[at + 1] & 15) != 3 || at + 4 + page[at + 3] > task->datain.size) continue;
+    for (int byte = 0; byte < page[at + 3]; byte += 1) printf("%02x", page[at + 4 + byte]);
+    puts("");
+  }
+  return 0;
+}
+
 int main(int argc, char **argv)
 {
   if (argc < 3) return fprintf(stderr, "see the head of iscsi-numbers.c\n"), 2;
@@ -56,7 +71,9 @@ int main(int argc, char **argv)
   if (iscsi_full_connect_sync(session, url->portal, url->lun)) {
     return fprintf(stderr, "%s\n", iscsi_get_error(session)), 1;
   }
-  int code = argc > 3 ? store(session, url->lun, argv[3]) : list(session, url->lun);
+  int code = argc == 3                      ? list(session, url->lun)
+             : strcmp(argv[3], "naa") == 0 ? identify(session, url->lun)
+                                           : store(session, url->lun, argv[3]);
   iscsi_logout_sync(session);
   return code;
 }

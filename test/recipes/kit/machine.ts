@@ -108,8 +108,9 @@ export class Machine {
   /** Types commands into a shell of root. The first that fails is a failure of the test. */
   async type(commands: string): Promise<string> {
     const shell = `PATH=${programs.path}:$PATH\n${commands}`;
+    const how = {deadlineMs: typedMs, isTyped: true};
     // Without it a bash whose input is a socket reads the .bashrc of whoever runs the tests.
-    const output = await this.node.must(['bash', '--norc', '-ec', shell], {deadlineMs: typedMs});
+    const output = await this.node.must(['bash', '--norc', '-ec', shell], how);
     // What an operator typed was on the disk long before the power goes.
     await this.node.must(['sync', '-f', '/run/vda']);
     return output;

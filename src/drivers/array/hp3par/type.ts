@@ -3,6 +3,7 @@
  * 3PAR arrays.
  */
 
+import {arrayActions} from '../../../config/section/action-keys.ts';
 import {groupNamePattern} from '../../../base/common/group-name.ts';
 import {quote} from '../../../config/findings/findings.ts';
 import {
@@ -85,7 +86,7 @@ export const hp3parKind: ResourceKind<Hp3parResource> = defineType({
   ],
   holdsData: true,
   keys,
-  actions: ['start', 'stop', 'sync', 'sync_update', 'sync_resync', 'sync_break'],
+  actions: arrayActions,
   read: readHp3par,
   digest: ({mode, here, others, forceSync, autoTakeover}) => [
     mode,

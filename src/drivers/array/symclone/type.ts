@@ -3,6 +3,7 @@
  * service works on the clones, not on the source devices.
  */
 
+import {arrayActions} from '../../../config/section/action-keys.ts';
 import {quote} from '../../../config/findings/findings.ts';
 import {
   defineType,
@@ -99,7 +100,7 @@ export const symcloneKind: ResourceKind<SymcloneResource> = defineType({
   type: 'sync.symclone',
   holdsData: true,
   keys,
-  actions: ['start', 'stop', 'sync', 'sync_update', 'sync_resync', 'sync_break', 'sync_restore'],
+  actions: [...arrayActions, 'sync_restore'],
   read(_, {values, ...options}) {
     const which = values.has('symdg') ? groupOf(values, options) : namedPairs(values, options);
     if (which === null) return null;

@@ -1,5 +1,6 @@
 /** `[sync#N]` with `type = symsrdfs`: a device group that SRDF/S keeps identical on two arrays. */
 
+import {arrayActions} from '../../../config/section/action-keys.ts';
 import {groupNamePattern} from '../../../base/common/group-name.ts';
 import type {Schedule} from '../../../base/common/schedule/types.ts';
 import type {ResourceBase} from '../../../config/declare/base.ts';
@@ -51,7 +52,7 @@ export const symsrdfsKind: ResourceKind<SymsrdfsResource> = defineType({
   type: 'sync.symsrdfs',
   holdsData: true,
   keys,
-  actions: ['start', 'stop', 'sync', 'sync_update', 'sync_resync', 'sync_break'],
+  actions: arrayActions,
   read: readSymsrdfs,
   needs: () => ({programs: ['/usr/symcli/bin/symrdf', '/usr/symcli/bin/symdg']}),
 });

@@ -1,12 +1,17 @@
 /** A person who reads a command on the screen, and types it. */
 
-import type {CommandResult} from '../../cluster/harness/command.ts';
-import type {ClusterNode} from '../../cluster/harness/node.ts';
-import {waitFor} from '../../cluster/harness/wait-for.ts';
-import {askStatus} from '../../cluster/kit/status.ts';
+import type {CommandResult} from '../harness/command.ts';
+import type {ClusterNode} from '../harness/node.ts';
+import {unseen} from '../harness/session.ts';
+import {waitFor} from '../harness/wait-for.ts';
+import {askStatus} from './status.ts';
 
 export const type = (node: ClusterNode, line: string, input = ''): Promise<CommandResult> =>
-  node.exec(['sh', '-c', `PATH=/run/bin:$PATH; ${line}`], {deadlineMs: 180_000, input});
+  node.exec(['sh', '-c', `PATH=/run/bin:$PATH; ${line}`], {
+    deadlineMs: 180_000,
+    input,
+    isTyped: true,
+  });
 
 /** Both streams, without the line breaks inside a hint. */
 export const screenOf = ({stdout, stderr}: CommandResult): string =>
@@ -30,7 +35,8 @@ export const read = (screen: string, form: RegExp): string => readAll(screen, fo
 
 export async function write(node: ClusterNode, path: string, text: string): Promise<void> {
   const mode = text.startsWith('#!') ? 755 : 644;
-  await done(node, `mkdir -p "$(dirname ${path})" && cat >${path} && chmod ${mode} ${path}`, text);
+  const line = `mkdir -p "$(dirname ${path})" && cat >${path} && chmod ${mode} ${path}`;
+  await unseen(() => done(node, line, text));
 }
 
 /** Waits until `asked` shows the service in these states, by node. */

@@ -1,0 +1,22 @@
+/** The README lists the set-ups that `npm run play` has. */
+
+import {expect, test} from 'vitest';
+import {wanted} from '../../scripts/lib/packages.mjs';
+import {setUps} from '../../scripts/lib/set-ups.mjs';
+import {expectTable} from './made.ts';
+
+test('the table of the README is made from the list', () => {
+  const rows = setUps.map(({name, title, page, real, emulated}) => [
+    `[${title}](${page})`,
+    `\`npm run play -- ${name}\``,
+    real,
+    emulated,
+  ]);
+  expectTable('README.md', '| set-up | command | real | emulated |', rows);
+});
+
+test('the gate has each package that a set-up installs', () => {
+  expect(Object.keys(wanted)).toEqual(
+    expect.arrayContaining(setUps.flatMap((one) => one.packages)),
+  );
+});
