@@ -70,6 +70,7 @@ const world: World = {
     const {actorName} = await import('./terminal/terminal.ts');
     return actorName(process.env);
   },
+  isVirtual: async () => (await import('../config/io/host.ts')).isVirtualMachine(),
   async machine(guardPid) {
     const {resetFault} = await import('../base/host/reset.ts');
     const {findTracking} = await import('../base/host/cgroup-place.ts');

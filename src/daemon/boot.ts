@@ -14,7 +14,7 @@ import type {Reader} from './files/reader.ts';
 import {LogWriter} from './log/log-writer.ts';
 import {createLog, stepLevel, type Log} from './log/log.ts';
 import {endProcess} from './process/end-process.ts';
-import {loadForCommand, lossCode} from './process/optional-code.ts';
+import {lossesOf} from './process/optional-code.ts';
 import {parseOptions} from './process/options.ts';
 import {urgency} from '../base/os/urgency.ts';
 import {loadSavedPatch} from './patch/on-demand.ts';
@@ -73,8 +73,9 @@ export async function boot(reader: Reader): Promise<void> {
     `understudy ${version}, start number ${incarnation}, cluster ${prepared.value.config.name}`,
   );
   const {former, config, before, proposed} = prepared.value;
-  if ((before ?? proposed) !== undefined)
-    await warnOfLosses(before ?? config, proposed?.config ?? config, log);
+  if ((before ?? proposed) !== undefined) {
+    for (const loss of await lossesOf(before ?? config, proposed?.config ?? config)) log.warn(loss);
+  }
   if (former !== null) {
     for (const line of formerLines(former)) log.error({reason: 'config-refused'}, line);
   }
@@ -97,12 +98,6 @@ export async function boot(reader: Reader): Promise<void> {
   if (started === undefined) return;
   if (!started.ok) fail(started.error);
   else await warnOfShutdown(prepared.value.config, log);
-}
-
-async function warnOfLosses(before: ClusterConfig, after: ClusterConfig, log: Log): Promise<void> {
-  const unloaded = await loadForCommand(lossCode);
-  const lines = unloaded === null ? lossCode.get().lostProtection(before, after) : [unloaded];
-  for (const line of lines) log.warn(line);
 }
 
 async function warnOfShutdown({services}: ClusterConfig, log: Log): Promise<void> {

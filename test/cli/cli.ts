@@ -33,6 +33,7 @@ export interface Circumstances {
   readonly platform?: string;
   /** What the machine lacks; nothing where absent. */
   readonly machine?: Machine;
+  readonly isVirtual?: boolean;
   /** Both outputs are terminals, and a person sits there. */
   readonly terminal?: boolean;
   /** Width of the terminal; 100 where absent. */
@@ -117,6 +118,7 @@ export class Place {
         return () => void interrupts.delete(listener);
       },
       actor: () => Promise.resolve('root@pts/1'),
+      isVirtual: () => Promise.resolve(circumstances.isVirtual ?? null),
       machine: () => Promise.resolve(circumstances.machine ?? {noReset: null, noCgroups: null}),
       wallMs: () => nowMs,
     };

@@ -10,6 +10,16 @@ import {initialised, serviceConf} from './initialised.ts';
 import {writeJournal} from './journal.ts';
 
 describe('ha init', () => {
+  test.each([
+    [false, '2750ms'],
+    [true, '5s'],
+  ])('chooses the dead time by the kind of machine: virtual %s', async (isVirtual, dead) => {
+    const place = new Place();
+    await place.ha(['init', '--nodes', 'node1,node2'], {isVirtual});
+    const text = readFileSync(`${place.env['HA_CONF']!}/cluster.conf`, 'utf8');
+    expect(text.match(/^(?:dead|lease) = .*/gm)).toEqual([`dead = ${dead}`, 'lease = short']);
+  });
+
   test('makes a key that the daemon accepts and a configuration that is valid', async () => {
     const place = new Place();
     const {exit, stdout} = await place.ha(['init', '--nodes', 'node1 node2']);
@@ -168,7 +178,7 @@ describe('ha check', () => {
     const {exit, stdout} = await place.ha(['check']);
     expect(exit).toBe(78);
     expect(stdout).toContain(
-      'cluster.conf:12: error: "profile" must be default or fast, but is "quick"',
+      'cluster.conf:15: error: "profile" must be default or fast, but is "quick"',
     );
     expect(stdout).toContain('/tmp/ha/conf: 1 error, 0 warnings, 0 notes\n');
   });
@@ -202,6 +212,7 @@ describe('ha config print', () => {
       hold_down = 1m
       clock_error_ratio = 0.0005
       arbiter = none
+      lease = short
       peer_port@node1 = 7717
       peer_port@node2 = 7717
       freeze_secondary_on_start = false

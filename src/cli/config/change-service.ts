@@ -20,7 +20,13 @@ export async function changeService(invocation: Invocation): Promise<number> {
     return editService(invocation, opened);
   }
   const text = withKeys(invocation, opened.text, operands[0] === 'set' ? 'set' : 'unset');
-  return typeof text === 'number' ? text : install(invocation, opened, text);
+  if (typeof text === 'number') return text;
+  if (opened.service !== 'cluster' || operands[0] !== 'set')
+    return install(invocation, opened, text);
+  const kw = await (await import('./unicast-addresses.ts')).lackedAddresses(text);
+  for (const word of kw) invocation.world.stdout.write(`from its name: ${printable(word)}\n`);
+  const whole = withKeys({...invocation, flags: {kw}}, text, 'set');
+  return typeof whole === 'number' ? whole : install(invocation, opened, whole);
 }
 
 /**

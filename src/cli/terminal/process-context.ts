@@ -51,6 +51,8 @@ export interface World {
    * guard its cgroups are tried instead of ours, because its unit may be denied more.
    */
   readonly machine?: (guardPid?: number) => Promise<Machine>;
+  /** Whether this is a virtual machine. Null or absent if that is unknown. */
+  readonly isVirtual?: () => Promise<boolean | null>;
   /** Wall clock, ms since 1970. */
   wallMs(): number;
   /**

@@ -9,7 +9,6 @@ import {mkdir, readFile} from 'node:fs/promises';
 import {hostname} from 'node:os';
 import {messageOf} from '../../base/common/result.ts';
 import {silent} from '../../config/findings/findings.ts';
-import {isVirtualMachine} from '../../config/io/host.ts';
 import {initialClusterConf, initialDead, type InitialChoice} from '../../config/edit/initial.ts';
 import {createFile} from '../../config/io/create-file.ts';
 import {readNodes} from '../../config/read/openha-lines.ts';
@@ -33,7 +32,7 @@ export async function init(invocation: Invocation): Promise<number> {
     }
     await mkdir(paths.conf, {recursive: true, mode: 0o755});
     const key = await createFile(`${paths.conf}/secret.key`, keyText(), 0o600);
-    const isPhysical = (await isVirtualMachine()) === false;
+    const isPhysical = (await world.isVirtual?.()) === false;
     const text = initialClusterConf({...withFamilies(choice), isPhysical});
     const conf = await createFile(`${paths.conf}/cluster.conf`, text, 0o644);
     world.stdout.write(`${paths.conf}/secret.key: ${key ? 'made' : 'exists, not changed'}\n`);

@@ -1,6 +1,7 @@
 /** The parts of the daemon that only some clusters need. `loadCode` loads them. */
 
 import {lazy, type Lazy} from '../../base/common/lazy.ts';
+import type {ClusterConfig} from '../../config/types.ts';
 import {upgradeRemedy} from './start-failure.ts';
 
 export const etcdCode = lazy('the client for etcd', () => import('../../arbitration/io/etcd.ts'));
@@ -12,7 +13,7 @@ export const fenceCode = lazy('the code for fencing', () => import('../../driver
 export const pingCode = lazy('the code for pings', () => import('../../arbitration/io/pinger.ts'));
 export const webCode = lazy('the code for HTTP', () => import('../beside/web-process.ts'));
 export const alertCode = lazy('the code for alerts', () => import('../beside/alerts.ts'));
-export const lossCode = lazy(
+const lossCode = lazy(
   'the code that compares configurations',
   () => import('../../config/times/protection.ts'),
 );
@@ -23,4 +24,14 @@ export function loadForCommand(code: Pick<Lazy<unknown>, 'load'>): Promise<strin
     () => null,
     (error: unknown) => [(error as Error).message, ...upgradeRemedy].join('\n'),
   );
+}
+
+/** The protection that a change costs. If that can not be found out, the one line says so. */
+export async function lossesOf(
+  before: ClusterConfig,
+  after: ClusterConfig,
+): Promise<readonly string[]> {
+  const unloaded = await loadForCommand(lossCode);
+  if (unloaded === null) return lossCode.get().lostProtection(before, after);
+  return [`it is not known whether this costs protection: ${unloaded.replaceAll('\n', ' ')}`];
 }

@@ -18,7 +18,7 @@ import {plural} from '../../base/common/plural.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {findingLine, levelsOf, warningLines} from '../log/findings-text.ts';
 import type {Log} from '../log/log.ts';
-import {loadForCommand, lossCode} from '../process/optional-code.ts';
+import {lossesOf} from '../process/optional-code.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import type {StartConf} from '../files/former-files.ts';
 import {otherName} from '../files/judge-files.ts';
@@ -171,9 +171,7 @@ export class Reload {
     const {config, findings} = conf.value;
     const unloaded = await loadCode([config]);
     if (unloaded !== null) return this.#refuse(actor, unloaded);
-    const noLossCode = await loadForCommand(lossCode);
-    if (noLossCode !== null)
-      return this.#refuse(actor, {exit: exitCodes.failed, lines: noLossCode.split('\n')});
+    const losses = await lossesOf(inForce(), config);
     const {name} = inForce();
     if (config.name !== name) {
       const found = otherName(name, config.name);
@@ -187,7 +185,6 @@ export class Reload {
     if (admission.way === 'refuse')
       return this.#refuse(actor, {exit: exitCodes.unsafe, lines: admission.lines});
     for (const [line, level] of levelsOf(findings)) log[level](line);
-    const losses = lossCode.get().lostProtection(inForce(), config);
     for (const loss of losses) log.warn(loss);
     const warnings = [...warningLines(findings), ...losses.map((loss) => `warning: ${loss}`)];
     const overloaded = {exit: exitCodes.busy, lines: [busy]};

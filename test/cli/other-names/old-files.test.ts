@@ -48,15 +48,15 @@ test('nodemgr set changes cluster.conf, unless that adds an error', async () => 
   const place = new Place();
   const nodemgr = (line: string) => place.ha(line.split(' '), {programName: 'nodemgr'});
   const text = (): string => readFileSync(join(place.env['HA_CONF']!, 'cluster.conf'), 'utf8');
-  const unicast = 'set --param hb#1.type --value unicast';
-  expect(await nodemgr(unicast)).toMatchObject({exit: 5, stderr: naming('ha init')});
+  const port = 'set --param hb#1.port --value 1234';
+  expect(await nodemgr(port)).toMatchObject({exit: 5, stderr: naming('ha init')});
 
   await place.ha(['init', '--nodes', 'node1,node2']);
   const before = text();
   expect(await nodemgr('set --kw hb#1.type=pigeon')).toMatchObject({exit: 78});
   expect(text()).toBe(before);
-  expect(await nodemgr(unicast)).toMatchObject({exit: 0});
-  expect(text()).toBe(before.replace(/^type = multicast/m, 'type = unicast'));
+  expect(await nodemgr(port)).toMatchObject({exit: 0});
+  expect(text()).toBe(before.replace(/^port = 10000/m, 'port = 1234'));
   expect(await nodemgr('unset --param cluster.lease')).toMatchObject({exit: 0});
   expect(text()).not.toMatch(/^lease/m);
 });
