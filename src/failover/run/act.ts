@@ -343,13 +343,15 @@ export function* guarded<Value>(
   const cancel = runtime.later(deadlineMs + overdueMs, abort);
   try {
     const task = new Task(runtime, call(own.signal));
-    const limitMs = actionMsMax(deadlineMs) + driverLateMs;
-    const dueMs = runtime.nowMs() + limitMs;
     const late = (): Value => failed('the resource driver timed out');
-    const outcome = yield* task.within(limitMs, late);
+    // This process may stand still. So the time to end a script counts from when it sees the
+    // deadline, and once more if it stands still again.
+    yield* task.within(deadlineMs, late);
+    const endingMs = actionMsMax(deadlineMs) - deadlineMs + driverLateMs;
+    const dueMs = runtime.nowMs() + endingMs;
+    const outcome = yield* task.within(endingMs, late);
     if (runtime.nowMs() - dueMs < driverLateMs) return outcome;
-    // This process has stood still, so the driver has not had its time to end a script.
-    return yield* task.within(limitMs - deadlineMs, late);
+    return yield* task.within(endingMs, late);
   } catch (error) {
     return failed(whyOf('the driver', error));
   } finally {
