@@ -1,8 +1,8 @@
 /** The README lists the set-ups that `npm run play` has. */
 
 import {expect, test} from 'vitest';
-import {wanted} from '../../scripts/lib/packages.mjs';
 import {setUps} from '../../scripts/lib/set-ups.mjs';
+import {readFiles} from '../tidy/files.ts';
 import {expectTable} from './made.ts';
 
 test('the table of the README is made from the list', () => {
@@ -16,7 +16,7 @@ test('the table of the README is made from the list', () => {
 });
 
 test('the gate has each package that a set-up installs', () => {
-  expect(Object.keys(wanted)).toEqual(
-    expect.arrayContaining(setUps.flatMap((one) => one.packages)),
-  );
+  const {text} = readFiles('scripts/lib/packages.mjs')[0]!;
+  const packages = setUps.flatMap((one) => one.packages);
+  expect(packages.filter((name) => !text.includes(`\n  '${name}': `))).toEqual([]);
 });
