@@ -72,11 +72,7 @@ inline prolong(time) {
 inline read() {
   if :: changed -> changed = 0; same = 0 :: else fi;
   if :: slotRound > knownRound -> knownRound = slotRound; silent = 0 :: else fi;
-#ifdef READS_EARLY /* planted: a read within the dead time counts */
-  foundNone = !asked;
-#else
   foundNone = !asked && silent >= DEAD;
-#endif
   foundStill = (same >= WAIT)
 }
 
