@@ -46,7 +46,8 @@ export class TrackedDrivers {
   readonly #mains: MainProcesses;
   readonly #units: HandedUnits;
   readonly #starting = new Set<string>();
-  readonly #followed = new Set<string>();
+  /** The resources that are being followed, each with the start of a probe that waits its turn. */
+  readonly #followed = new Map<string, number | null>();
   /** Whether the group had all processes when a stop began, until it is up again. */
   readonly #stoppedWhole = new Map<string, Promise<boolean>>();
   /** The resources whose processes the last stop could not end. */
@@ -157,8 +158,9 @@ export class TrackedDrivers {
   /** Takes a server back into its cgroup that somebody else has restarted. */
   async #follow(order: Order, beganMs: number): Promise<void> {
     const key = keyOf(order);
-    if (this.#starting.has(key) || this.#followed.has(key)) return;
-    this.#followed.add(key);
+    if (this.#starting.has(key)) return;
+    if (this.#followed.has(key)) return void this.#followed.set(key, beganMs);
+    this.#followed.set(key, null);
     const adopt = async (pids: readonly number[]): Promise<void> => {
       await this.#groups.adopt(order, pids);
       order.context.log(`it was restarted outside of ha, and is now process ${pids.join(', ')}`);
@@ -173,7 +175,9 @@ export class TrackedDrivers {
     } catch {
       // The kill target says that processes are missing.
     } finally {
+      const nextMs = this.#followed.get(key) ?? null;
       this.#followed.delete(key);
+      if (nextMs !== null && !this.#stoppedWhole.has(key)) void this.#follow(order, nextMs);
     }
   }
 
