@@ -6,7 +6,7 @@
  */
 
 import {shellWord} from '../../base/common/shell-word.ts';
-import {copyRights, makerRights} from '../../drivers/copy/zfs/rules/rights.ts';
+import {copyRights, keyRights, makerRights} from '../../drivers/copy/zfs/rules/rights.ts';
 import type {CopyPartner} from './copy-partners.ts';
 
 export const copyUser = 'ha-copy';
@@ -100,9 +100,11 @@ function rightsScript(datasets: readonly string[]): readonly string[] {
       return [
         `if zfs list ${copy} >/dev/null 2>&1; then`,
         `  zfs allow -u ${copyUser} ${copyRights.join(',')} ${copy}`,
+        `  zfs allow -u ${copyUser} ${keyRights} ${copy} 2>/dev/null || :`,
         'else',
         `  zfs allow -l -u ${copyUser} ${makerRights.join(',')} ${parent}`,
         `  zfs allow -d -u ${copyUser} ${copyRights.join(',')} ${parent}`,
+        `  zfs allow -d -u ${copyUser} ${keyRights} ${parent} 2>/dev/null || :`,
         'fi',
       ];
     }),

@@ -11,6 +11,7 @@ import {accountFaults} from '../../../src/cli/disaster-recovery/account-faults.t
 import {receiverScript} from '../../../src/cli/disaster-recovery/copy-account.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import {copyRights} from '../../../src/drivers/copy/zfs/rules/rights.ts';
+import {emptyDataset} from '../../emulators/openzfs/dataset.ts';
 import {makeFolder} from '../scripts.ts';
 import {makeZfsRig, zfsCopy} from './zfs-rig.ts';
 import {naming} from '../../naming.ts';
@@ -58,6 +59,13 @@ test('an account has the rights that copies need, and in the end no others', asy
     expect(rig.target()).toMatchObject({data: 'two', properties: {readonly: 'on'}});
     expect(rig.target().snapshots).toHaveLength(1);
     expect([...pair.node2.asked].toSorted()).toEqual(copyRights);
+
+    pair.node1.datasets.set('tank/a/safe', emptyDataset({encrypted: true, key: 'one'}));
+    expect(await rig.copy()).toMatchObject({kind: 'done'});
+    // An account that release 0.4 has set up.
+    pair.node2.grants = pair.node2.grants.map((one) => ({...one, rights: [...copyRights]}));
+    expect(await faults()).toEqual([]);
+    expect((await rig.copy()).detail).toEqual(naming('dr/site/a/safe', 'ha dr setup-user | sh'));
 
     pair.node2.grants = pair.node2.grants.map((one) => ({...one, below: false}));
     expect(await faults()).toEqual([

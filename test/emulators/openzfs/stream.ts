@@ -113,6 +113,9 @@ export function receive(host: Pools, order: Order, user: string): Said {
   const {name, guid, created} = stream;
   const snap: Snap = {name, guid, created, txg: host.nextTxg(), data: got, tags: []};
   dataset.snapshots.push(snap);
+  // As OpenZFS 2.3 does, after the data has arrived.
+  if (stream.raw && !['change-key', 'keylocation'].every((one) => host.has(user, order.last, one)))
+    throw new Refusal(`cannot set property for '${order.last}': permission denied`);
   return {code: 0, out: '', err: ''};
 }
 

@@ -16,6 +16,9 @@ function run(job: Job, action: 'status' | 'start', argv: readonly string[]) {
   return call({host, resource, context: job.context, action, argv});
 }
 
+const isDone = ({kind, code}: Awaited<ReturnType<typeof run>>): boolean =>
+  kind === 'exited' && code === 0;
+
 /** Returns null if the dataset has its key now, or needs none. Otherwise a message. */
 export async function loadKey(job: Job, dataset: string): Promise<string | null> {
   const asked = ['zfs', 'get', '-H', '-o', 'value', 'keystatus,encryptionroot', dataset];
@@ -25,9 +28,24 @@ export async function loadKey(job: Job, dataset: string): Promise<string | null>
   // The standard input is empty, so this fails at once if the key must be typed.
   const argv = ['zfs', 'load-key', root];
   const result = await run(job, 'start', argv);
-  if (result.kind === 'exited' && result.code === 0) return null;
+  if (isDone(result) || (await loadKeyOfParent(job, root))) return null;
   const said = sentence(argv.join(' '), result);
   return `the key of ${dataset} can not be loaded from its keylocation: ${said}`;
+}
+
+/**
+ * Datasets are sent one by one. So a copy of one that inherits its key is an encryption root
+ * without a keylocation. It still has the key of its parent.
+ */
+async function loadKeyOfParent(job: Job, root: string): Promise<boolean> {
+  const parts = root.split('/');
+  const above = parts.map((_, at) => parts.slice(0, at).join('/')).slice(1);
+  if (above.length === 0) return false;
+  const asked = ['zfs', 'get', '-H', '-o', 'value', 'keylocation', ...above];
+  const locations = (await run(job, 'status', asked)).stdout.split('\n');
+  const nearest = locations.findLast((one) => one.includes('://'));
+  if (nearest === undefined) return false;
+  return isDone(await run(job, 'start', ['zfs', 'load-key', '-L', nearest, root]));
 }
 
 /** False if the service can do without the resource, or its `pre_start` may still load the key. */

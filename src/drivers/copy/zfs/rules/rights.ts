@@ -16,6 +16,11 @@ export const copyRights = [
   'rollback',
   'userprop',
 ] as const;
+/**
+ * `zfs receive` needs these for encrypted data: it makes a dataset an encryption root if it is one
+ * on the sender, and sets its keylocation. A ZFS without encryption refuses these names.
+ */
+export const keyRights = 'change-key,keylocation';
 /** The permissions needed on the replica's parent, until the first transfer creates the replica. */
 export const makerRights = ['create', 'mount', 'receive'] as const;
 

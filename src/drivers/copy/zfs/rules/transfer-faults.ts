@@ -125,7 +125,9 @@ const rules: readonly Rule[] = [
   {
     pattern: /permission denied|insufficient privileges/i,
     kind: 'rights',
-    remedy: 'the account on NODE lacks permissions for DST: grant them with "zfs allow" there',
+    remedy:
+      'the account on NODE lacks permissions for DST: ' +
+      'run "ha dr setup-user | sh" there, or grant them with "zfs allow"',
   },
   {
     pattern: /connect to host|could not resolve|timeout, server|send disconnect/i,
