@@ -15,7 +15,7 @@ const print = (...lines) => process.stdout.write(`${lines.join('\n')}\n`);
 const sweepMs = 60_000;
 
 function list() {
-  const rows = setUps.map(({name, title}) => `  npm run play -- ${name.padEnd(8)}${title}`);
+  const rows = setUps.map(({name, title}) => `  npm run play -- ${name.padEnd(11)}${title}`);
   print('Each command plays a set-up on this machine, as root on Debian:', ...rows);
   return 0;
 }
@@ -41,9 +41,11 @@ async function untilSwept(directories) {
 async function session({title, page, real, emulated, files, only = ''}, notes) {
   print(
     `${title} (${page})`,
-    'The nodes are namespaces on this machine, with networks of their own.',
+    emulated === undefined
+      ? 'The nodes are virtual machines. They need no KVM, and so are slow.'
+      : 'The nodes are namespaces on this machine, with networks of their own.',
     `Real: the daemons, ${real}.`,
-    `Emulated: ${emulated}.`,
+    `Emulated: ${emulated ?? 'the hardware'}.`,
   );
   writeFileSync(notes, '');
   const config = ['--config', 'test/documents/play.config.ts', '--testNamePattern', only];

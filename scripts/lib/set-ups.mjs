@@ -7,8 +7,13 @@ const disks = ['nbdkit', 'libnbd-bin', 'fuse3'];
 const controllers = ['openipmi', 'ipmitool'];
 const compiler = ['gcc', 'libc6-dev'];
 const scsi = ['tgt', 'libiscsi-dev', ...compiler];
+/** Their kernel is fetched and unpacked, not installed. */
+const machines = [...nodes, 'qemu-system-x86', 'cpio', 'busybox-static', 'kmod', 'procps', 'curl'];
 
-/** `only`: a pattern of the titles of the tests to play, if not all of the files. */
+/**
+ * `only`: a pattern of the titles of the tests to play, if not all of the files. Those without
+ * `emulated` play on virtual machines.
+ */
 export const setUps = [
   {
     name: 'openha',
@@ -55,5 +60,29 @@ export const setUps = [
     emulated: 'systemctl, zfs allow',
     files: ['test/cluster/zfs-iscsi.test.ts'],
     packages: [...nodes, ...disks, ...scsi, 'zfs-fuse', 'openssh-server'],
+  },
+  {
+    name: 'openha-vm',
+    title: 'OpenSVC with OpenHA, on real LVM',
+    page: 'docs/migration-opensvc.md',
+    real: 'the kernels, the shared disks, LVM',
+    files: ['test/vm/openha.test.ts'],
+    packages: [...machines, 'lvm2'],
+  },
+  {
+    name: 'hast-vm',
+    title: 'The twin of HAST on Linux',
+    page: 'docs/replicated-disks.md',
+    real: 'the kernels, DRBD, OpenZFS, ucarp, udev',
+    files: ['test/vm/hast-twin.test.ts'],
+    packages: [...machines, 'drbd-utils', 'ucarp', 'udev'],
+  },
+  {
+    name: 'zfs-vm',
+    title: 'An encrypted ZFS copy',
+    page: 'docs/disaster-recovery.md#encryption',
+    real: 'the kernels, OpenZFS 2.3, ssh, LIO, open-iscsi',
+    files: ['test/vm/zfs-encrypted.test.ts'],
+    packages: [...machines, 'openssh-server', 'open-iscsi', 'udev'],
   },
 ];

@@ -10,7 +10,7 @@ test('the table of the README is made from the list', () => {
     `[${title}](${page})`,
     `\`npm run play -- ${name}\``,
     real,
-    emulated,
+    emulated ?? 'the hardware',
   ]);
   expectTable('README.md', '| set-up | command | real | emulated |', rows);
 });

@@ -87,13 +87,14 @@ require('node:http').createServer(({url}, reply) => {
   else if (waiting.push({line: url.slice(1) + '\\n', reply}) === 1) store();
 }).listen(8080);`;
 
-export const boot = [
-  // The kit writes /etc/hosts at each boot.
-  file('/etc/hosts', hosts),
+export const startServer = [
   file('/run/server.cjs', server),
   `serve='while :; do ${process.execPath} /run/server.cjs; sleep 1; done'`,
   'setsid sh -c "$serve" >/run/server.log 2>&1 </dev/null &',
 ];
+
+// The kit writes /etc/hosts at each boot.
+export const boot = [file('/etc/hosts', hosts), ...startServer];
 
 export function untilComplete(machine: Machine): Promise<boolean> {
   const isComplete = async (): Promise<boolean> =>
@@ -128,7 +129,7 @@ export async function followGuide(hast1: Machine, hast2: Machine): Promise<void>
   }
 }
 
-export async function plugClient(cluster: Cluster): Promise<Client> {
+export async function plugClient(cluster: Pick<Cluster, 'network'>): Promise<Client> {
   const ask = (path: string): string[] => ['curl', '-sSf', `http://10.10.10.180:8080/${path}`];
   const client = await Client.plug(cluster, {write: (one) => ask(String(one)), read: ask('')});
   const inside = ['ip', '-n', cluster.network.namespaceOf('client')];

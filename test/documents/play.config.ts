@@ -23,7 +23,7 @@ const faultsOnly: Reporter = {
 export default defineConfig({
   test: {
     ...pinned,
-    include: ['test/{documents,cluster}/*.test.ts'],
+    include: ['test/{documents,cluster,vm}/*.test.ts'],
     reporters: [faultsOnly],
     disableConsoleIntercept: true,
     fileParallelism: false,

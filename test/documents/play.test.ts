@@ -52,12 +52,15 @@ asRoot('Ctrl-C leaves no node behind', async () => {
   expect(await left()).toEqual([false, false]);
 });
 
-asRoot.each(setUps)('$name plays to its end', async ({name, packages, real, emulated}) => {
+/** The others are tests of `npm run test:vm`. */
+const quick = setUps.filter(({emulated}) => emulated !== undefined);
+
+asRoot.each(quick)('$name plays to its end', async ({name, packages, real, emulated}) => {
   const lines = ['mount -t tmpfs none /run', ...hiding(await lackedPrograms(packages))];
   const bare = ['unshare', '--mount', 'sh', '-es', ...play, name];
   const screen = await must(bare, {input: `${lines.join('\n')}\nexec "$@"\n`, deadlineMs: playMs});
   const [head, ...chapters] = screen.split('\n==== ');
-  expect(head).toEqual(naming(real, emulated));
+  expect(head).toEqual(naming(real, emulated!));
   expect(chapters.join('')).toMatch(/^\w+# .*\n[^]*^\*{4} \d+:\d\d /m);
   expect(screen).toMatch(/:\n(?:- .+\n){3,}$/);
 });

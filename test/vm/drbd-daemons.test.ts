@@ -3,7 +3,6 @@
  * back until then, who answers, and what DRBD makes of the answer. By conf/linux/drbd.res.
  */
 
-import {readFileSync} from 'node:fs';
 import {expect, test} from 'vitest';
 import {projectRoot} from '../cluster/harness/node.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
@@ -11,6 +10,7 @@ import {bmcFences} from '../cluster/kit/bmc-fences.ts';
 import {makeSecret} from '../cluster/kit/pair.ts';
 import {naming} from '../naming.ts';
 import type {Name} from './harness/between.ts';
+import {drbdConf} from './harness/drbd-conf.ts';
 import {MachinePair, type PairOptions} from './harness/pair.ts';
 
 /** Python takes its time in such a machine. */
@@ -48,14 +48,6 @@ check = yes
 `,
 });
 
-/** The shipped file, corrected as its head says. */
-const drbdConf = readFileSync(`${projectRoot}/conf/linux/drbd.res`, 'utf8')
-  .replace(/\toptions \{[^}]*\}\n/, '')
-  .replace(/^\t\t(?:fencing|node-id) .*\n/gm, '')
-  .replace('\thandlers {', '\tdisk {\n\t\tfencing resource-and-stonith;\n\t}\n\thandlers {')
-  .replace('/dev/vg0/r0', '/dev/vdb')
-  .replaceAll('192.0.2.', '10.50.9.');
-
 const connected = 'until drbdsetup status r0 --verbose | grep -q connection:Connected';
 /** As docs/replicated-disks.md has it. */
 const first = (name: Name): readonly string[] => [
@@ -71,7 +63,7 @@ const options: PairOptions = {
   setup: ({name, isFirst}) => [
     `ip addr add 10.50.9.${name.at(-1)}/24 dev eth0`,
     `ln -s ${projectRoot}/bin/ha /usr/local/bin/ha`,
-    `cat >/etc/drbd.d/r0.res <<'END'\n${drbdConf}\nEND`,
+    `cat >/etc/drbd.d/r0.res <<'END'\n${drbdConf(0, '/dev/vdb', '10.50.9')}\nEND`,
     ...(isFirst ? first(name) : []),
   ],
 };

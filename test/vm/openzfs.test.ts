@@ -8,7 +8,8 @@ import {accountFaults, type Ask} from '../../src/cli/disaster-recovery/account-f
 import {copyUser, receiverScript} from '../../src/cli/disaster-recovery/copy-account.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import type {Name} from './harness/between.ts';
-import {bootZfsPair, buildMs, commonDisk, createPool, type ZfsPair} from './harness/zfs-pair.ts';
+import {buildMs} from './harness/openzfs.ts';
+import {bootZfsPair, commonDisk, createPool, type ZfsPair} from './harness/zfs-pair.ts';
 
 let pair: ZfsPair;
 beforeAll(async () => {

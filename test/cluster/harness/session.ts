@@ -68,3 +68,6 @@ export async function askedAgain<Value>(
 /** For what the test does to build its world, or to look behind the screen. */
 export const unseen = <Value>(work: () => Promise<Value>): Promise<Value> =>
   askedAgain(work, () => false);
+
+/** The lines that an operator types to write a file. */
+export const file = (path: string, text: string): string => `cat >${path} <<'END'\n${text}\nEND`;

@@ -38,7 +38,7 @@ export class Client {
     this.#traffic = traffic;
   }
 
-  static async plug({network}: Cluster, traffic: Traffic): Promise<Client> {
+  static async plug({network}: Pick<Cluster, 'network'>, traffic: Traffic): Promise<Client> {
     await network.plug('client', 77);
     return new Client(['ip', 'netns', 'exec', network.namespaceOf('client')], traffic);
   }

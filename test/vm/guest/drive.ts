@@ -11,7 +11,7 @@ async function obey(line: string): Promise<unknown> {
   if (line.startsWith('{')) return carryOut(JSON.parse(line) as DriveOrder);
   const environment = {PATH: process.env['PATH'] ?? ''};
   const argv = ['sh', '-c', line];
-  const {code, stdout, stderr} = await run({argv, environment, deadlineMs: 120_000});
+  const {code, stdout, stderr} = await run({argv, environment, deadlineMs: 540_000});
   return {code, stdout, stderr};
 }
 

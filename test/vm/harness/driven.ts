@@ -13,14 +13,15 @@ import {Machine} from './machine.ts';
 const guest = fileURLToPath(new URL('../guest/drive.ts', import.meta.url));
 /** Everything is slow here, and a deadline is no part of these tests. */
 const deadlineMs = 120_000;
-const bootMs = 600_000;
-const diskBytes = 64 * 1_048_576;
+/** For a boot, and for a command. */
+const patienceMs = 600_000;
 
 export interface DrivenOptions {
   readonly name: string;
   /** For its disks: `NAME.0` is /dev/vda. They outlast the machine. */
   readonly folder: string;
   readonly disks: number;
+  readonly diskMebibytes?: number;
   /** Lines of sh, before it takes orders. */
   readonly setup: readonly string[];
   readonly devices?: readonly string[];
@@ -38,12 +39,12 @@ export class DrivenMachine {
   }
 
   static async boot(image: Image, options: DrivenOptions): Promise<DrivenMachine> {
-    const {name, folder, disks, setup, devices = [], enter = []} = options;
+    const {name, folder, disks, diskMebibytes = 64, setup, devices = [], enter = []} = options;
     const drives: string[] = [];
     for (let number = 0; number < disks; number += 1) {
       const file = join(folder, `${name}.${number}`);
       await writeFile(file, '', {flag: 'a'});
-      await truncate(file, diskBytes);
+      await truncate(file, diskMebibytes * 1_048_576);
       drives.push('-drive', `file=${file},format=raw,if=virtio,cache=unsafe`);
     }
     const machine = await Machine.boot(image, {
@@ -54,7 +55,7 @@ export class DrivenMachine {
       script: [`hostname ${name}`, 'modprobe virtio_blk', ...setup, `${process.execPath} ${guest}`],
     });
     try {
-      await machine.untilLine(/^vm: ready/, 0, bootMs);
+      await machine.untilLine(/^vm: ready/, 0, patienceMs);
     } catch (error) {
       await machine.kill();
       throw error;
@@ -64,7 +65,7 @@ export class DrivenMachine {
 
   /** The words are those of a shell. */
   async exec(words: readonly string[]): Promise<CommandResult> {
-    return JSON.parse(await this.#machine.ask(words.join(' '))) as CommandResult;
+    return JSON.parse(await this.#machine.ask(words.join(' '), patienceMs)) as CommandResult;
   }
 
   /** What a command prints; it must succeed. */

@@ -102,10 +102,10 @@ export class Machine {
   }
 
   /** The same, and the first line of the answer that begins with `vm: `. */
-  async ask(line: string): Promise<string> {
+  async ask(line: string, limitMs = patienceMs): Promise<string> {
     const since = this.lines.length;
     this.tell(line);
-    return (await this.untilLine(/^vm: /, since)).slice(4);
+    return (await this.untilLine(/^vm: /, since, limitMs)).slice(4);
   }
 
   /** Off, by its own hand or a watchdog's. */

@@ -19,7 +19,7 @@ import {
   type WitnessedService,
 } from '../../cluster/harness/witnessed-service.ts';
 import {readStatus, type Status} from '../../cluster/kit/status.ts';
-import {sharedDisk, type Name} from './between.ts';
+import {onSwitch, sharedDisk, type Name} from './between.ts';
 import {DrivenMachine} from './driven.ts';
 import {prepareImage, type Image} from './image.ts';
 
@@ -97,11 +97,10 @@ export class MachinePair {
     const {run, image, shared, options} = this.#stage;
     const {tag, directory} = run;
     const number = names.indexOf(name) + 1;
-    const {procsFile} = freezer(`${tag}-${name}`);
-    const into = `echo $$ >${procsFile} && exec nsenter --net=/run/netns/${tag}-sw "$@"`;
+    const {enter, ...cables} = onSwitch({tag, name, number, links: [0]});
     const share = 'trans=virtio,version=9p2000.L,cache=none';
     const setup = [
-      `ip addr add 10.50.0.${number}/24 dev eth0 && ip link set eth0 up`,
+      ...cables.setup,
       `mount -t 9p -o ${share} shared ${shared}`,
       `mkdir -p /etc/ha && cp ${directory}/conf/* /etc/ha`,
       `export PATH=${dirname(process.execPath)}:${projectRoot}/bin:$PATH`,
@@ -110,10 +109,7 @@ export class MachinePair {
       `ha daemon >${this.logOf(name)} 2>&1 &`,
     ];
     const devices = [
-      '-netdev',
-      `tap,id=net,ifname=${name}.0,script=no,downscript=no`,
-      '-device',
-      `virtio-net-pci,netdev=net,mac=52:54:00:00:00:0${number}`,
+      ...cables.devices,
       ...sharedDisk(join(directory, 'disk')),
       '-fsdev',
       `local,id=shared,path=${shared},security_model=none`,
@@ -124,7 +120,6 @@ export class MachinePair {
       '-action',
       'watchdog=reset',
     ];
-    const enter = ['sh', '-c', into, 'sh'];
     const own = {name, folder: directory, disks: options.disks ?? 0};
     const machine = await DrivenMachine.boot(image, {...own, setup, devices, enter});
     this.#machines.set(name, machine);

@@ -5,33 +5,18 @@
 
 import {mkdtemp, rm, writeFile} from 'node:fs/promises';
 import {tmpdir} from 'node:os';
-import {basename, join} from 'node:path';
+import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {must} from '../../cluster/harness/command.ts';
 import {DrivenMachine} from './driven.ts';
 import {prepareImage, type Image} from './image.ts';
+import {openZfs} from './openzfs.ts';
 import {cable, sharedDisk, type Name} from './between.ts';
 
-const build = fileURLToPath(new URL('./build-zfs.sh', import.meta.url));
 const sshWrapper = fileURLToPath(new URL('../guest/ssh.sh', import.meta.url));
-export const buildMs = 40 * 60_000;
-const modules = 'spl znvpair zcommon zavl icp zlua zunicode zzstd zfs';
 export const commonDisk = '/dev/vda';
 /** Pools get only the features that both versions have. */
 export const createPool = 'zpool create -f -m none -o compatibility=openzfs-2.1-linux';
-
-const zfs = (built: string): readonly string[] => [
-  // The machine's root may have zfs-fuse, whose programs have the same names.
-  `for part in bin sbin lib; do cp -a --remove-destination '${built}'/root/$part/. /$part/; done`,
-  `cp -a '${built}/root/usr/share/zfs' /usr/share`,
-  `(cd '${built}/modules' && for one in ${modules}; do [ ! -e $one.ko ] || insmod $one.ko; done)`,
-  // udev only makes the links that ZFS waits for. All of its rules would take minutes here.
-  'mkdir /run/rules && cp /lib/udev/rules.d/60-zvol.rules /run/rules',
-  `echo 'KERNEL=="vd*", SYMLINK+="disk/by-id/%k"' >/run/rules/60-disks.rules`,
-  'mount --bind /run/rules /lib/udev/rules.d && /lib/systemd/systemd-udevd --daemon',
-  // As another rule of the package does.
-  'chmod 666 /dev/zfs',
-];
 
 const iscsi = [
   'modprobe -a configfs target_core_mod iscsi_tcp sd_mod',
@@ -52,12 +37,10 @@ const ssh = (key: string): readonly string[] => [
 ];
 
 async function boot(image: Image, folder: string, name: Name): Promise<DrivenMachine> {
-  const suite = name === 'node1' ? [] : ['-backports'];
-  const built = await must([build, basename(image.modules), ...suite], {deadlineMs: buildMs});
   const wire = cable(folder, name);
   const setup = [
     ...wire.setup,
-    ...zfs(built.trim()),
+    ...(await openZfs(image, name === 'node1' ? '2.1' : '2.3')),
     ...iscsi,
     ...ssh(join(folder, 'key')),
     `zgenhostid -f 0000000${name.at(-1)} && printf %032d 7 >/run/key`,
