@@ -88,6 +88,6 @@ clusterTest(
   {nodes: ['ss1', 'ss2'], links: 1, disk: 'none'},
   async (cluster) => {
     const [ss1, ss2] = (await Machine.install(cluster, {}, {setup: boot})).map(serverOf);
-    await playSites({ss1: ss1!, ss2: ss2!, hosts: await plugHosts(cluster), disk, applyMs: 20_000});
+    await playSites({ss1: ss1!, ss2: ss2!, hosts: await plugHosts(cluster), disk, leadMs: 20_000});
   },
 );

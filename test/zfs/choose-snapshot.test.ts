@@ -1,7 +1,10 @@
 /** What a person types for a snapshot, and which one is meant. */
 
 import {expect, test} from 'vitest';
-import {chooseSnapshot} from '../../src/drivers/copy/zfs/rules/choose-snapshot.ts';
+import {
+  arrivedSnapshots,
+  chooseSnapshot,
+} from '../../src/drivers/copy/zfs/rules/choose-snapshot.ts';
 import type {Point} from '../../src/drivers/copy/zfs/rules/types.ts';
 
 const noonMs = Date.UTC(2026, 10, 20, 12);
@@ -31,4 +34,14 @@ test.each([
 
 test('where there is none, that is said', () => {
   expect(chooseSnapshot([], null, noonMs)).toMatchSnapshot({ok: false});
+});
+
+test.each([
+  ['has it', 3, 'b.last'],
+  ['is still at the one before', 2, 'b.late'],
+  ['was deleted at the sender long ago', 1, 'b.last'],
+  ['has no snapshots', 0, 'b.last'],
+])('the latest whole snapshot, if a dataset below %s', (_, count, expected) => {
+  const datasets = [{points}, {points: points.slice(0, count)}];
+  expect(arrivedSnapshots(datasets).at(-1)?.name).toBe(expected);
 });

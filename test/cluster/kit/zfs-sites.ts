@@ -46,8 +46,8 @@ export interface Sites {
   readonly ss2: Server;
   readonly hosts: Hosts;
   readonly disk: Disk;
-  /** More than `ha apply` takes. */
-  readonly applyMs: number;
+  /** More than it takes to apply a schedule and to begin a test on a clone. */
+  readonly leadMs: number;
 }
 
 const patienceMs = 600_000;
@@ -148,9 +148,9 @@ async function copy({ss1, ss2, hosts}: Sites): Promise<string> {
   return first!;
 }
 
-async function tryOnClone({ss1, ss2, hosts, applyMs}: Sites, first: string): Promise<void> {
+async function tryOnClone({ss1, ss2, hosts, leadMs}: Sites, first: string): Promise<void> {
   chapter('The night comes early, during a test on a clone');
-  const due = new Date(Math.ceil((Date.now() + applyMs) / 60_000) * 60_000);
+  const due = new Date(Math.ceil((Date.now() + leadMs) / 60_000) * 60_000);
   const times = `${due.getUTCMinutes()} ${due.getUTCHours()} * * *`;
   await ss1.type(`ha config set vmfs 'sync#1.schedule=${times}'; ha apply`);
   expect(await hosts.ask(ss2, '')).toBeNull();

@@ -58,7 +58,7 @@ export async function playOnMachines(version: Version, options = ''): Promise<re
   };
   await withMachines({image, machines, links: 1, sharedDisks: 0, ownDisks: 1}, async (all) => {
     const [ss1, ss2, esx] = all as [OperatedMachine, OperatedMachine, OperatedMachine];
-    await playSites({ss1, ss2, hosts: hostsOn(esx), disk, applyMs: 60_000});
+    await playSites({ss1, ss2, hosts: hostsOn(esx), disk, leadMs: 150_000});
     for (const one of [ss1, ss2]) {
       found.push((await one.type('zfs get -H -o value encryption sp1/iscsi/lun0')).trim());
     }

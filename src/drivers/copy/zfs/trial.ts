@@ -7,7 +7,7 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import {holdTag, markOf, markProperty} from './rules/copy-names.ts';
-import {chooseSnapshot} from './rules/choose-snapshot.ts';
+import {arrivedSnapshots, chooseSnapshot} from './rules/choose-snapshot.ts';
 import type {Point, Tree} from './rules/types.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import type {TrialOrder} from '../../../base/common/trial.ts';
@@ -51,7 +51,9 @@ export async function tryOut(job: CopyJob, {step, at, dryRun}: TrialOrder): Prom
   }
   const tree = await lookAt(job, null, root);
   if (tree === null || typeof tree === 'string') return refused(tree ?? `${root} no longer exists`);
-  const chosen = chooseSnapshot(tree.datasets[0]!.points, at, Date.now());
+  const {points} = tree.datasets[0]!;
+  const isNamed = points.some(({name}) => name === at);
+  const chosen = chooseSnapshot(isNamed ? points : arrivedSnapshots(tree.datasets), at, Date.now());
   if (!chosen.ok) return refused(`${root}: ${chosen.error}`);
   if (dryRun) {
     const shown = `would make ${root}@${chosen.value.name} available in ${trialFolder(job)}`;

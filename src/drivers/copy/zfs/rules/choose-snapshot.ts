@@ -3,7 +3,7 @@
 import {parseDuration} from '../../../../base/common/duration.ts';
 import {plural} from '../../../../base/common/plural.ts';
 import {err, ok, type Result} from '../../../../base/common/result.ts';
-import type {Point} from './types.ts';
+import type {Dataset, Point} from './types.ts';
 
 /** Maximum number of snapshots that an error message lists. */
 const namesMax = 10;
@@ -38,6 +38,19 @@ export function chooseSnapshot(
   if (parts.length === 1) return ok(parts[0]!);
   const count = parts.length === 0 ? 'no snapshot' : plural(parts.length, 'snapshot');
   return err(`found ${count} with "${at}" in the name, but exactly one must match; ${there}`);
+}
+
+/**
+ * The snapshots of the top dataset. The datasets arrive one by one, so the latest snapshot is left
+ * out while one of them is still at the one before.
+ */
+export function arrivedSnapshots(datasets: readonly Pick<Dataset, 'points'>[]): readonly Point[] {
+  const [top = [], ...below] = datasets.map(({points}) =>
+    points.filter(({kind}) => kind === 'snapshot'),
+  );
+  const before = top.at(-2)?.name;
+  const isArriving = before !== undefined && below.some((one) => one.at(-1)?.name === before);
+  return isArriving ? top.slice(0, -1) : top;
 }
 
 function timeOf(text: string, nowMs: number): number | null {
