@@ -72,7 +72,9 @@ async function makePool([node1, node2]: Pair): Promise<void> {
   happens('r2 and r3 are alike, and node2 gets the same files');
   for (const one of [node1, node2]) {
     await unseen(() => one.type([...files, 'rm -f /etc/hostid'].join('\n')));
-    await one.type('zgenhostid\ndrbdadm create-md --force all >/dev/null 2>&1\ndrbdadm up all');
+    // Its own choice comes from the time and its pid, which twins can have in common.
+    await one.type(`zgenhostid 0000000${one.number}`);
+    await one.type('drbdadm create-md --force all >/dev/null 2>&1\ndrbdadm up all');
   }
   await node1.untilShows('drbdadm cstate all', all('Connected'));
   await node1.type(`drbdadm new-current-uuid --clear-bitmap all
