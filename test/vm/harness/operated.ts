@@ -178,6 +178,7 @@ export async function withMachines(
     if (error instanceof Error) error.message += `\n${logs.join('\n')}`;
     throw error;
   } finally {
-    await sweep(run).finally(() => witness.close());
+    await sweep(run);
+    await witness.close();
   }
 }
