@@ -137,6 +137,7 @@ async function splitBrain([active, other]: Pair, client: Client): Promise<void> 
   );
   await active.type(hastctl('role init', 'create', 'role secondary'));
   await untilMovable([active, other]);
+  happens('all disks are complete again, and no alarm stands');
   checked('an old copy starts only by force, and the screen says how to mend the split brain');
 }
 
@@ -167,7 +168,8 @@ freebsdTest('the pair of the guide is adopted, and fails over', machines, async 
   await untilRuns(hast2);
   await client.served();
   expect(await client.missing()).toEqual([]);
-  checked('the pool has each write that was confirmed to the client');
+  happens('hast2 runs storage, and the client finds each of its confirmed writes there');
+  checked('a takeover with a complete copy keeps each write that was confirmed to the client');
   await hast1.powerOn();
   await untilMovable(pair);
 
