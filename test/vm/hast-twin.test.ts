@@ -137,7 +137,7 @@ async function cutPower([active, other]: Pair, client: Client): Promise<void> {
   chapter('A power cut');
   await active.powerOff();
   await other.untilShows('ha status', new RegExp(`ha confirm-dead ${active.name}`));
-  expect(await other.type('drbdadm role all')).not.toContain('Primary/');
+  expect(await other.type('drbdadm role all')).toMatch(/^(?:Secondary\/\w+\n){3}$/);
   checked('after a power cut no disk becomes primary without a proof');
   await other.type(`ha confirm-dead ${active.name} --i-have-checked`);
   await untilRuns(other);

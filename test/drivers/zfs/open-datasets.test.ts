@@ -36,8 +36,8 @@ beforeEach(async () => {
       *keystatus,encryptionroot*-part1) exit 1;;
       *keystatus,encryptionroot*) [ -e loaded ] || printf un; echo available
         cat root 2>/dev/null || echo tank/a;;
-      *' keylocation tank tank/a') printf 'none\\nfile:///etc/key\\n';;
-      'load-key -L file:///etc/key tank/a/v') touch loaded;;
+      *' keylocation tank tank/a') printf 'none\\nhttps://example.com/key\\n';;
+      'load-key -L https://example.com/key tank/a/v') touch loaded;;
       'load-key tank/a') [ -e key ] && exec touch loaded
         echo 'Key load error: Failed to open key material file' >&2; exit 255;;
       load-key*) exit 255;;
@@ -84,7 +84,7 @@ describe.each(['an import', 'a promotion'])('%s', (how) => {
   test('gives a copy that has become an encryption root the key of its parent', async () => {
     await folder.file('root', 'tank/a/v\n');
     expect(await start(how)).toMatchObject({kind: 'done'});
-    expect(await folder.read('calls')).toContain('load-key -L file:///etc/key tank/a/v\n');
+    expect(await folder.read('calls')).toContain('load-key -L https://example.com/key tank/a/v\n');
   });
 
   test('fails with the reason if the key is missing, and makes nothing writable', async () => {
