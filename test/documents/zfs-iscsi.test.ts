@@ -9,6 +9,7 @@ import {join} from 'node:path';
 import {expect} from 'vitest';
 import {chosenProperties, inheriting} from '../../src/drivers/copy/zfs/rules/commands.ts';
 import {clusterTest} from '../cluster/harness/cluster-test.ts';
+import {file} from '../cluster/harness/session.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {makeSecret} from '../cluster/kit/pair.ts';
 import {askStatus} from '../cluster/kit/status.ts';
@@ -65,7 +66,6 @@ const type = (machine: Machine, lines: string): Promise<string> =>
 /** The output of a command that must fail. */
 const refusal = async (machine: Machine, line: string): Promise<string> =>
   (await type(machine, `if ${line} 2>&1; then exit 1; fi`)).replaceAll(/\s+/g, ' ');
-const file = (path: string, text: string): string => `cat >${path} <<'END'\n${text}\nEND`;
 /** What the ESX host of that site reads, after it has written `text`. */
 const esx = async (machine: Machine, text = ''): Promise<string> =>
   (await type(machine, `esx ${iqn} ${clients[machine.name as 'ss1']} ${text}`)).trim();
