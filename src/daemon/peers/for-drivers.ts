@@ -9,6 +9,7 @@ import type {Operation} from '../../operator/control/types.ts';
 import type {ServiceLine} from '../../failover/io/runner.ts';
 import {askPeer, dataOf, type PeerPorts} from './ask-peer.ts';
 import {Deadline} from '../../base/os/deadline.ts';
+import {withScope} from '../../base/common/ip-address.ts';
 import {anyText, entries, list, only, readOrNull} from '../../base/common/fields.ts';
 import {readInterfaces} from '../../drivers/kit/network/read-interfaces.ts';
 
@@ -23,7 +24,7 @@ const hardware = only(list(anyText), 'an address', (all) => all.length > 0);
 
 export function peersForDrivers(
   ports: Ports,
-): Pick<DriverHost, 'storageOn' | 'dataOn' | 'hardwareOn' | 'agents'> {
+): Pick<DriverHost, 'storageOn' | 'dataOn' | 'hardwareOn' | 'addressesOf' | 'agents'> {
   const ask = async (node: NodeName, question: Operation, limitMs: number): Promise<unknown> =>
     dataOf(await askPeer(ports, node, question, {deadline: Deadline.in(limitMs)}));
   return {
@@ -32,8 +33,17 @@ export function peersForDrivers(
     dataOn: (node, service, rid) => ask(node, {op: 'stored-data', service, rid}, answersMs.storage),
     hardwareOn: async (node) =>
       readOrNull(hardware, await ask(node, {op: 'hardware'}, answersMs.hardware)),
+    addressesOf: (node) => addressesOf(ports.engine(), node),
     agents: agentPeers(ports),
   };
+}
+
+function addressesOf(engine: Engine | null, node: NodeName): readonly string[] {
+  const found = engine?.config.links.flatMap(({id, ends}) => {
+    const [address, iface = null] = [ends.get(node)?.address, ends.get(engine.node)?.iface];
+    return [engine.peers.get(node)?.addresses.get(id), address && withScope(address, iface)];
+  });
+  return [...new Set(found)].flatMap((one) => one || []);
 }
 
 /**

@@ -77,6 +77,8 @@ export interface DriverHost {
   readonly storageOn?: (node: NodeName, service: ServiceName) => Promise<StorageIds | null>;
   /** Asks the driver of a resource on another node what data it has. Null if it does not tell. */
   readonly dataOn?: (node: NodeName, service: ServiceName, rid: ResourceId) => Promise<unknown>;
+  /** The addresses of a node on the heartbeat networks, as heard and as configured. */
+  readonly addressesOf?: (node: NodeName) => readonly string[];
   /** Repeats the announcements of addresses. If absent, each start sends only its own series. */
   readonly announcer?: Announcer;
   /** How long to search for another host with an address. Default: the longest times. */

@@ -74,8 +74,9 @@ export async function cutPower({network}: Cluster, machine: Machine): Promise<vo
 }
 
 /** Only PostgreSQL on the other nodes no longer reaches that of this one, until `unblock`. */
-export async function block({node}: Machine, how = 'drop'): Promise<void> {
-  const rule = `iifname != lo ip saddr 10.50.0.1-10.50.0.3 tcp dport 5432 ${how}`;
+export async function block({node}: Machine, how = 'drop', links = [0, 1]): Promise<void> {
+  const ranges = links.map((link) => `10.50.${link}.1-10.50.${link}.3`);
+  const rule = `iifname != lo ip saddr {${ranges.join()}} tcp dport 5432 ${how}`;
   const input = `table inet blocked { chain in { type filter hook input priority 0; ${rule}; }; }`;
   await node.must(['nft', '-f', '-'], {input});
 }

@@ -165,8 +165,10 @@ export async function settingOf(
 export const readSettings = (server: Server): string => textOf(settingsFile(server));
 
 /** True if they have changed. It takes one turn, so a probe can not overwrite a later action. */
-export function writeSettings(server: Server, course: Course): boolean {
+export function writeSettings(server: Server, wanted: Course): boolean {
   server.heedCancel();
+  // Kept with the course: another address would restart the stream.
+  const course = {...(wanted.follows && {via: server.hostOf(wanted.follows)}), ...wanted};
   const before = readSettings(server);
   const {memory} = server;
   memory.course = course;

@@ -95,10 +95,10 @@ const quoted = (text: string, escape: string): string => `'${text.replaceAll(/['
 
 /** The file with the password would not outlast a reboot. */
 async function lastingConnection(server: Server, source: string): Promise<string> {
-  const {addresses, port, replicationUser} = server.resource;
+  const {port, replicationUser} = server.resource;
   const password = quoted(await passPassword(server), String.raw`\$&`);
   const login = `user=${replicationUser} password=${password} application_name=${server.node}`;
-  return `host=${addresses.get(source) ?? source} port=${port} ${login}`;
+  return `host=${server.hostOf(source)} port=${port} ${login}`;
 }
 
 /** PostgreSQL does the same, and at its start removes what is left under such a name. */

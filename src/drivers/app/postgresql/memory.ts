@@ -8,8 +8,8 @@ import type {Copy, Mending} from './rules/following.ts';
 import type {Needing} from './rules/offer.ts';
 import type {Closed, Flow} from './rules/health.ts';
 import type {Look} from './rules/look.ts';
-import type {Place} from './session.ts';
-import {Sessions} from './sessions.ts';
+import type {Route} from './route.ts';
+import {Sessions, type Place} from './sessions.ts';
 
 export class Memory {
   /** The words before a command that make it run as the user of the database. */
@@ -47,6 +47,8 @@ export class Memory {
   isUseless = false;
   /** What holds only until the next start or stop. */
   run: Run = {};
+  /** To the server of each node. */
+  readonly routes = new Map<string, Route>();
   #leader: string | null = null;
   #work = new AbortController();
   readonly #sessions = new Map<string, Sessions>();

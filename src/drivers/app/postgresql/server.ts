@@ -19,8 +19,9 @@ import type {Memory} from './memory.ts';
 import {lookCommand, readLook, type Look} from './rules/look.ts';
 import type {Site} from './rules/settings.ts';
 import {isRefusal, remedyFor, states} from './rules/states.ts';
-import {stateOf, type Place} from './session.ts';
-import {Sessions, type Question} from './sessions.ts';
+import {Route} from './route.ts';
+import {stateOf} from './session.ts';
+import {Sessions, type Place, type Question} from './sessions.ts';
 import type {PostgresqlResource} from './type.ts';
 import {Deadline} from '../../../base/os/deadline.ts';
 import type {Act} from '../../kit/act.ts';
@@ -105,6 +106,30 @@ export class Server implements Site {
   /** False if the commits of one node never wait for the other. */
   mayAwait(other: NodeName): boolean {
     return this.resource.staysOnSite !== true || !isAcross(this.context.service, this.node, other);
+  }
+
+  /** Where the programs of PostgreSQL reach that node: where ha has, or else as it is written. */
+  hostOf(node: string): string {
+    return this.routeTo(node).host ?? this.resource.addresses.get(node) ?? node;
+  }
+
+  routeTo(node: string): Route {
+    const {host, memory} = this;
+    const key = this.#routeKey(node);
+    const known = (): readonly string[] => [...(host.addressesOf?.(nodeName(node)) ?? []), node];
+    if (!memory.routes.has(key)) memory.routes.set(key, new Route(this.#written(node) ?? known));
+    return memory.routes.get(key)!;
+  }
+
+  /** The `address` of that node, if the operator has given one. */
+  #written(node: string): string | null {
+    const {addresses, byName} = this.resource;
+    const address = addresses.get(node) ?? node;
+    return address !== node || byName?.includes(node) === true ? address : null;
+  }
+
+  #routeKey(node: string): string {
+    return `${node} ${this.#written(node)}`;
   }
 
   /** For work that goes on after this call. The next start or stop cancels it. */
@@ -220,12 +245,13 @@ export class Server implements Site {
   }
 
   #sessionsTo(target: Target): Sessions {
-    const {user, replicationUser, addresses, port} = this.resource;
+    const {user, replicationUser, port} = this.resource;
     const place: Place =
       typeof target === 'string'
         ? {
             user: replicationUser,
-            host: addresses.get(target) ?? target,
+            node: this.#routeKey(target),
+            route: this.routeTo(target),
             port,
             password: () => passedPassword(this.folder),
             identity: () => this.memory.identity,

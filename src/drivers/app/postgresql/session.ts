@@ -9,19 +9,28 @@ import {Deadline} from '../../../base/os/deadline.ts';
 import {states} from './rules/states.ts';
 
 /** The socket of this node takes no password. */
-export type Place =
-  | {readonly user: string; readonly path: string; readonly database?: string}
-  | {
-      readonly user: string;
-      readonly host: string;
-      readonly port: number;
-      password(): string;
-      /** The certificate of the client with its key, or nothing. */
-      identity(): string;
-    };
+export interface Local {
+  readonly user: string;
+  readonly path: string;
+  readonly database?: string;
+}
 
-/** A replication connection takes SQL too. It counts for `max_wal_senders`, and not as a client. */
-export type Kind = 'ordinary' | 'replication';
+export interface Remote {
+  readonly user: string;
+  readonly host: string;
+  readonly port: number;
+  password(): string;
+  /** The certificate of the client with its key, or nothing. */
+  identity(): string;
+}
+
+/**
+ * A replication connection takes SQL too. It counts for `max_wal_senders`, and not as a client. A
+ * physical one logs in as a standby does, and takes none.
+ */
+export type Kind = 'ordinary' | 'replication' | 'physical';
+
+const replicationOf = {ordinary: 'false', replication: 'database', physical: 'true'} as const;
 
 /** A node that needs longer to take a connection may have lost its power. */
 const reachMs = 2_000;
@@ -56,18 +65,23 @@ export class Session {
   #bytes = 0;
 
   /** Like the programs of PostgreSQL, it prefers TLS to another node, and checks no certificate. */
-  static async open(place: Place, kind: Kind, signal: AbortSignal): Promise<Session> {
+  static async open(
+    place: Local | Remote,
+    kind: Kind,
+    signal: AbortSignal,
+    reached?: Socket,
+  ): Promise<Session> {
     const logIn = (socket: Socket, hasTls: boolean): Promise<Session> =>
       new Session(socket, place, {kind, hasTls}).#logIn(signal);
     if ('path' in place) return logIn(await connectAs(place, signal), false);
-    return logIn(await reach(place, signal), true).catch(async (first: unknown) => {
+    return logIn(reached ?? (await reach(place, signal)), true).catch(async (first: unknown) => {
       if (signal.aborted || (stateOf(first) ?? states.notAdmitted) !== states.notAdmitted)
         throw first;
       return logIn(await reach(place, signal), false);
     });
   }
 
-  private constructor(socket: Socket, place: Place, how: {kind: Kind; hasTls: boolean}) {
+  private constructor(socket: Socket, place: Local | Remote, how: {kind: Kind; hasTls: boolean}) {
     this.kind = how.kind;
     this.#socket = socket.unref();
     // The library wants to connect the socket itself.
@@ -83,7 +97,7 @@ export class Session {
       user: place.user,
       password: 'host' in place ? () => place.password() : noPassword,
       database: ('path' in place && place.database) || 'postgres',
-      replication: how.kind === 'replication' ? 'database' : 'false',
+      replication: replicationOf[how.kind],
       ssl: how.hasTls && {
         rejectUnauthorized: false,
         ...(identity && {cert: identity, key: identity}),
@@ -121,7 +135,7 @@ export class Session {
   async #logIn(signal: AbortSignal): Promise<Session> {
     try {
       await this.#heed(this.#client.connect(), signal);
-      await this.ask(newerOptions, signal);
+      if (this.kind !== 'physical') await this.ask(newerOptions, signal);
       return this;
     } catch (error) {
       this.#socket.destroy();
@@ -169,7 +183,7 @@ function noPassword(): never {
   throw refusal(states.wrongPassword, 'it asks for a password');
 }
 
-async function reach(
+export async function reach(
   {host, port}: {readonly host: string; readonly port: number},
   signal: AbortSignal,
 ): Promise<Socket> {

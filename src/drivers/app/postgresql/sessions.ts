@@ -5,7 +5,10 @@
 
 import {Deadline} from '../../../base/os/deadline.ts';
 import {endsSession, states} from './rules/states.ts';
-import {Session, stateOf, type Kind, type Place} from './session.ts';
+import type {Route} from './route.ts';
+import {Session, stateOf, type Kind, type Local, type Remote} from './session.ts';
+
+export type Place = Local | (Omit<Remote, 'host'> & {readonly node: string; readonly route: Route});
 
 export interface Question {
   readonly commands: readonly string[];
@@ -104,17 +107,17 @@ export class Sessions {
   /** An ordinary one leaves `max_wal_senders` to standbys and backups. */
   async #open(signal: AbortSignal, kind?: Kind): Promise<Session> {
     const place = this.#place;
-    const session = await Session.open(place, kind ?? 'ordinary', signal).catch(
-      (error: unknown) => {
-        if (kind !== undefined || stateOf(error) !== states.tooMany) throw error;
-        return Session.open(place, 'replication', signal);
-      },
-    );
+    const open = (as: Kind): Promise<Session> =>
+      'route' in place ? place.route.open(place, as, signal) : Session.open(place, as, signal);
+    const session = await open(kind ?? 'ordinary').catch((error: unknown) => {
+      if (kind !== undefined || stateOf(error) !== states.tooMany) throw error;
+      return open('replication');
+    });
     const retire = (): void => {
       this.#old.add(session);
       if (this.#free.includes(session)) session.close();
     };
-    if ('host' in place) setTimeout(retire, remoteMsMax).unref();
+    if ('route' in place) setTimeout(retire, remoteMsMax).unref();
     return session;
   }
 }

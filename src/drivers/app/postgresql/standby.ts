@@ -19,10 +19,11 @@ import {renewSlots} from './replication.ts';
 import {isOpen, mendingFor, streamErrorIn, type Copy, type Mending} from './rules/following.ts';
 import {isInStep, standbyOf, strangeness, streamsTo, type Look} from './rules/look.ts';
 import {doubtAbout, scoreOf, type Candidate} from './rules/promotion.ts';
-import {connectionTo, slotOf} from './rules/settings.ts';
+import {slotOf, sourceIn} from './rules/settings.ts';
 import {states} from './rules/states.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 import {foreignText} from './start.ts';
+import {streamAddress} from './stream.ts';
 import {logOf} from './surroundings.ts';
 import {keepStandby, noteSenderTimeout} from './upkeep.ts';
 
@@ -57,7 +58,8 @@ async function follow(server: Server, here: Postmaster, own: Copy): Promise<void
   const hasSlot = typeof primary.slots[slotOf(node)] === 'number';
   if (!hasSlot) await server.sql(leader, renewSlots([node]));
   if (isOpen(own)) await noteSenderTimeout(server, here);
-  const isNew = writeSettings(server, {awaited: allOf(server.others), follows: leader});
+  const via = await streamAddress(server, own, primary);
+  const isNew = writeSettings(server, {awaited: allOf(server.others), follows: leader, via});
   if (isNew || !own.receives) reload(here);
   await measure(
     server,
@@ -148,7 +150,7 @@ function mayStillGrow(server: Server, {node, own, others, record}: Candidate): b
   if (record === undefined || isComplete(record, node) || !own.receives) return false;
   const {writer} = record;
   if (others.has(writer) || server.context.roles?.out.includes(writer) === true) return false;
-  return readSettings(server).includes(connectionTo(server, writer));
+  return sourceIn(readSettings(server), server, writer) !== null;
 }
 
 async function unfitness(server: Server, own: Copy): Promise<Readiness | null> {

@@ -20,7 +20,7 @@ const keys = {
     agree: true,
   }),
   address: key.word('Where the other nodes reach it: `address@node1 = 10.0.1.1`.', {
-    otherwise: 'the name of the node',
+    otherwise: 'its addresses on the heartbeat networks, then its name',
     scoped: true,
     check: (text) =>
       /^[\w.:%-]+$/.test(text) ? null : mustBe('address', 'a host name or an address', text),
@@ -75,8 +75,10 @@ export type PostgresqlResource = Resource<
     readonly slotLimit: number;
     /** Set if commits wait only for the standbys at the site of the primary. */
     readonly staysOnSite?: true;
-    /** The address of each node of the service. */
+    /** The `address` of each node of the service, or else its name. */
     readonly addresses: ReadonlyMap<string, string>;
+    /** The nodes that have their name as `address`, if there are any. */
+    readonly byName?: readonly string[];
   };
 
 const slotLimitDefault = 4 * 2 ** 30;
@@ -111,6 +113,7 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
       const hint = 'Write address@NODE for each node.';
       return refuse('address', {message: 'two nodes have the same "address"', hint});
     }
+    const byName = nodes.filter((node) => values.on(node).get('address') === node);
     const isTimed = values.has('start_timeout') || values.has('timeout');
     return {
       ...settings,
@@ -121,6 +124,7 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
       logFile: layout.logFile ?? `${data}.log`,
       slotLimit: Number(settings.slotLimit ?? slotLimitDefault),
       addresses,
+      ...(byName.length > 0 && {byName}),
       startMs: isTimed ? base.startMs : Math.max(base.startMs, startMsMin),
     };
   },

@@ -27,6 +27,8 @@ export interface Course {
   readonly awaited: Quorum;
   /** The node whose WAL it fetches. */
   readonly follows?: string;
+  /** The address at which it does. Default: `hostOf`. */
+  readonly via?: string;
   /** A standby without a primary may sleep for one interval before it heeds its promotion. */
   readonly isPromoting?: true;
   /** True if there are logical slots that ask to survive a failover. Only from version 17 on. */
@@ -40,12 +42,13 @@ export interface Site {
   readonly node: string;
   /** Has the settings and the password. */
   readonly folder: string;
+  hostOf(node: string): string;
 }
 
 const senderTimeoutMsDefault = 60_000;
 
 export function settingsText(site: Site, course: Course): string {
-  const {awaited, follows, isPromoting, hasFailoverSlots, senderTimeoutMs} = course;
+  const {awaited, follows, via, isPromoting, hasFailoverSlots, senderTimeoutMs} = course;
   const {data, port, configFile} = site.resource;
   // Only for this connection, and only if the user has chosen none.
   const isChosen = (senderTimeoutMs ?? senderTimeoutMsDefault) !== senderTimeoutMsDefault;
@@ -66,7 +69,7 @@ export function settingsText(site: Site, course: Course): string {
     wal_log_hints: 'on',
     wal_retrieve_retry_interval: isPromoting ? '10ms' : '500ms',
     primary_slot_name: slotOf(site.node),
-    primary_conninfo: follows === undefined ? '' : `${connectionTo(site, follows)} ${own}`,
+    primary_conninfo: follows === undefined ? '' : `${connectionTo(site, follows, via)} ${own}`,
     synchronous_standby_names: namesOf(awaited),
     ...(hasFailoverSlots === true && {
       sync_replication_slots: 'on',
@@ -75,18 +78,29 @@ export function settingsText(site: Site, course: Course): string {
       synchronized_standby_slots: awaited.copies.map(slotOf).join(','),
     }),
   }).map(([name, value]) => `${name} = '${String(value).replaceAll(/['\\]/g, '$&$&')}'\n`);
-  return `# Written by ha. Your settings belong in ${configFile}.\n${lines.join('')}`;
+  const source = follows === undefined ? '' : `# It follows ${follows}\n`;
+  return `# Written by ha. Your settings belong in ${configFile}.\n${source}${lines.join('')}`;
+}
+
+/** The address at which these settings follow that node. Null if they do not follow it. */
+export function sourceIn(settings: string, {resource}: Site, node: string): string | null {
+  const [, host = null] = /^primary_conninfo = 'host=(\S+) /m.exec(settings) ?? [];
+  const [, followed] = /^# It follows (.*)/m.exec(settings) ?? [];
+  // peer 0.4: its files do not name the node.
+  const isThat = followed === undefined ? host === resource.addresses.get(node) : followed === node;
+  return isThat ? host : null;
 }
 
 export const hasFailoverSlotsIn = (settings: string): boolean =>
   /^sync_replication_slots /m.test(settings);
 
-export function connectionTo({resource, folder}: Site, node: string): string {
-  const {addresses, port, replicationUser} = resource;
+export function connectionTo(site: Site, node: string, host = site.hostOf(node)): string {
+  const {resource, folder} = site;
+  const {port, replicationUser} = resource;
   const login = `user=${replicationUser} passfile=${folder}/pgpass dbname=postgres`;
   // A copy must not wait for hours if its source loses its power.
   const patience = 'connect_timeout=2 keepalives_idle=5 keepalives_interval=2 keepalives_count=5';
-  return `host=${addresses.get(node) ?? node} port=${port} ${login} ${patience}`;
+  return `host=${host} port=${port} ${login} ${patience}`;
 }
 
 /** Without `ANY` a standby of release 0.3 sees that it is awaited. */
