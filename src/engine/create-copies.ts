@@ -1,6 +1,7 @@
 /** Which copies a service has, and what a new daemon knows about them. */
 
 import {allOf} from '../base/common/copy-record.ts';
+import {leavesByStore} from '../config/times/inequalities.ts';
 import {copyReceivers} from '../base/common/copy-receivers.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
@@ -56,7 +57,7 @@ function feedOf(config: ServiceConfig, resource: ResourceConfig): Feed | null {
 }
 
 export function savedCopies(
-  {node, peers, bootId}: Engine,
+  {node, peers, bootId, config: cluster}: Engine,
   config: ServiceConfig,
   facts: ServiceFacts,
 ): Pick<ServiceRuntime, 'replica' | 'copies'> {
@@ -79,6 +80,7 @@ export function savedCopies(
       follows: false,
       isReloaded: saved?.reloaded === true || (hasCrashed && losesInCrash(copyingOf(config))),
       isWatched: false,
+      hasPromised: leavesByStore(cluster, config),
       reports: new Map(),
       open: saved?.open === true ? eachAlone(config.nodes.filter((name) => name !== node)) : [],
       start: null,

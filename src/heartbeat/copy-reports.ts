@@ -29,6 +29,7 @@ export function writeCopies(
       (copy.record?.isBlank === true ? copyBit.blank : 0) |
       (copy.isUnsure ? copyBit.unsure : 0) |
       (copy.isReloaded === true ? copyBit.reloaded : 0) |
+      (copy.readsStore === true ? copyBit.reads : 0) |
       (copy.follows ? copyBit.follows : 0);
     for (const byte of [index, bits, acks, copies.length]) view.setUint8(position++, byte);
     for (const number of [epoch, version, writer, ...copies]) {
@@ -62,6 +63,7 @@ export function readCopies(view: DataView, valueAt: number, claims: ServiceClaim
       isUnsure: (bits & copyBit.unsure) !== 0,
       follows: (bits & copyBit.follows) !== 0,
       ...((bits & copyBit.reloaded) !== 0 && {isReloaded: true as const}),
+      ...((bits & copyBit.reads) !== 0 && {readsStore: true as const}),
     };
     claims[index] = {...claims[index]!, copy};
   }

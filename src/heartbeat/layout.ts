@@ -116,7 +116,14 @@ export const heldReportsMax = 12;
  */
 export const extensionCopies = 0x800d;
 export const copyReportBytes = 16;
-export const copyBit = {record: 1, unsure: 2, follows: 4, blank: 8, reloaded: 16} as const;
+export const copyBit = {
+  record: 1,
+  unsure: 2,
+  follows: 4,
+  blank: 8,
+  reloaded: 16,
+  reads: 32,
+} as const;
 
 /** Extension `keeps`: one bit per service, as in `unable`. */
 export const extensionKeeps = 0x800e;

@@ -124,6 +124,8 @@ export interface CopyReport {
   readonly follows: boolean;
   /** Set if that instance may have lost writes, because it has crashed or ended since. */
   readonly isReloaded?: true;
+  /** A promise to the writer: the sender reads its stored record before a promotion. */
+  readonly readsStore?: true;
 }
 
 /**

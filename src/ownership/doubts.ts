@@ -7,7 +7,8 @@
 import {isComplete} from '../base/common/copy-record.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import type {NodeName} from '../base/common/ids.ts';
-import {isLeasedByMajority} from '../config/times/inequalities.ts';
+import {isLeasedByMajority, leavesByLease, leavesByStore} from '../config/times/inequalities.ts';
+import {hasHeard} from '../state/claims.ts';
 import type {Copying} from '../state/copies.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {Doubt} from '../state/replica.ts';
@@ -15,7 +16,7 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import {markOf} from './arbiter.ts';
 import {no, ours, type Refusal} from './refusal.ts';
-import {readsSlotOf} from './slot-trust.ts';
+import {isDiskless, readsSlotOf} from './slot-trust.ts';
 
 export interface Question {
   readonly engine: Engine;
@@ -45,6 +46,43 @@ export function unheardOf(question: Question, gone: readonly PeerRuntime[]): Ref
   if (removed !== undefined) return unheard(removed, `${removed} was removed unheard`);
   const silent = gone.filter(({name}) => isSource(question, name));
   return silent.map((peer) => unseenOn(question, peer)).find((one) => one !== null) ?? null;
+}
+
+/**
+ * Where fencing is the proof, a takeover must not depend on a medium that is known to be away. So
+ * a standby promises to read the stored record only while it can. It has its doubt BEFORE it says
+ * so, and keeps that until the writer has heard the end of the promise.
+ */
+export function promisesToRead(engine: Engine, service: ServiceRuntime): boolean {
+  const {record, doubts} = service.replica;
+  const writer = record === null ? undefined : engine.peers.get(record.writer);
+  if (writer === undefined || leavesByLease(engine.config, service.config, writer.name))
+    return false;
+  return doubts.has(writer.name) && canRead(engine, service, writer);
+}
+
+/** True if the peer, as the writer, may go on without this node and tell only a medium. */
+export function mayGoOnUnheard(
+  engine: Engine,
+  service: ServiceRuntime,
+  peer: PeerRuntime,
+): boolean {
+  const {sent, hasPromised} = service.copies;
+  if (leavesByLease(engine.config, service.config, peer.name)) return true;
+  if (canRead(engine, service, peer)) return true;
+  if (!hasPromised || sent === null) return false;
+  // An acknowledged heartbeat may have had no room for this service.
+  return (
+    sent.word.readsStore === true || engine.isPartial || !hasHeard(engine, peer, sent.sequence)
+  );
+}
+
+function canRead(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
+  const {config, arbiter} = engine;
+  if (service.replica.copyingOf(service.config)?.kind !== 'awaited') return false;
+  if (!leavesByStore(config, service.config)) return false;
+  if (arbiter.fault === null && arbiter.rows.get(peer.name)?.member != null) return true;
+  return !isDiskless(engine) && readsSlotOf(engine, peer, ({fault}) => fault === null);
 }
 
 /** Ends the doubts about nodes that are off, while their last report can still be read. */

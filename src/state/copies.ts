@@ -44,6 +44,8 @@ export interface HeardCopies {
   readonly isUnsure: boolean;
   readonly follows: boolean;
   readonly isReloaded?: true;
+  /** Set only by a word that was said to this daemon. */
+  readonly readsStore?: true | undefined;
 }
 
 export interface CopiesRuntime {
@@ -69,6 +71,8 @@ export interface CopiesRuntime {
    * True if the standby on this node has run beside the writer, and nobody has touched it since.
    */
   isWatched: boolean;
+  /** True once this node may have promised to read the stored record (ownership/doubts.ts). */
+  hasPromised: boolean;
   /** The last report of each feed since the start. */
   readonly reports: Map<ResourceId, Quorum>;
   /** The quorums of earlier records by which a node may still act. */

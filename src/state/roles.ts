@@ -33,5 +33,6 @@ export function rolesOf({node: own, peers}: Engine, service: ServiceRuntime): Ro
 export function toldRoles(engine: Engine, service: ServiceRuntime): {readonly roles?: Roles} {
   if (!hasRoles(service.config)) return {};
   const heir = service.config.nodes[service.handTo - 1];
-  return {roles: {...rolesOf(engine, service), ...(heir !== undefined && {heir})}};
+  const cut = service.reach.isOut && {isCutOff: true as const};
+  return {roles: {...rolesOf(engine, service), ...(heir !== undefined && {heir}), ...cut}};
 }

@@ -23,6 +23,8 @@ export interface Roles {
   readonly isMixed?: true;
   /** The node to which this one hands the service over. Only actions and probes are told. */
   readonly heir?: NodeName;
+  /** Set if clients do not reach this node. Only actions and probes are told. */
+  readonly isCutOff?: true;
 }
 
 /** What a node says about the promotion of its instances. */

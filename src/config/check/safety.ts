@@ -16,7 +16,7 @@ import type {ClusterDraft} from '../draft.ts';
 import {deadAdvice} from './dead-advice.ts';
 import type {Report} from '../findings/findings.ts';
 import {inequalityFaults} from './rule-faults.ts';
-import {leavesByLease, type Inequality} from '../times/inequalities.ts';
+import {leavesByStore, type Inequality} from '../times/inequalities.ts';
 import {inequalities} from '../times/rules.ts';
 import {mainNodes} from '../times/sites.ts';
 import {takeoverOf} from '../times/takeover.ts';
@@ -76,7 +76,7 @@ function checkStandbys({config}: ClusterDraft, report: Report): void {
     const nodes = awaitsFar ? service.nodes : mainNodes(service);
     // Of several standbys at one site, no commit waits for a particular one.
     if (!awaitsFar && nodes.length !== 2) continue;
-    if (nodes.every((node) => leavesByLease(config, service, node))) continue;
+    if (leavesByStore(config, service)) continue;
     const without = nodes.filter((node) => !config.fences.some((one) => one.node === node));
     if (without.length === 0) continue;
     const message =

@@ -252,17 +252,24 @@ export function isLeasedByMajority({quorum}: Pick<ClusterConfig, 'quorum'>): boo
   return quorum?.leaseMs != null;
 }
 
-/** True if `writer` may leave a silent copy behind, once the cluster has stored its record. */
+/**
+ * True if a writer may leave a silent copy behind, once the cluster has stored its record. A weaker
+ * class takes over while the writer may live, and may store its record too late.
+ */
+export function leavesByStore(config: ClusterConfig, {serviceClass}: ServiceConfig): boolean {
+  const hasStore = isLeasedByMajority(config) || config.arbiter !== null || config.disks.length > 0;
+  return hasStore && (serviceClass === 'exclusive' || serviceClass === 'data');
+}
+
+/** The same, if a takeover may rest on a lease, so that the copy need not promise to read. */
 export function leavesByLease(
   config: ClusterConfig,
-  {serviceClass}: ServiceConfig,
+  service: ServiceConfig,
   writer: NodeName,
 ): boolean {
-  const isByMajority = isLeasedByMajority(config);
-  if (!isByMajority && config.arbiter === null && config.disks.length === 0) return false;
-  // Where fencing is the only proof, a takeover must not depend on a disk or the arbiter.
-  const isLeased = isByMajority || config.watchdogs.has(writer) || config.fences.length === 0;
-  return serviceClass === 'exclusive' || (serviceClass === 'data' && isLeased);
+  const isLeased =
+    isLeasedByMajority(config) || config.watchdogs.has(writer) || config.fences.length === 0;
+  return leavesByStore(config, service) && (service.serviceClass === 'exclusive' || isLeased);
 }
 
 /**

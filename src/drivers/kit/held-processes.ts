@@ -70,6 +70,11 @@ export class HeldProcesses {
     return pids.length > 0 && found.every((one) => one === null || !exists(one)) ? pids : null;
   }
 
+  /** Has the resource checked now, because its driver has news. */
+  checkNow({resource, context: {service}}: Holder): void {
+    this.#onEnded((service.current ?? service).name, resource.rid);
+  }
+
   look(): void {
     if (this.#held.size === 0) this.close();
     for (const held of this.#held.values()) {

@@ -10,9 +10,14 @@ import type {CopyRecord} from '../../base/common/copy-record.ts';
 import {readOrNull} from '../../base/common/fields.ts';
 import {hashName, hex32} from '../../base/common/hash.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {isLeasedByMajority, leavesByLease} from '../../config/times/inequalities.ts';
+import {isLeasedByMajority} from '../../config/times/inequalities.ts';
 import type {CopyReport, ServiceClaim} from '../../heartbeat/types.ts';
-import {hasForgotten, settleDoubts} from '../../ownership/doubts.ts';
+import {
+  hasForgotten,
+  mayGoOnUnheard,
+  promisesToRead,
+  settleDoubts,
+} from '../../ownership/doubts.ts';
 import type {NodeLease} from '../../ownership/node-lease.ts';
 import {announceService, isDown} from '../../state/claims.ts';
 import type {HeardCopies} from '../../state/copies.ts';
@@ -49,7 +54,9 @@ export function tellCopies(engine: Engine, service: ServiceRuntime): boolean {
     isUnsure,
     follows: copies.follows,
     ...(copies.isReloaded && {isReloaded: true as const}),
+    ...(promisesToRead(engine, service) && {readsStore: true as const}),
   };
+  copies.hasPromised ||= word.readsStore === true;
   const starts = state === 'START_READY' || state === 'STARTING';
   // peer 0.3: it only knows whether all other copies are complete.
   const isMisled = (node: NodeName): boolean =>
@@ -96,9 +103,11 @@ export function hearCopies(
   const before = {isInDoubt: replica.mayHaveMissed(), report: copies.heard.get(peer.name)};
   // A slot that stands still is read again and again.
   const isNews = isCurrent && peer.signMs === engine.nowMs;
-  const report = claim.copy && fromWire(engine, service, claim.copy);
+  const told = claim.copy && fromWire(engine, service, claim.copy);
+  // An earlier daemon may have been told the end of that promise.
+  const report = told && (isCurrent ? told : {...told, readsStore: undefined});
   const mayWrite = report !== undefined && config.nodes.includes(peer.name);
-  const isLeased = mayWrite && leavesByLease(engine.config, config, peer.name);
+  const isLeased = mayWrite && mayGoOnUnheard(engine, service, peer);
   const heard = {nowMs: engine.nowMs, isLeased};
   if (replica.copyingOf(config) === null)
     return isNews ? replica.hear(peer.name, heard) : undefined;
@@ -114,7 +123,8 @@ export function hearCopies(
   if (isNewest && !isRival(replica.record!, record)) replica.hearWriter();
   if (wasUnsure !== replica.isUnsure) persistChanged(engine, service);
   const isSame = JSON.stringify(before.report) === JSON.stringify(report);
-  if (!isSame || before.isInDoubt || copies.open.length > 0 || wasUnsure)
+  const isTold = promisesToRead(engine, service) === (copies.sent?.word.readsStore === true);
+  if (!isSame || !isTold || before.isInDoubt || copies.open.length > 0 || wasUnsure)
     markDirty(engine, service);
 }
 
@@ -200,6 +210,13 @@ export function wakeCopies(engine: Engine): void {
     if (copies.sent?.stored === 'no' || waiting?.reason === 'copy-unheard')
       markDirty(engine, service);
   }
+}
+
+/** Has the disks and the arbiter written and read now. */
+export function readStore(engine: Engine): void {
+  const {arbiter} = engine;
+  engine.readsAgain = true;
+  if (arbiter.lease.id !== null && arbiter.fault === null) arbiter.nextMs = engine.nowMs;
 }
 
 /** What the entry of this node in the arbiter says. */

@@ -23,7 +23,14 @@ import {persistChanged} from '../../state/emit.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, markDirty, type Engine} from '../../state/state.ts';
-import {eachAlone, noteStored, otherNodes, runs, tellCopies} from '../proof/copy-reports.ts';
+import {
+  eachAlone,
+  noteStored,
+  otherNodes,
+  readStore,
+  runs,
+  tellCopies,
+} from '../proof/copy-reports.ts';
 
 const nobody = allOf([]);
 
@@ -192,9 +199,7 @@ function tell(engine: Engine, service: ServiceRuntime): void {
   announceService(engine, service);
   const isAwaited =
     service.state === 'START_READY' || service.replica.record?.writer === engine.node;
-  const {arbiter} = engine;
-  if (isAwaited && arbiter.lease.id !== null && arbiter.fault === null)
-    arbiter.nextMs = engine.nowMs;
+  if (isAwaited) readStore(engine);
 }
 
 function publish(
@@ -321,13 +326,17 @@ function settle(engine: Engine, service: ServiceRuntime): void {
     (isLeasedByMajority(engine.config)
       ? 2 * (peers.filter(tells).length + 1) > peers.length + 1
       : copies.sent?.stored === 'yes') &&
-    leavesByLease(engine.config, service.config, engine.node) &&
     // A write that has hung may have arrived after a takeover.
     !new NodeLease(engine).isOver(service);
+  const reads = ({name}: PeerRuntime): boolean => {
+    const word = copies.heard.get(name);
+    const hasPromised = word?.readsStore === true && word.record?.writer === engine.node;
+    return hasPromised || leavesByLease(engine.config, service.config, engine.node);
+  };
   const knows = (peer: PeerRuntime): boolean => {
     // A node that is out comes back with a new daemon, which needs the word of this node.
     if (isOut(engine, peer.name)) return true;
-    if (copies.heard.has(peer.name)) return isStored || tells(peer);
+    if (copies.heard.has(peer.name)) return (isStored && reads(peer)) || tells(peer);
     // peer 0.3: it reads nothing but the flag.
     const isTold = copies.isAhead && hasHeard(engine, peer, copies.sent?.sequence ?? 0);
     return isComplete(record, peer.name) || (isAlive(peer) && isTold);

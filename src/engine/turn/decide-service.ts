@@ -50,6 +50,7 @@ import {tendBid} from '../readiness/bid.ts';
 import {isBarredOn} from '../placement/ready-nodes.ts';
 import {awaitClients} from '../placement/reach.ts';
 import {nextCheckMs} from '../service/check-times.ts';
+import {readStore} from '../proof/copy-reports.ts';
 import {tendRecord} from '../service/copy-record.ts';
 
 export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading): void {
@@ -176,6 +177,8 @@ function lookAtStopped(engine: Engine, service: ServiceRuntime, reading: Reading
   const untilMs = refusal.waitMs === null ? null : engine.nowMs + refusal.waitMs;
   const isOver = untilMs === null && service.waitUntilMs !== null;
   if (isOver && refusal.cause.reason === 'disk-wait') engine.readsAgain = true;
+  if (refusal.cause.reason === 'copy-unheard' && service.waiting?.reason !== 'copy-unheard')
+    readStore(engine);
   wait(service, refusal.cause, untilMs);
 }
 

@@ -2,9 +2,9 @@
 
 import {describe, expect, it} from 'vitest';
 import {allOf} from '../../../src/base/common/copy-record.ts';
-import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
+import {nodeName, resourceId, type NodeName} from '../../../src/base/common/ids.ts';
 import {primaryRid} from '../../../src/base/common/roles.ts';
-import type {ClusterConfig, ResourceConfig} from '../../../src/config/types.ts';
+import type {ClusterConfig, FenceConfig, ResourceConfig} from '../../../src/config/types.ts';
 import {decodeFrame} from '../../../src/heartbeat/decode-frame.ts';
 import {encodeFrame} from '../../../src/heartbeat/encode-frame.ts';
 import {appResource} from '../../drivers/scripts.ts';
@@ -109,6 +109,103 @@ describe.each(Object.entries(stores))('with the record on the %s', (_, config) =
     site.run(10_000);
     lose(site);
     expect([two.state, two.starts]).toEqual(['copy-unheard', []]);
+  });
+});
+
+const device = (node: NodeName): FenceConfig => ({
+  node,
+  level: 1,
+  method: {kind: 'command', off: ['off'], status: ['status']},
+  action: 'off',
+  timeoutMs: 10_000,
+  retries: 0,
+  delayMs: null,
+  place: {file: 'cluster.conf', line: 1},
+});
+const fenced = Object.entries(stores).map(([name, config]) => {
+  const services = config.services.map((one) => ({...one, serviceClass: 'data' as const}));
+  return [name, {...config, services, fences: config.nodes.map(device)}] as const;
+});
+
+describe.each(fenced)('with fencing as the proof, and the record on the %s', (_, config) => {
+  it('commits go on without a silent standby, which then takes nothing over', () => {
+    const [site, one, two] = pair(config);
+    cut(two);
+    one.says = {behind: true};
+    site.run(2_000);
+    expect(one.isAlone).toBe(true);
+    one.desk = null;
+    cut(two, false);
+    lose(site);
+    expect([two.state, two.starts]).toEqual(['copy-behind', []]);
+  });
+
+  it('a standby that can not read the record takes nothing over', () => {
+    const [site, one, two] = pair(config);
+    cut(two);
+    one.says = {behind: true};
+    site.run(10_000);
+    lose(site);
+    expect([two.state, two.starts]).toEqual(['copy-unheard', []]);
+  });
+
+  it('a complete standby reads it at once, and takes over', () => {
+    const [site, one, two] = pair(config);
+    one.desk = null;
+    site.run(20_000);
+    two.desk!.command({verb: 'confirm-dead', node: node1});
+    site.run(500);
+    expect(two.starts).toHaveLength(1);
+  });
+
+  it('a medium that was away before stops no takeover', () => {
+    const [site, , two] = pair(config);
+    two.hasStore = false;
+    site.run(15_000);
+    lose(site);
+    expect(two.state).toBe('STARTED');
+  });
+
+  it('commits wait for a standby that has said that it can not read it', () => {
+    const [site, one, two] = pair(config);
+    two.hasStore = false;
+    site.run(15_000);
+    cut(two);
+    one.says = {behind: true};
+    site.run(20_000, () => expect(one.isAlone).toBe(false));
+  });
+
+  it('the promise holds until the writer has heard its end', () => {
+    const [site, one, two] = pair(config);
+    two.hasStore = false;
+    two.garble = () => new Uint8Array();
+    site.run(15_000);
+    two.hasLink = false;
+    one.says = {behind: true};
+    site.run(3_000);
+    expect(one.isAlone).toBe(true);
+    lose(site);
+    expect([two.state, two.starts]).toEqual(['copy-unheard', []]);
+  });
+
+  // peer 0.4
+  it('commits wait for a standby that has promised nothing', () => {
+    const [site, one, two] = pair(config);
+    const {auth} = two.desk!.engine;
+    two.garble = (bytes) => {
+      const frame = decodeFrame(bytes, auth);
+      if (!frame.ok) throw new Error(frame.error);
+      const claims = frame.value.claims.map(({copy, ...claim}) => ({
+        ...claim,
+        copy: {record: copy!.record, isUnsure: false, follows: false},
+      }));
+      return encodeFrame({...frame.value, claims}, {auth, budgetBytes: 1_200}).bytes;
+    };
+    two.hasStore = false;
+    site.run(1_500);
+    cut(two);
+    one.says = {behind: true};
+    site.run(20_000, () => expect(one.isAlone).toBe(false));
   });
 });
 
