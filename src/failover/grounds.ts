@@ -32,6 +32,8 @@ export interface Grounds {
   readonly alone?: boolean;
   /** For a probe: true if its programs are to get the processor before other work. */
   readonly urgent?: boolean;
+  /** For a probe: true if it is a check of the timetable, which decides no start or stop. */
+  readonly regular?: boolean;
   /** For a start, and a probe of the writer: the record by which it may confirm writes. */
   readonly record?: CopyRecord;
   /**
@@ -70,6 +72,7 @@ export function groundsOf(grounds: Grounds): Grounds {
     ...(forced === true ? {forced} : {}),
     ...(grounds.patient === true ? {patient: true} : {}),
     ...(grounds.urgent === true ? {urgent: true} : {}),
+    ...(grounds.regular === true ? {regular: true} : {}),
     ...(behind === true ? {behind} : {}),
     ...(alone === true ? {alone} : {}),
     ...(record === undefined ? {} : {record}),

@@ -155,7 +155,7 @@ real('a promotion', slow, () => {
 });
 
 real('the primary', slow, () => {
-  test('shows that commits wait, and frees them when the standby is proved off', async () => {
+  test('shows that commits wait, frees them by a record, and hangs up on a proof', async () => {
     const [world, one, two] = await running();
     const receiver = Number(await two.sql('select pid from pg_stat_wal_receiver'));
     expect(receiver).toBeGreaterThan(1);
@@ -164,12 +164,15 @@ real('the primary', slow, () => {
     await eventually(async () =>
       expect((await one.probe('instance')).replica?.commitsWait).toContain('node2'),
     );
-    expect(await one.probe('primary')).toMatchObject({quorum: {acks: 1}});
-    world.out = [two];
-    expect(await one.probe('primary')).toMatchObject({quorum: {acks: 0}});
+    await eventually(async () =>
+      expect(await one.probe('primary')).toMatchObject({quorum: {acks: 0}}),
+    );
     expect(await one.sql('show synchronous_standby_names')).toBe('1 ("node2")');
     await one.probe('primary');
     await commit;
+    expect(await one.sql('select active from pg_replication_slots')).toBe('t');
+    world.out = [two];
+    await one.probe('primary');
     await eventually(async () =>
       expect(await one.sql('select active from pg_replication_slots')).toBe('f'),
     );

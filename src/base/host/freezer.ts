@@ -68,8 +68,10 @@ export function isPopulated(group: string): boolean {
 }
 
 function read(group: string, file: string): string {
+  const path = `${group}/${file}`;
   try {
-    return readFileSync(`${group}/${file}`, 'latin1').trim();
+    // Each probe asks for files that are missing, and an exception costs more than a look.
+    return existsSync(path) ? readFileSync(path, 'latin1').trim() : '';
   } catch {
     return '';
   }

@@ -444,7 +444,7 @@ const fenceCodes = {
   ),
   HA_CONF_FENCE_STANDBY: warning(
     'Commits wait for a standby that has failed, until its node is proved off.',
-    'Add a witness and watchdogs, or a [fence#NODE] section for each node of the service.',
+    'Add a heartbeat disk, a witness, or a [fence#NODE] section for each node of the service.',
   ),
   HA_CONF_FENCE_PARTIAL: warning(
     'Some nodes can not be fenced, so fencing can not prove that they are off.',

@@ -153,7 +153,7 @@ export class Prober {
     const isThere = (rid: ResourceId): boolean =>
       service.resources.some((one) => one.rid === rid && !one.disabled);
     const work = round?.rids.every(isThere)
-      ? this.#askSome(service, grounds, round)
+      ? this.#askSome(service, {...grounds, regular: true}, round)
       : this.#askAll(service, grounds);
     const running = new Task(this.#options.runtime, work);
     const asked: Asked = {running, next: null};

@@ -45,6 +45,7 @@ const look = (changes: Partial<Look> = {}): Look => ({
   receives: false,
   isPaused: false,
   standbys: [],
+  waits: false,
   slots: {},
   checkpoint: 0,
   names: '',

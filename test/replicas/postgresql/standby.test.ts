@@ -29,14 +29,27 @@ story('the first copy has a slot, and both nodes show role and lag', async ({pri
   }
 });
 
-story('with the replication blocked, commits are seen to wait, and then go on', async (scene) => {
+story('with the replication blocked, commits go on, and both nodes warn', async (scene) => {
   const {primary, standby, clients} = scene;
   await block(primary);
-  await untilStatus(primary, ({codes}) => codes.includes('COMMITS_WAITING'));
-  await clients.served(primary.node);
   for (const machine of [primary, standby]) await untilWarns(machine);
+  await clients.served(primary.node);
   await unblock(primary);
 });
+
+story(
+  'without a medium for the record, commits are seen to wait for a silent node',
+  async (scene) => {
+    const {cluster, primary, standby, clients} = scene;
+    const power = '/usr/local/bin/power';
+    await primary.type(`mount --bind /bin/false ${power}`);
+    await cutPower(cluster, standby);
+    await untilStatus(primary, ({codes}) => codes.includes('COMMITS_WAITING'));
+    await standby.powerOn();
+    await clients.served(primary.node);
+    await primary.type(`umount ${power}`);
+  },
+);
 
 story('a switch is refused while the replication is broken', async ({primary, clients}) => {
   await block(primary, refusing);

@@ -3,6 +3,7 @@
  * primary is its promotion. `rules/` has the decisions, and the files beside this one the calls.
  */
 
+import {formatDuration} from '../../../base/common/duration.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {refused, type Untimed} from '../../kit/outcome.ts';
@@ -27,7 +28,9 @@ import {readControl, seemsStandby} from './files.ts';
 import {findPostmaster, isOutdated, survivorsOf, type Postmaster} from './postmaster.ts';
 import {isOpen} from './rules/following.ts';
 import {standbyOf, type Look} from './rules/look.ts';
+import {isOnTrial, trialMs} from './rules/pace.ts';
 import {isRefusal, states} from './rules/states.ts';
+import {unlessCalm} from './watch.ts';
 
 const parts = {
   instance: {probe: probeInstance, start: startInstance, stop: stopInstance},
@@ -68,7 +71,7 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
         : `${programs}/pg_ctl ${action} -D ${data}`,
     ],
     async probe(act) {
-      const seen = await partOf(act.resource).probe(serverOf(act)).catch(asTrouble);
+      const seen = await unlessCalm(serverOf(act), partOf(act.resource).probe).catch(asTrouble);
       return seen instanceof Trouble ? answer('unknown', seen.message, seen.code) : seen;
     },
     async ready(act) {
@@ -200,7 +203,7 @@ async function probe(server: Server): Promise<ProbeOutcome> {
     return {
       ...answer('up', `${title}, primary`),
       role: 'primary',
-      replica: {...pending, ...commitsWait(server, own)},
+      replica: {...onTrial(server), ...pending, ...commitsWait(server, own)},
     };
   }
   if (leader !== null && memory.mending !== null) return broken(memory.mending.why);
@@ -234,14 +237,32 @@ function pendingRestart(here: Postmaster, own: Look): {pendingRestart: string} |
   return changed.length === 0 ? null : {pendingRestart: `changed: ${changed.join(', ')}`};
 }
 
-/** Each commit waits for a moment. It counts if two probes find the same one. */
+/**
+ * Within these times a new record frees the commits: from its proposal, and from the first wait.
+ */
+const freedMs = {proposed: 600, seen: 2_500};
+
+/** Each commit waits for a moment. It counts if nothing has freed it in time. */
 function commitsWait({memory: {run}, others}: Server, own: Look): {commitsWait: string} | null {
-  const isSame = own.waitsSince !== null && own.waitsSince === run.waitsSince;
-  run.waitsSince = own.waitsSince;
-  if (!isSame) return null;
+  const [since, nowMs] = [own.waitsSince, performance.now()];
+  if (since !== run.waiting?.since) run.waiting = since === null ? null : {since, seenMs: nowMs};
+  if (!run.waiting) return null;
+  const proposedMs = (run.proposedMs ?? Infinity) + freedMs.proposed;
+  if (nowMs < Math.min(proposedMs, run.waiting.seenMs + freedMs.seen)) return null;
   const slow = others.filter(
     (node) =>
       own.names.includes(`"${node}"`) && (standbyOf(own, node)?.position ?? 0) < own.position,
   );
   return {commitsWait: `no confirmation comes from ${slow.join(', ') || 'a standby'}`};
+}
+
+function onTrial({memory: {run}, others}: Server): {warning: string} | null {
+  const nowMs = performance.now();
+  for (const node of others) {
+    const pace = run.paces?.get(node);
+    if (pace?.wellSinceMs == null || !isOnTrial(pace, nowMs)) continue;
+    const when = `when it has kept up for ${formatDuration(trialMs(pace, nowMs))}`;
+    return {warning: `the standby on ${node} comes and goes, so commits wait for it again ${when}`};
+  }
+  return null;
 }

@@ -2,6 +2,7 @@
 
 import type {Quorum} from '../../../base/common/copy-record.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
 import type {Backlog} from './rules/archive.ts';
 import type {Course} from './rules/settings.ts';
 import type {Copy, Mending} from './rules/following.ts';
@@ -9,6 +10,7 @@ import type {Needing} from './rules/offer.ts';
 import type {Closed, Flow} from './rules/health.ts';
 import type {Look} from './rules/look.ts';
 import type {Route} from './route.ts';
+import type {Pace} from './rules/pace.ts';
 import {Sessions, type Place} from './sessions.ts';
 
 export class Memory {
@@ -45,6 +47,8 @@ export class Memory {
   entry: {readonly dueMs: number; readonly rules: Look['rules']} | null = null;
   /** True from when the primary can not commit until it can, or has ended. A clean stop hangs. */
   isUseless = false;
+  /** The last look at a primary, with the glance before it. The own server has no name. */
+  readonly looks = new Map<string, {glance: string | null; look: Look; atMs: number}>();
   /** What holds only until the next start or stop. */
   run: Run = {};
   /** To the server of each node. */
@@ -62,6 +66,7 @@ export class Memory {
     this.#work.abort();
     this.#work = new AbortController();
     this.run = {};
+    this.looks.clear();
   }
 
   sessionsTo(place: Place): Sessions {
@@ -93,7 +98,8 @@ interface Run {
   /** The probes in a row that got no answer, and whether the postmaster takes no client either. */
   silence?: {readonly sinceMs: number; readonly probes: number} | null;
   isDeaf?: boolean;
-  waitsSince?: string | null;
+  /** The oldest commit that waits, and when a probe has first seen it. */
+  waiting?: {readonly since: string; readonly seenMs: number} | null;
   /** See upkeep.ts. */
   warning?: string | null;
   slotNames?: string;
@@ -109,7 +115,7 @@ interface Run {
   barrier?: Promise<boolean> | null;
   hasAskedToMove?: boolean;
   /** See offer.ts. `dueMs` is infinite while one runs. */
-  review?: {dueMs: number; fault: string | null; published: string};
+  review?: {dueMs: number; loaded?: number; fault: string | null; published: string};
   /** See flush.ts. */
   flow?: Flow;
   trial?: Promise<void> | null;
@@ -118,4 +124,12 @@ interface Run {
   shown?: Quorum;
   told?: Quorum;
   position?: number;
+  /** Since when `told` waits to become the record. */
+  proposedMs?: number | null;
+  /** See watch.ts. Each probe renews it. */
+  watch?: {readonly untilMs: number; readonly pid: number; look(): Promise<boolean>};
+  calm?: Map<string, {grounds: string; look: Look; outcome: ProbeOutcome; atMs: number}>;
+  paces?: Map<string, Pace>;
+  /** The look by which the slots and the archive were last tended. */
+  tended?: Look;
 }

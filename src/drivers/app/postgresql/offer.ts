@@ -17,8 +17,8 @@ import {publishCommand, publishedCommand, settingsFault, sortingFault} from './r
 import type {Facts, Needing, Offer, Pair, Published} from './rules/offer.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 
-/** The primary looks at its files so often. */
-const reviewMs = 5_000;
+/** The primary looks at its files so often, and after each reload. */
+const reviewMs = 30_000;
 
 interface Survey {
   readonly settings: Settings;
@@ -109,13 +109,14 @@ async function missingFile(
 
 /**
  * For the probe of the primary, which does not wait for it. Returns what the last review has found.
- * `isUrgent` says that a setting of ha is not in force.
+ * `isUrgent` says that a setting of ha is not in force. `loaded` is the time of the last reload.
  */
-export function reviewApart(server: Server, here: Postmaster, isUrgent: boolean): string | null {
+export function reviewApart(server: Server, here: Postmaster, isUrgent: boolean, loaded?: number) {
   const review = (server.memory.run.review ??= {dueMs: 0, fault: null, published: ''});
-  const isDue = isUrgent || review.fault !== null || performance.now() >= review.dueMs;
+  const isOld = review.loaded !== loaded || performance.now() >= review.dueMs;
+  const isDue = isUrgent || review.fault !== null || isOld;
   if (!isDue || review.dueMs === Infinity) return review.fault;
-  review.dueMs = Infinity;
+  Object.assign(review, {dueMs: Infinity, loaded});
   const work = async (own: Server): Promise<void> => {
     const found = await survey(own, here);
     review.fault = typeof found === 'string' ? found : found.fault;

@@ -4,6 +4,7 @@
  */
 
 import {implies, isSameQuorum, type Quorum} from '../../../base/common/copy-record.ts';
+import type {NodeName} from '../../../base/common/ids.ts';
 import {isAcross} from '../../../config/times/sites.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
 import {answer} from '../../kit/verdict.ts';
@@ -22,6 +23,8 @@ import {stallIn, tryFlush} from './flush.ts';
 import {closureOf, ownLook} from './health.ts';
 import {findPostmaster, reload, type Postmaster} from './postmaster.ts';
 import {keepRole} from './replication.ts';
+import {archiveSlot} from './rules/archive.ts';
+import {hangs, isOnTrial, withLoss} from './rules/pace.ts';
 import {standbyOf, streamsTo, type Look} from './rules/look.ts';
 import {markFile, markText, newcomer, readMark, type Mark} from './rules/mark.ts';
 import {awaitedIn, namesOf} from './rules/settings.ts';
@@ -30,6 +33,7 @@ import {isCovered, nobody, overridden, stepToward, toAwait, type Steered} from '
 import {asTrouble, Trouble, type Server} from './server.ts';
 import {foreignText} from './start.ts';
 import {keepPrimary} from './upkeep.ts';
+import {watchPrimary} from './watch.ts';
 import {Deadline} from '../../../base/os/deadline.ts';
 
 /** How long a probe waits for a checkpoint or for a standby. The next probe goes on from there. */
@@ -125,7 +129,8 @@ async function guessed(server: Server): Promise<Steered> {
     return {node, streams, isAwaited: true, position: 0};
   });
   const found = {standbys: await Promise.all(standbys), position: 0, commitLevel: 'on'};
-  return {...found, names: namesOf(awaited), mark: readMark(await dataFile(server, markFile))};
+  const mark = readMark(await dataFile(server, markFile));
+  return {...found, waits: false, names: namesOf(awaited), mark};
 }
 
 const unfit = (detail: string): ProbeOutcome => ({
@@ -147,7 +152,12 @@ async function steer(
   const shown = isHeeded ? (run.shown ?? recorded(server, before)) : nobody;
   const {awaited, ...known} = stepToward(wanted, {awaited: before, shown}, context.record);
   Object.assign(run, known, {position: first.position});
+  run.proposedMs = isSameQuorum(awaited, wanted) ? null : (run.proposedMs ?? performance.now());
   if (!isHeeded || before.acks === 0) run.barrier = null;
+  for (const node of before.copies.filter((one) => !awaited.copies.includes(one))) {
+    const pace = run.paces?.get(node);
+    if (pace !== undefined) run.paces!.set(node, withLoss(pace, performance.now()));
+  }
   // The mark is on disk BEFORE a commit is confirmed that no other copy has.
   if (awaited.acks === 0 || !isHeeded) await changeMark(server, first, {isAlone: true});
   if (writeSettings(server, {awaited}) || first.names !== namesOf(awaited)) reload(here);
@@ -158,6 +168,7 @@ async function lead(server: Server, here: Postmaster, first: Look): Promise<stri
   const {others, context} = server;
   const {run} = server.memory;
   const told = run.told;
+  watchPrimary(server, here);
   const {awaited, wanted} = await steer(server, here, first);
   const dead = (context.roles?.out ?? []).filter((node) => standbyOf(first, node) !== undefined);
   if (dead.length > 0) await server.sql(here, dead.map(disconnect));
@@ -174,9 +185,11 @@ async function lead(server: Server, here: Postmaster, first: Look): Promise<stri
   // Commits wait until the record has this report, so the upkeep is left to the next probe.
   const isNews = told === undefined || !isSameQuorum(told, run.told!);
   if (isNews && !isSameQuorum(awaited, wanted)) return 'commits wait for a new record';
-  await keepPrimary(server, here, own);
+  // The same look says that nothing has changed, but the archiver works beside that.
+  if (own !== run.tended || archiveSlot in own.slots) await keepPrimary(server, here, own);
+  run.tended = own;
   const setting = overridden(own, awaited);
-  const fault = reviewApart(server, here, setting !== null);
+  const fault = reviewApart(server, here, setting !== null, own.rules?.loaded);
   if (fault !== null) throw new Trouble('degraded', fault);
   if (setting !== null && others.length > 0) {
     throw new Trouble(
@@ -194,8 +207,15 @@ function wantedBy(server: Server, own: Steered, awaited: Quorum): Quorum {
   // peer 0.3: it takes over only if each standby has each commit.
   const isMixed = roles?.isMixed === true;
   const others = server.others.filter((node) => isMixed || server.mayAwait(node));
+  // A primary without clients gains nothing by going on, and the service could no longer leave it.
+  const isUrgent = own.waits && roles?.isCutOff !== true;
+  const isFit = (node: NodeName): boolean => {
+    const pace = server.memory.run.paces?.get(node);
+    if (awaited.copies.includes(node)) return !(isUrgent && hangs(pace, own, node));
+    return pace === undefined || !(hangs(pace, own, node) || isOnTrial(pace, performance.now()));
+  };
   return toAwait(own, {
-    others,
+    others: others.filter(isFit),
     awaited: awaited.copies,
     living: roles?.living ?? [],
     out: roles?.out ?? [],

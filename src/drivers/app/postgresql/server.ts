@@ -16,7 +16,7 @@ import type {OutcomeCode} from '../../../failover/outcome-codes.ts';
 import {call, type Call, type DriverHost} from '../../kit/call.ts';
 import {codeOf, sentence} from '../../kit/outcome.ts';
 import type {Memory} from './memory.ts';
-import {lookCommand, readLook, type Look} from './rules/look.ts';
+import {glanceCommand, lookCommands, readLook, type Look} from './rules/look.ts';
 import type {Site} from './rules/settings.ts';
 import {isRefusal, remedyFor, states} from './rules/states.ts';
 import {Route} from './route.ts';
@@ -67,6 +67,8 @@ type Asking = Omit<How, 'input'> & Partial<Pick<Question, 'kind' | 'isFresh' | '
 
 /** A server that needs longer counts as silent. */
 export const answerMs = 4_000;
+/** For so long a look at a primary stands, while a glance shows no change. */
+const lookMsMax = 30_000;
 const outputBytesMax = 4 * 2 ** 20;
 
 export class Server implements Site {
@@ -223,14 +225,22 @@ export class Server implements Site {
 
   async #lookAt(target: Target): Promise<Look> {
     const role = typeof target === 'string' ? null : this.resource.replicationUser;
-    const facts = await this.sql(target, [lookCommand(role)]);
+    const {looks} = this.memory;
+    const key = typeof target === 'string' ? target : '';
+    const known = looks.get(key);
+    const glance = known === undefined ? null : await this.sql(target, [glanceCommand]);
+    if (known?.glance === glance && performance.now() - known.atMs < lookMsMax) return known.look;
+    looks.delete(key);
+    const facts = await this.sql(target, lookCommands(role));
     // Only the replication protocol tells the timeline that a standby replays.
     const look =
       readLook(facts) ??
       readLook(facts + (await this.sql(target, ['IDENTIFY_SYSTEM'], {kind: 'replication'})));
     if (look === null)
       throw new Trouble('unreadable', 'the answer of PostgreSQL is not understood');
-    if (look.writes) this.#sessionsTo(target).spareSenders();
+    if (!look.writes) return look;
+    this.#sessionsTo(target).spareSenders();
+    looks.set(key, {glance, look, atMs: performance.now()});
     return look;
   }
 

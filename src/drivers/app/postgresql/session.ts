@@ -6,6 +6,7 @@ import type {Duplex} from 'node:stream';
 import pg from 'pg';
 import {connectAs} from '../../../base/host/connect-as.ts';
 import {Deadline} from '../../../base/os/deadline.ts';
+import {often} from './rules/look.ts';
 import {states} from './rules/states.ts';
 
 /** The socket of this node takes no password. */
@@ -62,6 +63,7 @@ export class Session {
   readonly kind: Kind;
   readonly #client: pg.Client;
   readonly #socket: Socket;
+  readonly #names = new Map<string, string>();
   #bytes = 0;
 
   /** Like the programs of PostgreSQL, it prefers TLS to another node, and checks no certificate. */
@@ -121,7 +123,11 @@ export class Session {
   /** One line for each row, with `|` between the values. The signal ends the session. */
   async ask(command: string, signal: AbortSignal): Promise<string> {
     this.#bytes = 0;
-    const answer = this.#client.query<(string | null)[]>({text: command, rowMode: 'array'});
+    // The replication protocol knows no prepared statements.
+    if (command.startsWith(often) && this.kind === 'ordinary' && !this.#names.has(command))
+      this.#names.set(command, `ha${this.#names.size}`);
+    const query = {text: command, name: this.#names.get(command), rowMode: 'array' as const};
+    const answer = this.#client.query<(string | null)[]>(query);
     const results = [await this.#heed(answer, signal)].flat();
     return results.flatMap(({rows}) => rows.map((row) => `${row.join('|')}\n`)).join('');
   }

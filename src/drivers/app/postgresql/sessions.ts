@@ -88,7 +88,8 @@ export class Sessions {
 
   #take(kind?: Kind): Session | undefined {
     const open = this.#free.filter((one) => one.isOpen);
-    const found = open.find((one) => one.kind === (kind ?? 'ordinary'));
+    // The last one has the plans of the usual questions.
+    const found = open.findLast((one) => one.kind === (kind ?? 'ordinary'));
     const taken = kind === undefined ? (found ?? open[0]) : found;
     this.#free = open.filter((one) => one !== taken);
     return taken;

@@ -9,6 +9,9 @@ export interface Identity {
   readonly major: number;
 }
 
+/** What a primary tells of its standbys. */
+export type Followed = Pick<Look, 'position' | 'standbys' | 'waits'>;
+
 export interface Look extends Identity {
   readonly writes: boolean;
   readonly timeline: number;
@@ -32,6 +35,8 @@ export interface Look extends Identity {
   readonly receives: boolean;
   readonly isPaused: boolean;
   readonly standbys: readonly Standby[];
+  /** True if a commit waits for a standby. */
+  readonly waits: boolean;
   /** From where each slot of ha keeps the WAL. Null if it has passed its limit. */
   readonly slots: Readonly<Record<string, number | null>>;
   /** `synchronous_standby_names` and `synchronous_commit`. */
@@ -73,8 +78,26 @@ const limitNames = Object.keys(sharedLimits)
 const fileText = (path: string): string =>
   `encode(pg_read_binary_file(${path}, 0, 2000000, true), 'escape')`;
 
+/** A statement that begins so is planned only once for each connection. */
+export const often = '/* often */ ';
+
+const waiting = `from pg_stat_get_activity(null) where wait_event = 'SyncRep'`;
+
+/**
+ * Only a primary answers. While the answer stays the same, so does that to `lookCommands`: whatever
+ * else that shows changes only with the WAL, or by a reload or a restart.
+ */
+export const glanceCommand = `${often}select pg_current_wal_flush_lsn(),
+  pg_current_wal_insert_lsn(), pg_conf_load_time(), pg_postmaster_start_time(),
+  ${fileText(`'${markFile}'`)},
+  array(select row(pid, state, sent_lsn, flush_lsn, sync_state) from pg_stat_get_wal_senders()),
+  array(select row(query_start,
+    query_start < now() - interval '1s') ${waiting}),
+  array(select row(slot_name, restart_lsn, wal_status, active) from pg_get_replication_slots())
+  where not pg_is_in_recovery()`;
+
 /** A primary adds a line like the answer to IDENTIFY_SYSTEM, which a standby must be asked. */
-export function lookCommand(role: string | null): string {
+export function lookCommands(role: string | null): readonly string[] {
   const login = `(select encode(sha256(rolpassword::bytea), 'hex') from pg_authid
     where rolname = '${role}' and rolcanlogin and rolreplication
       and coalesce(rolvaliduntil, 'infinity') = 'infinity')`;
@@ -108,13 +131,13 @@ export function lookCommand(role: string | null): string {
       'streams', state = 'streaming', 'isAwaited', sync_state in ('sync', 'quorum'),
       'position', least(sent_lsn, flush_lsn) - '0/0')
       from pg_stat_replication where flush_lsn is not null),
+    'waits', exists(select ${waiting}),
+    'waitsSince', (select min(query_start) ${waiting} and query_start < now() - interval '1s'),
     'slots', (select coalesce(jsonb_object_agg(slot_name,
       case when wal_status <> 'lost' then restart_lsn - '0/0' end), '{}')
       from pg_replication_slots where slot_name ~ '^ha_' and slot_type = 'physical'),
     'names', current_setting('synchronous_standby_names'),
     'commitLevel', current_setting('synchronous_commit'),
-    'waitsSince', (select min(query_start) from pg_stat_activity
-      where wait_event = 'SyncRep' and query_start < now() - interval '1s'),
     'replayedAgeMs', greatest(1, round(1000 * extract(epoch
       from now() - greatest(pg_last_xact_replay_timestamp(), checkpoint_time)))),
     'pending', array(select name from pg_settings where pending_restart
@@ -123,9 +146,10 @@ export function lookCommand(role: string | null): string {
     from pg_is_in_recovery() reads, pg_control_checkpoint(),
       (select jsonb_object_agg(name, setting::int) limits, bool_or(source = 'command line') raised
         from pg_settings where name in (${limitNames})) settings`;
-  return `${facts}; select system_identifier,
+  const identity = `select system_identifier,
     ('x' || left(pg_walfile_name(pg_current_wal_insert_lsn()), 8))::bit(32)::int,
     pg_current_wal_flush_lsn(), '' from pg_control_system() where not pg_is_in_recovery()`;
+  return [often + facts, often + identity];
 }
 
 type Texts = Readonly<Record<'history' | 'oldest' | 'mark', string | null>>;

@@ -12,6 +12,7 @@ import {
   type Rule,
 } from '../config/admission.ts';
 import {isOn, listIn, valueIn, type Settings} from '../config/loading.ts';
+import {often} from './look.ts';
 
 export interface Offer {
   readonly rules: readonly Rule[];
@@ -49,7 +50,7 @@ export interface Published {
   readonly inserts: Readonly<Record<string, number>>;
 }
 
-export const publishedCommand = `select jsonb_build_object(
+export const publishedCommand = `${often}select jsonb_build_object(
   'base64', case when starts_with(found, ${stamp} || ' ') then split_part(found, ' ', 3) end,
   'inserts', (select jsonb_object_agg(datid, tup_inserted) from pg_stat_database))
   from ${textOf(`'${offerFile}'`)} found`;

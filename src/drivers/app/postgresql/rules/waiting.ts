@@ -5,13 +5,13 @@
 
 import {allOf, implies, type Quorum} from '../../../../base/common/copy-record.ts';
 import type {NodeName} from '../../../../base/common/ids.ts';
-import {isInStep, standbyOf, type Look} from './look.ts';
+import {isInStep, standbyOf, type Followed, type Look} from './look.ts';
 import {namesOf} from './settings.ts';
 
 export const nobody = allOf([]);
 
 /** What must be known of a primary to decide for whom it waits. */
-export type Steered = Pick<Look, 'standbys' | 'position' | 'names' | 'commitLevel' | 'mark'>;
+export type Steered = Followed & Pick<Look, 'names' | 'commitLevel' | 'mark'>;
 
 export interface Company {
   /** Those for which a commit may wait. */
