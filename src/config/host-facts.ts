@@ -163,20 +163,6 @@ export interface HostFacts {
   readonly clusterFileMode?: number;
 }
 
-/**
- * Returns placeholder facts for simulations, tests and previews, where no real host is examined.
- * They list no devices, interfaces or scripts, so the checks of those are skipped.
- */
-export function unknownHost(nodeName: string): HostFacts {
-  return {
-    nodeName,
-    secret: {mode: 0o600, bytes: 64, isLink: false},
-    devices: new Map(),
-    interfaces: null,
-    scripts: new Map(),
-  };
-}
-
 export interface DatabaseFact {
   /** The settings in its files. Of several with one name the last counts. */
   readonly entries: readonly Readonly<{name: string; value: string; file: string; line: number}>[];

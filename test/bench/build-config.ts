@@ -1,7 +1,7 @@
 /** A cluster of two nodes with `count` services, through the real parser. */
 
 import {parseConfig} from '../../src/config/parse.ts';
-import {unknownHost} from '../../src/config/host-facts.ts';
+import {unknownHost} from '../../src/config/unknown-host.ts';
 import type {ClusterConfig} from '../../src/config/types.ts';
 
 const clusterConf = `[cluster]

@@ -1,7 +1,8 @@
 /** Configurations as tests write them: texts by file name, and a host on which nothing is wrong. */
 
 import type {ConfigFiles} from '../../src/config/config-files.ts';
-import {unknownHost, type HostFacts} from '../../src/config/host-facts.ts';
+import type {HostFacts} from '../../src/config/host-facts.ts';
+import {unknownHost} from '../../src/config/unknown-host.ts';
 import type {ConfigOutcome} from '../../src/config/outcome.ts';
 import {parseConfig} from '../../src/config/parse.ts';
 import type {Finding} from '../../src/config/findings/place.ts';

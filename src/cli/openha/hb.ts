@@ -1,6 +1,6 @@
 /** OpenHA's command `hb`. */
 
-import {unknownHost} from '../../config/host-facts.ts';
+import {unknownHost} from '../../config/unknown-host.ts';
 import {parseConfig} from '../../config/parse.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {openhaLinks, type OpenhaLine as LinkLine} from '../../operator/status/openha.ts';

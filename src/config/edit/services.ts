@@ -5,7 +5,7 @@ import {err, ok, type Result} from '../../base/common/result.ts';
 import {rootNames} from './bundle.ts';
 import type {ConfigFiles} from '../config-files.ts';
 import {quote} from '../findings/findings.ts';
-import {unknownHost} from '../host-facts.ts';
+import {unknownHost} from '../unknown-host.ts';
 import type {IniEntry, IniSection} from '../read/ini.ts';
 import {parseConfig} from '../parse.ts';
 import {renamesBetween} from '../service/renames.ts';

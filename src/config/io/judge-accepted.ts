@@ -9,7 +9,8 @@
 
 import {hostname} from 'node:os';
 import type {ConfigFiles} from '../config-files.ts';
-import {unknownHost, type HostFacts} from '../host-facts.ts';
+import type {HostFacts} from '../host-facts.ts';
+import {unknownHost} from '../unknown-host.ts';
 import {namedPaths, parseConfig} from '../parse.ts';
 import type {ConfigOutcome} from '../outcome.ts';
 import {aliasFacts} from './aliases.ts';

@@ -10,7 +10,8 @@ import {openToAll, type ForeignWriter} from '../../base/common/foreign-writer.ts
 import {rootNames, type Bundle} from '../edit/bundle.ts';
 import type {ConfigFiles} from '../config-files.ts';
 import type {Report} from '../findings/findings.ts';
-import {unknownHost, type HostFacts, type AgentFact, type DeviceFact} from '../host-facts.ts';
+import type {HostFacts, AgentFact, DeviceFact} from '../host-facts.ts';
+import {unknownHost} from '../unknown-host.ts';
 import {directoryEntriesMax, fileBytesMax, launchersMax} from '../findings/limits.ts';
 import {meaningFindings} from '../check/opensvc-meanings.ts';
 import {namedPaths, parseConfig, type NamedPaths} from '../parse.ts';

@@ -1,7 +1,7 @@
 /** Reads and checks the configuration and the key, for a start and for a reload. */
 
 import {join} from 'node:path';
-import {unknownHost} from '../../config/host-facts.ts';
+import {unknownHost} from '../../config/unknown-host.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {readKeyFile, type ClusterKey} from '../../heartbeat/io/key-file.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';

@@ -1,7 +1,7 @@
 /** The kinds of copies that are simulated, each as the real reader reads its section. */
 
 import {assert} from '../../base/common/assert.ts';
-import {unknownHost} from '../../config/host-facts.ts';
+import {unknownHost} from '../../config/unknown-host.ts';
 import {parseConfig} from '../../config/parse.ts';
 import type {ResourceConfig} from '../../config/types.ts';
 

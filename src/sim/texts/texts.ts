@@ -3,7 +3,7 @@
 import {nodeName} from '../../base/common/ids.ts';
 import {quorumOf} from '../../config/cluster/quorum.ts';
 import {clusterDigest} from '../../config/digest.ts';
-import {unknownHost} from '../../config/host-facts.ts';
+import {unknownHost} from '../../config/unknown-host.ts';
 import {parseConfig} from '../../config/parse.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';

@@ -1,7 +1,7 @@
 /** Steps of the drivers of the product, as a service file asks for them, one after the other. */
 
 import {once} from 'node:events';
-import {unknownHost} from '../../../src/config/host-facts.ts';
+import {unknownHost} from '../../../src/config/unknown-host.ts';
 import {parseConfig} from '../../../src/config/parse.ts';
 import type {DataCopyResource} from '../../../src/drivers/types.ts';
 import type {ServiceConfig} from '../../../src/config/types.ts';

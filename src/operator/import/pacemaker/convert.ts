@@ -17,7 +17,7 @@ import {attribute, below, type Element} from './xml.ts';
 import type {Context} from './context.ts';
 import {Differences} from './differences.ts';
 import {fencesOf} from './fences.ts';
-import {unknownHost} from '../../../config/host-facts.ts';
+import {unknownHost} from '../../../config/unknown-host.ts';
 import {parseConfig} from '../../../config/parse.ts';
 import {servicesOf, type UnitService} from './services.ts';
 
