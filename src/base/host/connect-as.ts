@@ -22,7 +22,11 @@ try {
     process.setgid(gid);
     process.setuid(user);
   }
-  const socket = net.connect(path, () => tell({}, socket));
+  // The name of a socket has little room. One that begins with @ is abstract.
+  const cut = path[0] === '/' && Buffer.byteLength(path) > 100 ? path.lastIndexOf('/') : 0;
+  if (cut > 0) process.chdir(path.slice(0, cut));
+  const name = cut > 0 ? '.' + path.slice(cut) : path.replace(/^@/, '\\0');
+  const socket = net.connect({path: name}, () => tell({}, socket));
   socket.on('error', ({message}) => tell({message, isTried: true}));
 } catch ({message}) {
   tell({message});

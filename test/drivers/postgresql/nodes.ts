@@ -11,7 +11,10 @@ import {allOf, isSameQuorum, type CopyRecord} from '../../../src/base/common/cop
 import {nodeName} from '../../../src/base/common/ids.ts';
 import type {Part, Roles} from '../../../src/base/common/roles.ts';
 import {createPostgresqlDriver} from '../../../src/drivers/app/postgresql/driver.ts';
+import {Memory} from '../../../src/drivers/app/postgresql/memory.ts';
+import {Server} from '../../../src/drivers/app/postgresql/server.ts';
 import type {PostgresqlResource} from '../../../src/drivers/app/postgresql/type.ts';
+import {actOf} from '../../../src/drivers/kit/act.ts';
 import type {DriverHost} from '../../../src/drivers/kit/call.ts';
 import type {DriverContext} from '../../../src/failover/types.ts';
 import {accept} from '../../config/support.ts';
@@ -141,6 +144,8 @@ export class Node {
   readonly address;
   /** Outside of the data, as on Debian. */
   configFile: string | null;
+  /** The folder of the socket on which the test asks. */
+  socket: string;
   /** More lines for its section. */
   keys = '';
   readonly #world: World;
@@ -152,6 +157,7 @@ export class Node {
     this.address = `${world.network}.${at}`;
     this.root = `${world.base}/${this.name}`;
     this.data = `${this.root}/lib/data`;
+    this.socket = `${this.root}/run/postgresql`;
     this.configFile = `${this.root}/postgresql.conf`;
     this.#driver = createPostgresqlDriver({node: this.name, root: this.root});
   }
@@ -186,15 +192,7 @@ fsync = off`);
   }
 
   sql(...commands: readonly string[]): Promise<string> {
-    const words = [
-      '-XqtA',
-      '-v',
-      'ON_ERROR_STOP=1',
-      '-h',
-      `${this.root}/run/postgresql`,
-      '-p',
-      port,
-    ];
+    const words = ['-XqtA', '-v', 'ON_ERROR_STOP=1', '-h', this.socket, '-p', port];
     return asOwner(`${programs}/psql`, ...words, ...commands.flatMap((one) => ['-c', one]));
   }
 
@@ -221,6 +219,12 @@ fsync = off`);
   ready(question: {isForMove?: true} = {}) {
     const [resource, context] = this.#order('instance', {});
     return this.#driver.ready(resource, {...asking(context), ...question});
+  }
+
+  /** For a part of the driver alone. */
+  server(): Server {
+    const host = {node: this.name, root: this.root};
+    return new Server(actOf(host, ...this.#order('instance', {})), new Memory());
   }
 
   stored() {

@@ -2,7 +2,7 @@
 
 import {readFile, stat, writeFile} from 'node:fs/promises';
 import {expect, test} from 'vitest';
-import {canRun, World} from '../../drivers/postgresql/nodes.ts';
+import {canRun, major, World} from '../../drivers/postgresql/nodes.ts';
 
 test.skipIf(!canRun)('the server gets its folders, variables and options', async () => {
   const world = await World.of(1);
@@ -26,4 +26,24 @@ ${hasStatistics ? `stats_temp_directory = '${run}/main.pg_stat_tmp'` : ''}`);
   expect(await one.sql('show work_mem')).toBe('7MB');
   expect(await readFile(`${run}/pids/main.pid`, 'utf8')).toMatch(/^\d+\n$/);
   if (hasStatistics) expect((await stat(`${run}/main.pg_stat_tmp`)).mode & 0o777).toBe(0o750);
+});
+
+const long = `sockets, ${'and more '.repeat(7)}sockets`;
+
+// Version 13 has no abstract sockets.
+test
+  .skipIf(!canRun)
+  .each([
+    ['.', '.'],
+    [`"${long}", .`, '.'],
+    ['', '.'],
+    ...(major >= 14 ? [[`@ha-test-${process.pid}-NODE, run`, 'run']] : []),
+  ])('a pair runs with unix_socket_directories = %j', async (setting, folder) => {
+  const world = await World.of(2);
+  for (const node of world.nodes) {
+    await node.configure(`unix_socket_directories = '${setting.replace('NODE', node.name)}'`);
+    node.socket = `${node.data}/${folder}`;
+  }
+  await world.begin();
+  expect(await world.nodes[1]!.sql('select pg_is_in_recovery()')).toBe('t');
 });

@@ -8,16 +8,15 @@ import {mayRest, type Copy} from './rules/following.ts';
 import {historyOf} from './rules/look.ts';
 import {markFile, readMark} from './rules/mark.ts';
 import {states} from './rules/states.ts';
+import {segmentName} from './rules/wal.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
-import {recordsOf, type Wal} from './wal.ts';
+import {endOfWal} from './waldump.ts';
 
 export interface Stored extends Copy {
   /** True if a primary has shut it down, so that it can go on without a recovery. */
   readonly isClean: boolean;
 }
 
-/** The daemon does nothing else while it checks so much WAL. It divides each size of a file. */
-const chunkBytes = 2 ** 18;
 const historyBytesMax = 2_000_000;
 
 /** True if the instance is up without a server: see `mayRest`. */
@@ -71,8 +70,9 @@ export async function storedCopy(server: Server, checked = {upTo: 0}): Promise<S
     hasFile(server, 'backup_label'),
   ]);
   const {history, begins} = await timelinesOf(server, control, names ?? []);
-  const fileOf = (position: number) => fileFor(position, {control, begins, names: names ?? []});
-  const end = await endOf(server, control, (position) => fileOf(position)?.name, checked);
+  const files = {control, begins, names: new Set(names)};
+  const fileOf = (position: number) => fileFor(position, files);
+  const end = await endOfWal(server, control, (position) => fileOf(position)?.name, checked);
   const last = fileOf((end ?? 1) - 1);
   const position = end ?? control.checkpoint;
   const reached = [...begins].filter(([one, at]) => one <= (last?.timeline ?? 0) && at <= position);
@@ -122,47 +122,14 @@ async function timelinesOf(server: Server, control: Control, names: readonly str
 interface Files {
   readonly control: Control;
   readonly begins: ReadonlyMap<number, number>;
-  readonly names: readonly string[];
+  readonly names: ReadonlySet<string>;
 }
 
 /** The first file of a timeline repeats what the timeline before has in its last one. */
 function fileFor(position: number, {control: {segmentBytes}, begins, names}: Files) {
   const segment = Math.floor(position / segmentBytes);
-  const place = [Math.floor(position / 2 ** 32), segment % (2 ** 32 / segmentBytes)];
   return [...begins]
     .filter(([, begin]) => begin < (segment + 1) * segmentBytes)
-    .map(([timeline]) => {
-      const parts = [timeline, ...place].map((one) => one.toString(16).padStart(8, '0'));
-      return {timeline, name: parts.join('').toUpperCase()};
-    })
-    .findLast(({name}) => names.includes(name));
-}
-
-/** Null if not even the last checkpoint can be read. */
-async function endOf(
-  server: Server,
-  {checkpoint, pageBytes, segmentBytes}: Control,
-  nameOf: (position: number) => string | undefined,
-  checked: {upTo: number},
-): Promise<number | null> {
-  let chunk: {readonly from: number; readonly bytes: Buffer | null} | undefined;
-  const page: Wal['page'] = async (position) => {
-    const from = position - (position % chunkBytes);
-    if (chunk?.from !== from) {
-      server.heedCancel();
-      const [name, at] = [nameOf(from), from % segmentBytes];
-      const bytes = name && (await dataBytes(server, `pg_wal/${name}`, at, chunkBytes));
-      chunk = {from, bytes: bytes || null};
-    }
-    const found = chunk.bytes?.subarray(position - from, position - from + pageBytes);
-    return found?.length === pageBytes ? found : null;
-  };
-  let end: number | null = null;
-  const wal = {page, pageBytes, segmentBytes};
-  for await (const record of recordsOf(wal, Math.max(checkpoint, checked.upTo))) {
-    checked.upTo = record.start;
-    end = record.end;
-  }
-  if (end === null) checked.upTo = 0;
-  return end;
+    .map(([timeline]) => ({timeline, name: segmentName(timeline, position, segmentBytes)}))
+    .findLast(({name}) => names.has(name));
 }

@@ -3,11 +3,13 @@
 import {exists} from '../../../base/host/process-facts.ts';
 import {system} from '../../../base/os/system.ts';
 import {dataFile, readControl, settingsFile} from './files.ts';
+import {placeOf} from './rules/packages.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 
 export interface Postmaster {
   readonly pid: number;
   readonly port: number;
+  /** The folder of its first socket, or the name of an abstract one, which begins with `@`. */
   readonly socket: string;
   /** One on which it listens. Null if it has only its socket. */
   readonly address: string | null;
@@ -26,7 +28,7 @@ const quickStopMs = 7_000;
 /** Null if none runs. After a power cut the pid in the file may be that of another process. */
 export async function findPostmaster(server: Server): Promise<Postmaster | null> {
   const lines = (await dataFile(server, 'postmaster.pid'))?.split('\n') ?? [];
-  const [first = '', data, , port, socket = '', listens = '', , status = ''] = lines;
+  const [first = '', data, , port, folder = '', listens = '', , status = ''] = lines;
   if (!/^[1-9]\d{0,9}$/.test(first)) return null;
   const pid = Number(first);
   if (!(await lives(pid))) return null;
@@ -37,6 +39,7 @@ export async function findPostmaster(server: Server): Promise<Postmaster | null>
   const isOurs = words.includes(`config_file=${settingsFile(server)}`);
   const address = (listens === '*' ? 'localhost' : listens) || null;
   const isStopping = status.startsWith('stopping');
+  const socket = placeOf(folder, server.resource.data);
   return {pid, port: Number(port), socket, address, isStopping, isOurs};
 }
 

@@ -5,6 +5,7 @@ import {promisify} from 'node:util';
 import {dataFile, passPassword} from './files.ts';
 import type {Look} from './rules/look.ts';
 import {slotOf} from './rules/settings.ts';
+import {lsnOf} from './rules/wal.ts';
 import type {Server, Target} from './server.ts';
 
 /** Names the slots that ha has made for nodes. It outlasts a change of `nodes`. */
@@ -42,10 +43,8 @@ export async function holdSlot(
   const from = own.slots[name];
   if (to === null) await dropSlots(server, here, from === undefined ? [] : [name]);
   else if (typeof from !== 'number') await server.sql(here, renew([name]));
-  else if (from < Math.min(to, own.writes ? own.position : own.applied)) {
-    const lsn = `${Math.floor(to / 2 ** 32).toString(16)}/${(to % 2 ** 32).toString(16)}`;
-    await server.sql(here, [`select pg_replication_slot_advance('${name}', '${lsn}')`]);
-  }
+  else if (from < Math.min(to, own.writes ? own.position : own.applied))
+    await server.sql(here, [`select pg_replication_slot_advance('${name}', '${lsnOf(to)}')`]);
 }
 
 /**

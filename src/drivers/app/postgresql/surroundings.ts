@@ -7,8 +7,8 @@ import * as fs from 'node:fs';
 import {chmod, chown, lstat, mkdir, open, readFile, readlink, stat} from 'node:fs/promises';
 import {basename, dirname, resolve} from 'node:path';
 import {system} from '../../../base/os/system.ts';
-import {adjustSettings, onDisk, settingsFile} from './files.ts';
-import {assignmentsIn, exportsOf, foldersOf} from './rules/packages.ts';
+import {adjustSettings, onDisk, settingOf} from './files.ts';
+import {assignmentsIn, exportsOf, foldersOf, socketsIn} from './rules/packages.ts';
 import {asTrouble, type Server} from './server.ts';
 
 /** For `server.run`. */
@@ -30,15 +30,22 @@ const spared = ['sh', '-c', `{ echo -900 >${scoreFile}; } 2>/dev/null; exec "$@"
 /** With these the postmaster gives each of its children the ordinary score back. */
 const unspared = {PG_OOM_ADJUST_FILE: scoreFile, PG_OOM_ADJUST_VALUE: '0'};
 
+/** ha needs a socket. If the user wants none, it is where only the user of the database comes. */
+const inData = '.';
+
 /** The settings must be written. What can not be prepared is left to the server to complain of. */
 export async function surround(server: Server): Promise<Surroundings> {
+  const named = settingOf(server, 'unix_socket_directories').catch(asTrouble);
+  const sockets = named.then((text) =>
+    typeof text === 'string' ? socketsIn(text || inData, server.resource.data) : [],
+  );
   const [logFile, own, control, language, timeout] = await Promise.all([
     prepareLog(server),
     debianFile(server, 'environment'),
     debianFile(server, 'pg_ctl.conf'),
     setting(server, 'lc_messages'),
     setting(server, 'wal_sender_timeout'),
-    makeFolders(server).catch((error) => server.context.log(asTrouble(error).message)),
+    makeFolders(server, sockets).catch((error) => server.context.log(asTrouble(error).message)),
   ]);
   // Otherwise the first probe would change the connection to the primary.
   if (timeout !== '') server.memory.senderTimeoutMs = Number(timeout);
@@ -46,7 +53,10 @@ export async function surround(server: Server): Promise<Surroundings> {
   const how = await withVariables(server, {...unspared, LANG: language || 'C', ...own});
   return {
     logFile,
-    options: control['pg_ctl_options']?.match(/\S+/g) ?? [],
+    options: [
+      ...((await named) === '' ? ['-o', `-k ${inData}`] : []),
+      ...(control['pg_ctl_options']?.match(/\S+/g) ?? []),
+    ],
     how: {...how, before: [...spared, ...how.before]},
   };
 }
@@ -73,15 +83,7 @@ async function debianFile(server: Server, name: string): Promise<Manner['environ
 
 /** Empty if this version has no such setting, or if the files do not load. */
 async function setting(server: Server, name: string): Promise<string> {
-  const words = [
-    '-C',
-    name,
-    '-D',
-    server.resource.data,
-    '-c',
-    `config_file=${settingsFile(server)}`,
-  ];
-  const value = await server.program('postgres', words).catch(asTrouble);
+  const value = await settingOf(server, name).catch(asTrouble);
   return typeof value === 'string' ? value.trim() : '';
 }
 
@@ -90,14 +92,20 @@ async function ownerOf(server: Server): Promise<[uid: number, gid: number]> {
 }
 
 /** A reboot empties /run. */
-async function makeFolders(server: Server): Promise<void> {
+async function makeFolders(server: Server, places: Promise<readonly string[]>): Promise<void> {
   const [sockets, statistics, pidFile] = await Promise.all([
-    setting(server, 'unix_socket_directories'),
+    places,
     setting(server, 'stats_temp_directory'),
     setting(server, 'external_pid_file'),
   ]);
+  // A fetch or a rewind brings the lock of the primary's socket along.
+  const {data, port} = server.resource;
+  const locks = sockets
+    .map((folder) => resolve('/', folder, `.s.PGSQL.${port}.lock`))
+    .filter((path) => path.startsWith(`${data}/`));
+  if (locks.length > 0) await server.run(['rm', '-f', ...locks]);
   const common = `${server.host.root ?? ''}/run/postgresql`;
-  for (const [path, mode] of foldersOf({common, sockets, statistics, pidFile})) {
+  for (const [path, mode] of foldersOf({common, statistics, pidFile}, sockets)) {
     if ((await onDisk(`stat ${path}`, () => stat(path))) !== null) continue;
     if (path === common || dirname(path) === common) {
       // Several users may have their folders there. It is in memory, so no call blocks.

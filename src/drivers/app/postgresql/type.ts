@@ -131,7 +131,7 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
   needs(resource) {
     const {part, data, programs, passwordFile} = resource;
     if (part === 'primary') return {};
-    const scripts = [`${programs}/pg_ctl`];
+    const scripts = [`${programs}/pg_ctl`, `${programs}/pg_waldump`];
     return {scripts, secrets: [passwordFile], units: unitsOf(data), databases: [resource]};
   },
   checkHost: checkDatabases,

@@ -20,11 +20,22 @@ export function exportsOf(user: string, variables: Readonly<Record<string, strin
   return [`HOME=~${user}; export HOME`, ...lines].join('\n');
 }
 
-/** The folders that the server expects, with their modes. Those in the data directory exist. */
+/** The server works in its data directory. A name with `@` is that of an abstract socket. */
+export const placeOf = (folder: string, data: string): string =>
+  /^[/@]/.test(folder) ? folder : `${data}/${folder}`;
+
+/** The places that `unix_socket_directories` names. */
+export function socketsIn(setting: string, data: string): readonly string[] {
+  return [...setting.matchAll(/"((?:[^"]|"")*)"|[^,\s][^,]*/g)].map(([plain, quoted]) =>
+    placeOf(quoted?.replaceAll('""', '"') ?? plain.trim(), data),
+  );
+}
+
+/** The folders that the server expects, with their modes. Its own in the data directory exist. */
 export function foldersOf(
-  named: Readonly<Record<'common' | 'sockets' | 'statistics' | 'pidFile', string>>,
+  named: Readonly<Record<'common' | 'statistics' | 'pidFile', string>>,
+  sockets: readonly string[],
 ): readonly (readonly [path: string, mode: number])[] {
-  const sockets = named.sockets.split(',').map((one) => one.trim().replace(/^"(.*)"$/, '$1'));
   const open = [named.common, ...sockets, named.pidFile.replace(/[^/]*$/, '')];
   return [...open.map((path) => [path, 0o2775] as const), [named.statistics, 0o750] as const]
     .filter(([path]) => /^\/./.test(path))
