@@ -36,7 +36,7 @@ _ha() {
     start) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --rid --tags --subset --upto --force --yes" words="$(ha completion services 2>/dev/null)" ;;
     stop) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --why --rid --tags --subset --downto --force" words="$(ha completion services 2>/dev/null)" ;;
     restart) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --rid --tags --subset --force" words="$(ha completion services 2>/dev/null)" ;;
-    switch|relocate) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --to --force" words="$(ha completion services 2>/dev/null)" ;;
+    switch|relocate) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --to --force --yes" words="$(ha completion services 2>/dev/null)" ;;
     run) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run" words="$(ha completion services 2>/dev/null)" ;;
     sync) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --rid --force" words="nodes drp all update full resync break split quiesce resume establish swap revert recover restore verify $(ha completion services 2>/dev/null)" ;;
     dr) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --at --move --end --to --yes --svg" words="status test failover failback setup-user check-user $(ha completion services 2>/dev/null)" ;;
@@ -46,7 +46,7 @@ _ha() {
     unfreeze|thaw) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --all" words="$(ha completion services 2>/dev/null)" ;;
     freeze-stop) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --for --why" words="$(ha completion services 2>/dev/null)" ;;
     freeze-start) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --for --why" words="$(ha completion services 2>/dev/null)" ;;
-    drain) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --for --why" words="$(ha completion nodes 2>/dev/null)" ;;
+    drain) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --for --why --yes" words="$(ha completion nodes 2>/dev/null)" ;;
     undrain) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run" words="$(ha completion nodes 2>/dev/null)" ;;
     patch) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --reboot --timeout --ready-timeout" words="continue skip abort" ;;
     confirm-dead) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --i-have-checked" words="$(ha completion nodes 2>/dev/null)" ;;

@@ -1,6 +1,6 @@
-// `npm run test:versions [-- 14 18 upgrade]`: the driver of PostgreSQL on the versions that Debian
-// lacks, and the upgrade from Debian's version to the newest. micromamba installs them once, from
-// conda-forge.
+// `npm run test:versions [-- 14 17 18 upgrade]`: the driver of PostgreSQL on the versions that
+// Debian lacks, and the upgrade from Debian's version to the newest. micromamba installs them once,
+// from conda-forge.
 
 import {existsSync, rmSync, writeFileSync} from 'node:fs';
 import {build} from './build.mjs';
@@ -8,7 +8,7 @@ import {installPackages} from './packages.mjs';
 import {interrupted, run, say} from './process.mjs';
 import {runTests} from './test.mjs';
 
-const majors = [14, 18];
+const majors = [14, 17, 18];
 const folderOf = (major) => `/var/cache/understudy-tests/postgresql-${major}`;
 
 async function install(major) {

@@ -326,6 +326,7 @@ export class Daemon {
       runner: this.#services.runner,
       asStarted: this.#services.known.asStarted,
       driver: this.#services.registry.tasks,
+      alarmsChanged: () => this.#copies.heard(),
     });
   }
 
@@ -339,6 +340,7 @@ export class Daemon {
       registry: this.#services.registry,
       give: (input) => this.#loop.give(input),
       news: this.#services.news.copies,
+      taskAlarms: () => this.#tasks.alarms(),
       recheck: (service) => this.#requests.probe(service, 'sync'),
       look: (service) => this.#services.runner.probe(this.#services.known.asStarted(service)),
     });
@@ -449,7 +451,7 @@ export class Daemon {
       wallMs: clocks().wallMs,
       loopLag: this.#loop.lag,
       drops: {'queue-full': this.#loop.refusedCount, 'peer-refused': this.#peers.refusedCount},
-      channelAlarms: [...this.#peers.alarms(shown), ...this.#sideProcesses.alarms()],
+      alarms: [this.#peers, this.#sideProcesses, this.#tasks].flatMap((one) => one.alarms(shown)),
       mediaPids: this.#media.pids(),
       resources: this.#services.labels(),
       tasks: [...this.#tasks.views(), ...this.#copies.schedules()],

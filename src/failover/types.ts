@@ -264,6 +264,7 @@ export interface ProbeOutcome {
     readonly lagMs?: number;
     readonly pendingRestart?: string;
     readonly commitsWait?: string;
+    readonly archive?: {readonly lagBytes: number; readonly hasGap: boolean};
     /** It works, but an operator should look at it. */
     readonly warning?: string;
   };

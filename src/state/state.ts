@@ -23,6 +23,7 @@ import type {
 import type {OwnDevice, PeerClaim, PeerRuntime} from './peer.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {NodeFacts, ServiceFacts} from './saved-state.ts';
+import type {Accepting} from '../base/common/readiness.ts';
 import type {Command, Effect, Input} from './types.ts';
 import type {GuardRuntime} from './guard.ts';
 import type {ChangeRuntime} from './change.ts';
@@ -320,6 +321,7 @@ export interface Drain {
   readonly moving: readonly ServiceName[];
   /** One message for each service that stays here, with the reason. */
   readonly staying: readonly string[];
+  readonly losses: readonly string[];
   readonly deadlineMs: number;
   /**
    * The drain waits until this time for the moved services to start on their target nodes. Without
@@ -334,7 +336,8 @@ export interface Preparation {
   /** Null if nobody waits for the answer here. Such a switch is a failback. */
   readonly id: number | null;
   readonly actor: string;
-  readonly command: (Command & {readonly verb: 'switch' | 'shutdown'}) | {readonly verb: 'drain'};
+  readonly command:
+    (Command & {readonly verb: 'switch' | 'shutdown'}) | (Accepting & {readonly verb: 'drain'});
   readonly sinceMs: number;
   /** What it waits for, and since when that is unchanged. */
   waiting: string;

@@ -20,7 +20,7 @@ import type {
 import type {GuardOrder, GuardReport} from '../guard/types.ts';
 import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
 import type {NodeLoad} from '../base/common/node-load.ts';
-import type {AgedCheck, Check, Transfers} from '../base/common/readiness.ts';
+import type {Accepting, AgedCheck, Check, Transfers} from '../base/common/readiness.ts';
 import type {UrlCheck} from '../base/common/check-url.ts';
 import type {RunAs} from '../base/common/run-as.ts';
 import type {Selection} from '../base/common/selection.ts';
@@ -30,10 +30,7 @@ import type {OwnLink} from '../config/cluster/own-link.ts';
 import type {Roles} from '../base/common/roles.ts';
 import type {Copied, CopyRecord} from '../base/common/copy-record.ts';
 
-/**
- * A command from an operator, another node or a system event. The input that carries the command
- * names the sender in its field `actor`, for example `user@tty` or `peer node2`.
- */
+/** From an operator, a node or a system event. The `actor` of its input names who: `user@tty`. */
 export type Command =
   | {
       readonly verb: 'start' | 'stop' | 'restart';
@@ -57,6 +54,7 @@ export type Command =
       readonly service: ServiceName;
       readonly to: NodeName | null;
       readonly force?: boolean;
+      readonly acceptsLoss?: boolean;
     }
   | {readonly verb: 'takeover'; readonly service: ServiceName}
   | {readonly verb: 'freeze'; readonly scope: Scope; readonly freeze: FreezeInfo; readonly on?: On}
@@ -72,7 +70,7 @@ export type Command =
     }
   | {readonly verb: 'clear'; readonly service: ServiceName; readonly confirmStopped: boolean}
   | {readonly verb: 'declare'; readonly service: ServiceName; readonly running: boolean}
-  | {readonly verb: 'drain'; readonly freeze: FreezeInfo; readonly on?: On}
+  | ({readonly verb: 'drain'; readonly freeze: FreezeInfo; readonly on?: On} & Accepting)
   | {readonly verb: 'undrain'; readonly on?: On}
   | {readonly verb: 'confirm-dead'; readonly node: NodeName; readonly on?: On}
   /** Switches `node` off now. */
@@ -100,6 +98,7 @@ export type Command =
       readonly keep: boolean;
       readonly keepMs: number;
       readonly ifReady?: boolean;
+      readonly acceptsLoss?: boolean;
     };
 
 /**
@@ -310,6 +309,8 @@ export interface Answer {
   readonly text: string;
   /** The node that runs the service, if the command must be forwarded to it. Otherwise null. */
   readonly askNode: NodeName | null;
+  /** What a planned move would lose, if it is refused for that. */
+  readonly losses?: readonly string[];
 }
 
 export type NoticeLevel = 'info' | 'warning' | 'alarm';

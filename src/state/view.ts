@@ -142,6 +142,8 @@ export interface RoleView {
   readonly word: 'primary' | 'standby' | 'changing' | 'down' | 'unknown';
   /** What a standby lacks. Null if that is not known now. Absent if its type does not tell. */
   readonly lag?: CopyOrigin['lacks'];
+  /** Only on a primary that archives its log. */
+  readonly archive?: {readonly lagBytes: number; readonly hasGap: boolean};
 }
 
 export interface CopyState {

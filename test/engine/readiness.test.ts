@@ -3,7 +3,8 @@
 import {describe, expect, it} from 'vitest';
 import {plainPlacement, type Placement} from '../../src/config/options/placement.ts';
 import type {ServiceConfig} from '../../src/config/types.ts';
-import {view, type Command} from '../../src/engine/index.ts';
+import {ownChecks, view, type Command} from '../../src/engine/index.ts';
+import {whyUnready} from '../../src/engine/placement/preferred.ts';
 import {rehearse} from '../../src/engine/rehearse.ts';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {resourceId, serviceName, type NodeName} from '../../src/base/common/ids.ts';
@@ -407,4 +408,41 @@ it('the progress of a switch names the node of each step', () => {
   one.give({type: 'plan-progress', progress});
   const shown = one.effects.flatMap((told) => (told.type === 'progress' ? [told.text] : []));
   expect(shown.at(-1)).toEqual(naming('stop', node1));
+});
+
+describe('a move that would lose something', () => {
+  const lossy = {word: 'ready', detail: '', loses: 'the slot feed'} as const;
+  const orders: readonly Command[] = [
+    move,
+    {verb: 'drain', freeze},
+    {verb: 'shutdown', keep: false, keepMs: 0, ifReady: true},
+  ];
+
+  it.each(orders)('is refused by a new check until that is accepted: $verb', (order) => {
+    const desks = pair();
+    const [one, two] = desks;
+    const answers = () =>
+      one.effects.flatMap((told) => (told.type === 'reply' ? [told.answer] : []));
+    two.ready = lossy;
+    one.command(order);
+    run(desks, 500);
+    const checks = ownChecks(two.engine, two.nowMs, web);
+    one.give({type: 'peer-checks', node: node2, service: web, checks});
+    run(desks, 2_500);
+    const losses = [naming(node2, lossy.loses)];
+    expect(answers().at(-1)).toMatchObject({exit: exitCodes.unsafe, losses});
+    expect([one.state(), readiness(one)?.word]).toEqual(['STARTED', 'ready']);
+    one.command({...order, acceptsLoss: true} as Command);
+    run(desks, 2_500);
+    expect(one.state()).toBe('STOPPING');
+  });
+
+  it('holds a failback back', () => {
+    const desks = pair({readyMs: 1_000});
+    const why = () => whyUnready(desks[0].engine, desks[0].engine.services[0]!, node2);
+    expect(why()).toBeNull();
+    desks[1].ready = lossy;
+    run(desks, 2_000);
+    expect(why()).toEqual(naming(web, node2));
+  });
 });

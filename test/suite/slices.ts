@@ -107,6 +107,7 @@ export const slices: readonly Slice[] = [
     others: 'clone mariadb order pgsqlms redis role-screens',
   }),
   {name: 'versions/14', steps: ['test:versions 14']},
+  {name: 'versions/17', steps: ['test:versions 17']},
   {name: 'versions/18', steps: ['test:versions 18']},
   {name: 'versions/upgrade', steps: ['test:versions upgrade']},
   ...numbered('recipes/', 4, (number) => `test:recipes --shard=${number}/4`),

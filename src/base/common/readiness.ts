@@ -28,6 +28,8 @@ export interface Readiness {
    * which planned moves read, but sets `ReadyClaim.isUnproved`.
    */
   readonly isMendedByMove?: true;
+  /** What a start here would lose beside the data. A planned move asks first, a takeover not. */
+  readonly loses?: string;
   /** Ranks the instances of a promotable resource: a whole number from 0, the highest wins. */
   readonly score?: number;
   /** Set if this instance must not be promoted now. Only `--force` passes that. */
@@ -67,6 +69,11 @@ export interface AgedCheck extends Check {
   readonly isProof?: true;
 }
 
+/** A planned move with this goes on, although a check has `loses`. */
+export interface Accepting {
+  readonly acceptsLoss?: boolean;
+}
+
 /** The transfers that the active node tries before a planned move. `faults` is set at their end. */
 export type Transfers =
   | {readonly progress: string}
@@ -104,24 +111,28 @@ export interface ReadyClaim {
   readonly isFresh: boolean;
   /** True if the service has failed on the sender, and nothing shows that the cause is gone. */
   readonly hasFailed: boolean;
+  /** Set if a check has `loses`. */
+  readonly loses?: boolean;
 }
 
-const claims: readonly ReadyClaim[] = Array.from({length: 64}, (_, bits) =>
+const claims: readonly ReadyClaim[] = Array.from({length: 128}, (_, bits) =>
   Object.freeze({
     word: readyWords[bits & 3]!,
     isUnproved: (bits & 4) !== 0,
     asks: (bits & 8) !== 0,
     isFresh: (bits & 16) !== 0,
     hasFailed: (bits & 32) !== 0,
+    ...((bits & 64) !== 0 && {loses: true}),
   }),
 );
 
 /** Bits that this version does not know are ignored. */
 export function readyClaimOf(bits: number): ReadyClaim {
-  return claims[bits & 63]!;
+  return claims[bits & 127]!;
 }
 
-export function readyBitsOf({word, isUnproved, asks, isFresh, hasFailed}: ReadyClaim): number {
+export function readyBitsOf(claim: ReadyClaim): number {
+  const {word, isUnproved, asks, isFresh, hasFailed, loses} = claim;
   const flags = (isUnproved ? 4 : 0) | (asks ? 8 : 0) | (isFresh ? 16 : 0) | (hasFailed ? 32 : 0);
-  return readyWords.indexOf(word) | flags;
+  return readyWords.indexOf(word) | flags | (loses === true ? 64 : 0);
 }

@@ -12,6 +12,7 @@ import {stepWords} from '../../base/common/roles.ts';
 import {withoutRepeatedTries} from '../../operator/status/fencing.ts';
 import {printable, printableLines} from '../../operator/status/text.ts';
 import {ask, explainFailure, askPart, viewOf} from './ask.ts';
+import {confirm} from './confirm.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {limitOf, patienceOf, type Patience} from './wait-options.ts';
 import {ownNames} from '../terminal/own-names.ts';
@@ -67,6 +68,8 @@ interface StepEnd {
   readonly data: unknown;
   /** The command to type after a failure. */
   readonly hints?: readonly string[];
+  /** The loss that was accepted, or that a dry run would ask for. */
+  readonly loss?: readonly string[];
 }
 
 /** How long `ha` waits for another node to say why it has failed, ms. */
@@ -172,6 +175,9 @@ async function runStep(
   if (answer.ok && answer.value.exit === exitCodes.unreachable && step.orHere === true) {
     return runStep(invocation, {...step, node: null, orHere: false}, {line, patience, signal});
   }
+  const loss = answer.ok ? lossesIn(answer.value) : [];
+  if (loss.length > 0 && (await accepts(invocation, loss)))
+    return {...(await runStep(invocation, accepting(step), {line, patience, signal})), loss};
   if (answer.ok) {
     const text = answer.value.text + (await whyElsewhere(invocation, step, answer.value));
     return {title, node, ...answer.value, text, ...hintsAfter(step, answer.value)};
@@ -188,6 +194,26 @@ async function runStep(
   const follow = 'service' in step.command ? ` --service ${step.command.service}` : '';
   const text = `${title} is still running; follow it with: ha events -f${follow}`;
   return {title, node, exit: exitCodes.running, text, data: null};
+}
+
+/** What a planned move would lose, if the daemon has refused it for that. */
+function lossesIn({data}: {readonly data: unknown}): readonly string[] {
+  const {losses} = (data ?? {}) as {readonly losses?: unknown};
+  return Array.isArray(losses) ? losses.map((one) => printable(String(one))) : [];
+}
+
+// peer 0.4: it refuses this field, so only a daemon that has named a loss gets it.
+function accepting(step: Step): Step {
+  return {...step, command: {...step.command, acceptsLoss: true} as Command};
+}
+
+/** Where nobody can be asked, the refusal of the daemon says what to add. */
+async function accepts(invocation: Invocation, loss: readonly string[]): Promise<boolean> {
+  const {flags, world} = invocation;
+  const warning = loss.map((one) => `A${one.slice(1)}.`).join('\n');
+  if (flags['yes'] === true) world.stderr.write(`${warning}\n`);
+  else if (!world.canAsk || flags['json'] === true) return false;
+  return (await confirm(invocation, {flag: 'yes', warning})) === null;
 }
 
 /** The old node of a switch only hears that the new one has failed. This asks that one why. */
@@ -223,7 +249,7 @@ function hintsAfter(
   // Suggest `ha explain` whenever the command failed for lack of proof. After another failure or
   // refusal, suggest it only if the daemon's message does not already name an `ha` command.
   const isRefused = exit === exitCodes.failed || exit === exitCodes.unsafe;
-  const isOpen = isRefused && !/\bha [a-z]/.test(text);
+  const isOpen = isRefused && !/\bha [a-z]|--yes$/.test(text);
   if ((exit !== exitCodes.noProof && !isOpen) || !('service' in command)) return {};
   return {hints: [`ha explain ${command.service}`]};
 }
@@ -269,16 +295,21 @@ function worstExit(steps: readonly Step[], ends: readonly StepEnd[]): number {
 async function planSteps(invocation: Invocation, steps: readonly Step[]): Promise<number> {
   const {world, flags} = invocation;
   const ends: StepEnd[] = [];
-  for (const {title, node, command, toldByStart = false} of steps) {
+  for (const step of steps) {
+    const {title, node, command, toldByStart = false} = step;
     if (toldByStart) {
       ends.push({title, node, exit: exitCodes.done, text: '', data: {plans: []}});
       if (flags['json'] !== true) world.stdout.write(`would ${title}\n`);
       continue;
     }
-    const answer = await ask(invocation, {op: 'plan', node, command});
+    let answer = await ask(invocation, {op: 'plan', node, command});
+    const loss = answer.ok ? lossesIn(answer.value) : [];
+    if (loss.length > 0)
+      answer = await ask(invocation, {op: 'plan', node, command: accepting(step).command});
     if (!answer.ok) return explainFailure(invocation, answer.error);
-    ends.push({title, node, ...answer.value});
+    ends.push({title, node, ...answer.value, ...(loss.length > 0 && {loss})});
     if (flags['json'] === true) continue;
+    for (const text of loss) world.stdout.write(`would ask first: ${text}\n`);
     world.stdout.write(`would ${title}:\n`);
     const lines = inOurWords(invocation, answer.value.text).split('\n');
     for (const text of lines) world.stdout.write(`  ${printable(text)}\n`);

@@ -176,7 +176,7 @@ export const commands: readonly CommandSpec[] = [
     summary: 'move a service to another node',
     operands: ['SVC'],
     needed: 1,
-    options: [...order, 'to', 'force'],
+    options: [...order, 'to', 'force', 'yes'],
     examples: [
       ['ha switch web', 'move web to the first node that can run it'],
       ['ha switch web --to node2', 'move web to node2'],
@@ -330,7 +330,7 @@ export const commands: readonly CommandSpec[] = [
     summary: 'move all services away from a node',
     operands: ['NODE'],
     needed: 0,
-    options: freezing,
+    options: [...freezing, 'yes'],
     examples: [
       [
         'ha drain node1 --why "kernel update"',

@@ -77,8 +77,9 @@ export class CommandRequests {
       this.#others.forward(answer.askNode, request, exchange);
       return;
     }
-    const {exit, text, askNode} = answer;
-    exchange.reply({kind: 'end', exit, text, data: askNode === null ? null : {askNode}});
+    const {exit, text, askNode, losses} = answer;
+    const data = askNode === null ? losses && {losses} : {askNode};
+    exchange.reply({kind: 'end', exit, text, data: data ?? null});
   }
 
   /**

@@ -49,8 +49,8 @@ export function daemonView(
     readonly differences: Readonly<Record<string, readonly string[]>>;
     /** Alarms of other nodes about their services. Default: none. */
     readonly alarmsOfOthers?: readonly AlarmView[];
-    /** Alarms about the TCP connections to the other nodes. Default: none. */
-    readonly channelAlarms?: readonly AlarmView[];
+    /** Alarms about TCP connections, side processes and tasks. Default: none. */
+    readonly alarms?: readonly AlarmView[];
     /** The known host ids of the nodes. If absent, there are no alarms about host ids. */
     readonly hostIds?: KnownHostIds;
     readonly patch?: PatchView | null;
@@ -74,7 +74,7 @@ export function daemonView(
     copies,
     alarms: [
       ...view.alarms,
-      ...(shell.channelAlarms ?? []),
+      ...(shell.alarms ?? []),
       ...hostIdAlarms(config, view.node, hostIds),
       ...lateCopies(copies),
       // What a node said before it fell silent is no longer known to be true.

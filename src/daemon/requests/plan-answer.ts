@@ -21,7 +21,7 @@ export interface PlanAnswer {
   readonly exit: number;
   readonly text: string;
   /** The actions that this node would carry out, in their order. */
-  readonly data: {readonly plans: readonly ActionPlan[]};
+  readonly data: {readonly plans: readonly ActionPlan[]; readonly losses?: readonly string[]};
 }
 
 export interface PlanQuestion {
@@ -43,6 +43,8 @@ export interface PlanQuestion {
 export async function answerPlan(question: PlanQuestion): Promise<PlanAnswer> {
   const {command, rehearsal, services, node} = question;
   const {answer, plans} = rehearsal;
+  if (answer?.losses !== undefined)
+    return {exit: answer.exit, text: answer.text, data: {plans, losses: answer.losses}};
   if (!('service' in command)) return answerOfNode(question);
   const service = services.find(({name}) => name === command.service);
   if (service === undefined)

@@ -45,6 +45,7 @@ export interface CopiesSetup extends Pick<
   /** Has the service probed, and its readiness measured anew. */
   readonly recheck: (service: ServiceName) => void;
   readonly engine: () => Engine;
+  readonly taskAlarms: CopiesPorts['alarms'];
   readonly keys: () => readonly ClusterKey[];
   readonly registry: Pick<DriverRegistry, 'runCopy' | 'copierOf' | 'between'>;
 }
@@ -100,7 +101,7 @@ export function createCopies(setup: CopiesSetup): Copies {
       Math.max(0, ...states(name).map(({state, epoch}) => (running.includes(state) ? epoch : 0))),
     hide: (value: string) => hider(keys())(value),
     skewed: () => skewedPeers(engine()),
-    alarms: () => standingViews(engine()),
+    alarms: () => [...standingViews(engine()), ...setup.taskAlarms()],
   };
   return new Copies(copies, arrays);
 }

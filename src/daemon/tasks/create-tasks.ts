@@ -9,7 +9,7 @@ import type {TaskPorts, Tasks} from './tasks.ts';
 
 export interface TasksSetup extends Pick<
   TaskPorts,
-  'node' | 'state' | 'wallMs' | 'driver' | 'log' | 'peer'
+  'node' | 'state' | 'wallMs' | 'driver' | 'log' | 'peer' | 'alarmsChanged'
 > {
   readonly config: () => ClusterConfig;
   readonly engine: () => Engine;
@@ -47,6 +47,7 @@ export function createTasks(setup: TasksSetup): NodeTasks {
     changed: () => tasks()?.changed(),
     note: (job, run) => tasks()?.note(job, run),
     views: () => tasks()?.views() ?? [],
+    alarms: () => tasks()?.alarms() ?? [],
     async run(...order) {
       // Without a task, this only serves to refuse the order.
       if (tasks() === undefined) await code.load();

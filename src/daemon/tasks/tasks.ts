@@ -14,6 +14,10 @@ import {unmetOf} from '../../failover/conditions.ts';
 import {historyFileName} from '../../failover/io/run-history.ts';
 import type {RunEnd} from '../../failover/io/scheduler.ts';
 import type {ServiceProbe} from '../../failover/types.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+import {alarmOf} from '../../base/common/problem-codes.ts';
+import {lastOkMs} from '../../base/common/schedule/last-ok.ts';
+import type {AlarmView} from '../../state/view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ResourceId, ServiceName} from '../../base/common/ids.ts';
 import {limits} from '../../base/common/limit-table.ts';
@@ -51,11 +55,15 @@ export interface TaskPorts {
   log(line: {readonly service: ServiceName; readonly rid: ResourceId}, text: string): void;
   /** The client for another node. Null if there is no connection to it. */
   peer(node: NodeName): PeerClient | null;
+  /** Called when they may have. An alarm that only time raises is told within a minute. */
+  readonly alarmsChanged?: () => void;
 }
 
 interface Task extends Entry {
   readonly rid: ResourceId;
   readonly resource: AnyTask;
+  /** Since when this daemon knows it. */
+  readonly knownMs: number;
 }
 
 export class Tasks {
@@ -99,6 +107,7 @@ export class Tasks {
   }
 
   apply(config: ClusterConfig): void {
+    const known = new Map(this.#tasks.map(({id, knownMs}) => [id, knownMs]));
     this.#tasks = config.services.flatMap((service) =>
       service.resources
         .filter((one) => one.type === 'task' || one.type === 'task.container')
@@ -109,9 +118,11 @@ export class Tasks {
           schedule: resource.schedule,
           service,
           resource,
+          knownMs: known.get(jobOf(service.name, resource.rid)) ?? this.#ports.wallMs(),
         })),
     );
     this.changed();
+    this.#tellAlarms();
   }
 
   /** Call this when a service has started or stopped here. */
@@ -167,6 +178,15 @@ export class Tasks {
 
   views(): readonly TaskView[] {
     return this.#tasks.map((task) => ({...this.#heldView(task), ...this.#timetable.viewOf(task)}));
+  }
+
+  /** Only the node that runs a service has asked all others for their runs. */
+  alarms(): readonly AlarmView[] {
+    return this.#tasks
+      .filter(({service}) => this.#learned.get(service.name) === 'done')
+      .flatMap((task) =>
+        overdue(task, this.#timetable.history.lastOf(task.id), this.#ports.wallMs()),
+      );
   }
 
   /** Ends the running tasks. */
@@ -239,6 +259,7 @@ export class Tasks {
     if (!this.#learned.has(service.name)) return;
     this.#learned.set(service.name, 'done');
     this.changed();
+    this.#tellAlarms();
   }
 
   async #begin(task: Task, begunMs: number): Promise<RunEnd> {
@@ -257,7 +278,14 @@ export class Tasks {
     const {kind, detail} = await this.#ports.driver.run(resource, context, unmet);
     const ok = kind === 'done';
     this.#tell(task, {begunMs, endedMs: this.#ports.wallMs(), ok, detail});
+    this.#tellAlarms();
     return {ok, detail};
+  }
+
+  /** In the next turn, when the history has the end of a run. */
+  #tellAlarms(): void {
+    const {alarmsChanged} = this.#ports;
+    if (alarmsChanged !== undefined && this.#tasks.length > 0) setImmediate(alarmsChanged);
   }
 
   /** Returns the status of a service on another node. Null if there was no answer in time. */
@@ -285,6 +313,26 @@ export class Tasks {
     if (service.flex !== undefined) return [];
     return service.nodes.filter((node) => node !== this.#ports.node);
   }
+}
+
+/** A task that has never succeeded gets its time, unless it has failed. */
+function overdue(task: Task, last: JobRun | null, nowMs: number): readonly AlarmView[] {
+  const {
+    rid,
+    knownMs,
+    resource,
+    service: {name: service},
+  } = task;
+  const maxMs = resource.maxAgeMs ?? Infinity;
+  const okMs = lastOkMs(last);
+  const failedMs = okMs === null && last?.ok === false ? last.begunMs : Infinity;
+  const dueMs = Math.min((okMs ?? knownMs) + maxMs, failedMs);
+  if (maxMs === Infinity || nowMs < dueMs) return [];
+  const since = okMs === null ? 'yet' : `since ${new Date(okMs).toISOString().slice(0, 16)}Z`;
+  const why = last?.ok === false ? `; the last run has failed: ${last.detail}` : '';
+  const text = `${rid} of ${service} has not succeeded ${since} (max_age ${formatDuration(maxMs)})`;
+  const remedies = [`ha schedule ${service}`, `ha run ${service} ${rid}`];
+  return [{...alarmOf('IMPAIRED', text + why, remedies), service, ageMs: nowMs - dueMs}];
 }
 
 function jobOf(service: string, rid: string): string {

@@ -63,6 +63,11 @@ const whenKeys = {
     'Timeout of one run, after which it is killed. `timeout` is the same.',
     {range: ['100ms', '1d'], default: '1h', scoped: true, field: 'runMs'},
   ),
+  max_age: key.duration('An alarm is raised if no run that began within this time has succeeded.', {
+    range: ['1s', '366d'],
+    otherwise: 'no alarm',
+    scoped: true,
+  }),
   on_error: key.command('Command on the host after a failed run, within the same timeout.', {
     scoped: true,
     joins: true,
@@ -156,6 +161,7 @@ function taskBase(values: Values<typeof whenKeys & typeof commonKeys>) {
     ...(values.get('stop_timeout') === null ? {digestStopMs} : {}),
     onError: values.get('on_error'),
     schedule: values.get('schedule'),
+    maxAgeMs: values.get('max_age'),
     runMs: values.written('run_timeout') ?? values.get('timeout') ?? values.get('run_timeout'),
   } as const;
 }

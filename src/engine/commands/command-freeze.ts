@@ -119,7 +119,7 @@ function onDrain(engine: Engine, command: Of<'drain' | 'undrain'>, asked: Asked)
   obeyNodeOrders(engine);
 
   if (command.verb === 'undrain') finish(engine, command, asked, `${node} accepts services again`);
-  else if (node === engine.node) beginDrain(engine, asked);
+  else if (node === engine.node) beginDrain(engine, asked, command);
   else awaitNodes(engine, asked, unwatched(engine, node, `${node} is drained`));
 }
 

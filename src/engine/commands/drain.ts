@@ -6,6 +6,7 @@
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {ordersMax} from '../../base/common/limits.ts';
+import type {Accepting} from '../../base/common/readiness.ts';
 import type {Answer, Asked} from '../../state/types.ts';
 import {answer, cause, reply} from '../../state/emit.ts';
 import {orderDelayMs} from '../service/children-first.ts';
@@ -16,7 +17,7 @@ import {isOnItsWay, orderBudgetMs, runnerOf, tooManyOrders} from '../service/ord
 import {isUpState, stateOn} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine, Drain} from '../../state/state.ts';
-import {prepare} from './prepare-move.ts';
+import {lossesOf, lossRefusal, prepare} from './prepare-move.ts';
 import {isDryRun, whyStays} from '../clones/retire.ts';
 import {countInstances} from '../../state/instances.ts';
 import {isDown} from '../../state/claims.ts';
@@ -35,15 +36,15 @@ export function drainRefusal(engine: Engine): Answer | null {
     : tooManyOrders();
 }
 
-export function beginDrain(engine: Engine, asked: Pick<Drain, 'id'> & Pick<Asked, 'actor'>): void {
-  if (!prepare(engine, {...asked, command: {verb: 'drain'}})) drainServices(engine, asked);
+type Order = Pick<Drain, 'id'> & Pick<Asked, 'actor'>;
+
+export function beginDrain(engine: Engine, asked: Order, {acceptsLoss}: Accepting = {}): void {
+  const command = {verb: 'drain', ...(acceptsLoss && {acceptsLoss})} as const;
+  if (!prepare(engine, {...asked, command})) drainServices(engine, asked, command);
 }
 
 /** Moves the services that another node can take. The others continue to run here. */
-export function drainServices(
-  engine: Engine,
-  asked: Pick<Drain, 'id'> & Pick<Asked, 'actor'>,
-): void {
+export function drainServices(engine: Engine, asked: Order, {acceptsLoss}: Accepting): void {
   if (engine.facts.drained === null) {
     const text = `${engine.node} was undrained before its services moved`;
     if (asked.id !== null) reply(engine, asked.id, answer(exitCodes.failed, text));
@@ -51,6 +52,7 @@ export function drainServices(
   }
   const why = cause('node-drained', `drained by ${asked.actor}`);
   const staying: string[] = [];
+  const losses: string[] = [];
   const moving: ServiceRuntime[] = [];
   for (const service of leadersFirst(engine)) {
     const {state, config} = service;
@@ -68,7 +70,13 @@ export function drainServices(
       continue;
     }
     const target = chooseTarget(engine, service, null, 'ready');
-    if (typeof target === 'number') {
+    const asks = typeof target === 'number' && acceptsLoss !== true;
+    const lost = asks ? lossesOf(engine, service, config.nodes[target]!) : [];
+    if (lost.length > 0) {
+      losses.push(...lost);
+      const way = `To accept that: ha switch ${config.name} --yes`;
+      staying.push(`${config.name} stays: ${lost.join('; ')}. ${way}`);
+    } else if (typeof target === 'number') {
       const along = moveAway(engine, service, {to: config.nodes[target]!, why, order: null});
       moving.push(service, ...along.flatMap((name) => engine.byName.get(name) ?? []));
     } else if (followsInstance(engine, service)) moving.push(service);
@@ -81,6 +89,7 @@ export function drainServices(
     id: asked.id,
     moving: moving.map(({config}) => config.name),
     staying,
+    losses,
     deadlineMs:
       engine.nowMs +
       2 * Math.max(0, ...moving.map((one) => orderBudgetMs(one) + orderDelayMs(engine, one))),
@@ -161,7 +170,8 @@ function settle(engine: Engine, drain: Drain): boolean {
   );
   const isWell = drain.staying.length === 0 && places.every(({runner}) => runner !== null);
   const text = [head, ...moved, ...drain.staying].join('\n');
-  reply(engine, drain.id, answer(isWell ? exitCodes.done : exitCodes.failed, text));
+  const end = lossRefusal(drain.losses) ?? answer(isWell ? exitCodes.done : exitCodes.failed, text);
+  reply(engine, drain.id, {...end, text});
   return true;
 }
 

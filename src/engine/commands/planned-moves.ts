@@ -19,6 +19,8 @@ import {
   askOthers,
   endedPreparations,
   isReconnecting,
+  lossesOf,
+  lossRefusal,
   prepare,
   shutdownRefusal,
 } from './prepare-move.ts';
@@ -79,6 +81,11 @@ function switchNow(engine: Engine, service: ServiceRuntime, command: Switch, ask
   const refusal = typeof target === 'number' ? stopRefusal(service, false) : target;
   if (typeof target !== 'number' || refusal !== null) return reply(engine, asked.id, refusal!);
   const node = service.config.nodes[target]!;
+  const losses = lossesOf(engine, service, node);
+  const unasked = command.force || command.acceptsLoss ? null : lossRefusal(losses);
+  if (unasked !== null) return reply(engine, asked.id, unasked);
+  if (command.force)
+    for (const text of losses) engine.out.push({type: 'progress', id: asked.id, text});
   if (service.config.flex !== undefined) {
     const held =
       service.handTo === 0 ? strandedBy(engine, service, node)?.detail : 'it moves already';
@@ -88,7 +95,10 @@ function switchNow(engine: Engine, service: ServiceRuntime, command: Switch, ask
     moveInstance(engine, service, target);
     return openOrder(engine, service, {...asked, verb: 'switch', target: node});
   }
-  const why = cause('operator-order', `switch to ${node} by ${asked.actor}`);
+  const why = cause(
+    'operator-order',
+    [`switch to ${node} by ${asked.actor}`, ...losses].join('; '),
+  );
   forgetFailbacks(service);
   const along = moveAway(engine, service, {to: node, why, order: asked.id});
   openOrder(engine, service, {...asked, verb: 'switch', target: node, along});
@@ -111,7 +121,7 @@ export function tendPlannedMoves(engine: Engine): void {
   if (engine.preparing === null || engine.preparing.length === 0) return;
   for (const {id, actor, command} of endedPreparations(engine)) {
     const before = engine.out.length;
-    if (command.verb === 'drain') drainServices(engine, {id, actor});
+    if (command.verb === 'drain') drainServices(engine, {id, actor}, command);
     else if (command.verb === 'shutdown') shutDownNow(engine, command, {id: id!, actor});
     else if (id !== null) switchAgain(engine, command, {id, actor});
     else failBack(engine, command);

@@ -5,8 +5,9 @@
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {lacksCopy} from '../service/copy-record.ts';
-import {unreadyOn, unreadyText} from '../placement/ready-nodes.ts';
+import {lossOn, unreadyOn, unreadyText} from '../placement/ready-nodes.ts';
 import {companionsOf} from '../placement/relations.ts';
 import {targetsOf} from '../service/hand-over.ts';
 import {answer, cause, notice} from '../../state/emit.ts';
@@ -141,9 +142,10 @@ function waitOf(engine: Engine, service: ServiceRuntime, move: Preparation): Wai
   if (transfers !== null && 'progress' in transfers) {
     return {text: `${name} waits: ${transfers.progress}`, stillMsMax: waitMsMax, isShown: isLong};
   }
+  const forReason = {text: `${name} waits for the reason`, stillMsMax: reasonMsMax, isShown: false};
   let later: Wait | null = null;
   for (const peer of candidates(engine, service, move)) {
-    const claim = service.ready.heard.get(peer.name)?.claim;
+    const {claim, checks = []} = service.ready.heard.get(peer.name) ?? {};
     if (claim === undefined) return null;
     const isStopped = claimOf(service, peer)?.state === 'STOPPED';
     const found = unreadyOn(engine, service, peer.name);
@@ -151,12 +153,13 @@ function waitOf(engine: Engine, service: ServiceRuntime, move: Preparation): Wai
       const text = `${name} waits until ${peer.name} has checked whether it is ready`;
       return {text, stillMsMax, isShown: isLong};
     }
-    if (found === null && !lacksCopy(service, peer.name)) return null;
+    const isUntold = claim.loses === true && checks.every(({loses}) => loses === undefined);
+    if (found === null && !lacksCopy(service, peer.name)) return isUntold ? forReason : null;
     if (found === null || found.word === 'behind') {
       const detail = found?.detail ?? 'its copy is catching up';
       later = {text: `${name} waits for ${peer.name}: ${detail}`, stillMsMax, isShown: true};
     } else if (found.detail === null && isStopped) {
-      later ??= {text: `${name} waits for the reason`, stillMsMax: reasonMsMax, isShown: false};
+      later ??= forReason;
     }
   }
   return later;
@@ -174,5 +177,19 @@ export function shutdownRefusal(engine: Engine, move: Move): Answer | null {
       `${reasons.join('; ')}. To stop it anyway: ha daemon stop --force`;
     return answer(exitCodes.unsafe, text);
   }
-  return null;
+  const losses = servicesOf(engine, move).flatMap((service) =>
+    candidates(engine, service, move).flatMap(({name}) => lossOn(service, name)),
+  );
+  return move.command.acceptsLoss === true ? null : lossRefusal(losses);
+}
+
+/** What a move of the service, and of those that go with it, would lose. */
+export function lossesOf(engine: Engine, service: ServiceRuntime, to: NodeName): readonly string[] {
+  return [service, ...companionsOf(engine, service)].flatMap((one) => lossOn(one, to));
+}
+
+/** `ha` asks the operator, and gives the order again with `acceptsLoss`. */
+export function lossRefusal(losses: readonly string[]): Answer | null {
+  const text = `${losses.join('; ')}. To accept that, add --yes`;
+  return losses.length === 0 ? null : {...answer(exitCodes.unsafe, text), losses};
 }

@@ -12,7 +12,7 @@ import {claimOf, type Engine} from '../../state/state.ts';
 import {isAble} from './candidates.ts';
 import {placementOrder} from './placement.ts';
 import {reachOn} from './reach.ts';
-import {unreadyText} from './ready-nodes.ts';
+import {lossOn, unreadyText} from './ready-nodes.ts';
 import {unfulfilledOn} from './relations.ts';
 
 /** The best one comes first. Only an operator moves a service away from the disaster site. */
@@ -66,6 +66,6 @@ export function whyUnfit(
 export function whyUnready(engine: Engine, service: ServiceRuntime, node: NodeName): string | null {
   const claim = service.ready.heard.get(node)?.claim;
   if (claim === undefined) return `${node} has not reported whether it is ready`;
-  if (claim.word === 'ready' && !claim.hasFailed) return null;
+  if (claim.word === 'ready' && !claim.hasFailed) return lossOn(service, node)[0] ?? null;
   return unreadyText(engine, service, {node, worst: 'ready', isLeaving: true});
 }

@@ -126,3 +126,13 @@ export function unreadyText(
   }[found.word];
   return `${node} ${what} (${found.detail ?? `to see why: ha status ${name} --node ${node}`})`;
 }
+
+/**
+ * What a move of the service to the peer would lose, although that is ready: one sentence or none.
+ */
+export function lossOn({ready, config: {name}}: ServiceRuntime, node: NodeName): readonly string[] {
+  const heard = ready.heard.get(node);
+  if (heard?.claim.loses !== true) return [];
+  const what = heard.checks.flatMap(({loses}) => loses ?? []).join('; ');
+  return [`a move of ${name} to ${node} loses ${what || `what "ha status ${name}" names`}`];
+}

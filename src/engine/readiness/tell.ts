@@ -41,7 +41,9 @@ export function tendReadiness(engine: Engine, service: ServiceRuntime): void {
   const isUnproved = isAsked && (needsMove(engine, service) || lacksProof(engine, service));
   const isFresh = ready.wantedMs !== null && ready.beganMs >= ready.wantedMs;
   const hasFailed = isAsked && service.retry.mark !== null;
-  const sent = readyClaimOf(readyBitsOf({word, isUnproved, asks: ready.asks, isFresh, hasFailed}));
+  const loses = checks.some((one) => one.loses !== undefined);
+  const {asks} = ready;
+  const sent = readyClaimOf(readyBitsOf({word, isUnproved, asks, isFresh, hasFailed, loses}));
   if (sent === ready.sent) return;
   // The word counts for placement, which this turn has already decided.
   if (sent.word !== ready.sent.word && service.state === 'STOPPED') markDirty(engine, service);
@@ -57,8 +59,8 @@ export function hearReady(
   const {heard} = service.ready;
   const known = heard.get(node);
   if (known?.claim === claim) return;
-  const isSameWord =
-    known?.claim.word === claim?.word && known?.claim.isUnproved === claim?.isUnproved;
+  const told = ['word', 'isUnproved', 'loses'] as const;
+  const isSameWord = told.every((key) => known?.claim[key] === claim?.[key]);
   if (claim === undefined) heard.delete(node);
   else heard.set(node, {checks: [], atMs: engine.nowMs, ...(isSameWord && known), claim});
   if (!isSameWord) engine.readyNewsCount += 1;

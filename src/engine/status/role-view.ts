@@ -43,6 +43,8 @@ export function roleView(
 /** Of several instances on one node, the one that lags most counts. */
 function ownRole(service: ServiceRuntime): RoleView {
   const word = ownWord(service);
+  const {archive} = service.probe?.resources.find((one) => one.replica?.archive)?.replica ?? {};
+  if (word === 'primary' && archive !== undefined) return {word, archive};
   const lags = (service.probe?.resources ?? []).flatMap(({replica}) => {
     if (replica === undefined) return [];
     const {lagBytes: bytes, lagMs: ms} = replica;

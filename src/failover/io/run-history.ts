@@ -4,10 +4,11 @@
  */
 
 import {join} from 'node:path';
+import {lastOkMs} from '../../base/common/schedule/last-ok.ts';
 import type {JobRun} from '../../base/common/schedule/types.ts';
 import {newKey, type NewNames} from '../../base/common/new-names.ts';
 import {SavedMap} from '../../base/host/saved-map.ts';
-import {anyText, fits, flag, number, object, orNull} from '../../base/common/fields.ts';
+import {anyText, fits, flag, number, object, optional, orNull} from '../../base/common/fields.ts';
 
 export const historyFileName = 'schedule.json';
 /** Maximum number of tasks in the file. If there are more, the oldest records are removed. */
@@ -40,9 +41,14 @@ export class RunHistory {
   note(key: string, run: JobRun): void {
     const job = newKey(key, this.#names);
     const known = this.#runs.get(job);
-    if (known !== undefined && known.begunMs > run.begunMs) return;
-    if (known?.begunMs === run.begunMs && run.endedMs === null) return;
-    void this.#runs.keep(job, {...run, detail: run.detail.slice(0, detailCharsMax)});
+    const isOld =
+      known !== undefined &&
+      (known.begunMs > run.begunMs || (known.begunMs === run.begunMs && run.endedMs === null));
+    const okMs = Math.max(lastOkMs(known) ?? -1, lastOkMs(run) ?? -1);
+    if (isOld && okMs === (lastOkMs(known) ?? -1)) return;
+    const last = isOld ? known : run;
+    const before = last.ok !== true && okMs >= 0 && {okMs};
+    void this.#runs.keep(job, {...last, ...before, detail: last.detail.slice(0, detailCharsMax)});
   }
 
   /**
@@ -50,8 +56,9 @@ export class RunHistory {
    * record has a later time because the clock was set back.
    */
   renew(job: string, run: JobRun): void {
+    const okMs = lastOkMs(this.#runs.get(job));
     this.#runs.delete(job);
-    this.note(job, run);
+    this.note(job, okMs === null ? run : {...run, okMs: Math.min(okMs, run.begunMs)});
   }
 
   rename(names: NewNames): void {
@@ -66,5 +73,11 @@ export class RunHistory {
 
 /** Checks an entry of the file, because another version of the daemon may have written it. */
 const isRun = fits<JobRun>(
-  object({begunMs: number, endedMs: orNull(number), ok: orNull(flag), detail: anyText}),
+  object({
+    begunMs: number,
+    endedMs: orNull(number),
+    ok: orNull(flag),
+    detail: anyText,
+    okMs: optional(number),
+  }),
 );

@@ -61,6 +61,7 @@ const check = object({
   remedy: ifFits(only(anyText, 'a command', ({length}) => length <= textCharsMax)),
   copy: ifFits(origin),
   reach: ifFits(object({era: amount, bytes: amount, ms: amount})),
+  loses: ifFits(mapped(anyText, (text) => text.slice(0, textCharsMax))),
   isProof: isSet,
   isMendedByMove: isSet,
 });

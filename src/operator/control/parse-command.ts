@@ -25,6 +25,7 @@ import type {Field} from '../../base/common/fields.ts';
  */
 const keepMsMax = 86_400_000;
 
+const acceptsLoss = optional(flag);
 const force = optional(flag);
 const on = optional<On>((value, place) =>
   text(nameCharsMax)(value, place) === '*' ? '*' : node(value, place),
@@ -52,7 +53,7 @@ const verbs = {
   'start': {service, select, force, accepted: optional(text(acceptedCharsMax))},
   'stop': {service, select, force},
   'restart': {service, select, force},
-  'switch': {service, to: orNull(node), force},
+  'switch': {service, to: orNull(node), force, acceptsLoss},
   'takeover': {service},
   'freeze': {scope, freeze, on},
   'unfreeze': {scope, on},
@@ -60,12 +61,12 @@ const verbs = {
   'freeze-start': {service, freeze, force},
   'clear': {service, confirmStopped: flag},
   'declare': {service, running: flag},
-  'drain': {freeze, on},
+  'drain': {freeze, on, acceptsLoss},
   'undrain': {on},
   'confirm-dead': {node, on},
   'fence': {node},
   'probe': {service},
-  'shutdown': {keep: flag, keepMs: count(0, keepMsMax), ifReady: optional(flag)},
+  'shutdown': {keep: flag, keepMs: count(0, keepMsMax), ifReady: optional(flag), acceptsLoss},
 };
 
 export const command: Field<Command> = object({verb: cases(verbs)});

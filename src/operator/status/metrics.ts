@@ -7,28 +7,12 @@
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {FlexView, ReadinessView} from '../../state/view.ts';
 import {unguardedInstance} from './guard.ts';
+import {backupMetrics} from './backup-metrics.ts';
+import {flag, one, seconds, type Labels, type Metric, type Sample} from './metric.ts';
 import {isRunning} from './model.ts';
 import {isAvailable} from './available.ts';
 import {problemsOf} from './problems.ts';
 import {measuredTakeover, needsNoTakeover} from './unguarded.ts';
-
-type Labels = Readonly<Record<string, string>>;
-interface Sample {
-  readonly labels: Labels;
-  readonly value: number;
-}
-
-interface Metric {
-  readonly name: string;
-  readonly type: 'gauge' | 'counter' | 'summary';
-  /** The HELP text: the metric's meaning and unit. */
-  readonly help: string;
-  readonly samples: (view: DaemonView) => readonly Sample[];
-}
-
-const one = (value: number, labels: Labels = {}): readonly Sample[] => [{labels, value}];
-const flag = (yes: boolean): number => (yes ? 1 : 0);
-const seconds = (ms: number): number => Math.round(ms) / 1_000;
 
 /** The samples for each node that checks its readiness for a service. */
 function byReadiness(
@@ -272,6 +256,7 @@ export const metrics: readonly Metric[] = [
         ),
       ),
   },
+  ...backupMetrics,
   {
     name: 'ha_problem',
     type: 'gauge',

@@ -15,8 +15,10 @@ interface Verb {
    */
   readonly confirm?: readonly ('force' | 'yes' | 'confirm-stopped' | 'i-have-checked')[];
   readonly role: Role;
+  readonly isForLoss?: true;
 }
 
+const moving = {confirm: ['yes'], isForLoss: true} as const;
 const freezing = {fields: ['why', 'for'], role: 'operate'} as const satisfies Verb;
 const plain = {fields: [], role: 'operate'} as const satisfies Verb;
 
@@ -29,14 +31,14 @@ export const verbs = {
     start: {...plain, fields: ['to'], confirm: ['force', 'yes']},
     stop: {...plain, fields: ['why']},
     restart: plain,
-    switch: {...plain, fields: ['to']},
+    switch: {...plain, fields: ['to'], ...moving},
     clear: {...plain, confirm: ['confirm-stopped', 'yes']},
     takeover: {...plain, confirm: ['yes'], role: 'admin'},
     freeze: freezing,
     unfreeze: plain,
   },
   nodes: {
-    'drain': freezing,
+    'drain': {...freezing, ...moving},
     'undrain': plain,
     'freeze': freezing,
     'unfreeze': plain,
@@ -59,6 +61,8 @@ export interface OrderLine {
    * supports `confirm` and the request did not set it.
    */
   readonly mayConfirm: boolean;
+  /** True if that only helps where the refusal names a loss. */
+  readonly isForLoss: boolean;
 }
 
 const waitDefault = '20s';
@@ -102,7 +106,12 @@ export function lineOf({scope, name, verb: word, body}: Order): OrderLine | stri
     '--json',
   ];
   const mayConfirm = verb.confirm !== undefined && !isConfirmed;
-  return {line, role: isConfirmed ? 'admin' : verb.role, mayConfirm};
+  return {
+    line,
+    role: isConfirmed ? 'admin' : verb.role,
+    mayConfirm,
+    isForLoss: verb.isForLoss === true,
+  };
 }
 
 function subjectOf(scope: Order['scope'], name: string | null, verb: string): readonly string[] {

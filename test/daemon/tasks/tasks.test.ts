@@ -1,10 +1,11 @@
 /** Tasks of two daemons: they run where the service runs, and end with it. */
 
-import {existsSync, readFileSync, readdirSync} from 'node:fs';
+import {existsSync, readFileSync, readdirSync, rmSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {nodeName, resourceId, serviceName} from '../../../src/base/common/ids.ts';
 import {system} from '../../../src/base/os/system.ts';
+import {metricsText} from '../../../src/operator/status/metrics.ts';
 import {eventually} from '../../eventually.ts';
 import {patient, Site, type TestDaemon} from '../harness.ts';
 import type {TaskView} from '../../../src/base/common/schedule/types.ts';
@@ -144,4 +145,40 @@ describe('a task', {timeout: 90_000}, () => {
     const told = await node1.ask({...about, node: null, actor: 'test'});
     expect(told.exit).toBe(77);
   });
+});
+
+test('a task with max_age alarms on all nodes, also after a move', {timeout: 90_000}, async () => {
+  const backup = `[task#backup]\ncommand = /usr/bin/test -e ${site.path}/room\nmax_age = 1h\n`;
+  const [rid, both] = [resourceId('task#backup'), [node1, node2]];
+  const apply = async (text: string): Promise<void> => {
+    site.writeConf('app.conf', serviceConf() + text);
+    for (const daemon of both) await daemon.ask({op: 'reload', node: null, actor: 'test'});
+    for (const daemon of both)
+      await eventually(async () => expect(await taskOf(daemon, rid)).toBeDefined());
+  };
+  const run = () => node1.ask({op: 'run-task', node: null, actor: 'test', service: app, rid});
+  const alarms = async (daemon: TestDaemon) =>
+    (await daemon.view()).alarms.filter(({code}) => code === 'IMPAIRED').map(({text}) => text);
+  const untilAll = (wanted: unknown[]) =>
+    eventually(async () => expect(await Promise.all(both.map(alarms))).toEqual([wanted, wanted]));
+  await apply(backup);
+  expect(await alarms(node1)).toEqual([]);
+  await run();
+  await untilAll([naming(rid)]);
+  writeFileSync(`${site.path}/room`, '');
+  await run();
+  await untilAll([]);
+  const {begunMs} = (await taskOf(node1, rid)).last!;
+
+  // One failure is no alarm, and does not hide the age of the last backup.
+  rmSync(`${site.path}/room`);
+  await run();
+  await node1.command({verb: 'switch', service: app, to: null});
+  await node2.reaches('app', 'STARTED');
+  const view = await node2.view();
+  const age = (Date.parse(view.at) - begunMs) / 1_000;
+  expect(metricsText(view)).toContain(`success_age_seconds{service="app",rid="${rid}"} ${age}\n`);
+  await untilAll([]);
+  await apply(backup.replace('1h', '1s'));
+  await untilAll([naming(rid, `${new Date(begunMs).toISOString().slice(0, 16)}Z`)]);
 });

@@ -11,6 +11,7 @@ import {
   World,
   type Node,
 } from '../../drivers/postgresql/nodes.ts';
+import {naming} from '../../naming.ts';
 
 async function pair(settings: (world: World) => string) {
   const world = await World.of(2);
@@ -73,6 +74,53 @@ archive_command = 'a=${base}/node1/lib/archive; [ ! -e $a.away -a ! -e $a/%f ] &
     expect(await warningOf(two)).toBeUndefined();
   });
 
+  test('a copy that lacks what the archive lacks tells of the gap, until a backup', async () => {
+    const {world, one, two, until, untilSql} = await pair(
+      ({base}) => `archive_mode = on\narchive_command = '[ ! -e ${base}/away ]'`,
+    );
+    const archiveOf = async (node: Node) => (await node.probe('instance')).replica?.archive;
+    await one.must('start', 'instance');
+    await world.promote(one);
+    await until(async () => expect(await archiveOf(one)).toMatchObject({hasGap: false}));
+    await writeFile(`${world.base}/away`, '');
+    await one.sql(...segments(4));
+    await two.must('start', 'instance');
+    await world.settle([two]);
+    await untilSql(two, slotNames, 'ha__archive ha__gap ha_node1');
+    expect((await archiveOf(one))?.lagBytes).toBeGreaterThan(3 * 2 ** 20);
+    await one.crash();
+    await world.promote(two);
+    await rm(`${world.base}/away`);
+
+    // The copy for the new standby is no backup, and the gap stays known there too.
+    await rm(one.data, {recursive: true});
+    await one.must('start', 'instance');
+    await world.settle([one]);
+    await untilSql(one, slotNames, 'ha__archive ha__gap ha_node2');
+    await until(async () => expect(await warningOf(two)).toContain('ha__gap'));
+    expect(await archiveOf(two)).toMatchObject({hasGap: true});
+    const [start, stop] =
+      major < 15 ? ['start_backup', 'stop_backup'] : ['backup_start', 'backup_stop'];
+    await two.sql(`select pg_${start}('night', true)`, `select pg_${stop}()`);
+    await untilSql(one, slotNames, 'ha__archive ha_node2');
+    await until(async () => expect(await archiveOf(two)).toMatchObject({hasGap: false}));
+    expect(await warningOf(two)).toBeUndefined();
+  });
+
+  test('a standby is ready without a logical slot, but names it', async () => {
+    const {world, one, two} = await pair(() => 'wal_level = logical');
+    await world.begin();
+    await one.sql(`select pg_create_physical_replication_slot('receiver', true)`);
+    expect(await two.ready()).not.toHaveProperty('loses');
+    await one.sql(`select pg_create_logical_replication_slot('feed', 'pgoutput')`);
+    await world.settle([two]);
+    for (const question of [{}, {isForMove: true} as const])
+      expect(await two.ready(question)).toMatchObject({word: 'ready', loses: naming('feed')});
+    await one.sql(`select pg_drop_replication_slot('feed')`);
+    await world.settle([two]);
+    expect(await two.ready()).not.toHaveProperty('loses');
+  });
+
   test('only the slots and senders of ha have its limits', async () => {
     const {world, one, two, until, untilSql} = await pair(() => 'wal_sender_timeout = 60s');
     await world.begin();
@@ -103,6 +151,38 @@ archive_command = 'a=${base}/node1/lib/archive; [ ! -e $a.away -a ! -e $a/%f ] &
 
 // Older servers can not copy a slot to a standby.
 if (canRun && major >= 17) {
+  test('a slot whose consumer pauses survives a move there and back', async () => {
+    const {world, one, two, until, untilSql} = await pair(() => 'wal_level = logical');
+    await world.begin();
+    const make = `pg_create_logical_replication_slot('feed', 'test_decoding', false, false, true)`;
+    await one.sql(`select ${make}`);
+    const read = `select pg_logical_slot_get_changes('feed', null, null)`;
+    const isSafe = async (node: Node) => {
+      const {word, loses} = await node.ready({isForMove: true});
+      expect([word, loses]).toEqual(['ready', undefined]);
+    };
+    expect(await two.ready()).toMatchObject({loses: naming('feed')});
+    await until(async () => {
+      await one.sql('select pg_log_standby_snapshot()', read);
+      await isSafe(two);
+    });
+    for (const [from, to, n] of [[one, two, 1] as const, [two, one, 2] as const]) {
+      await from.sql(`insert into t values (${n})`);
+      await until(() => isSafe(to));
+      await from.must('stop', 'primary');
+      await world.promote(to);
+      await to.sql(
+        'set synchronous_commit = local',
+        'create table other (); drop table other',
+        ...segments(2),
+      );
+      await from.must('start', 'instance');
+      await world.settle([from]);
+    }
+    await untilSql(two, slotNames, 'feed ha_node1');
+    expect(await one.sql(read)).toMatch(/n\[integer\]:1.*n\[integer\]:2/s);
+  });
+
   test('a logical slot survives a move there and back', async () => {
     const {world, one, two, until, untilSql} = await pair(() => 'wal_level = logical');
     await world.begin();

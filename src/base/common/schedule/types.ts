@@ -62,6 +62,8 @@ export interface JobRun {
   readonly ok: boolean | null;
   /** A message that describes the result. */
   readonly detail: string;
+  /** Unless this run has succeeded: when the last one began that has. */
+  readonly okMs?: number;
 }
 
 /** The state of a task, as shown by `ha` commands. */

@@ -1,9 +1,9 @@
 /** Looks after the WAL archive, for a command and a library alike: see rules/archive.ts. */
 
 import {reload, type Postmaster} from './postmaster.ts';
-import {holdSlot} from './replication.ts';
-import {archiveSlot, inherited, noBacklog, stepOf, unarchivedFrom} from './rules/archive.ts';
-import type {Archiver} from './rules/archive.ts';
+import {dropSlots, holdSlot} from './replication.ts';
+import {archiveSlot, copyLabel, gapSlot, inherited, noBacklog} from './rules/archive.ts';
+import {gapWarning, stepOf, unarchivedFrom, wouldLeaveGap, type Archiver} from './rules/archive.ts';
 import type {Look} from './rules/look.ts';
 import type {Server} from './server.ts';
 
@@ -32,6 +32,8 @@ export async function keepArchive(
   const answer = (await server.sql(here, [archiverQuery])).trim();
   if (answer === '') {
     await holdSlot(server, here, own, [archiveSlot, null]);
+    await holdSlot(server, here, own, [gapSlot, null]);
+    run.archive = null;
     return null;
   }
   const archiver = JSON.parse(answer) as Archiver;
@@ -45,8 +47,36 @@ export async function keepArchive(
   if (step.needsProof)
     await server.sql(here, [`select pg_create_restore_point('ha')`, 'select pg_switch_wal()']);
   const pending = [...archiver.ready, ...step.backlog.doubted.keys()];
-  await holdSlot(server, here, own, [archiveSlot, unarchivedFrom(pending, own)]);
-  return step.warning;
+  const archived = unarchivedFrom(pending, own);
+  await holdSlot(server, here, own, [archiveSlot, archived]);
+  const hasGap = gapSlot in own.slots && !(await closeGap(server, here, own));
+  // A file with the history of timelines has no position.
+  run.archive = {lagBytes: own.position - Math.max(archived, own.oldest), hasGap};
+  return step.warning ?? (hasGap ? gapWarning : null);
+}
+
+/** On a standby. If it is promoted, the slot is what tells of the gap. */
+export async function noteGap(
+  server: Server,
+  here: Postmaster,
+  own: Look,
+  primary: Look,
+): Promise<void> {
+  const hasGap = wouldLeaveGap(own, primary);
+  if (hasGap === gapSlot in own.slots) return;
+  if (hasGap) await server.sql(here, [`select pg_create_physical_replication_slot('${gapSlot}')`]);
+  else await dropSlots(server, here, [gapSlot]);
+}
+
+/** True if a backup of this timeline has reached the archive. Each one leaves such a file. */
+async function closeGap(server: Server, here: Postmaster, {timeline}: Look): Promise<boolean> {
+  const query = `select count(*) from pg_ls_archive_statusdir() where case
+    when name ilike '${timeline.toString(16).padStart(8, '0')}%.backup.done'
+    then position('LABEL: ${copyLabel}'::bytea
+      in pg_read_binary_file('pg_wal/' || left(name, -5), 0, 4096, true)) = 0 end`;
+  if (Number(await server.sql(here, [query])) === 0) return false;
+  await dropSlots(server, here, [gapSlot]);
+  return true;
 }
 
 /** The archiver takes what is `ready`. A reload ends its pause. */

@@ -197,6 +197,7 @@ async function probe(server: Server): Promise<ProbeOutcome> {
   const pending = {
     ...(isOpen(own) && pendingRestart(here, own)),
     ...(run.warning && {warning: run.warning}),
+    ...(run.archive && {archive: run.archive}),
   };
   const title = `PostgreSQL ${own.major}, timeline ${own.timeline}`;
   if (isOpen(own) && own.writes) {

@@ -16,7 +16,6 @@ import {
   writeSettings,
 } from './files.ts';
 import {findPostmaster} from './postmaster.ts';
-import {archiveSlot} from './rules/archive.ts';
 import {markFile, readMark} from './rules/mark.ts';
 import {slotOf} from './rules/settings.ts';
 import {nobody} from './rules/waiting.ts';
@@ -103,8 +102,8 @@ async function lastingConnection(server: Server, source: string): Promise<string
 
 /** PostgreSQL does the same, and at its start removes what is left under such a name. */
 async function dropSlots(server: Server): Promise<void> {
-  const script = `cd "$1/pg_replslot" && shift && for slot; do
+  const script = `cd "$1/pg_replslot" && shift && for slot in "$@" ha__*; do
     [ ! -e "$slot" ] || { mv "$slot" "$slot.tmp" && sync . && rm -r "$slot.tmp"; } || exit; done`;
-  const slots = [archiveSlot, ...server.context.service.nodes.map(slotOf)];
+  const slots = server.context.service.nodes.map(slotOf);
   await server.run(['sh', '-c', script, 'sh', server.resource.data, ...slots]);
 }

@@ -104,6 +104,7 @@ interface Run {
   warning?: string | null;
   slotNames?: string;
   backlog?: Backlog;
+  archive?: {readonly lagBytes: number; readonly hasGap: boolean} | null;
   /** Of a standby. */
   following?: Promise<unknown> | null;
   lagBytes?: number | null;

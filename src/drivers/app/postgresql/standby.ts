@@ -22,6 +22,7 @@ import {doubtAbout, scoreOf, type Candidate} from './rules/promotion.ts';
 import {slotOf, sourceIn} from './rules/settings.ts';
 import {states} from './rules/states.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
+import {lostSlots} from './slots.ts';
 import {foreignText} from './start.ts';
 import {streamAddress} from './stream.ts';
 import {logOf} from './surroundings.ts';
@@ -195,8 +196,13 @@ async function besidePrimary(server: Server, here: Postmaster): Promise<Readines
   if (hindrance instanceof Trouble)
     return {...unknown(`it is not known whom it would serve: ${hindrance.message}`), copy};
   if (hindrance !== null) return {...hindrance, copy};
-  if (server.mayAwait(leader)) return copyReadiness(copy, 'flowing');
-  return {...ready(`its copy follows ${leader}, whose commits do not wait for it`), copy};
+  const found = server.mayAwait(leader)
+    ? copyReadiness(copy, 'flowing')
+    : {...ready(`its copy follows ${leader}, whose commits do not wait for it`), copy};
+  const loses = await lostSlots(server, here, primary).catch(asTrouble);
+  if (loses instanceof Trouble)
+    return {...unknown(`it is not known which slots it lacks: ${loses.message}`), copy};
+  return loses === null ? found : {...found, loses, detail: `${found.detail}; it lacks ${loses}`};
 }
 
 function whyUncompared({leader, resource}: Server, {state, message}: Trouble): string {

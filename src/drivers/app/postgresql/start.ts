@@ -25,6 +25,7 @@ import {endStandIn} from './loading.ts';
 import {discardOld, givePlaces, makeRoom, noteWalPlace} from './places.ts';
 import {findPostmaster, halt} from './postmaster.ts';
 import {renewSlots} from './replication.ts';
+import {copyLabel} from './rules/archive.ts';
 import {isPrefix, mayRest, mendingFor, type Mending} from './rules/following.ts';
 import type {Look} from './rules/look.ts';
 import {newcomer} from './rules/mark.ts';
@@ -192,6 +193,7 @@ async function fetchCopy(server: Server, leader: string, aside: string): Promise
   const mapping = await makeRoom(server, locations, major);
   await server.sql(leader, renewSlots([server.node]));
   const words = ['-D', fresh, '-d', connectionTo(server, leader), '-w', '-c', 'fast'];
+  words.push(`--label=${copyLabel}`);
   // A restore would write into the tablespaces of the present data.
   if (locations.length > 0 || !(await restoreBackup(server, fresh)))
     await server.program('pg_basebackup', [...words, ...mapping, '--no-manifest'], logged);

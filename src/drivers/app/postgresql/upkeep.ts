@@ -1,40 +1,23 @@
 /** What each probe does for slots and the archive. The slots of other people stay theirs. */
 
-import {keepArchive} from './archive.ts';
+import {keepArchive, noteGap} from './archive.ts';
 import {adjustSettings} from './files.ts';
 import {reload, type Postmaster} from './postmaster.ts';
-import {dropFormerSlots, dropSlots, holdSlot, limitSlots, prepareSlots} from './replication.ts';
+import {dropFormerSlots, holdSlot, limitSlots, prepareSlots} from './replication.ts';
 import {archiveSlot} from './rules/archive.ts';
 import type {Look} from './rules/look.ts';
 import {slotOf} from './rules/settings.ts';
 import type {Server, Target} from './server.ts';
+import {makeWayForCopies, slotsOn, type Slot} from './slots.ts';
 
-interface Slot {
-  readonly name: string;
-  readonly isActive: boolean;
-  /** From where it keeps the WAL. */
-  readonly from: number | null;
-  /** True for a logical slot that asks to survive a failover. Null before version 17. */
-  readonly failsOver: boolean | null;
-  /** True if a standby has made it after that of its primary. */
-  readonly isSynced: boolean | null;
-}
-
-const slotsQuery = `select coalesce(jsonb_agg(jsonb_build_object('name', slot_name,
-  'isActive', active, 'from', restart_lsn - '0/0', 'failsOver', to_jsonb(slot) -> 'failover',
-  'isSynced', to_jsonb(slot) -> 'synced')), '[]') from pg_replication_slots slot`;
-
-const slotsOn = async (server: Server, target: Target): Promise<readonly Slot[]> =>
-  JSON.parse(await server.sql(target, [slotsQuery])) as Slot[];
-
-async function failoverSlotsOn(server: Server, target: Target, {major}: Look): Promise<string[]> {
-  const slots = major < 17 ? [] : await slotsOn(server, target);
-  return slots.filter(({failsOver}) => failsOver).map(({name}) => name);
-}
+const laterSlots = async (server: Server, target: Target, {major}: Look) =>
+  major < 17 ? [] : slotsOn(server, target);
 
 export async function keepPrimary(server: Server, here: Postmaster, own: Look): Promise<void> {
-  const hasFailoverSlots = (await failoverSlotsOn(server, here, own)).length > 0;
+  const slots = await laterSlots(server, here, own);
+  const hasFailoverSlots = slots.some(({failsOver}) => failsOver);
   if (adjustSettings(server, {hasFailoverSlots})) reload(here);
+  await makeWayForCopies(server, here, slots, []);
   await limitSlots(server, here, own);
   server.memory.run.warning = await keepArchive(server, here, own);
   await dropFormerSlots(server, here, own);
@@ -49,12 +32,10 @@ export async function keepStandby(
   if (own.receives) server.memory.doubtsBackup = false;
   await prepareSlots(server, here, own, primary);
   await holdSlot(server, here, own, [archiveSlot, primary.slots[archiveSlot] ?? null]);
-  const wanted = await failoverSlotsOn(server, server.leader!, primary);
+  await noteGap(server, here, own, primary);
+  const wanted = (await laterSlots(server, server.leader!, primary)).filter((one) => one.failsOver);
   const slots = await slotsOn(server, here);
-  // Left from its time as the primary. PostgreSQL copies no slot while one of these has its name.
-  const stale = slots.filter((one) => one.failsOver && !one.isSynced && wanted.includes(one.name));
-  const names = stale.map(({name}) => name);
-  await dropSlots(server, here, names);
+  await makeWayForCopies(server, here, slots, wanted);
   // Only PostgreSQL can drop its copy of a slot that has gone.
   const hasFailoverSlots = wanted.length > 0 || slots.some(({isSynced}) => isSynced);
   if (adjustSettings(server, {hasFailoverSlots})) reload(here);

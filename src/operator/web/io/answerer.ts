@@ -59,7 +59,8 @@ export class Answerer {
     return withToken(this.#ports.tokens, {token, role: found.role}, async ({name}) => {
       const actor = `${name} (web, ${from})`;
       const answer = await this.#command(found.line, actor);
-      const isFinal = answer.status === needsConfirm && !found.mayConfirm;
+      const helps = found.mayConfirm && (!found.isForLoss || answer.body.includes('"losses":'));
+      const isFinal = answer.status === needsConfirm && !helps;
       const isRefused = answer.status === 500 && (await this.#wasRefused(order, answer, actor));
       return isFinal || isRefused ? {...answer, status: 409} : answer;
     });

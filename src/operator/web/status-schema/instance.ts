@@ -62,6 +62,7 @@ const check = of<AgedCheck>()(
     remedy: [text.exactOptional(), 'A command that helps, to be typed on that node.'],
     ageMs: [ms, 'Since it ran.'],
     isMendedByMove: [onlyTrue, 'It hinders only a takeover: a planned move mends it.'],
+    loses: [text.exactOptional(), 'What a move there would lose. A planned one asks first.'],
     isProof: [onlyTrue, 'It tests fencing or a lease, which a planned move does not need.'],
     score: [z.number().exactOptional(), 'Ranks the instances for a promotion. The highest wins.'],
     bars: [onlyTrue, 'Only `--force` promotes this instance now.'],
@@ -102,6 +103,13 @@ const role = of<RoleView>()(
       '`changing`: it is being promoted or demoted.',
     ],
     lag: [lacks.exactOptional(), 'Only of a standby that measures it: what it lacks.'],
+    archive: [
+      keys({
+        lagBytes: [z.number(), 'What is not archived yet.'],
+        hasGap: [z.boolean(), 'It may lack a part that the primary does not have.'],
+      }).exactOptional(),
+      'Only of a primary that archives its log, and only from that node.',
+    ],
   }),
 ).meta({id: 'Role'});
 

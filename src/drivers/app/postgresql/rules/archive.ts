@@ -13,6 +13,20 @@ import type {Look} from './look.ts';
 /** No node gets this name from `slotOf`. */
 export const archiveSlot = 'ha__archive';
 
+/** It keeps no WAL. On a primary it says that the archive has a gap, and standbys take it over. */
+export const gapSlot = 'ha__gap';
+/** The copy for a standby is no backup. */
+export const copyLabel = 'copy for a standby of ha';
+
+export const gapWarning =
+  'the archive may lack WAL from before a promotion, so no older backup reaches the present: ' +
+  `take a new backup. If the archive is whole: select pg_drop_replication_slot('${gapSlot}')`;
+
+/** True if the standby lacks WAL that is not archived, as after a fetch. Or if the primary does. */
+export function wouldLeaveGap(own: Look, {slots}: Look): boolean {
+  return gapSlot in slots || (slots[archiveSlot] ?? Infinity) < own.oldest;
+}
+
 export interface Archiver {
   /** The files that wait for it, the oldest first. */
   readonly ready: readonly string[];
