@@ -168,6 +168,8 @@ export interface DatabaseFact {
   readonly entries: readonly Readonly<{name: string; value: string; file: string; line: number}>[];
   /** Why PostgreSQL refuses these files. Null if it does not, or was not asked. */
   readonly loading: string | null;
+  /** The texts of the files that the service names. One that can not be read is absent. */
+  readonly carried?: Readonly<Partial<Record<'settings' | 'hba' | 'ident', string>>>;
   /** Its pg_hba.conf. */
   readonly admission: {readonly file: string; readonly text: string} | null;
   /** The major version of the data. Null if there is none. */

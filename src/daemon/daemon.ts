@@ -264,13 +264,12 @@ export class Daemon {
   }
 
   #createServices(): LocalServices {
-    const {options, prepared, log, life, clocks} = this.#setup;
+    const {options, prepared, life} = this.#setup;
     return createLocalServices({
+      ...this.#sharedPorts(),
       options,
       prepared,
-      log,
-      wallMs: () => clocks().wallMs,
-      config: () => this.#config,
+      inForce: () => this.#files.inForce.files.facts,
       engine: () => this.#engine,
       copies: () => this.#copies,
       peer: (node) => this.#peers.get(node),
@@ -351,6 +350,7 @@ export class Daemon {
       ...this.#sharedPorts(),
       place: this.#setup.options,
       files: () => this.#files,
+      registry: this.#services.registry,
       note: (cause, data) => this.#note(cause, data),
     });
   }

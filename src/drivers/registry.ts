@@ -28,6 +28,8 @@ import type {TaskDriver} from './task/driver.ts';
 import {factoryOf, needsStorageCode, storageCode, type DriverOf} from './load.ts';
 import type {UrlLayers} from './url/layers.ts';
 import {urlCode} from './url/lazy.ts';
+import type {HostFacts} from '../config/host-facts.ts';
+import type {Tried} from './app/postgresql/config/carried.ts';
 import type {HandedBack} from '../base/common/hand-back.ts';
 import type {AgentNews} from '../base/common/agent-news.ts';
 
@@ -51,6 +53,10 @@ export interface DriverRegistry extends ReplicaFencing {
   readonly storedData: (service: ServiceConfig, rid: string) => Promise<unknown>;
   /** Leaves the data of a stopped service to the system's own start. */
   readonly handBack: (service: ServiceConfig, isDry: boolean) => Promise<readonly HandedBack[]>;
+  /** Lets each database check the files that a change brings for it. */
+  readonly tryFiles: (service: ServiceConfig, facts: HostFacts) => Promise<readonly Tried[]>;
+  /** Gives each database the files of the configuration in force. */
+  readonly useFiles: (service: ServiceConfig) => void;
   /** Gives the processes of a resource to the one that has adopted it. */
   readonly pass: (from: Subject, to: Subject) => Promise<void>;
   /** Closes the connections that drivers keep, such as those to storage arrays. */
@@ -171,6 +177,16 @@ function registryOf(
     },
     handBack: (service, isDry) =>
       Promise.all(databasesOf(service).map((one) => driverOf(one).handBack(isDry, one, service))),
+    tryFiles: (service, {databases}) =>
+      Promise.all(
+        databasesOf(service).flatMap((one) =>
+          one.carried
+            ? driverOf(one).tryFiles(databases?.get(one.data)?.carried, one, service)
+            : [],
+        ),
+      ),
+    useFiles: (service) =>
+      databasesOf(service).forEach((one) => driverOf(one).useFiles(one, service)),
     copierOf: (copy) => driverOf(copy),
     runCopy: (copy, ...order) =>
       (driverOf(copy) as {run: DriverRegistry['runCopy']}).run(copy, ...order),

@@ -183,6 +183,8 @@ const rows: {readonly [Type in ResourceConfig['type']]: Row<ResourceOf<Type>>} =
     holds: ({data, port}) => [dataFolder(data), ...ports([`${port}:${port}`])],
     live: [
       'addresses',
+      'byName',
+      'carried',
       'slotLimit',
       'passwordFile',
       'replicationUser',

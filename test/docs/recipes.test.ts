@@ -13,8 +13,22 @@ test.each(recipeNames)('%s makes one cluster, then its service, and rehearses', 
   const setUp = blocks.filter(({section}) => section === 'Set up');
   const typed = setUp.map(({text}) => text).join('');
   const start = name === 'freebsd-hast' ? 'service ha ' : 'systemctl enable --now ha';
-  expect(typed.match(step)).toEqual(['ha init', '$ ha invite', '$ ha join', start, 'ha apply']);
+  // There the join brings the service too.
+  const apply = name === 'postgresql-replication' ? [] : ['ha apply'];
+  expect(typed.match(step)).toEqual(['ha init', '$ ha invite', '$ ha join', start, ...apply]);
   expect(blocks.find(({section}) => section.startsWith('Rehearse'))?.text).toMatch(/^ha switch /);
   const needs = typed.includes('fence_ipmilan') ? ['fence-agents', 'ipmitool'] : [];
   expect(packagesOf(setUp, 'node2')).toEqual(expect.arrayContaining(needs));
+});
+
+test('PostgreSQL is set up by ten commands at most', () => {
+  const commands = recipeBlocks('postgresql-replication')
+    .filter(({section}) => section === 'Set up')
+    .flatMap(({text}) =>
+      text
+        .replaceAll(/<<'?END'?\n[^]*?^END$/gm, '')
+        .trim()
+        .split('\n'),
+    );
+  expect(commands.length).toBeLessThanOrEqual(10);
 });

@@ -4,10 +4,11 @@ import {join} from 'node:path';
 import {expect} from 'vitest';
 import {cutPower, equipment, faultsOf, setUp, sql} from '../chaos/postgresql/database.ts';
 import {untilWell, type Database} from '../chaos/postgresql/database.ts';
-import {hurried, recipeSection} from '../chaos/postgresql/set-up.ts';
+import {hurried} from '../chaos/postgresql/set-up.ts';
 import {clusterTest} from '../cluster/harness/cluster-test.ts';
 import type {Cluster} from '../cluster/harness/cluster.ts';
 import {projectRoot} from '../cluster/harness/node.ts';
+import {formerBlocks} from '../recipes/kit/blocks.ts';
 import type {Machine} from '../recipes/kit/machine.ts';
 import {builtVersion, neighbourCommit} from './version.ts';
 
@@ -17,7 +18,7 @@ const started = 'select pg_postmaster_start_time()';
 async function setUpOld(cluster: Cluster): Promise<Database> {
   const text = install(await builtVersion(neighbourCommit));
   const old = {section: '', kind: 'sh', places: ['both'], text} as const;
-  return setUp(cluster, [old, ...hurried(recipeSection('Set up'), '3s')]);
+  return setUp(cluster, [old, ...hurried(formerBlocks('postgresql-0.4'), '3s')]);
 }
 
 async function stopDaemon(machine: Machine): Promise<void> {

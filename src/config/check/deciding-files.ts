@@ -52,7 +52,7 @@ export const decidingKinds = {
     code: 'HA_CONF_FILE_WRITABLE',
   },
   foreign: {
-    files: 'the configuration files of LXC containers (`cf`) and of HAST (`conf`)',
+    files: 'the files for LXC containers (`cf`), HAST (`conf`) and PostgreSQL (such as `hba_file`)',
     code: 'HA_CONF_FILE_WRITABLE',
   },
   // If another user can change the arbiter's credentials, that is only a warning, not an error. On

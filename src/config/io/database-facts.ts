@@ -46,8 +46,10 @@ export async function databaseFacts(
 async function databaseFact(paths: DatabasePaths, options: Options): Promise<DatabaseFact> {
   const {data, configFile, programs} = paths;
   const seen = new Set<string>();
+  const carried = await carriedTexts(paths, options);
   const entries = [
     ...(await entriesFrom(configFile, seen)),
+    ...entriesIn(paths.carried?.settings ?? '', carried?.settings ?? ''),
     ...(await entriesFrom(`${data}/postgresql.auto.conf`, seen)),
   ];
   const beside = dirname(configFile);
@@ -57,6 +59,7 @@ async function databaseFact(paths: DatabasePaths, options: Options): Promise<Dat
   const packaged = /\/(?:postgresql\/|pgsql-)(\d+)\/bin$/.exec(programs)?.[1];
   return {
     entries,
+    ...(carried && {carried}),
     loading: asked?.loading ?? null,
     admission: text === null ? null : {file, text},
     major: Number.parseInt((await textOf(`${data}/PG_VERSION`)) ?? '', 10) || null,
@@ -66,6 +69,19 @@ async function databaseFact(paths: DatabasePaths, options: Options): Promise<Dat
     tablespaces: await tablespacesOf(data),
     password: await passwordIn(paths.passwordFile, options),
   };
+}
+
+async function carriedTexts(
+  {carried}: DatabasePaths,
+  {locate}: Options,
+): Promise<DatabaseFact['carried']> {
+  if (carried === undefined) return undefined;
+  const texts: Record<string, string> = {};
+  for (const [kind, path] of Object.entries(carried)) {
+    const text = await textOf(locate(path));
+    if (text !== null) texts[kind] = text;
+  }
+  return texts;
 }
 
 async function entriesFrom(file: string, seen: Set<string>): Promise<readonly Entry[]> {

@@ -4,6 +4,7 @@ import {lstat, readdir} from 'node:fs/promises';
 import {newDoubleClaims} from '../../config/service/claims.ts';
 import {renamesBetween} from '../../config/service/renames.ts';
 import {lostProtection} from '../../config/times/protection.ts';
+import type {HostFacts} from '../../config/host-facts.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
 import {otherName} from '../files/judge-files.ts';
@@ -18,6 +19,7 @@ import {readInChild} from '../files/reader.ts';
 
 export interface Checked {
   readonly config: ClusterConfig;
+  readonly facts: HostFacts;
   /** Only those that the configuration in force does not have. */
   readonly warnings: readonly string[];
   /** The protection that the services of this node lose. */
@@ -76,7 +78,13 @@ async function checkWith(
   const known = new Set(ports.inForce().findings.map(({message}) => message));
   const fresh = findings.filter(({message}) => !known.has(message));
   const losses = lostProtection(ports.config(), config);
-  return ok({config, moves, losses, warnings: warningLines(fresh).map(plain)});
+  return ok({
+    config,
+    facts: read.value.files.facts,
+    moves,
+    losses,
+    warnings: warningLines(fresh).map(plain),
+  });
 }
 
 function linksOf({marks, contents}: Files): ReadonlyMap<string, string> {

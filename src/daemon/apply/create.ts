@@ -12,7 +12,7 @@ import {activeStates} from '../../base/common/words.ts';
 
 export interface ApplierSetup extends Pick<
   ApplyPorts,
-  'node' | 'place' | 'wallMs' | 'config' | 'peer' | 'reload' | 'changed'
+  'node' | 'place' | 'wallMs' | 'config' | 'peer' | 'reload' | 'changed' | 'registry'
 > {
   readonly log: Pick<Log, 'warn'>;
   readonly files: () => Pick<ConfFiles, 'inForce' | 'proposed' | 'watch'>;

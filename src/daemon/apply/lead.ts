@@ -12,6 +12,7 @@ import type {
   ApplyRequest,
   Edits,
   NodeOutcome,
+  ServiceChange,
 } from '../../operator/control/apply-types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
@@ -343,7 +344,10 @@ function described(
   const failing = answers.flatMap((one) => one.failing ?? []);
   // Another node may have services that this one has never had.
   const all = [...failing, ...own, ...answers.flatMap(({gone}) => gone)];
-  const services = [...Map.groupBy(all, ({service}) => service).values()].map((one) => one[0]!);
+  const services = onePerService(
+    all,
+    answers.flatMap((one) => one.reloads ?? []),
+  );
   // Each node compares with what it has in force, which may be of another history.
   const losses = [...new Set(answers.flatMap((one) => one.losses ?? []))];
   const more = [...losses, ...ownersLeft(wish, staging)].map((line) => `warning: ${line}`);
@@ -439,4 +443,20 @@ function refused(report: ApplyReport, refusals: Refusals): Outcome {
 
 function sorted(nodes: readonly NodeOutcome[], report: ApplyReport): readonly NodeOutcome[] {
   return [...nodes, ...report.nodes].sort((left, right) => (left.node < right.node ? -1 : 1));
+}
+
+/** The first of `all` counts. What its databases do is added to it. */
+function onePerService(
+  all: readonly ServiceChange[],
+  reloads: readonly ServiceChange[],
+): ServiceChange[] {
+  const names = new Set([...all, ...reloads].map(({service}) => service));
+  return [...names].map((name) => {
+    const first = all.find(({service}) => service === name);
+    const own = reloads.filter(({service}) => service === name);
+    const reload = own.find(({change}) => change === 'needs-restart') ?? own[0];
+    if (first === undefined || reload === undefined) return (first ?? reload)!;
+    const change = first.change === 'changed' ? reload.change : first.change;
+    return {...first, change, text: `${first.text}. ${reload.text}`};
+  });
 }

@@ -60,6 +60,7 @@ export interface Accepted extends Checked {
   readonly gone: readonly ServiceChange[];
   /** Those that run here, and would fail their new checks. */
   readonly failing: readonly ServiceChange[];
+  readonly reloads: readonly ServiceChange[];
 }
 
 export interface StageRefusal extends Refusal {
@@ -83,6 +84,7 @@ const checkCode = lazy('the code that checks a change', async () => ({
   ...(await import('./check-staged.ts')),
   ...(await import('./service-changes.ts')),
   ...(await import('./try-checks.ts')),
+  ...(await import('./try-databases.ts')),
 }));
 
 export class Member {
@@ -227,7 +229,7 @@ export class Member {
   async #stage(offer: Offer, from: NodeName): Promise<Result<Accepted, StageRefusal>> {
     const unloaded = await loadForCommand(checkCode);
     if (unloaded !== null) return err(refusal('HA_APPLY_INVALID', ...unloaded.split('\n')));
-    const {checkStaged, serviceChanges, tryNewChecks} = checkCode.get();
+    const {checkStaged, serviceChanges, tryDatabases, tryNewChecks} = checkCode.get();
     const {node, place} = this.#ports;
     const own = this.#files.history;
     await this.#drop();
@@ -248,6 +250,8 @@ export class Member {
     await stageChanges(stageOf(place), changes, contents, owners.value);
     const checked = await checkStaged(this.#ports, {changes, held, marks, contents});
     if (!checked.ok) return checked;
+    const reloads = await tryDatabases(this.#ports, checked.value);
+    if (!reloads.ok) return reloads;
     await stageMoves(stageOf(place), checked.value.moves);
     const head = headOf(history)!;
     const isKnown = head.id === headOf(own)?.id;
@@ -263,7 +267,7 @@ export class Member {
       ({change}) => change === 'removed' || change === 'renamed',
     );
     const failing = await tryNewChecks(this.#ports, checked.value.config);
-    return ok({...checked.value, isDone, gone, failing});
+    return ok({...checked.value, isDone, gone, failing, reloads: reloads.value});
   }
 
   /** A file that only gets another owner is installed anew too. A link to one stays as it is. */

@@ -197,5 +197,7 @@ function changedResources(
 function withoutHandling(key: string, value: unknown): unknown {
   if (/^places?$|Place$|^(?:start|stop|digestStop|probe|check)Ms$/.test(key)) return undefined;
   if (/^(?:repair|checkUrl|checkSend|checkExpect)$/.test(key)) return undefined;
+  // The nodes say what these files need.
+  if (key === 'carried') return undefined;
   return value instanceof Map ? [...(value as Map<unknown, unknown>)] : value;
 }

@@ -25,6 +25,8 @@ export interface StepValues {
     readonly takesOwners?: true;
     /** The same. */
     readonly failing?: readonly ServiceChange[];
+    /** What the databases that run there do with their new files. */
+    readonly reloads?: readonly ServiceChange[];
     readonly isDone: boolean;
     readonly gone: readonly ServiceChange[];
   };
@@ -66,9 +68,9 @@ async function stepHere(
         if (typeof offer === 'string') return err(refusal('HA_APPLY_SILENT', offer));
         const staged = await member.stage(change, offer, node);
         if (!staged.ok) return staged;
-        const {config, warnings, losses, isDone, gone, failing} = staged.value;
+        const {config, warnings, losses, isDone, gone, failing, reloads} = staged.value;
         const {digest} = config;
-        return ok({digest, warnings, losses, isDone, gone, failing, takesOwners: true});
+        return ok({digest, warnings, losses, isDone, gone, failing, reloads, takesOwners: true});
       }
       case 'install':
         return resultOf(await member.install(change));

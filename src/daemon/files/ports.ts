@@ -1,6 +1,7 @@
 /** What `ha apply` needs from the rest of the daemon, and how its parts refuse a change. */
 
 import type {ClusterConfig} from '../../config/types.ts';
+import type {DriverRegistry} from '../../drivers/registry.ts';
 import type {Admission} from '../../engine/index.ts';
 import type {ApplyCode} from '../../base/common/error-codes.ts';
 import type {PeerClient} from '../../operator/control/io/peer-client.ts';
@@ -17,6 +18,7 @@ export interface ApplyPorts {
   readonly reload: (actor: string) => Promise<{readonly exit: number; readonly text: string}>;
   readonly wallMs: () => number;
   readonly place: Place;
+  readonly registry: Pick<DriverRegistry, 'tryFiles'>;
   readonly watch: () => TreeWatch;
   /** The configuration in force. */
   readonly config: () => ClusterConfig;

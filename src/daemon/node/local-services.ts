@@ -17,6 +17,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import {GuardSupervisor, type SupervisorOptions} from '../guard/supervisor.ts';
 import {ActionNews} from '../log/action-news.ts';
 import type {Copies} from '../sync/copies.ts';
+import type {HostFacts} from '../../config/host-facts.ts';
 import type {Log} from '../log/log.ts';
 import {withHolds} from '../process/held-clients.ts';
 import {closeInTurn} from '../process/in-turn.ts';
@@ -37,6 +38,7 @@ export interface LocalServicesPorts {
   readonly log: Log;
   readonly wallMs: () => number;
   readonly config: () => ClusterConfig;
+  readonly inForce: () => HostFacts;
   readonly engine: () => Engine | null;
   readonly copies: () => Pick<Copies, 'hostIds' | 'data' | 'lastRun' | 'copied'>;
   readonly peer: (node: NodeName) => PeerClient | null;
@@ -83,6 +85,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     node,
     environment,
     actions,
+    inForce: ports.inForce,
     searchTimes: () => searchTimes(config()),
     findArray: (name) => config().arrays.find((one) => one.name === name) ?? null,
     hostIds: () => copies().hostIds().others,
@@ -120,6 +123,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
       announcements.apply(next);
       known.apply(next);
       labels = null;
+      useFiles(next, node, {registry, known});
     },
     labels() {
       labels ??= labelsOf(registry, config().services);
@@ -130,8 +134,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     expectStart: (effect) => expect(registry, known.get(effect.service), effect),
     lookAhead(plan) {
       const service = known.get(plan.service);
-      if (service === undefined) return;
-      apart('a probe before a start', () => runner.lookAhead(plan, service));
+      if (service) apart('a probe before a start', () => runner.lookAhead(plan, service));
     },
     async endActions() {
       await closeInTurn([announcements.announcer, commands, leftovers, news, wake]);
@@ -151,6 +154,16 @@ function asStarted(registry: DriverRegistry, known: KnownServices): DriverRegist
     processesOf: (service) => registry.processesOf(known.asStarted(service)),
     hearAgent: (service, news) => registry.hearAgent(known.asStarted(service), news),
   };
+}
+
+function useFiles(
+  {services}: ClusterConfig,
+  node: NodeName,
+  {registry, known}: Pick<LocalServices, 'registry' | 'known'>,
+): void {
+  const own = services.filter(({nodes}) => nodes.includes(node));
+  // The facts of this configuration come into force just after it.
+  queueMicrotask(() => own.forEach((one) => registry.useFiles(known.asStarted(one))));
 }
 
 function runnerOf(

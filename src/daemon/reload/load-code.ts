@@ -20,6 +20,8 @@ import {
   webCode,
 } from '../process/optional-code.ts';
 import {upgradeRemedy, type StartFailure} from '../process/start-failure.ts';
+import {roundCode} from '../requests/lazy.ts';
+import {hasRoles} from '../../base/common/roles.ts';
 import {loadCopies} from '../sync/lazy.ts';
 import {readItems} from '../../state/inventory.ts';
 
@@ -32,6 +34,7 @@ export async function loadCode(
   try {
     for (const config of configs) await loadParts(config);
     await loadDrivers(former);
+    if (saved.some(({removed}) => removed !== undefined)) await roundCode.load();
   } catch (error) {
     return {exit: exitCodes.failed, lines: [(error as Error).message, ...upgradeRemedy]};
   }
@@ -48,6 +51,8 @@ async function loadParts(config: ClusterConfig): Promise<void> {
   await loadDrivers(config.services.flatMap(({resources}) => resources));
   const checks = config.services.flatMap(({trackChecks = []}) => trackChecks);
   if (checks.some(({checkUrl}) => checkUrl !== undefined)) await urlCode.load();
+  if (config.services.some((one) => one.flex !== undefined || hasRoles(one)))
+    await roundCode.load();
   await loadCopies(config);
 }
 

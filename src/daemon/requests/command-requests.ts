@@ -6,15 +6,14 @@
 import type {Exchange} from '../../operator/control/io/session.ts';
 import type {Answer, Command} from '../../state/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import type {NodeName, ResourceId, ServiceName} from '../../base/common/ids.ts';
 import {dateFreeze} from './date-freeze.ts';
 import {fanOutOf, mergeAnswers, othersKeepOff, serviceMeant} from './fan-out.ts';
 import type {FanOut, NodeAnswer} from './fan-out.ts';
 import type {OtherNodes} from './other-nodes.ts';
 import {nobody, type CommandRequest, type Origin, type RequestPorts} from './request-ports.ts';
-import {cloneOf, leadRound, roundRefusal} from './clone-requests.ts';
+import {roundCode} from './lazy.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {restartedWithStandbys, restartStandbysFirst, standbysRefusal} from './standby-restart.ts';
 import {isLogRecord, type LogRecord} from '../../operator/status/log-line.ts';
 import {askPeer, dataOf, type PeerPorts} from '../peers/ask-peer.ts';
 import {expecting, fitting, number, object, or, readOrNull} from '../../base/common/fields.ts';
@@ -38,7 +37,8 @@ export class CommandRequests {
 
   answer(request: CommandRequest, exchange: Exchange, origin: Origin): Promise<void> {
     const asked = [request.command, () => this.#ports.engine()] as const;
-    const spread = origin.forward ? (cloneOf(...asked) ?? restartedWithStandbys(...asked)) : null;
+    const code = origin.forward ? roundCode.ifLoaded() : undefined;
+    const spread = code?.cloneOf(...asked) ?? code?.restartedWithStandbys(...asked) ?? null;
     if (spread !== null) return this.#eachInstance(spread, request, exchange);
     const all = origin.forward
       ? fanOutOf(request.command, this.#ports.view(serviceMeant(request.command)))
@@ -52,6 +52,7 @@ export class CommandRequests {
     request: CommandRequest,
     exchange: Exchange,
   ): Promise<void> {
+    const {leadRound, restartStandbysFirst, roundRefusal, standbysRefusal} = roundCode.get();
     const {command, wait} = request;
     // Without `onGone`, the round does not end with its client.
     const client: Exchange = wait ? {...nobody, reply: (line) => exchange.reply(line)} : nobody;
@@ -63,7 +64,14 @@ export class CommandRequests {
     if (refusal !== null) return exchange.reply({kind: 'end', ...refusal, data: null});
     const accepted = {exit: exitCodes.running, text: acceptedText(command)};
     if (!wait) exchange.reply({kind: 'end', ...accepted, data: null});
-    const outcome = await (isClone ? leadRound(command, round) : restartStandbysFirst(round));
+    const stored = async (node: NodeName, rid: ResourceId): Promise<unknown> => {
+      if (node === this.#ports.node) return this.#ports.registry.storedData(service.config, rid);
+      const question = {op: 'stored-data', service: service.config.name, rid} as const;
+      return dataOf(await askPeer(this.#ports, node, question, {deadline: Deadline.in(8_000)}));
+    };
+    const outcome = await (isClone
+      ? leadRound(command, round)
+      : restartStandbysFirst(round, stored));
     client.reply({kind: 'end', ...outcome, data: null});
   }
 

@@ -1,11 +1,13 @@
 /**
  * `ha restart` for a service with a promotable resource: one standby after the other, and the
  * primary last. So a binary or a setting that does not work is found while the primary still runs.
+ * A standby can lower a limit such as `max_connections` only after its primary, so it goes again.
  */
 
 import {setTimeout as delay} from 'node:timers/promises';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import type {NodeName} from '../../base/common/ids.ts';
+import type {NodeName, ResourceId} from '../../base/common/ids.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 import {hasRoles} from '../../base/common/roles.ts';
 import {readyOn} from '../../engine/placement/ready-nodes.ts';
 import {orderBudgetMs} from '../../engine/service/orders.ts';
@@ -43,7 +45,10 @@ export function standbysRefusal({engine, service}: Round): Outcome | null {
   };
 }
 
-export async function restartStandbysFirst(round: Round): Promise<Outcome> {
+/** What the driver of a resource on that node tells of its data. */
+type Stored = (node: NodeName, rid: ResourceId) => Promise<unknown>;
+
+export async function restartStandbysFirst(round: Round, stored: Stored): Promise<Outcome> {
   const {engine, service, ask} = round;
   const {primary, living} = rolesOf(engine, service);
   const left = [...living.filter((node) => node !== primary), primary!];
@@ -52,9 +57,30 @@ export async function restartStandbysFirst(round: Round): Promise<Outcome> {
     const node = left.shift()!;
     answers.push(node === primary ? await ask(node) : await restartStandby(round, node));
   }
+  for (const node of living.filter((one) => one !== primary)) {
+    if (answers.some(({exit}) => exit !== exitCodes.done)) break;
+    if (!(await mayLower(round, node, stored))) continue;
+    // The answer of the primary can overtake its heartbeat.
+    await until(engine, () => rolesOf(engine, service).primary === primary);
+    answers[answers.findIndex((one) => one.node === node)] = await restartStandby(round, node);
+  }
   const {exit, text} = mergeAnswers(answers, []);
   const spared = [...left, ...service.config.nodes.filter((node) => !living.includes(node))];
   return {exit, text: spared.length === 0 ? text : `${text}\nnot touched: ${spared.join(', ')}`};
+}
+
+/** How long a standby may take to replay the start of its primary. */
+const replayMs = 30_000;
+
+async function mayLower({service}: Round, node: NodeName, stored: Stored): Promise<boolean> {
+  const rids = service.config.resources.flatMap((one) =>
+    one.part === 'instance' && 'carried' in one ? [one.rid] : [],
+  );
+  for (const deadline = Deadline.in(replayMs); ; await delay(250)) {
+    const told = await Promise.all(rids.map((rid) => stored(node, rid)));
+    const words = new Set(told.map((one) => (one as {raised?: string} | null)?.raised));
+    if (!words.has('needed') || deadline.leftMs === 0) return words.has('needless');
+  }
 }
 
 async function restartStandby({engine, service, ask}: Round, node: NodeName): Promise<NodeAnswer> {

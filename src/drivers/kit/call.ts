@@ -8,6 +8,7 @@ import {hideInOutput} from '../../base/common/secret-names.ts';
 import type {ArrayConfig} from '../array/config/array.ts';
 import type {RsyncResource} from '../copy/rsync/type.ts';
 import type {SearchTimes} from '../../config/times/address-search.ts';
+import type {HostFacts} from '../../config/host-facts.ts';
 import type {ResourceConfig} from '../../config/types.ts';
 import type {DriverContext, StepOutcome} from '../../failover/types.ts';
 import type {StorageIds} from '../../base/common/disk-source.ts';
@@ -77,6 +78,8 @@ export interface DriverHost {
   readonly storageOn?: (node: NodeName, service: ServiceName) => Promise<StorageIds | null>;
   /** Asks the driver of a resource on another node what data it has. Null if it does not tell. */
   readonly dataOn?: (node: NodeName, service: ServiceName, rid: ResourceId) => Promise<unknown>;
+  /** What was read of this host with the configuration in force. */
+  readonly inForce?: () => Pick<HostFacts, 'databases'>;
   /** The addresses of a node on the heartbeat networks, as heard and as configured. */
   readonly addressesOf?: (node: NodeName) => readonly string[];
   /** Repeats the announcements of addresses. If absent, each start sends only its own series. */

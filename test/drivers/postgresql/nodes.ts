@@ -10,6 +10,7 @@ import {expect, onTestFinished} from 'vitest';
 import {allOf, isSameQuorum, type CopyRecord} from '../../../src/base/common/copy-record.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import type {Part, Roles} from '../../../src/base/common/roles.ts';
+import type {Carried} from '../../../src/drivers/app/postgresql/config/carried.ts';
 import {createPostgresqlDriver} from '../../../src/drivers/app/postgresql/driver.ts';
 import {Memory} from '../../../src/drivers/app/postgresql/memory.ts';
 import {Server} from '../../../src/drivers/app/postgresql/server.ts';
@@ -230,6 +231,11 @@ fsync = off`);
   stored() {
     const [resource, {service}] = this.#order('instance', {});
     return this.#driver.stored(resource, service);
+  }
+
+  tryFiles(texts: Carried) {
+    const [resource, {service}] = this.#order('instance', {});
+    return this.#driver.tryFiles(texts, resource, service);
   }
 
   handBack(isDry = false) {

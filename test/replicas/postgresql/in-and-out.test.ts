@@ -11,8 +11,6 @@ import {callsOf, untilStatus} from './story.ts';
 
 const page = 'docs/postgresql.md';
 const own = 'cd /; pg_ctlcluster --skip-systemctl-redirect 15 main';
-/** The steps of the recipe for a new database. */
-const notNow = /^(?:create database|rm -r|until) /m;
 const admit = `echo "listen_addresses = '*'" >/etc/postgresql/15/main/conf.d/listen.conf
 echo 'host replication postgres 10.50.0.0/24 trust' >>/etc/postgresql/15/main/pg_hba.conf`;
 const copy = `cd /; rm -r ${dataFolder}
@@ -21,16 +19,17 @@ runuser -u postgres -- pg_basebackup -h node2 -D ${dataFolder} -R -C -S old -c f
 clusterTest('a pair comes to ha, and leaves it', equipment, async (cluster) => {
   const machines = await Machine.install(cluster, {});
   const [one, two] = machines as [Machine, Machine];
-  const setUp = hurried(recipeSection('Set up'), '3s').filter(({text}) => !notNow.test(text));
-  const prepared = setUp.findIndex(({text}) => text.includes('pg_hba.conf')) + 1;
-  await typeBlocks(machines, setUp.slice(0, prepared));
+  const setUp = hurried(recipeSection('Set up'), '3s').filter(
+    ({section}) => section !== 'Set up your application',
+  );
   for (const machine of machines) await machine.type(admit);
   await two.type(`${own} start`);
+  await sql(two, 'create role app');
   await one.type(copy);
   await sql(two, `alter system set synchronous_standby_names = '*'; select pg_reload_conf()`);
   const since = 'select pg_postmaster_start_time()';
   const before = await sql(one, since);
-  await typeBlocks(machines, setUp.slice(prepared));
+  await typeBlocks(machines, setUp);
   await untilStatus(one, (status) => JSON.stringify(status).includes('disable its unit'));
   await sql(two, 'create table t as select 1');
   expect(await sql(one, since)).toBe(before);
@@ -42,6 +41,8 @@ clusterTest('a pair comes to ha, and leaves it', equipment, async (cluster) => {
   expect(await sql(two, 'select slot_name from pg_replication_slots')).toBe('ha_node1');
   expect(machines.map((machine) => callsOf(machine, 'pg_basebackup'))).toEqual([0, 0]);
 
+  await typeBlocks(machines, recipeSection('Change a setting'));
+  await untilReady(machines, 'db');
   await one.type('ha switch db');
   await untilReady(machines, 'db');
   await sql(one, 'insert into t values (2)');
@@ -50,6 +51,9 @@ clusterTest('a pair comes to ha, and leaves it', equipment, async (cluster) => {
   await sql(one, 'insert into t values (3)');
   await untilSql(two, 'select count(*) = 3 and pg_is_in_recovery() from t');
   expect(await sql(one, 'select count(*) from pg_replication_slots')).toBe('0');
+  const kept = `select current_setting('work_mem'), count(*) from pg_hba_file_rules
+    where address = '10.50.0.0' and user_name = '{all}'`;
+  for (const machine of machines) expect(await sql(machine, kept)).toBe('16MB|1');
   for (const machine of machines) await machine.type('ha daemon stop --yes');
   await sql(one, 'insert into t values (4)');
   await untilSql(two, 'select count(*) = 4 from t');

@@ -4,7 +4,7 @@ import {expect} from 'vitest';
 import {block, sql, unblock, untilSql, untilWell} from '../../chaos/postgresql/database.ts';
 import {formerBlocks} from '../../recipes/kit/blocks.ts';
 import type {Machine} from '../../recipes/kit/machine.ts';
-import {storiesOn} from './story.ts';
+import {storiesOn, untilStatus} from './story.ts';
 
 const story = storiesOn(formerBlocks('postgresql-0.4'));
 const hba = '/etc/postgresql/15/main/pg_hba.conf';
@@ -61,4 +61,15 @@ story('an address that the operator has written is used', async ({machines, prim
   const written = addressOf(primary, 0);
   await primary.type(`echo 'address@${primary.name} = ${written}' >>/etc/ha/db.conf; ha apply`);
   await untilStreams(standby, written);
+});
+
+story('a service that runs changes to hba_file by one restart', async (scene) => {
+  const {machines, primary} = scene;
+  const said = await primary.type(`echo 'host all app 10.50.0.0/24 scram-sha-256' >/etc/ha/db.hba
+    echo 'hba_file = /etc/ha/db.hba' >>/etc/ha/db.conf; ha apply`);
+  expect(said).toContain('To use hba_file: ha restart db');
+  await untilStatus(primary, ({codes}) => codes.includes('RESTART_PENDING'));
+  await primary.type('ha restart db');
+  for (const machine of machines)
+    expect(await sql(machine, 'show hba_file')).toBe('/run/ha-postgresql/5432/pg_hba.conf');
 });

@@ -6,13 +6,17 @@ import {demandOriginal} from './adopt.ts';
 import {dataFile, fullDisk, hasFile, isNewcomer, onDisk, readControl} from './files.ts';
 import {strangeness, type Look} from './rules/look.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
+import {isUnusedData} from './unused.ts';
 
 /** Older ones have no limit for slots, and need a restart to follow another primary. */
 const majorMin = 13;
 
 export interface Admitted {
-  /** `outgrown`: a standby of an older major version than the primary has now. */
-  readonly data: 'none' | 'outgrown' | 'newcomer' | 'copy';
+  /**
+   * `outgrown`: a standby of an older major version than the primary has now. `unused`: the
+   * empty database of a package, beside a primary.
+   */
+  readonly data: 'none' | 'unused' | 'outgrown' | 'newcomer' | 'copy';
   /** The primary, if it answers. */
   readonly leader: string | null;
 }
@@ -44,7 +48,10 @@ export async function admit(server: Server, isStart = false): Promise<Admitted> 
       `${data} is of PostgreSQL ${stored}, but ${programs} has ${major}: correct the paths`,
     );
   }
-  const {system, segmentBytes} = await readControl(server);
+  const control = await readControl(server);
+  const {system, segmentBytes} = control;
+  const mayFetch = !(primary instanceof Trouble) && primary.major === major;
+  if (mayFetch && (await isUnusedData(server, control))) return {data: 'unused', leader};
   const isNew = await isNewcomer(server);
   const remedy = 'if it is not needed, move it away, and a copy is fetched';
   if (!(primary instanceof Trouble)) {

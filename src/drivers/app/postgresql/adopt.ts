@@ -1,10 +1,12 @@
 /** Takes over copies that were set up without ha: by hand, by another manager, or by a script. */
 
 import {readOrNull} from '../../../base/common/fields.ts';
-import {dataFile, hasFile, readControl, settingOf, settingsFile} from './files.ts';
+import {system as os} from '../../../base/os/system.ts';
+import {dataFile, hasFile, readControl, settingOf, settingsFile, usersFile} from './files.ts';
 import {findPostmaster} from './postmaster.ts';
 import {markFile} from './rules/mark.ts';
 import {objectionTo, told, type Objection, type Stored, type Told} from './rules/original.ts';
+import {sharedLimits} from './rules/settings.ts';
 import {Trouble, type Server, type Target} from './server.ts';
 
 export const autoFile = 'postgresql.auto.conf';
@@ -20,8 +22,24 @@ const ownSetting = /^\s*(primary_conninfo|primary_slot_name|synchronous_standby_
 const passesMs = 30_000;
 
 /** What the files of this node say, for the other nodes. */
-export async function tellStored(server: Server): Promise<Told> {
-  return {stored: (await hasFile(server, 'PG_VERSION')) ? await storedHere(server) : null};
+export async function tellStored(server: Server): Promise<Told & {readonly raised?: string}> {
+  if (!(await hasFile(server, 'PG_VERSION'))) return {stored: null};
+  const [stored, raised] = await Promise.all([storedHere(server), raisedLimits(server)]);
+  return {stored, ...(raised && {raised})};
+}
+
+/** Whether it runs with higher limits than `settings_file` has, and its WAL still demands them. */
+async function raisedLimits(server: Server): Promise<'needed' | 'needless' | null> {
+  const here = server.resource.carried?.settings ? await findPostmaster(server) : null;
+  const words = here?.isOurs === true ? await os.processes.wordsOf(here.pid) : null;
+  const raised = (words ?? [])
+    .map((word) => word.split('=')[0]!)
+    .filter((name) => Object.hasOwn(sharedLimits, name));
+  if (raised.length === 0) return null;
+  for (const [name, least] of (await readControl(server)).limits) {
+    if (raised.includes(name) && Number(await settingOf(server, name)) < least) return 'needed';
+  }
+  return 'needless';
 }
 
 async function storedHere(server: Server): Promise<Stored> {
@@ -82,7 +100,7 @@ export async function isLeftAlone(server: Server): Promise<boolean> {
 
 /** Call it BEFORE each launch of data that was there already. */
 export async function dropFormerSettings(server: Server): Promise<void> {
-  const {data, configFile} = server.resource;
+  const {data} = server.resource;
   const lines = ((await dataFile(server, autoFile)) ?? '').split('\n');
   const found = lines.flatMap((line, at) => {
     const name = ownSetting.exec(line)?.[1]?.toLowerCase();
@@ -93,7 +111,7 @@ export async function dropFormerSettings(server: Server): Promise<void> {
   const wasOurs = (await dataFile(server, 'postmaster.opts'))?.includes(settingsFile(server));
   const isStandby = (await hasFile(server, 'standby.signal')) && !(await hasFile(server, markFile));
   if (isStandby && (follows || wasOurs !== true) && !(await isAdopted(server))) {
-    const slot = await settingOf(server, 'primary_slot_name', configFile);
+    const slot = await settingOf(server, 'primary_slot_name', usersFile(server));
     const script = 'printf %s "$2" >"$1" && sync "$1"';
     if (follows || slot !== '')
       await server.run(['sh', '-c', script, 'sh', `${data}/${adoptedFile}`, slot]);

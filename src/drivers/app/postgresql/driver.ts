@@ -10,6 +10,9 @@ import {refused, type Untimed} from '../../kit/outcome.ts';
 import {notReady, refusal, unknown, unmeasured} from '../../kit/ready/answers.ts';
 import {answer} from '../../kit/verdict.ts';
 import {isLeftAlone, tellStored} from './adopt.ts';
+import {carryApart, tryCarried} from './carry.ts';
+import type {Carried, Tried} from './config/carried.ts';
+import {isUnusedServer} from './unused.ts';
 import {handBack} from './hand-back.ts';
 import {closedCopy, ownCopy, rests} from './disk.ts';
 import {checkEntry, closureOf, ownLook, silenceOf} from './health.ts';
@@ -45,11 +48,15 @@ interface PostgresqlDriver extends DefinedDriver<PostgresqlResource> {
   /** Null if the files can not be read. */
   stored(...asked: Asked): Promise<unknown>;
   handBack(isDry: boolean, ...asked: Asked): Promise<HandedBack>;
+  /** Lets PostgreSQL check the texts that a change brings. */
+  tryFiles(texts: Carried | undefined, ...asked: Asked): Promise<Tried>;
+  /** Gives the server those of the configuration in force. */
+  useFiles(...asked: Asked): void;
   close(): void;
 }
 
-/** The limits of those two calls. A stop may take half of the second one. */
-const askedMs = {stored: 5_000, handBack: 100_000};
+/** The limits of those calls. A stop may take half of the second one. */
+const askedMs = {stored: 5_000, handBack: 100_000, files: 45_000};
 
 export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
   const memories = new Map<string, Memory>();
@@ -70,10 +77,7 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
         ? `${programs}/pg_ctl promote -D ${data}`
         : `${programs}/pg_ctl ${action} -D ${data}`,
     ],
-    async probe(act) {
-      const seen = await unlessCalm(serverOf(act), partOf(act.resource).probe).catch(asTrouble);
-      return seen instanceof Trouble ? answer('unknown', seen.message, seen.code) : seen;
-    },
+    probe: (act) => probePart(serverOf(act)),
     async ready(act) {
       if (act.resource.part === 'primary') return unmeasured('its instance answers for it');
       const server = serverOf(act);
@@ -105,11 +109,21 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
       const told = await tellStored(serverFor(askedMs.stored, ...asked)).catch(asTrouble);
       return told instanceof Trouble ? null : told;
     },
+    tryFiles: (texts, ...asked) => tryCarried(serverFor(askedMs.files, ...asked), texts),
+    useFiles: (...asked) => void carryApart(serverFor(askedMs.files, ...asked)),
     async handBack(isDry, ...asked) {
       const end = await handBack(serverFor(askedMs.handBack, ...asked), isDry).catch(asTrouble);
       return end instanceof Trouble ? {role: 'refused', text: end.message} : end;
     },
   };
+}
+
+async function probePart(server: Server): Promise<ProbeOutcome> {
+  void carryApart(server);
+  const seen = await unlessCalm(server, partOf(server.resource).probe).catch(asTrouble);
+  if (seen instanceof Trouble) return answer('unknown', seen.message, seen.code);
+  const isUnused = seen.detail === foreignText && (await isUnusedServer(server).catch(asTrouble));
+  return isUnused === true ? answer('down', 'only the empty database of a package runs') : seen;
 }
 
 /** The kept connections would still serve a takeover, but not the next start of the server. */
@@ -198,6 +212,7 @@ async function probe(server: Server): Promise<ProbeOutcome> {
     ...(isOpen(own) && pendingRestart(here, own)),
     ...(run.warning && {warning: run.warning}),
     ...(run.archive && {archive: run.archive}),
+    ...(memory.carrying.fault && {warning: memory.carrying.fault}),
   };
   const title = `PostgreSQL ${own.major}, timeline ${own.timeline}`;
   if (isOpen(own) && own.writes) {

@@ -5,11 +5,13 @@ import {access, open, stat, statfs} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {inTime} from '../../../base/host/in-time.ts';
 import {readSecret} from '../../../base/host/secret-file.ts';
+import {copyNames} from './config/carried.ts';
 import {withStandIn} from './config/loading.ts';
 import {positionOf} from './rules/look.ts';
 import {markFile, markText, type Mark} from './rules/mark.ts';
 import {passwordFault, prepared} from './config/password.ts';
-import {hasFailoverSlotsIn, settingsText, sharedLimits, type Course} from './rules/settings.ts';
+import {hasFailoverSlotsIn, settingsText, sharedLimits} from './rules/settings.ts';
+import type {Copies, Course} from './rules/settings.ts';
 import {answerMs, Trouble, type Server} from './server.ts';
 
 const textBytesMax = 65_536;
@@ -116,6 +118,7 @@ export interface Control {
   readonly consistentTimeline: number;
   /** True until the WAL was replayed that a fetch or a rewind has come with. */
   readonly isCopying: boolean;
+  readonly nextOid: number;
   readonly pageBytes: number;
   readonly segmentBytes: number;
   /** What the primary had when it wrote the WAL that was replayed last. */
@@ -139,6 +142,7 @@ export async function readControl(server: Server, data = server.resource.data): 
     consistentTimeline: Number(field("Min recovery ending loc's timeline")),
     isCopying: positionOf(field('Backup start location')) > 0,
     pageBytes: Number(field('WAL block size')),
+    nextOid: Number(field("Latest checkpoint's NextOID")),
     segmentBytes: Number(field('Bytes per WAL segment')),
     limits: Object.entries(sharedLimits).map(([name, shown]) => [
       name,
@@ -152,6 +156,19 @@ export const settingsFile = ({folder}: Server): string => `${folder}/postgresql.
 /** While it exists, it takes the place of the user's files: see loading.ts. */
 export const standInFile = ({folder}: Server): string => `${folder}/stand-in.conf`;
 
+/** The copies that carry.ts has made. A file that is not there yet would block each reload. */
+function copiesOf({resource: {carried}, folder}: Server): Copies {
+  const names = (['both', 'hba', 'ident'] as const).filter(
+    (name) => carried !== undefined && (name === 'both' || carried[name] !== undefined),
+  );
+  const paths = names.map((name) => [name, `${folder}/${copyNames[name]}`] as const);
+  return Object.fromEntries(paths.filter(([, path]) => fs.existsSync(path)));
+}
+
+/** The file with all settings of the user. */
+export const usersFile = (server: Server): string =>
+  copiesOf(server).both ?? server.resource.configFile;
+
 /** The value with which the server would start. It fails if a file does not load. */
 export async function settingOf(
   server: Server,
@@ -162,7 +179,7 @@ export async function settingOf(
   return (await server.program('postgres', words)).replace(/\n$/, '');
 }
 
-export const readSettings = (server: Server): string => textOf(settingsFile(server));
+export const readSettings = (server: Server): string => textOf(settingsFile(server), '');
 
 /** True if they have changed. It takes one turn, so a probe can not overwrite a later action. */
 export function writeSettings(server: Server, wanted: Course): boolean {
@@ -175,6 +192,7 @@ export function writeSettings(server: Server, wanted: Course): boolean {
   const plain = settingsText(server, {
     hasFailoverSlots: hasFailoverSlotsIn(before),
     senderTimeoutMs: memory.senderTimeoutMs,
+    copies: copiesOf(server),
     ...course,
   });
   const standIn = standInFile(server);
@@ -200,13 +218,13 @@ export async function passPassword(server: Server): Promise<string> {
   const password = prepared(secret.text);
   const path = `${server.folder}/pgpass`;
   const line = `*:*:*:*:${password.replaceAll(/[:\\]/g, String.raw`\$&`)}\n`;
-  if (textOf(path) !== line) put(path, line, Number(await server.run(['id', '-u'])));
+  if (textOf(path, '') !== line) put(path, line, Number(await server.run(['id', '-u'])));
   return password;
 }
 
 /** These files are in memory: no call blocks, and a full disk is no obstacle. */
-function textOf(path: string): string {
-  return fs.existsSync(path) ? fs.readFileSync(path, 'utf8') : '';
+export function textOf<Absent>(path: string, absent: Absent): string | Absent {
+  return fs.existsSync(path) ? fs.readFileSync(path, 'utf8') : absent;
 }
 
 export function put(path: string, text: string, onlyReader: number | null): void {

@@ -3,8 +3,11 @@
  * wrote last becomes a plain primary, and each other one stays a standby.
  */
 
+import {dirname} from 'node:path';
 import type {HandedBack} from '../../../base/common/hand-back.ts';
 import {autoFile} from './adopt.ts';
+import {carryNow} from './carry.ts';
+import {carriedKinds, copyNames} from './config/carried.ts';
 import {
   dataFile,
   hasFile,
@@ -20,6 +23,7 @@ import {markFile, readMark} from './rules/mark.ts';
 import {slotOf} from './rules/settings.ts';
 import {nobody} from './rules/waiting.ts';
 import {Trouble, type Server} from './server.ts';
+import {beginConfig} from './unused.ts';
 
 /** ha may have chosen these, and clients or standbys rely on them. */
 const inherited = ['port', 'listen_addresses', 'max_wal_senders', 'max_replication_slots'];
@@ -42,6 +46,7 @@ export async function handBack(server: Server, isDry: boolean): Promise<HandedBa
   // A former primary may have commits of its own, so it follows nobody.
   const isFollower = role === 'standby' && !(await hasFile(server, markFile));
   const source = isFollower ? (server.lastRun?.node ?? null) : null;
+  const files = await keepFiles(server);
   const names = await keepSettings(server, source);
   await dropSlots(server);
   // Without the signal, the mark still says that it has written. So the mark goes last.
@@ -49,7 +54,7 @@ export async function handBack(server: Server, isDry: boolean): Promise<HandedBa
   if (role === 'primary') await server.run(['sh', '-c', open, 'sh', data]);
   const what = role === 'primary' ? 'the primary' : `a standby of ${source ?? 'no node'}`;
   const added = names.length === 0 ? '' : `, and ${autoFile} has got ${names.join(', ')}`;
-  return {role, text: `${data} starts as ${what}; the slots of ha are gone${added}`};
+  return {role, text: `${data} starts as ${what}; the slots of ha are gone${added}${files}`};
 }
 
 async function roleOf(server: Server): Promise<'primary' | 'standby' | 'none'> {
@@ -62,6 +67,30 @@ async function roleOf(server: Server): Promise<'primary' | 'standby' | 'none'> {
   if (mark !== null) return 'primary';
   const why = `${node} wrote last, but has a standby's data now`;
   throw new Trouble('no-proof', `${why}: first type ha start ${context.service.name}`);
+}
+
+/** Puts the carried files where the system's own start reads them. Returns what to tell of that. */
+async function keepFiles(server: Server): Promise<string> {
+  const {carried, configFile} = server.resource;
+  if (carried === undefined) return '';
+  await carryNow(server);
+  const own = `${dirname(configFile)}/ha-settings.conf`;
+  await beginConfig(server);
+  const copy = `umask 077 && old=$2.before-ha &&
+    { [ ! -e "$2" ] || [ -e "$old" ] || cmp -s "$1" "$2" || cp -p "$2" "$old"; } &&
+    cat "$1" >"$2.new" && sync "$2.new" && mv "$2.new" "$2"`;
+  const written: string[] = [];
+  for (const kind of carriedKinds.filter(
+    (one) => server.memory.carrying.good![one] !== undefined,
+  )) {
+    const path = kind === 'settings' ? own : await settingOf(server, `${kind}_file`, configFile);
+    await server.run(['sh', '-c', copy, 'sh', `${server.folder}/${copyNames[kind]}`, path]);
+    written.push(path);
+    const include = `grep -qxF "$2" "$1" || { printf '\\n%s\\n' "$2" >>"$1" && sync "$1"; }`;
+    if (kind === 'settings')
+      await server.run(['sh', '-c', include, 'sh', configFile, `include '${own}'`]);
+  }
+  return `; the files of the service are now ${written.join(', ')}`;
 }
 
 /** Adds what the server would miss without the settings of ha. Returns the names. */

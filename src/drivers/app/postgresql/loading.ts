@@ -5,7 +5,7 @@
  */
 
 import {existsSync, rmSync} from 'node:fs';
-import {put, readSettings, settingsFile, standInFile} from './files.ts';
+import {put, readSettings, settingsFile, standInFile, usersFile} from './files.ts';
 import {reload, type Postmaster} from './postmaster.ts';
 import {badRow, isAltered, isBlocked, loadablePart, loadingFault} from './config/loading.ts';
 import {
@@ -75,7 +75,7 @@ async function beginStandIn(server: Server, settings: Settings): Promise<boolean
 /** True if the user's files have their place again. */
 export async function endStandIn(server: Server): Promise<boolean> {
   if (!existsSync(standInFile(server))) return false;
-  const tried = server.program('postgres', trialWords(server.resource.configFile));
+  const tried = server.program('postgres', trialWords(usersFile(server)));
   if ((await tried.catch(asTrouble)) instanceof Trouble) return false;
   server.heedCancel();
   put(settingsFile(server), withStandIn(readSettings(server), null), null);

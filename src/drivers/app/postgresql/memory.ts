@@ -3,6 +3,7 @@
 import type {Quorum} from '../../../base/common/copy-record.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
+import type {Carried} from './config/carried.ts';
 import type {Backlog} from './rules/archive.ts';
 import type {Course} from './rules/settings.ts';
 import type {Copy, Mending} from './rules/following.ts';
@@ -51,6 +52,16 @@ export class Memory {
   readonly looks = new Map<string, {glance: string | null; look: Look; atMs: number}>();
   /** What holds only until the next start or stop. */
   run: Run = {};
+  /** See carry.ts. */
+  readonly carrying: Carrying = {
+    key: '',
+    dueMs: 0,
+    work: Promise.resolve(),
+    fault: null,
+    good: null,
+  };
+  /** A server that ha has not started, and whose data has been used. */
+  usedPid: number | null = null;
   /** To the server of each node. */
   readonly routes = new Map<string, Route>();
   #leader: string | null = null;
@@ -90,6 +101,20 @@ export class Memory {
     if (leader !== this.#leader) this.interrupt();
     this.#leader = leader;
   }
+}
+
+interface Carrying {
+  /** What the last work was begun for, and when it is repeated. */
+  texts?: Carried | undefined;
+  key: string;
+  dueMs: number;
+  work: Promise<void>;
+  /** Why the server does not have the files in force. */
+  fault: string | null;
+  /** What it has. */
+  good: Carried | null;
+  /** What the trial for the last `ha apply` has accepted. */
+  accepted?: Carried;
 }
 
 interface Run {

@@ -77,11 +77,11 @@ function addressesOf(server: Server): readonly string[] {
   return [...new Set([named, ...found])].filter((one) => !serviceAddresses(server).includes(one));
 }
 
-async function exists(path: string): Promise<boolean> {
+export async function exists(path: string): Promise<boolean> {
   return ((await onDisk(`stat ${path}`, () => stat(path)))?.size ?? 0) > 0;
 }
 
-async function hasLibrary(name: string, folders: readonly string[]): Promise<boolean> {
+export async function hasLibrary(name: string, folders: readonly string[]): Promise<boolean> {
   const paths = folders.map((folder) => resolve(folder, name.replace(/^\$libdir\//, '')));
   for (const path of paths) if ((await exists(`${path}.so`)) || (await exists(path))) return true;
   return false;

@@ -112,7 +112,11 @@ export class Server implements Site {
 
   /** Where the programs of PostgreSQL reach that node: where ha has, or else as it is written. */
   hostOf(node: string): string {
-    return this.routeTo(node).host ?? this.resource.addresses.get(node) ?? node;
+    const {carried} = this.resource;
+    // Only the rules of ha are known to admit an address that was never tried.
+    const [known] =
+      carried?.hba === undefined ? [] : (this.host.addressesOf?.(nodeName(node)) ?? []);
+    return this.routeTo(node).host ?? this.#written(node) ?? known ?? node;
   }
 
   routeTo(node: string): Route {
@@ -135,9 +139,9 @@ export class Server implements Site {
   }
 
   /** For work that goes on after this call. The next start or stop cancels it. */
-  apart(deadlineMs: number): Server {
+  apart(deadlineMs: number, signal = this.memory.signal): Server {
     const {host, resource, memory} = this;
-    const context = {...this.context, deadline: Deadline.in(deadlineMs), signal: memory.signal};
+    const context = {...this.context, deadline: Deadline.in(deadlineMs), signal};
     return new Server({host, resource, context}, memory);
   }
 

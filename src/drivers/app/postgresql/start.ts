@@ -8,6 +8,7 @@ import {dirname} from 'node:path';
 import {allOf} from '../../../base/common/copy-record.ts';
 import {admit, askLeader} from './admit.ts';
 import {restoreBackup} from './backup.ts';
+import {carryNow} from './carry.ts';
 import {dropFormerSettings} from './adopt.ts';
 import {storedCopy, type Stored} from './disk.ts';
 import {
@@ -31,6 +32,7 @@ import type {Look} from './rules/look.ts';
 import {newcomer} from './rules/mark.ts';
 import {connectionTo} from './rules/settings.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
+import {endUnusedServer, isUnusedServer, prepareNode} from './unused.ts';
 
 const outgrown: Mending = {way: 'keep', why: 'the primary has a newer major version'};
 const logged = {action: 'start'} as const;
@@ -41,12 +43,16 @@ export async function startInstance(server: Server): Promise<string> {
   const {memory} = server;
   const found = await findPostmaster(server);
   if (found?.isOurs === true) return 'PostgreSQL runs already';
-  if (found !== null) throw new Trouble('busy', foreignText);
+  if (found !== null && !(await isUnusedServer(server))) throw new Trouble('busy', foreignText);
   memory.resting = null;
   await passPassword(server);
+  await carryNow(server);
+  if (found !== null) await endUnusedServer(server, found);
   const {data, leader} = await admit(server, true);
   server.isTouched = true;
+  const isUnused = (await prepareNode(server, data !== 'none')) || data === 'unused';
   await endStandIn(server);
+  if (isUnused) return fetchCopy(server, leader!, `unused-${dateNow()}`);
   if (data === 'none') return fetchCopy(server, leader!, 'old');
   if (data === 'outgrown') return mend(server, leader!, outgrown);
   await dropFormerSettings(server);
@@ -122,9 +128,10 @@ async function mend(server: Server, leader: string, {way, why}: Mending): Promis
       `the rewind has not helped: ${left instanceof Trouble ? left.message : left.why}`,
     );
   }
-  const date = new Date().toISOString().replaceAll(/:|\..*/g, '');
-  return fetchCopy(server, leader, way === 'keep' ? `kept-${date}` : 'old');
+  return fetchCopy(server, leader, way === 'keep' ? `kept-${dateNow()}` : 'old');
 }
+
+const dateNow = (): string => new Date().toISOString().replaceAll(/:|\..*/g, '');
 
 /** pg_rewind takes the timeline of the primary from its last checkpoint. */
 async function awaitCheckpoint(server: Server): Promise<void> {

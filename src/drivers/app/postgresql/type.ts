@@ -7,6 +7,7 @@ import {
   type Resource,
   type ResourceKind,
 } from '../../../config/declare/kind.ts';
+import type {Carried} from './config/carried.ts';
 import {checkDatabases, unitsOf} from './config/check-host.ts';
 
 const keys = {
@@ -14,6 +15,9 @@ const keys = {
   password_file: key.path('File with the password of `replication_user`, mode 0600.', {
     required: '/etc/ha/db.password',
   }),
+  settings_file: key.path('Settings for all nodes. They win over those in `config_file`.'),
+  hba_file: key.path('The `pg_hba.conf` of all nodes. `ha` adds the lines that it needs.'),
+  ident_file: key.path('The `pg_ident.conf` of all nodes.'),
   port: key.integer('The port of PostgreSQL on each node.', {
     range: [1, 65_535],
     default: 5432,
@@ -69,10 +73,12 @@ interface Layout {
 
 export type PostgresqlResource = Resource<
   'app.postgresql',
-  Omit<typeof keys, 'address' | 'slot_limit' | 'await_other_site'>
+  Omit<typeof keys, 'address' | 'slot_limit' | 'await_other_site' | `${keyof Carried}_file`>
 > &
   Layout & {
     readonly slotLimit: number;
+    /** The paths of the files that `ha apply` carries. Absent if the section names none. */
+    readonly carried?: Carried;
     /** Set if commits wait only for the standbys at the site of the primary. */
     readonly staysOnSite?: true;
     /** The `address` of each node of the service, or else its name. */
@@ -89,7 +95,10 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
   type: 'app.postgresql',
   holdsData: true,
   keys,
-  read({address: _address, awaitOtherSite, ...settings}, reading) {
+  read(
+    {address: _address, awaitOtherSite, settingsFile, hbaFile, identFile, ...settings},
+    reading,
+  ) {
     const {values, nodes, drpnodes = [], base, refuse} = reading;
     const data = settings.data.replace(/\/+$/, '');
     // pg_ctl passes it through a shell, and copies are made beside it.
@@ -114,6 +123,11 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
       return refuse('address', {message: 'two nodes have the same "address"', hint});
     }
     const byName = nodes.filter((node) => values.on(node).get('address') === node);
+    const carried = {
+      ...(settingsFile && {settings: settingsFile}),
+      ...(hbaFile && {hba: hbaFile}),
+      ...(identFile && {ident: identFile}),
+    };
     const isTimed = values.has('start_timeout') || values.has('timeout');
     return {
       ...settings,
@@ -124,15 +138,18 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
       logFile: layout.logFile ?? `${data}.log`,
       slotLimit: Number(settings.slotLimit ?? slotLimitDefault),
       addresses,
+      ...(Object.keys(carried).length > 0 && {carried}),
       ...(byName.length > 0 && {byName}),
       startMs: isTimed ? base.startMs : Math.max(base.startMs, startMsMin),
     };
   },
   needs(resource) {
-    const {part, data, programs, passwordFile} = resource;
+    const {part, data, programs, passwordFile, carried = {}} = resource;
     if (part === 'primary') return {};
     const scripts = [`${programs}/pg_ctl`, `${programs}/pg_waldump`];
-    return {scripts, secrets: [passwordFile], units: unitsOf(data), databases: [resource]};
+    const secrets = [passwordFile];
+    const foreignConfigs = Object.values(carried);
+    return {scripts, secrets, foreignConfigs, units: unitsOf(data), databases: [resource]};
   },
   checkHost: checkDatabases,
   isPromotable: () => true,

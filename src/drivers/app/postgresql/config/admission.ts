@@ -2,6 +2,7 @@
 
 import {parseAddress, prefixOfMask, sameNetwork} from '../../../../base/common/ip-address.ts';
 import type {IpAddress} from '../../../../base/common/ip-address.ts';
+import type {Logins} from './carried.ts';
 
 /** A row of `pg_hba_file_rules`, without secrets. */
 export interface Rule {
@@ -163,4 +164,34 @@ export function rulesIn(file: string, text: string): readonly Rule[] | null {
       const names = {databases: databases.split(','), users: users.split(',')};
       return {file, line: 0, type, ...names, address, mask, method};
     });
+}
+
+/**
+ * The rules that reject the probe or a standby, each with the remedy. ha would overrule them with
+ * its own. A rule that rejects all other clients of all databases is not aimed at the nodes.
+ */
+export function lockOuts(rules: readonly Rule[], {user, role, sources}: Logins): readonly string[] {
+  const all = rules.map(parsed);
+  const from = (address: string | null, mask: string | null): Parsed =>
+    parsed({file: '', line: 0, type: '', databases: [], users: [], address, mask, method: ''});
+  const rejecting = (client: Client): Rule | undefined => {
+    const first = all.find((rule) => fits(rule, client));
+    return first?.method === 'reject' ? first : undefined;
+  };
+  const faults = new Map<Rule, string>();
+  const probe = rejecting({channel: 'local', database: 'postgres', user, from: from(null, null)});
+  if (probe) faults.set(probe, `the probe of ha: put "local all ${user} peer" before it`);
+  const nodes = sources.flatMap((text) => parseAddress(text.replace(/%.*/, '')) ?? []);
+  for (const base of nodes) {
+    const node = {...from(base.text, null), network: {base, prefix: base.bytes.length * 8}};
+    for (const database of ['replication', 'postgres']) {
+      const [secure, plain] = ['tls', 'plain'].map((channel) =>
+        rejecting({channel, database, user: role, from: node}),
+      );
+      if (!secure || !plain || (database === 'postgres' && !secure.users.includes(role))) continue;
+      const remedy = 'remove it: ha admits only the nodes, and no client gets in without a line';
+      if (!faults.has(secure)) faults.set(secure, `the replication from ${base.text}; ${remedy}`);
+    }
+  }
+  return [...faults].map(([{file, line}, what]) => `${file}:${line}: this line locks out ${what}`);
 }

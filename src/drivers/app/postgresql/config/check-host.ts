@@ -4,6 +4,7 @@ import type {ResourceBase} from '../../../../config/declare/base.ts';
 import type {Report} from '../../../../config/findings/findings.ts';
 import type {DatabaseFact, HostFacts} from '../../../../config/host-facts.ts';
 import {linesForCopies, rulesIn} from './admission.ts';
+import {carriedKinds, type Carried} from './carried.ts';
 import {isOn, listIn, type Entry} from './loading.ts';
 
 type Database = ResourceBase & {
@@ -13,6 +14,7 @@ type Database = ResourceBase & {
   readonly port: number;
   readonly replicationUser: string;
   readonly addresses: ReadonlyMap<string, string>;
+  readonly carried?: Carried;
 };
 
 interface Fault {
@@ -41,6 +43,7 @@ export function checkDatabases(all: readonly Database[], facts: HostFacts, repor
       ...settingFaults(resource, fact),
       ...admissionFaults(resource, fact),
       ...dataFaults(resource, fact),
+      ...carriedFaults(resource, fact),
     ];
     // A slip in the files of a database that has run must not keep the daemon from its services.
     const isNew = fact.major !== null && !fact.hasRun;
@@ -50,7 +53,10 @@ export function checkDatabases(all: readonly Database[], facts: HostFacts, repor
     }
     for (const unit of unitsOf(data)) {
       // Debian's unit starts only the clusters that start.conf marks for that.
-      const starts = unit !== 'postgresql.service' || !fact.isManual;
+      // With carried files, ha marks it itself.
+      const starts =
+        unit !== 'postgresql.service' ||
+        !(fact.isManual || (resource.carried && data.startsWith('/var/lib/postgresql/')));
       if (!starts || facts.units?.get(unit)?.file.startsWith('enabled') !== true) continue;
       const message = `${rid}: ${unit} is enabled, so systemd starts PostgreSQL at boot without ha`;
       report('HA_CONF_UNIT_ENABLED', place, message, `Type "systemctl disable ${unit}".`);
@@ -103,6 +109,8 @@ const judges: Readonly<Record<string, Judge>> = {
   max_wal_senders: enough(3),
   max_replication_slots: enough(0),
   fsync: unsafe,
+  unix_socket_directories: (value, {carried}) =>
+    carried && value === '' ? unfit('locks out the probe of ha', 'Remove the line.') : null,
   synchronous_commit: (value, {addresses}) =>
     addresses.size === 1 || isOn(value) || /^remote_apply$/i.test(value)
       ? null
@@ -116,21 +124,38 @@ const judges: Readonly<Record<string, Judge>> = {
   ),
 };
 
-function settingFaults(resource: Database, {entries, loading}: DatabaseFact): readonly Fault[] {
+function judged(resource: Database, entries: readonly Entry[]): readonly Fault[] {
   const last = new Map(entries.map((entry) => [entry.name, entry]));
-  const judged = ({file, line, name, value}: Entry): readonly Fault[] => {
+  return [...last.values()].flatMap(({file, line, name, value}) => {
     const fault = Object.hasOwn(judges, name) ? judges[name]!(value, resource) : null;
     if (fault === null) return [];
     return [{...fault, message: `${file}:${line}: ${name} = '${value}' ${fault.message}`}];
-  };
+  });
+}
+
+/** The lines with which the service can not work. */
+export function unfitSettings(resource: Database, entries: readonly Entry[]): readonly string[] {
+  return judged(resource, entries).flatMap(({message, hint, isFatal}) =>
+    isFatal ? `${message}. ${hint}` : [],
+  );
+}
+
+function carriedFaults({carried = {}}: Database, fact: DatabaseFact): readonly Fault[] {
+  return carriedKinds
+    .filter((kind) => carried[kind] !== undefined && fact.carried?.[kind] === undefined)
+    .map((kind) => ({
+      message: `${carried[kind]} can not be read`,
+      hint: `Write that file, or remove the key ${kind}_file.`,
+    }));
+}
+
+function settingFaults(resource: Database, {entries, loading}: DatabaseFact): readonly Fault[] {
   const hint = 'Correct that, or PostgreSQL does not start and ignores each reload.';
-  return [
-    ...[...last.values()].flatMap(judged),
-    ...(loading === null ? [] : [{message: loading, hint}]),
-  ];
+  return [...judged(resource, entries), ...(loading === null ? [] : [{message: loading, hint}])];
 }
 
 function admissionFaults(resource: Database, {admission}: DatabaseFact): readonly Fault[] {
+  if (resource.carried?.hba !== undefined) return [];
   const rules = admission && rulesIn(admission.file, admission.text);
   if (rules === null || resource.addresses.size === 1) return [];
   return linesForCopies(rules, resource.replicationUser, []).map((line) => ({

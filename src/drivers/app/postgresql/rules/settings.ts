@@ -35,7 +35,11 @@ export interface Course {
   readonly hasFailoverSlots?: boolean;
   /** `wal_sender_timeout`, as the user's files have it. */
   readonly senderTimeoutMs?: number | null;
+  readonly copies?: Copies;
 }
+
+/** The paths of the copies of the files that the service names: see `copyNames`. */
+export type Copies = Readonly<Partial<Record<'both' | 'hba' | 'ident', string>>>;
 
 export interface Site {
   readonly resource: PostgresqlResource;
@@ -49,21 +53,24 @@ const senderTimeoutMsDefault = 60_000;
 
 export function settingsText(site: Site, course: Course): string {
   const {awaited, follows, via, isPromoting, hasFailoverSlots, senderTimeoutMs} = course;
-  const {data, port, configFile} = site.resource;
+  const {data, port, configFile, carried} = site.resource;
+  const {both, hba, ident} = course.copies ?? {};
   // Only for this connection, and only if the user has chosen none.
   const isChosen = (senderTimeoutMs ?? senderTimeoutMsDefault) !== senderTimeoutMsDefault;
   const own = `application_name=${site.node}${isChosen ? '' : ' options=--wal_sender_timeout=10s'}`;
   const beside = configFile.slice(0, configFile.lastIndexOf('/'));
   const lines = Object.entries({
-    hba_file: `${beside}/pg_hba.conf`,
-    ident_file: `${beside}/pg_ident.conf`,
+    ...(hba === undefined && {hba_file: `${beside}/pg_hba.conf`}),
+    ...(ident === undefined && {ident_file: `${beside}/pg_ident.conf`}),
     listen_addresses: '*',
     max_wal_senders: 32,
     max_replication_slots: 32,
     // On a primary they would hold for its subscriptions.
     ...(follows !== undefined && {wal_receiver_timeout: '10s', wal_receiver_status_interval: '1s'}),
     // The last value counts, so the user may change those above.
-    include: configFile,
+    include: both ?? configFile,
+    ...(hba !== undefined && {hba_file: hba}),
+    ...(ident !== undefined && {ident_file: ident}),
     data_directory: data,
     port,
     wal_log_hints: 'on',
@@ -79,7 +86,8 @@ export function settingsText(site: Site, course: Course): string {
     }),
   }).map(([name, value]) => `${name} = '${String(value).replaceAll(/['\\]/g, '$&$&')}'\n`);
   const source = follows === undefined ? '' : `# It follows ${follows}\n`;
-  return `# Written by ha. Your settings belong in ${configFile}.\n${source}${lines.join('')}`;
+  const yours = carried?.settings ?? configFile;
+  return `# Written by ha. Your settings belong in ${yours}.\n${source}${lines.join('')}`;
 }
 
 /** The address at which these settings follow that node. Null if they do not follow it. */

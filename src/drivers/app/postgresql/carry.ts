@@ -1,0 +1,158 @@
+/**
+ * Gives the server the files that the service names. The user of the database can not read the
+ * configuration directory, so it gets copies. Only texts that PostgreSQL has accepted get there.
+ * The last of them outlast a reboot, so that a slip in a file keeps no server from its start.
+ */
+
+import {lookup} from 'node:dns/promises';
+import {readFile, rename, writeFile} from 'node:fs/promises';
+import {isDeepStrictEqual} from 'node:util';
+import {nodeName} from '../../../base/common/ids.ts';
+import {carriedKinds, copyNames, withOwnRules} from './config/carried.ts';
+import type {Carried, Tried} from './config/carried.ts';
+import {adjustSettings, onDisk, put, textOf} from './files.ts';
+import {findPostmaster, reload} from './postmaster.ts';
+import {asTrouble, Trouble, type Server} from './server.ts';
+import {faultsOf, needingRestart} from './trial.ts';
+
+const workMs = 45_000;
+/** After a failure that is not the fault of the files. */
+const againMs = 30_000;
+
+/** The texts of the configuration in force. */
+const inForce = ({host, resource}: Server): Carried | undefined =>
+  host.inForce?.().databases?.get(resource.data)?.carried;
+
+/** What the other nodes connect from. A written `address` may be a name. */
+function hostsOf({host, resource}: Server): readonly string[] {
+  return [...resource.addresses].flatMap(([node, address]) => [
+    ...(host.addressesOf?.(nodeName(node)) ?? []),
+    ...(address !== node || resource.byName?.includes(node) === true ? [address] : []),
+  ]);
+}
+
+async function sourcesOf(server: Server): Promise<readonly string[]> {
+  const found = hostsOf(server).map((name) =>
+    // The standby says so if it is not admitted.
+    onDisk(`resolve all of ${name}`, () => lookup(name, {all: true})).catch(() => null),
+  );
+  return (await Promise.all(found)).flatMap((all) => all?.map(({address}) => address) ?? []);
+}
+
+/** It costs nothing while the configuration and the addresses stay. It never rejects. */
+export function carryApart(server: Server): Promise<void> {
+  const {resource, memory, folder} = server;
+  const state = memory.carrying;
+  if (resource.carried === undefined) state.fault = null;
+  if (resource.carried === undefined) return state.work;
+  const texts = inForce(server);
+  const key = [folder, resource.replicationUser, ...hostsOf(server)].join(' ');
+  if (texts === state.texts && key === state.key && performance.now() < state.dueMs)
+    return state.work;
+  Object.assign(state, {texts, key, dueMs: Infinity});
+  const work = async (): Promise<void> => {
+    // No start or stop cancels it: the next start needs it.
+    const own = server.apart(workMs, new AbortController().signal);
+    try {
+      state.fault = await carry(own, texts);
+    } catch (error) {
+      state.fault = `its files could not be checked or copied: ${(error as Error).message}`;
+      state.dueMs = performance.now() + againMs;
+    }
+  };
+  return (state.work = state.work.then(work));
+}
+
+/** For a start. Throws if there are no files that PostgreSQL has accepted. */
+export async function carryNow(server: Server): Promise<void> {
+  const state = server.memory.carrying;
+  if (server.resource.carried === undefined) return;
+  // A package may have been installed since.
+  if (state.fault !== null && state.good === null) state.dueMs = 0;
+  await server.context.deadline.race(carryApart(server), null, server.context.signal);
+  server.heedCancel();
+  if (state.good === null) throw new Trouble('mismatch', state.fault ?? 'its files are not read');
+}
+
+/** Returns why the texts are not used, or null. */
+async function carry(server: Server, texts: Carried | undefined): Promise<string | null> {
+  const state = server.memory.carrying;
+  const sources = await sourcesOf(server);
+  const former = await goodOf(server);
+  if (texts === undefined || isDeepStrictEqual(texts, former)) {
+    if (former !== null) await install(server, former, sources);
+    return null;
+  }
+  const faults = isDeepStrictEqual(texts, state.accepted)
+    ? []
+    : await faultsOf(server, texts, sources).catch(asTrouble);
+  if (faults instanceof Trouble || faults.length > 0) {
+    if (former !== null) await install(server, former, sources);
+    if (faults instanceof Trouble) throw faults;
+    return `${faults[0]}${former === null ? '' : '; PostgreSQL keeps the former files'}`;
+  }
+  await install(server, texts, sources);
+  await keep(server, texts);
+  return null;
+}
+
+async function install(server: Server, texts: Carried, sources: readonly string[]): Promise<void> {
+  const {resource, folder, memory} = server;
+  const {user, replicationUser: role, configFile} = resource;
+  const path = (name: keyof typeof copyNames): string => `${folder}/${copyNames[name]}`;
+  const copies = {
+    ...texts,
+    settings: texts.settings ?? '',
+    ...(texts.hba !== undefined && {hba: withOwnRules(texts.hba, {user, role, sources})}),
+    both: `include_if_exists '${configFile}'\ninclude '${path('settings')}'\n`,
+  };
+  const changed = ([...carriedKinds, 'both'] as const).filter(
+    (name) => copies[name] !== undefined && copies[name] !== textOf(path(name), null),
+  );
+  const owner = changed.length === 0 ? 0 : Number(await server.run(['id', '-u']));
+  for (const name of changed) put(path(name), copies[name]!, owner);
+  memory.carrying.good = texts;
+  if (!adjustSettings(server) && changed.length === 0) return;
+  const here = await findPostmaster(server);
+  if (here?.isOurs === true) reload(here);
+}
+
+function keptFile({host, resource}: Server): string | null {
+  const folder = host.environment?.['HA_STATE'];
+  return folder === undefined ? null : `${folder}/postgresql${resource.data.replaceAll('/', '-')}`;
+}
+
+/** The last texts that PostgreSQL has accepted. */
+async function goodOf(server: Server): Promise<Carried | null> {
+  const [{good}, path] = [server.memory.carrying, keptFile(server)];
+  if (good !== null || path === null) return good;
+  const read = onDisk(path, async () => JSON.parse(await readFile(path, 'utf8')) as Carried);
+  return read.catch(() => null); // The files are then checked again.
+}
+
+async function keep(server: Server, texts: Carried): Promise<void> {
+  const path = keptFile(server);
+  if (path === null) return;
+  await onDisk(`write ${path}`, async () => {
+    await writeFile(`${path}.new`, JSON.stringify(texts), {mode: 0o600, flush: true});
+    await rename(`${path}.new`, path);
+  }).catch((error: unknown) => server.context.log(asTrouble(error).message));
+}
+
+/** For `ha apply`, before any node changes. */
+export async function tryCarried(server: Server, texts: Carried = {}): Promise<Tried> {
+  const state = server.memory.carrying;
+  await state.work;
+  const former = await goodOf(server);
+  if (isDeepStrictEqual(texts, former)) return {faults: [], restart: null};
+  const faults = await faultsOf(server, texts, await sourcesOf(server)).catch((error: unknown) => [
+    `PostgreSQL could not check the files of ${server.resource.rid}: ${asTrouble(error).message}`,
+  ]);
+  if (faults.length > 0) return {faults, restart: null};
+  state.accepted = texts;
+  const here = await findPostmaster(server).catch(() => null);
+  if (here?.isOurs !== true) return {faults, restart: null};
+  const restart = await needingRestart(server, here, [former ?? {}, texts]).catch(asTrouble);
+  // The status tells it then.
+  return {faults, restart: restart instanceof Trouble ? null : restart};
+}
