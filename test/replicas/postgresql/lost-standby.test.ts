@@ -7,8 +7,9 @@ import {block, cutPower, dataFolder, sql, unblock} from '../../chaos/postgresql/
 import {untilSql, untilWell} from '../../chaos/postgresql/database.ts';
 import {recipeSection, replaced} from '../../chaos/postgresql/set-up.ts';
 import {diskPath} from '../../cluster/harness/node.ts';
+import {askStatus} from '../../cluster/kit/status.ts';
 import type {Machine} from '../../recipes/kit/machine.ts';
-import {daemonLogOf, storiesOn, untilStatus} from './story.ts';
+import {storiesOn, untilStatus} from './story.ts';
 
 const disk = `[hb#3]\ntype = disk\ndevice = ${diskPath}\n\n[fence#node1]`;
 const story = storiesOn(replaced(recipeSection('Set up'), '[fence#node1]', disk), {disk: 'plain'});
@@ -56,7 +57,7 @@ story('a node that can not be fenced holds no commit up, and is not promoted', a
   await cluster.network.cut(standby.name);
   await untilSql(primary, writesAlone);
   await clients.served(primary.node);
-  expect(daemonLogOf(primary)).not.toContain('"reason":"fenced"');
+  expect((await askStatus(primary.node)).nodes[standby.name]!.state).not.toBe('dead');
   await cutPower(cluster, primary);
   await cluster.network.heal();
   await standby.node.thaw();
