@@ -20,7 +20,7 @@ import {
   webCode,
 } from '../process/optional-code.ts';
 import {upgradeRemedy, type StartFailure} from '../process/start-failure.ts';
-import {roundCode} from '../requests/lazy.ts';
+import {roundCode} from '../rounds/lazy.ts';
 import {hasRoles} from '../../base/common/roles.ts';
 import {loadCopies} from '../sync/lazy.ts';
 import {readItems} from '../../state/inventory.ts';

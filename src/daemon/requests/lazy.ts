@@ -1,4 +1,4 @@
-/** The code that only `--dry-run`, `ha events` or a service with instances needs. */
+/** The code that only `--dry-run` or `ha events` needs. */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {lazy} from '../../base/common/lazy.ts';
@@ -8,12 +8,6 @@ import type {EventFeed} from './follow-events.ts';
 export const dryRunCode = lazy('the code for --dry-run', async () => ({
   ...(await import('../../engine/rehearse.ts')),
   ...(await import('./plan-answer.ts')),
-}));
-
-/** It loads with a configuration that has a clone or a promotable resource. */
-export const roundCode = lazy('the code for commands to instances', async () => ({
-  ...(await import('./clone-requests.ts')),
-  ...(await import('./standby-restart.ts')),
 }));
 
 export type Feed = Pick<EventFeed, 'answer' | 'close'>;

@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest';
-import {fanOutOf, mergeAnswers} from '../../../src/daemon/requests/fan-out.ts';
+import {fanOutOf, mergeAnswers} from '../../../src/daemon/rounds/fan-out.ts';
 import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
 import type {Command} from '../../../src/state/types.ts';
 import type {EngineView, NodeState} from '../../../src/state/view.ts';
