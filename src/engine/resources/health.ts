@@ -11,6 +11,7 @@ import {claimsToRun} from '../../state/claims.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {FaultKind, ResourceFault, ServiceRuntime} from '../../state/service.ts';
 import {isDead, isExcused, isUnfit, isWanted, policyFor} from './dead-resources.ts';
+import {isSought} from '../service/moved-by-hand.ts';
 import type {Engine} from '../../state/state.ts';
 
 /**
@@ -26,6 +27,7 @@ export const unansweredLooks = 3;
 export function noteHealth(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
   // The service is being repaired or stopped. The next probe shows the result.
   if (service.plan !== null || service.side?.purpose === 'address') return;
+  const mayBeMoved = isSought(engine, service, probe);
   service.faults = probe.resources.flatMap((seen) => {
     const kind = kindOf(service, seen) ?? strayKind(engine, service, seen);
     if (kind === null) return [];
@@ -36,7 +38,8 @@ export function noteHealth(engine: Engine, service: ServiceRuntime, probe: Servi
     const looks = (known?.looks ?? 0) + (isFresh ? 1 : 0);
     const way = removal === undefined ? {} : {removal};
     const fault = {rid, kind, detail, sinceMs, looks, ...way};
-    return [{...fault, severity: severityOf(engine, service, fault)}];
+    const waits = mayBeMoved && (known?.severity ?? 'note') === 'note';
+    return [{...fault, severity: waits ? 'note' : severityOf(engine, service, fault)}];
   });
 }
 

@@ -11,6 +11,7 @@ import type {ServiceProbe} from '../../failover/types.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {claimsToRun} from '../../state/claims.ts';
 import {cause, notice} from '../../state/emit.ts';
+import {isRunning} from './check-times.ts';
 import {ask} from './probe-freshness.ts';
 import {sendEvent} from './machine.ts';
 import {runnerOf} from './orders.ts';
@@ -22,6 +23,9 @@ import {awaitedProbe, hasProbed} from '../../ownership/fresh-probe.ts';
 import type {Refusal} from '../../ownership/refusal.ts';
 import {livingPeers} from '../../ownership/start-request.ts';
 import {takeOwnership} from '../../ownership/epoch.ts';
+
+/** The pause between two probes of a service that is sought, ms. */
+const soughtMs = 1_000;
 
 /**
  * True if an operator has frozen the service, this node or the cluster. Then the daemon must not
@@ -102,6 +106,20 @@ export function awaitOtherProbes(
   // When their time is over, a move may go on. A restart here still needs their answers.
   const awaited = others.map((peer) => awaitedProbe(engine, service, peer));
   return awaited.find((one) => one?.waitMs != null) ?? null;
+}
+
+/**
+ * During a freeze, a service that is wholly down here has likely been moved by hand. True while the
+ * other nodes look for it: until then its absence is no alarm.
+ */
+export function isSought(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
+  if (!isRunning(service) || !isHandsOff(engine, service)) return false;
+  if (probe.state === 'up') service.reprobe.noteUp();
+  const waitMs = awaitOtherProbes(engine, service, probe)?.waitMs;
+  if (waitMs == null) return false;
+  const againMs = engine.nowMs + Math.min(waitMs, soughtMs);
+  service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, againMs);
+  return true;
 }
 
 /** Call this when the service has stopped by itself. No start comes before the others' probes. */
