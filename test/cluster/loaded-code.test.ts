@@ -27,6 +27,7 @@ const notLoaded = [
   /^(?:base\/common\/xml|drivers\/ip\/inside)$/,
   /^daemon\/sync\/(?:receive-files|replicas|data-copies|array-copies|copy-fence)$/,
   /^daemon\/tasks\/tasks$/,
+  /^(?:drivers\/ip\/address\/routes\/|base\/os\/linux\/route-events$)/,
   /^drivers\/(?:array|copy|share|fence)\//,
   /^base\/os\/(?:freebsd|illumos)\//,
   /^(?:cli|sim|witness|operator\/(?:forecast|import|join|selftest))\//,

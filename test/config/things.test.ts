@@ -26,6 +26,8 @@ const more = [
   'daily=9',
   '80/tcp:8080',
   'A=web/a',
+  'blackhole 10.0.0.0/8',
+  'table 7',
 ];
 
 function resourcesOf(name: string, lines = sections[name]!.lines): readonly ResourceConfig[] {

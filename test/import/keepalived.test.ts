@@ -62,19 +62,42 @@ describe('an instance', () => {
     expect(notesOf(result, 'missing')).toEqual(naming('keepalived.conf:15: not-an-address: '));
   });
 
-  it('takes its routes along', async () => {
-    const routes = `  virtual_routes {
+  it('takes its routes and rules along, with its last address', async () => {
+    const routes = `  virtual_ipaddress_excluded {
+    2001:db8::1/64
+  }
+  virtual_routes {
     198.51.100.0/24 via 192.0.2.1 dev eth0 no_track
     src 192.0.2.10 to 203.0.113.0/24 gw 192.0.2.2
     blackhole 203.0.113.9
+    default dev eth1 table 7
+    default6 via 2001:db8::fe
+    10.0.0.0/8 via 192.0.2.1 or 192.0.2.2
+  }
+  virtual_rules {
+    from 192.0.2.10 table 7
+    from 2001:db8::1 table 7
+    to 10.0.0.0/8 lookup 7 preference 39
+    fwmark 3 table 7 no_track
   }
 }
 `;
     const result = await read(web.replace(/\}\n$/, routes));
-    const starts = textsOf(result)['web.conf']!.match(/(?<=start = ).+/g);
-    expect(starts).toEqual([
-      'ip -4 route replace 198.51.100.0/24 via 192.0.2.1 dev eth0',
-      'ip -4 route replace 203.0.113.0/24 src 192.0.2.10 via 192.0.2.2',
+    const [, first, last = '', ...more] = textsOf(result)['web.conf']!.split(/^\[(?:ip|app)#/m);
+    const listOf = (key: string) => new RegExp(`^${key} = (.+)`, 'm').exec(last)?.[1]?.split(', ');
+    expect([first?.includes('routes'), more]).toEqual([false, []]);
+    expect(listOf('routes')).toEqual([
+      '198.51.100.0/24 via 192.0.2.1 dev eth0',
+      'src 192.0.2.10 to 203.0.113.0/24 gw 192.0.2.2',
+      'blackhole 203.0.113.9',
+      'inet default dev eth1 table 7',
+      'default6 via 2001:db8::fe',
+    ]);
+    expect(listOf('rules')).toEqual([
+      'from 192.0.2.10 table 7 priority 16384',
+      'from 2001:db8::1 table 7 priority 16384',
+      'to 10.0.0.0/8 lookup 7 preference 39',
+      'inet fwmark 3 table 7 priority 16383',
     ]);
     expect(notesOf(result, 'missing')).toMatchSnapshot();
     accepted(result);

@@ -137,7 +137,7 @@ export function words(...values: readonly number[]): Buffer {
   return Buffer.from(Uint32Array.from(values).buffer);
 }
 
-function valueIn(body: Buffer, from: number, type: number): Buffer | null {
+export function valueIn(body: Buffer, from: number, type: number): Buffer | null {
   for (let at = from; at + sizes.attribute <= body.length;) {
     const length = Math.max(body.readUInt16LE(at), sizes.attribute);
     if (body.readUInt16LE(at + 2) === type) return body.subarray(at + sizes.attribute, at + length);

@@ -36,6 +36,12 @@ export const onlyOnLinux: readonly Lack[] = [
     types: ['container.lxc', 'container.image', 'task.container', 'ip.netns'],
     reason: 'containers need the namespaces of Linux',
   },
+  ...['routes', 'rules'].map((key) => ({
+    types: ['ip'],
+    when: {key, field: key},
+    reason: 'ha keeps routes and rules only on Linux',
+    hint: 'Remove the key, and set them in post_start.',
+  })),
   {
     types: ['app.systemd'],
     reason: 'it has no systemd',

@@ -4,11 +4,12 @@ import {parseAddress} from '../../../base/common/ip-address.ts';
 import {apart} from '../../../base/host/faults.ts';
 import type {DefinedDriver} from '../../kit/act.ts';
 import type {DriverHost} from '../../kit/call.ts';
+import {routeCode} from './lazy.ts';
 import {createIpDriver} from './driver.ts';
 import type {IpResource} from './type.ts';
 
 export function createAdoptingDriver(host: DriverHost): DefinedDriver<IpResource> {
-  const driver = createIpDriver(host);
+  const driver = routing(host, createIpDriver(host));
   const {announcer} = host;
   if (announcer === undefined) return driver;
   return {
@@ -25,4 +26,13 @@ export function createAdoptingDriver(host: DriverHost): DefinedDriver<IpResource
       return seen;
     },
   };
+}
+
+/** A reload may bring the first route, long after the driver was made. */
+function routing(host: DriverHost, plain: DefinedDriver<IpResource>): DefinedDriver<IpResource> {
+  let made: typeof plain | undefined;
+  const now = () => (made ??= routeCode.ifLoaded()?.withRoutes(host, plain)) ?? plain;
+  const calls = ['describe', 'foresee', 'probe', 'ready', 'start', 'stop'] as const;
+  const late = calls.map((name) => [name, (...all: []) => Reflect.apply(now()[name]!, null, all)]);
+  return {...plain, ...Object.fromEntries(late)} as typeof plain;
 }

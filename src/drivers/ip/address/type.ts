@@ -13,6 +13,7 @@ import {
 import {limits} from '../../../base/common/limit-table.ts';
 import {key} from '../../../config/read/key.ts';
 import type {Settings} from '../../../config/read/settings.ts';
+import {readRouted, routeKeys, type Routed} from './config/route-keys.ts';
 
 export interface IpResource extends Resource<'ip', Pick<typeof keys, 'ipname' | 'check_carrier'>> {
   /** The address. Null if `name` is a host name, which this host must resolve. */
@@ -30,6 +31,8 @@ export interface IpResource extends Resource<'ip', Pick<typeof keys, 'ipname' | 
   readonly holds?: 'none' | 'all' | readonly number[];
   /** Set by `wake_clients = no`. */
   readonly leavesClients?: true;
+  readonly routes?: Routed['routes'];
+  readonly rules?: Routed['rules'];
 }
 
 const keys = {
@@ -47,6 +50,7 @@ const keys = {
     otherwise: 'from the network of `ipdev`',
     scoped: true,
   }),
+  ...routeKeys,
   hold_clients: key.boolean(
     'Yes: new TCP connections [wait](#clients-during-a-start-or-stop) while the service ' +
       'starts or stops. No: no client waits.',
@@ -107,7 +111,8 @@ function read(
   const [device = '', alias] = ipdev.split(':');
   const label = alias === undefined ? null : ipdev;
   const fields = {name, address, device, label, ...prefix, ...holds, checkCarrier};
-  return wakeClients ? fields : {...fields, leavesClients: true};
+  const routed = readRouted(address, reading);
+  return routed && {...fields, ...(!wakeClients && {leavesClients: true}), ...routed};
 }
 
 function readHolds({values, refuse}: Reading<typeof keys>): Pick<IpResource, 'holds'> | null {

@@ -27,6 +27,8 @@ interface AnnouncerPorts {
   readonly openSender: (() => Promise<LinkSender | string | null>) | null;
 }
 
+type Follower = (concerns: (service: ServiceName) => boolean) => void;
+
 interface Held {
   readonly address: IpAddress;
   readonly service: ServiceName;
@@ -41,6 +43,7 @@ export class Announcer {
   #timer: {readonly atMs: number; readonly id: NodeJS.Timeout} | null = null;
   #isInRound = false;
   #isClosed = false;
+  readonly #followers: Follower[] = [];
 
   constructor(ports: Partial<AnnouncerPorts> = {}) {
     const {announcesItself, packets} = system.network;
@@ -88,6 +91,16 @@ export class Announcer {
   /** Begins a new series for the addresses of these services. */
   again(concerns: (service: ServiceName) => boolean): void {
     this.#restart(({service}) => concerns(service));
+    for (const follower of this.#followers) follower(concerns);
+  }
+
+  /** `follower` learns of each call of `again`, to tell those whom no announcement reaches. */
+  follow(follower: Follower): void {
+    this.#followers.push(follower);
+  }
+
+  mayHold(service: ServiceName): boolean {
+    return !this.#isClosed && this.#ports.mayHold(service);
   }
 
   /**

@@ -48,6 +48,7 @@ const converted: Readonly<Record<string, readonly string[]>> = {
     'virtual_ipaddress',
     'virtual_ipaddress_excluded',
     'virtual_routes',
+    'virtual_rules',
     'track_interface',
     'track_script',
     'track_process',

@@ -9,6 +9,7 @@ import type {Statement} from './blocks.ts';
 import {healthOf} from './health.ts';
 import {notifiesOf} from './notifies.ts';
 import {isOwner, isStrict, preferenceOf} from './preference.ts';
+import {withRoutes} from './routes.ts';
 import {
   named,
   blockOn,
@@ -63,10 +64,10 @@ export function serviceOf(source: KeepalivedSource, unit: Unit): PlannedService 
     ...trackKeys(source, unit, addresses),
     ...notifies.keys,
   ];
-  const resources = [
-    ...addresses.map((section, at) => ({...section, name: `ip#${at + 1}`})),
-    ...routesOf(source, unit.instances),
-  ];
+  const resources = withRoutes(source, unit.instances, addresses).map((section, at) => ({
+    ...section,
+    name: `ip#${at + 1}`,
+  }));
   const sections = [...(resources.length === 0 ? [flag] : resources), ...healthOf(source, unit)];
   return {name: unit.name, sections: [{name: 'DEFAULT', keys, remarks}, ...sections]};
 }
@@ -115,8 +116,8 @@ function addressesOf(source: KeepalivedSource, instance: Statement): readonly Pl
       ];
       const isVirtual = isOn(instance.body, 'use_vmac') || words.includes('use_vmac');
       const remark =
-        'ha does not support virtual MAC addresses: ' +
-        'the IP address uses the MAC of the active node.';
+        'The address uses the MAC of the active node. ' +
+        'For a virtual MAC see docs/recipes/routed-addresses.md.';
       return [{name: 'ip', keys, ...(isVirtual ? {remarks: [remark]} : {})}];
     });
 }
@@ -197,62 +198,4 @@ function trackedInterfaces(
       if (Number(words[at + 1]) !== 0) notes.missing(entry, `${line}: ${way}`);
       return words.slice(0, at);
     });
-}
-
-// Converts the routes that keepalived moves together with the addresses. Each of them becomes a
-// resource that calls `ip route`.
-
-/** Route options that take one argument and are the same in keepalived.conf and in `ip route`. */
-const shared = ['via', 'dev', 'src', 'table', 'metric', 'scope', 'proto', 'mtu'];
-const renamed: Readonly<Record<string, string>> = {gw: 'via', protocol: 'proto'};
-
-function routesOf(
-  {notes}: KeepalivedSource,
-  instances: readonly Statement[],
-): readonly PlannedSection[] {
-  const entries = instances
-    .flatMap(({body}) => named(body, 'virtual_routes'))
-    .flatMap(({body}) => body ?? []);
-  const routes = entries.flatMap((entry) => {
-    const route = routeOf(entry.words);
-    if (route !== null) return [route];
-    const text =
-      `virtual_routes ${entry.words.join(' ')}: this route was not imported; add an [app#N] ` +
-      'section whose start command adds the route and whose stop command deletes it';
-    notes.missing(entry, text);
-    return [];
-  });
-  return routes.map(({target, rest, family}, at) => ({
-    name: `app#${at + 1}`,
-    keys: [
-      ['start', `ip ${family} route replace ${target} ${rest}`],
-      ['stop', `ip ${family} route delete ${target} ${rest}`],
-      ['check', `/bin/sh -c 'ip ${family} route show ${target} ${rest} | grep -q .'`],
-    ],
-  }));
-}
-
-interface Route {
-  readonly target: string;
-  readonly rest: string;
-  readonly family: '-4' | '-6';
-}
-
-function routeOf(words: readonly string[]): Route | null {
-  let target: string | null = null;
-  const rest: string[] = [];
-  for (let at = 0; at < words.length; at += 1) {
-    const word = renamed[words[at]!] ?? words[at]!;
-    if (word === 'no_track') continue;
-    if (shared.includes(word)) {
-      const value = words[(at += 1)];
-      if (value === undefined || !/^[\w.:/-]+$/.test(value)) return null;
-      rest.push(word, value);
-    } else if (target === null && (word === 'to' || /^(?:default|[\da-fA-F.:/]+)$/.test(word))) {
-      target = word === 'to' ? (words[(at += 1)] ?? '') : word;
-    } else return null;
-  }
-  if (target === null || !/^(?:default|[\da-fA-F.:/]+)$/.test(target)) return null;
-  const isSix = [target, ...rest].some((word) => word.includes(':'));
-  return {target, rest: rest.join(' '), family: isSix ? '-6' : '-4'};
 }

@@ -193,10 +193,6 @@ export const counterparts: ReadonlyMap<string, string> = new Map([
   ['static_rules', network],
   ['track_group', network],
   [
-    'virtual_rules',
-    'add an [app#N] section whose start command adds the rules and whose stop command deletes them',
-  ],
-  [
     'bfd_instance',
     'ha does not support BFD: heartbeats detect a failed node, and [ping] can monitor the gateway',
   ],
