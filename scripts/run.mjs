@@ -11,6 +11,7 @@ import {install} from './lib/install.mjs';
 import {lint} from './lib/lint.mjs';
 import {
   benchPackages,
+  documentPackages,
   installPackages,
   machinePackages,
   packagePackages,
@@ -52,7 +53,7 @@ const verbs = {
   'test:release': slices('release'),
   'test:slow': (args) => anyTests([...args, '--slow']),
   'test:recipes': testRecipes,
-  'test:documents': (args) => testFolder('documents', args),
+  'test:documents': (args) => testFolder('documents', args, documentPackages),
   'test:replicas': (args) => testFolder('replicas', args),
   'test:versions': testVersions,
   'test:search': (args) => testFolder('search', args),

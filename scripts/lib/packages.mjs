@@ -94,6 +94,13 @@ export const machinePackages = {
   'python3-rtslib-fb': 'what targetcli would save of the disks that the kernel serves',
 };
 
+/** For `npm run test:documents` beside the others. */
+export const documentPackages = {
+  'bird2': 'speaks BGP and BFD on the nodes and on their router',
+  'qemu-system-x86': 'a guest that is migrated',
+  'libvirt-daemon-driver-qemu': 'how libvirtd runs it',
+};
+
 /** For `npm run bench` beside the others. */
 export const benchPackages = {
   'patroni': 'what the type postgresql is compared with',

@@ -15,6 +15,8 @@ const places: Readonly<Record<string, string>> = {
   'containers': 'containers-and-guests.md#podman-or-docker',
   'proxmox': 'containers-and-guests.md#guests-of-proxmox-ve',
   'libvirt': 'containers-and-guests.md#guests-of-libvirt',
+  'bgp': 'routed-addresses.md#bgp-with-bfd',
+  'virtual-mac': 'routed-addresses.md#a-virtual-mac',
   'freebsd-hast': 'freebsd-hast.md',
   'two-sites': 'two-sites.md',
 };

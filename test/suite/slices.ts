@@ -98,6 +98,7 @@ export const slices: readonly Slice[] = [
   ...byFiles('documents', {
     freebsd: 'freebsd hast-carp',
     illumos: 'zfs-iscsi',
+    routed: 'bgp live-migration routes virtual-mac',
     play: 'play.test',
     arrays: 'array-proxy clones remote-copy',
     guides: 'getting-started openha opensvc restore standby-storage',

@@ -45,7 +45,7 @@ export interface Recipe extends Traffic {
   /** Set if that is quick enough for the short form too. */
   readonly hangsInGate?: true;
   /** Further assertions at the end. */
-  readonly after?: (cluster: Cluster) => void;
+  readonly after?: (cluster: Cluster, machines: readonly Machine[]) => void | Promise<void>;
 }
 
 const crashes = Number(process.env['CRASHES'] ?? 1);
@@ -140,7 +140,7 @@ class Play {
     }
     const {count} = client;
     expect(await client.lost()).toEqual([]);
-    this.#recipe.after?.(this.#cluster);
+    await this.#recipe.after?.(this.#cluster, this.#machines);
     gaps.sort((left, right) => left - right);
     const [shortest, median, longest] = [0, gaps.length >> 1, -1].map((at) => gaps.at(at));
     const figures = {planned, shortest, median, longest};
