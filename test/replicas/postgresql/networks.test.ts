@@ -49,7 +49,7 @@ story('the stream leaves a lost network, and does not go back', async (scene) =>
 
 story('a network that admits clients but no standby is passed over', async (scene) => {
   const {machines, primary, standby} = scene;
-  const line = 'host replication all 10.50.1.0/24 scram-sha-256';
+  const line = 'host all,replication all 10.50.1.0/24 scram-sha-256';
   await edit(machines, `sed -i '/^host replication ha_replica/d' ${hba}; echo '${line}' >>${hba}`);
   await primary.type('ha switch db');
   await untilWell(scene);

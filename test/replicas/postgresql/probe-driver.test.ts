@@ -219,6 +219,8 @@ real('a frozen postmaster is found, although the kept connection answers', patie
   const first = await one.probe('instance');
   expect([first.state, first.broken]).toEqual(['unknown', undefined]);
   skip(20_000);
+  // One of two probes may have slept through a pause of the machine.
+  expect((await one.probe('instance')).broken).toBeUndefined();
   expect(await one.probe('instance')).toMatchObject({broken: true});
   resume();
   expect(await one.probe('instance')).toMatchObject({state: 'up'});

@@ -1,6 +1,7 @@
 /** What happens to the standby, or to its connection. */
 
 import {expect} from 'vitest';
+import {exitCodes} from '../../../src/base/common/exit-codes.ts';
 import {addressOf} from '../../chaos/postgresql/clients.ts';
 import {block, cutPower, dataFolder, sql} from '../../chaos/postgresql/database.ts';
 import {unblock, untilSql, untilWell} from '../../chaos/postgresql/database.ts';
@@ -53,10 +54,10 @@ story(
 
 story('a switch is refused while the replication is broken', async ({primary, clients}) => {
   await block(primary, refusing);
-  await untilWarns(primary);
+  await untilSql(primary, `select current_setting('synchronous_standby_names') = ''`);
   // It may first wait for the copy, for a minute.
   const {code, stderr} = await primary.node.exec(['ha', 'switch', 'db'], {deadlineMs: 120_000});
-  expect(code, stderr).toBe(1);
+  expect(code, stderr).toBe(exitCodes.unsafe);
   await clients.served(primary.node);
   await unblock(primary);
 });
@@ -125,7 +126,10 @@ story('commits that were freed by hand are not dropped by a takeover', async (sc
   await sql(primary, `alter system reset synchronous_standby_names; ${reload}`);
 });
 
-const initdb = `runuser -u postgres -- /usr/lib/postgresql/15/bin/initdb -N ${dataFolder}`;
+/** One that was never used would be moved aside. */
+const initdb = `runuser -u postgres -- /usr/lib/postgresql/15/bin/initdb -N ${dataFolder}
+  echo 'create table used ()' |
+    runuser -u postgres -- /usr/lib/postgresql/15/bin/postgres --single -D ${dataFolder} postgres`;
 const strangers = [
   {what: 'another cluster', make: initdb, sign: /\(\d{19}\)/},
   {
