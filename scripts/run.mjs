@@ -6,6 +6,7 @@
 import {existsSync} from 'node:fs';
 import {build} from './lib/build.mjs';
 import {testCleanRoot} from './lib/clean-root.mjs';
+import {installFromConda} from './lib/conda.mjs';
 import {fuzz} from './lib/fuzz.mjs';
 import {install} from './lib/install.mjs';
 import {lint} from './lib/lint.mjs';
@@ -15,6 +16,7 @@ import {
   installPackages,
   machinePackages,
   packagePackages,
+  providerPackages,
   wanted,
 } from './lib/packages.mjs';
 import {play} from './lib/play.mjs';
@@ -44,6 +46,11 @@ async function start(args) {
   return (await build()) || run(['bin/ha', 'demo', ...once, ...args]);
 }
 
+async function testProviders(args) {
+  const isThere = await installFromConda('google-cloud-sdk', '/var/cache/understudy-tests/gcloud');
+  return isThere ? testFolder('providers', args, providerPackages) : 1;
+}
+
 const verbs = {
   start,
   play,
@@ -55,6 +62,7 @@ const verbs = {
   'test:recipes': testRecipes,
   'test:documents': (args) => testFolder('documents', args, documentPackages),
   'test:replicas': (args) => testFolder('replicas', args),
+  'test:providers': testProviders,
   'test:versions': testVersions,
   'test:search': (args) => testFolder('search', args),
   'test:vm': (args) => testFolder('vm', args, machinePackages),

@@ -51,6 +51,7 @@ export const wanted = {
   'nginx-light': 'a web server as an application, and under its agent',
   'keepalived': 'the addresses that an import takes over',
   'haproxy': 'a load balancer that asks where a service runs',
+  'hcloud-cli': 'claims an address from a mock of a cloud',
   'socat': 'asks HAProxy for its table',
   'prometheus': 'promtool: checks metrics and alert rules',
   'msmtp-mta': 'sendmail: the way of alerts without a server of their own',
@@ -99,6 +100,14 @@ export const documentPackages = {
   'bird2': 'speaks BGP and BFD on the nodes and on their router',
   'qemu-system-x86': 'a guest that is migrated',
   'libvirt-daemon-driver-qemu': 'how libvirtd runs it',
+};
+
+/** For `npm run test:providers` beside the others. */
+export const providerPackages = {
+  'awscli': 'the client of AWS',
+  'azure-cli': 'that of Azure',
+  'openssl': 'a certificate for its mock',
+  'python3-openstackclient': 'that of OpenStack',
 };
 
 /** For `npm run bench` beside the others. */

@@ -2,28 +2,16 @@
 // Debian lacks, and the upgrade from Debian's version to the newest. micromamba installs them once,
 // from conda-forge.
 
-import {existsSync, rmSync, writeFileSync} from 'node:fs';
 import {build} from './build.mjs';
+import {installFromConda} from './conda.mjs';
 import {installPackages} from './packages.mjs';
-import {interrupted, run, say} from './process.mjs';
+import {interrupted, say} from './process.mjs';
 import {runTests} from './test.mjs';
 
 const majors = [14, 17, 18];
 const folderOf = (major) => `/var/cache/understudy-tests/postgresql-${major}`;
 
-async function install(major) {
-  const folder = folderOf(major);
-  const mark = `${folder}/.complete`;
-  if (existsSync(mark)) return true;
-  rmSync(folder, {recursive: true, force: true});
-  const from = ['--override-channels', '-c', 'conda-forge', `postgresql=${major}`];
-  if ((await run(['micromamba', 'create', '-qy', '-p', folder, ...from])) !== 0) {
-    say(`PostgreSQL ${major} could not be installed. This suite needs the program micromamba`);
-    return false;
-  }
-  writeFileSync(mark, '');
-  return true;
-}
+const install = (major) => installFromConda(`postgresql=${major}`, folderOf(major));
 
 async function testDriver(major, args) {
   say(`PostgreSQL ${major}`);

@@ -10,7 +10,7 @@ import {writeManual} from './manual.mjs';
 import {zipped} from './zipped.mjs';
 
 /** Of conf/: what the program reads when it runs. */
-const readAtRunTime = ['freebsd', 'linux', 'ucarp', 'witness'];
+const readAtRunTime = ['freebsd', 'linux', 'providers', 'ucarp', 'witness'];
 /** The program as it lies in /usr/lib/understudy. */
 export async function layProgram(target, {os, cpu, version, work}) {
   await mkdir(target, {recursive: true});

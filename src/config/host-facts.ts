@@ -211,4 +211,6 @@ export interface AgentFact {
   readonly metadata: OcfMetadata | null;
   /** Why the agent gave no metadata. Empty if there was no error. */
   readonly metadataFault: string;
+  /** The programs of Pacemaker that its text calls. Absent if it was not read. */
+  readonly pacemakerCalls?: readonly string[];
 }

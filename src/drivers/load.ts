@@ -8,7 +8,7 @@ import type {ResourceConfig, ResourceOf} from './types.ts';
 import {insideCode} from './ip/lazy.ts';
 import {urlCode} from './url/lazy.ts';
 import type {DefinedDriver} from './kit/act.ts';
-import {routeCode} from './ip/address/lazy.ts';
+import {claimCode, routeCode} from './ip/address/lazy.ts';
 
 type TypeName = ResourceConfig['type'];
 
@@ -96,6 +96,7 @@ export async function loadDrivers(
   // One by one, so that the heartbeats get their turn during a reload.
   for (const type of types) await factories.get(type)?.load();
   if (resources.some(({encap}) => encap === true)) await insideCode.load();
+  if (resources.some((one) => 'claim' in one)) await claimCode.load();
   if (resources.some(needsStorageCode)) await storageCode.load();
   if (resources.some((one) => 'routes' in one || 'rules' in one)) await routeCode.load();
   if (resources.some(({checkUrl}) => checkUrl !== undefined)) await urlCode.load();

@@ -62,7 +62,7 @@ const rows: {readonly [Type in ResourceConfig['type']]: Row<ResourceOf<Type>>} =
   'script': {holds: ({script}) => [command([script, 'start'])], live: ['checkScript', 'probe']},
   'ip': {
     holds: (ip) => [address(ip.name, ip.device)],
-    live: ['routes', 'rules', 'checkCarrier', 'holds', 'leavesClients'],
+    live: ['routes', 'rules', 'checkCarrier', 'holds', 'leavesClients', 'claim', 'stored'],
   },
   'ip.carp': {
     holds: (carp) => [

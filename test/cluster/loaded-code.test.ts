@@ -29,6 +29,7 @@ const notLoaded = [
   /^daemon\/tasks\/tasks$/,
   /^(?:drivers\/ip\/address\/routes\/|base\/os\/linux\/route-events$)/,
   /^drivers\/(?:array|copy|share|fence)\//,
+  /^drivers\/ip\/address\/claim\//,
   /^base\/os\/(?:freebsd|illumos)\//,
   /^(?:cli|sim|witness|operator\/(?:forecast|import|join|selftest))\//,
 ];

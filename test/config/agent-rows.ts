@@ -107,6 +107,23 @@ export const agentRows = [
     facts: {addressRemovers: new Map([['eth0', {manager: 'networkd', hint: 'Set it.'}]])},
     at,
   },
+  {
+    code: 'HA_CONF_NOT_REPEATED',
+    texts: service(
+      'class = address\npost_start = /bin/true\n[ip#1]\nipname = 192.0.2.1\nipdev = eth0\n',
+    ),
+    at: 'web.conf:5',
+  },
+  {
+    code: 'HA_CONF_OCF_PACEMAKER',
+    texts: ocf(''),
+    facts: {
+      agents: new Map([
+        ['own/web', {fault: '', metadata, metadataFault: '', pacemakerCalls: ['attrd_updater']}],
+      ]),
+    },
+    at,
+  },
   {...hast({failure: 'missing'}), at: '/etc/hast.conf:0'},
   {...hast(hastText.replace('local', 'locale')), at: '/etc/hast.conf:2'},
   {...hast(hastText.replace('node1', 'node3')), at: '/etc/hast.conf:1'},

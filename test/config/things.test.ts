@@ -23,6 +23,7 @@ const more = [
   '00003:00004',
   '000190101234:00005',
   'box2',
+  'hetzner web-ip',
   'daily=9',
   '80/tcp:8080',
   'A=web/a',

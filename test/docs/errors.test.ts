@@ -24,6 +24,7 @@ import {pages, sectionOf} from './pages.ts';
 const environment = new Set([
   'HA_ACTION',
   'HA_ACTION_ID',
+  'HA_ADDRESS',
   'HA_ALONE',
   'HA_CONF',
   'HA_CRM_CHANGES',
@@ -32,6 +33,7 @@ const environment = new Set([
   'HA_FENCE_NODE',
   'HA_FORCE',
   'HA_LOG',
+  'HA_MACHINE',
   'HA_NODE',
   'HA_PROGRAM',
   'HA_UNIT',

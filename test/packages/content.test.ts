@@ -35,6 +35,7 @@ const everywhere = [
   'lib/understudy/dist/daemon/main.js',
   'lib/understudy/dist/heartbeat/io/disk-helper.js',
   'lib/understudy/node_modules/koffi/index.js',
+  'lib/understudy/conf/providers/hetzner',
   'lib/understudy/conf/ucarp/up',
   'lib/understudy/LICENSES',
   'share/man/man1/ha.1.gz',

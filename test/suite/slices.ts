@@ -107,6 +107,7 @@ export const slices: readonly Slice[] = [
     postgresql: 'postgresql',
     others: 'clone mariadb order pgsqlms redis role-screens',
   }),
+  ...byFiles('providers', {pair: 'agents pair', clients: 'clients'}),
   {name: 'versions/14', steps: ['test:versions 14']},
   {name: 'versions/17', steps: ['test:versions 17']},
   {name: 'versions/18', steps: ['test:versions 18']},

@@ -62,6 +62,11 @@ const rows: readonly Row[] = [
     slices: /^documents\/arrays$/,
   },
   {
+    platform: 'AWS, Azure, Google, Hetzner, OpenStack',
+    tests: 'Never a real cloud. Their own clients run against our mocks.',
+    slices: /^providers\//,
+  },
+  {
     platform: 'the rules, in memory',
     tests: 'Simulated clusters, models, planted defects, mutations and spoiled input.',
     slices: /^(?:seeds|search|planted|mutants|fuzz)\//,

@@ -115,8 +115,9 @@ function umaskOf(values: Values<typeof runAsKeys>, report: Report): number | nul
   return undefined;
 }
 
-function environmentOf(
-  values: Values<typeof runAsKeys>,
+/** The plain variables of the key `environment`. Null if an error was reported. */
+export function environmentOf(
+  values: Values<Pick<typeof runAsKeys, 'environment'>>,
   report: Report,
 ): ReadonlyMap<string, string> | null {
   const text = values.get('environment');

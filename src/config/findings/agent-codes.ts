@@ -13,6 +13,12 @@ export const agentCodes = {
     sentence: 'An agent has no metadata, so its parameters can not be checked.',
     remedy: 'Run the agent with "meta-data" by hand. A working agent prints XML and exits with 0.',
   },
+  HA_CONF_OCF_PACEMAKER: {
+    severity: 'warning',
+    sentence: 'An agent calls programs of Pacemaker, which get no answer without Pacemaker.',
+    remedy:
+      'Try a start before you rely on it. For an address in a cloud use "provider" of [ip#N].',
+  },
   HA_CONF_OCF_PARAMETER: {
     severity: 'warning',
     sentence: 'An [ocf#N] section has a key that neither ha nor the agent knows.',
@@ -72,6 +78,12 @@ export const agentCodes = {
     sentence: 'A manager of the network removes service addresses, which ha then adds again.',
     remedy:
       'For systemd-networkd set KeepConfiguration=static. NetworkManager has no such setting.',
+  },
+  HA_CONF_NOT_REPEATED: {
+    severity: 'note',
+    sentence:
+      'After a split both nodes have run a post_start, and the one that stays does not repeat it.',
+    remedy: 'If it routes the address to its node, write "provider" or "claim" in [ip#N] instead.',
   },
   HA_CONF_HAST_ASYNC: {
     severity: 'warning',

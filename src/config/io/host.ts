@@ -29,10 +29,12 @@ import type {StoredValue} from '../../base/common/stored-values.ts';
 import {storedKey} from '../check/stored.ts';
 import {Deadline} from '../../base/os/deadline.ts';
 import {readUnitFacts, unitProperties} from '../../drivers/app/systemd/config/check-host.ts';
+import {pacemakerCallsIn} from '../../drivers/app/ocf/config/pacemaker-calls.ts';
 import {foreignWriter} from '../../base/host/foreign-writer.ts';
 import type {ForeignWriter} from '../../base/common/foreign-writer.ts';
 
 const sectorBytes = 512;
+const agentBytesMax = 1_024 * 1_024;
 
 export async function secretFact(path: string): Promise<HostFacts['secret']> {
   try {
@@ -171,9 +173,10 @@ export async function agentFact(
     return {fault: '', metadata: null, metadataFault};
   }
   const read = readOcfMetadata(result.stdout);
-  return read.ok
-    ? {fault: '', metadata: read.value, metadataFault: ''}
-    : {fault: '', metadata: null, metadataFault: read.error};
+  if (!read.ok) return {fault: '', metadata: null, metadataFault: read.error};
+  const file = await readBounded(checked.path, agentBytesMax);
+  const pacemakerCalls = 'bytes' in file ? pacemakerCallsIn(file.bytes.toString('latin1')) : [];
+  return {fault: '', metadata: read.value, metadataFault: '', pacemakerCalls};
 }
 
 /** Checks whether a fence agent can run. With `mayRun`, also runs it to get its metadata. */

@@ -13,7 +13,7 @@ import type {Effect, Engine, Input} from '../../engine/index.ts';
 import {expectedMs} from '../../engine/readiness/expect.ts';
 import {createRunner, type Runner} from '../../failover/io/runner.ts';
 import type {ActionPlan, Expectation} from '../../failover/types.ts';
-import type {NodeName} from '../../base/common/ids.ts';
+import type {NodeName, ResourceId, ServiceName} from '../../base/common/ids.ts';
 import {GuardSupervisor, type SupervisorOptions} from '../guard/supervisor.ts';
 import {ActionNews} from '../log/action-news.ts';
 import type {Copies} from '../sync/copies.ts';
@@ -93,7 +93,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     copied: (copied) => copies().copied(copied),
     lastRun: (service) => copies().lastRun(service),
     ...peersForDrivers({...ports, node, log: (line) => news.line(known.renamed(line))}),
-    held: new HeldProcesses((service, rid) => give({type: 'process-ended', service, rid})),
+    ...earlyChecks(give),
     relabelled: () => void (labels = null),
   });
   expectAtFirst(registry, config(), node);
@@ -142,6 +142,13 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
       if (runner.counts().running > 0) await closeInTurn([runner]);
     },
   };
+}
+
+/** The end of a process, or other news of a driver, makes the check of a resource due. */
+function earlyChecks(give: LocalServicesPorts['give']) {
+  const recheck = (service: ServiceName, rid: ResourceId) =>
+    give({type: 'process-ended', service, rid});
+  return {recheck, held: new HeldProcesses(recheck)};
 }
 
 function labelsOf({driverFor}: DriverRegistry, services: readonly ServiceConfig[]): ResourceLabels {

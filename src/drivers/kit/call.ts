@@ -88,6 +88,8 @@ export interface DriverHost {
   readonly searchTimes?: () => SearchTimes;
   /** Asks another node for its hardware addresses. Null if it does not answer. */
   readonly hardwareOn?: (node: NodeName) => Promise<readonly string[] | null>;
+  /** Has a resource checked now, because its driver has learned something. */
+  readonly recheck?: (service: ServiceName, rid: ResourceId) => void;
   /** Called when the text that describes a resource has changed. */
   readonly relabelled?: () => void;
   /** Records each action while it runs. If absent, actions are not recorded. */

@@ -4,12 +4,14 @@ import {parseAddress} from '../../../base/common/ip-address.ts';
 import {apart} from '../../../base/host/faults.ts';
 import type {DefinedDriver} from '../../kit/act.ts';
 import type {DriverHost} from '../../kit/call.ts';
-import {routeCode} from './lazy.ts';
+import {claimCode, routeCode} from './lazy.ts';
 import {createIpDriver} from './driver.ts';
 import type {IpResource} from './type.ts';
 
 export function createAdoptingDriver(host: DriverHost): DefinedDriver<IpResource> {
-  const driver = routing(host, createIpDriver(host));
+  const plain = createIpDriver(host);
+  const routed = onceLoaded(plain, () => routeCode.ifLoaded()?.withRoutes(host, plain));
+  const driver = onceLoaded(routed, () => claimCode.ifLoaded()?.withClaims(host, routed));
   const {announcer} = host;
   if (announcer === undefined) return driver;
   return {
@@ -28,11 +30,13 @@ export function createAdoptingDriver(host: DriverHost): DefinedDriver<IpResource
   };
 }
 
-/** A reload may bring the first route, long after the driver was made. */
-function routing(host: DriverHost, plain: DefinedDriver<IpResource>): DefinedDriver<IpResource> {
-  let made: typeof plain | undefined;
-  const now = () => (made ??= routeCode.ifLoaded()?.withRoutes(host, plain)) ?? plain;
+type Layered = DefinedDriver<IpResource> & {close?(): void};
+
+/** A reload may bring the first route or provider, long after the driver was made. */
+function onceLoaded(plain: Layered, layer: () => Layered | undefined): Layered {
+  let made: Layered | undefined;
+  const now = () => (made ??= layer()) ?? plain;
   const calls = ['describe', 'foresee', 'probe', 'ready', 'start', 'stop'] as const;
   const late = calls.map((name) => [name, (...all: []) => Reflect.apply(now()[name]!, null, all)]);
-  return {...plain, ...Object.fromEntries(late)} as typeof plain;
+  return {...plain, ...Object.fromEntries(late), close: () => made?.close?.()} as Layered;
 }

@@ -15,6 +15,7 @@ import {recentReads} from '../../kit/shared-read.ts';
 import {answer} from '../../kit/verdict.ts';
 import {Announcer} from '../../kit/network/announce.ts';
 import {addAddress, removeHeld} from './change.ts';
+import type {WithClaim} from './config/claim-keys.ts';
 import {insideCode} from '../lazy.ts';
 import {AddressMonitor} from './monitor.ts';
 import {probeAddress} from './probe.ts';
@@ -103,7 +104,7 @@ class IpDriver {
   }
 
   expect(resource: IpResource, expectation: Expectation): void {
-    if (!resource.encap) this.#monitor.expect(resource, expectation);
+    if (!resource.encap && !resource.claim) this.#monitor.expect(resource, expectation);
   }
 
   async probe(resource: IpResource, context: ActContext): Promise<ProbeOutcome> {
@@ -136,7 +137,7 @@ class IpDriver {
     const prefix = resource.prefix ?? guessPrefix(on, address);
     if (prefix === null) return [`# ${noPrefix}`];
     const isCovered = isCoveredOn(on, {address, prefix}, this.#ofServices);
-    return commandsFor({address, prefix, device, label, isCovered}, action);
+    return commandsFor({address, prefix, device, label, isCovered}, action, resource);
   }
 
   async start(written: IpResource, context: ActContext): Promise<Untimed> {
@@ -161,7 +162,8 @@ class IpDriver {
     const isCovered = isCoveredOn(on, {address, prefix}, this.#ofServices);
     // The rest of an early search is shorter than the duplicate address detection of IPv6.
     const waits = address.family === 6;
-    const isAlone = resumes || (await this.#monitor.isFree(resource, address, {...context, waits}));
+    const isSure = resumes || resource.claim !== undefined;
+    const isAlone = isSure || (await this.#monitor.isFree(resource, address, {...context, waits}));
     if (this.#prefixes.size < ofServicesMax) this.#prefixes.set(resource.name, prefix);
     const place = {address, prefix, device, label, isCovered, isAlone};
     return this.#add(resource, {on, place}, context);
@@ -375,17 +377,20 @@ function describe(resource: IpResource, action: 'start' | 'stop'): readonly stri
   const {name, device, label, prefix} = resource;
   const address = resource.address ?? {family: 4 as const, text: name, bytes: []};
   const place = {address, prefix: prefix ?? ('PREFIX' as const), device, label};
-  return [listCommand.join(' '), ...commandsFor(place, action)];
+  return [listCommand.join(' '), ...commandsFor(place, action, resource)];
 }
 
-function commandsFor(place: Placement, action: 'start' | 'stop'): readonly string[] {
+function commandsFor(
+  place: Placement,
+  action: 'start' | 'stop',
+  {claim}: WithClaim = {},
+): readonly string[] {
   if (action === 'stop') return [system.network.deleteCommand(place).join(' ')];
   const {address, device} = place;
   const isIpv4 = address.family === 4;
   const asks = isIpv4 ? [`# ARP on ${device}: who has ${address.text}? ${probeCount} times`] : [];
   return [
-    system.network.pingCommand(address, 1).join(' '),
-    ...asks,
+    ...(claim ? [] : [system.network.pingCommand(address, 1).join(' '), ...asks]),
     system.network.addCommand(place).join(' '),
     `# ${announcementOf(address, device)}`,
   ];

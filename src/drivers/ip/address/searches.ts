@@ -80,6 +80,8 @@ export class Searches {
     readonly context: ActContext;
     readonly isLook: boolean;
   }): Promise<Refusal | null> {
+    // The provider decides who has it, and may answer for it while no machine does.
+    if (resource.claim !== undefined) return null;
     const address = await this.#addressOf(resource, context);
     if (typeof address === 'string') return resource.optional ? null : plainly(address);
     const on = interfaces.find((one) => one.name === resource.device);

@@ -13,9 +13,11 @@ import {
 import {limits} from '../../../base/common/limit-table.ts';
 import {key} from '../../../config/read/key.ts';
 import type {Settings} from '../../../config/read/settings.ts';
+import {claimKeys, claimNeeds, readClaim, type WithClaim} from './config/claim-keys.ts';
 import {readRouted, routeKeys, type Routed} from './config/route-keys.ts';
 
-export interface IpResource extends Resource<'ip', Pick<typeof keys, 'ipname' | 'check_carrier'>> {
+export interface IpResource
+  extends Resource<'ip', Pick<typeof keys, 'ipname' | 'check_carrier'>>, WithClaim {
   /** The address. Null if `name` is a host name, which this host must resolve. */
   readonly address: IpAddress | null;
   /** The interface without an alias: `eth0`. */
@@ -66,6 +68,7 @@ const keys = {
       'clients](#connected-clients).',
     {default: true},
   ),
+  ...claimKeys,
 } as const;
 
 /**
@@ -80,9 +83,11 @@ export const ipKind: ResourceKind<IpResource> = defineType({
   keys,
   read,
   inClone: ({address, name}) => address?.text ?? name,
-  needs: (_, {facts}) => ({
-    programs: [(facts.platform ?? 'linux') === 'linux' ? 'ip' : 'ifconfig', 'ping'],
-  }),
+  needs(resource, {facts}) {
+    const {scripts, programs} = claimNeeds(resource);
+    const lister = (facts.platform ?? 'linux') === 'linux' ? 'ip' : 'ifconfig';
+    return {scripts, programs: [lister, 'ping', ...programs]};
+  },
   checkHost(resources, {addressRemovers}, report) {
     for (const [device, {manager, hint}] of addressRemovers ?? []) {
       const first = resources.find((one) => one.device === device && !one.encap);
@@ -92,7 +97,7 @@ export const ipKind: ResourceKind<IpResource> = defineType({
   },
   faultInside: () => null,
   // The checksum does not include the interface, because its name may differ between nodes.
-  digest: ({name, prefix}) => [name, prefix ?? '-'],
+  digest: ({name, prefix, claim}) => [name, prefix ?? '-', ...(claim ? ['claimed'] : [])],
   hostInterface: ({device}) => device,
   trackedInterface: ({device, checkCarrier}) => (checkCarrier ? device : null),
 });
@@ -107,10 +112,11 @@ function read(
   }
   if (!isInterface(ipdev)) return reading.refuse('ipdev', mustBe('ipdev', interfaceName, ipdev));
   const [prefix, holds] = [readPrefix(address, reading), readHolds(reading)];
-  if (prefix === null || holds === null) return null;
+  const claim = readClaim(reading);
+  if (prefix === null || holds === null || claim === null) return null;
   const [device = '', alias] = ipdev.split(':');
   const label = alias === undefined ? null : ipdev;
-  const fields = {name, address, device, label, ...prefix, ...holds, checkCarrier};
+  const fields = {name, address, device, label, ...prefix, ...holds, checkCarrier, ...claim};
   const routed = readRouted(address, reading);
   return routed && {...fields, ...(!wakeClients && {leavesClients: true}), ...routed};
 }

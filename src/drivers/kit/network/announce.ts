@@ -112,6 +112,10 @@ export class Announcer {
     this.#restart(({device}) => device === link || device === master);
   }
 
+  warn(text: string): void {
+    this.#ports.warn(text);
+  }
+
   close(): void {
     this.#isClosed = true;
     clearTimeout(this.#timer?.id);

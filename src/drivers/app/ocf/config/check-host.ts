@@ -56,6 +56,12 @@ function checkAgent(resource: Agent, fact: AgentFact, report: Report): void {
     const found = `the agent ${nameOf(resource)} is promotable (it has the action "promote")`;
     report('HA_CONF_OCF_PROMOTABLE', place, `${rid}: ${found}, but its section does not say so`);
   }
+  // An agent with roles needs these programs for them, and gets ours when it is promotable.
+  const {pacemakerCalls: calls = []} = fact;
+  if (calls.length > 0 && !hasAction(metadata, 'promote')) {
+    const found = `the agent ${nameOf(resource)} calls ${calls.join(', ')} of Pacemaker`;
+    report('HA_CONF_OCF_PACEMAKER', place, `${rid}: ${found}, and may not work without Pacemaker`);
+  }
   checkTimeouts(resource, metadata, report);
 }
 

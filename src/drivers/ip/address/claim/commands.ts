@@ -1,0 +1,84 @@
+/** Runs the two commands of a claimed address, and says why one has failed and what helps. */
+
+import {fileURLToPath} from 'node:url';
+import {lastLine} from '../../../../base/host/output.ts';
+import type {Act} from '../../../kit/act.ts';
+import {call} from '../../../kit/call.ts';
+import {sentence, type Ran} from '../../../kit/outcome.ts';
+import {storedVariables, withStored} from '../../../kit/stored.ts';
+import type {IpResource} from '../type.ts';
+import type {Claim} from '../config/claim-keys.ts';
+
+export type Claimed = IpResource & {readonly claim: Claim};
+
+/** `ready` is `holder` on a node that does not run the service. */
+export type Question = 'claim' | 'holder' | 'ready';
+
+/** `said` is the last line of the output. A fault has the cause and the remedy. */
+export type Reply = {readonly said: string} | {readonly fault: string};
+
+const shipped = fileURLToPath(new URL('../../../../../conf/providers/', import.meta.url));
+const machineCharsMax = 300;
+
+export function commandOf({by}: Claim, question: Question): readonly string[] {
+  if ('provider' in by) return [shipped + by.provider, question, ...by.words];
+  return question === 'claim' ? by.claim : by.holder;
+}
+
+/**
+ * No call is recorded as an action: it may be repeated, and one that outlives its daemon must not
+ * make the next daemon doubt the service.
+ */
+export async function ask(act: Act<Claimed>, question: Question, address: string): Promise<Reply> {
+  const {claim} = act.resource;
+  const stored = await storedVariables(act.resource, act.context);
+  if (stored.fault !== null) return {fault: `${stored.fault}. Type: ha check`};
+  const {environment, hidden} = withStored(claim.environment, stored);
+  const result = await call({
+    ...act,
+    action: 'status',
+    name: question,
+    argv: commandOf(claim, question),
+    environment: {...environment, HA_ADDRESS: address, HA_MACHINE: claim.machine},
+    hidden,
+  });
+  if (result.kind === 'exited' && result.code === 0) {
+    return {said: lastLine(result.stdout, machineCharsMax)};
+  }
+  const name = question === 'claim' ? question : 'holder';
+  return {fault: `${adviceFor(result)} (${sentence(name, result)})`};
+}
+
+/** The first that fits counts. Some APIs throttle, or refuse a clock, with the code 403. */
+const advice: readonly (readonly [RegExp, string])[] = [
+  [
+    /\b429\b|throttl|rate.?limit|RequestLimit|too ?many ?requests/i,
+    'the provider throttles: raise holder_interval, or find what else uses up its limit',
+  ],
+  [
+    /RequestExpired|skew|signature (?:expired|not yet current)|not yet valid/i,
+    'the provider refuses the time of the request: set the clock of this node',
+  ],
+  [
+    /\b40[13]\b|unauth|authenticat|authoriz|AuthFailure|forbidden|credential|\blogin\b|token/i,
+    'the provider refuses the credentials: renew them on this node, and check their rights',
+  ],
+  [
+    /\b404\b|not.?found|does not exist/i,
+    'the provider does not know a name: check the address and "machine" in this section',
+  ],
+];
+
+export function adviceFor(result: Pick<Ran, 'kind' | 'code' | 'stdout' | 'stderr'>): string {
+  const {kind, code, stdout, stderr} = result;
+  if (kind === 'spawn-failed' || code === 126 || code === 127) {
+    return 'its program can not run: install it on this node';
+  }
+  if (kind === 'timed-out') {
+    return 'the provider does not answer in time: check the way to its API, and the timeout';
+  }
+  // A failure to connect quotes the URL, which may have any of the words above.
+  const text = `${stderr}\n${stdout}`.replaceAll(/https?:\/\/\S+|\burl: \S+/g, '');
+  const found = advice.find(([pattern]) => pattern.test(text));
+  return found?.[1] ?? 'the provider fails: check the way to its API, and its status page';
+}
