@@ -111,6 +111,7 @@ export async function joinModules(dist) {
     'guard/io/main.js',
     'daemon/guard/stop-helper-main.js',
     'heartbeat/io/disk-helper.js',
+    'heartbeat/io/bucket/helper.js',
   ]) {
     const file = join(dist, program);
     await joinInto(file, {plugins: [keepPlaces(dirname(file))]});

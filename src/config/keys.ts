@@ -20,7 +20,7 @@ import {flexKeys} from './options/flex.ts';
 
 /** `[hb#N]` with `type = multicast`. */
 export const multicastKeys = {
-  type: {type: 'choice', choices: ['multicast', 'unicast', 'disk'], agree: true},
+  type: {type: 'choice', choices: ['multicast', 'unicast', 'disk', 'bucket'], agree: true},
   iface: key.word(
     'Interface. Without it the routing table decides, and two links may use one cable.',
     {otherwise: 'as the routing table says', scoped: true},

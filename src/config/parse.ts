@@ -145,7 +145,9 @@ export function namedPaths(files: ConfigFiles): NamedPaths {
   const deciding = decidingFiles(config, own, files);
   const named = {...noPaths, deciding: [...new Set(deciding.map(({path}) => path))]};
   if (own === undefined) return named;
-  const devices = config.disks.flatMap((disk) => disk.device.get(own) ?? []);
+  const devices = config.disks.flatMap(({bucket, device}) =>
+    bucket ? [] : (device.get(own) ?? []),
+  );
   const services = config.services.filter((service) => service.nodes.includes(own));
   const needs = services.flatMap(({resources}) => resources.map((one) => needsOf(one, files)));
   const watchdog = config.watchdogs.get(own)?.device ?? null;

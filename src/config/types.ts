@@ -116,8 +116,9 @@ export interface LinkConfig {
  */
 export interface DiskConfig {
   readonly id: DiskId;
-  /** Absolute path of the device or file. */
+  /** Absolute path of the device or file, or the URL of a bucket. */
   readonly device: ReadonlyMap<NodeName, string>;
+  readonly bucket?: BucketAccess;
   /** The first 512-byte block of each node's slot. */
   readonly slotBlock: ReadonlyMap<NodeName, number>;
   /**
@@ -142,6 +143,14 @@ export interface DiskConfig {
    */
   readonly waitMs: number;
   readonly place: Place;
+}
+
+/** It has one of the two sources of credentials. */
+export interface BucketAccess {
+  readonly region: string;
+  readonly credentialsFile: string | null;
+  readonly credentialsCommand: readonly string[] | null;
+  readonly caFile: string | null;
 }
 
 /** How a node is switched off: by a fence agent, or by the user's own commands. */

@@ -17,8 +17,8 @@ import {builtVersion} from '../upgrade/version.ts';
 import {Hands} from './hands.ts';
 import {playPostgresql} from './postgresql/play.ts';
 import {postgresqlStages} from './postgresql/stages.ts';
-import {cutIfPromised, playRound, settle} from './round.ts';
-import {stages, variants, type ChaosStage} from './stages.ts';
+import {cutIfPromised, playRound, settle, untilPointsAt} from './round.ts';
+import {claimedAddress, stages, variants, type ChaosStage} from './stages.ts';
 import {Totals} from './totals.ts';
 import {writtenResources, Writes} from './writes/writes.ts';
 
@@ -86,6 +86,7 @@ async function playSeed(stage: ChaosStage, seed: number): Promise<void> {
   const cluster = await startCluster(options);
   await stage.prepare?.(cluster);
   const resources = [...(options.resources ?? []), ...writtenResources(cluster.shared)];
+  if (stage.hasPointer) resources.push(...claimedAddress(cluster.shared));
   // A link that fails in every round would soon count again only after a minute.
   // An older version delays its second takeover, and does not tell the node that promises it.
   const undamped = old === null ? [] : ['damping = 0'];
@@ -125,6 +126,7 @@ async function play(
       const mendedMs = performance.now();
       owner = await settle(hands);
       how.say(`well on ${owner} after ${((performance.now() - mendedMs) / 1_000).toFixed(1)} s`);
+      if (how.stage.hasPointer) await untilPointsAt(hands, owner);
       const found = [...faults(), ...hands.writes.faults()];
       if (found.length > 0) return found.join('\n');
     }

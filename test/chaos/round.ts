@@ -1,5 +1,6 @@
 /** One round: troubles that overlap, then all is mended, and the cluster has to get well. */
 
+import {readFileSync} from 'node:fs';
 import {setTimeout as delay} from 'node:timers/promises';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {serviceName} from '../cluster/kit/pair.ts';
@@ -75,6 +76,11 @@ export async function settle(hands: Hands): Promise<string> {
   );
   await hands.writes.untilServed();
   return owner;
+}
+
+export async function untilPointsAt({pair}: Hands, owner: string): Promise<void> {
+  const pointer = (): string => readFileSync(`${pair.cluster.shared}/pointer`, 'utf8').trim();
+  await waitFor(`the provider routes to ${owner}`, () => pointer() === owner, settleMs);
 }
 
 /** Longer than the interval of the checks of the service, ms. */

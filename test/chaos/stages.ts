@@ -2,6 +2,7 @@
 
 import type {Cluster} from '../cluster/harness/cluster.ts';
 import {bmcFences} from '../cluster/kit/bmc-fences.ts';
+import {plugBucket, withBucket} from '../cluster/kit/bucket.ts';
 import {arbitratorSection, EtcdMembers} from '../cluster/kit/etcd.ts';
 import type {PairOptions} from '../cluster/kit/pair.ts';
 
@@ -12,8 +13,26 @@ export interface ChaosStage {
   readonly isFenced: boolean;
   /** The lease, or the dead time if there is none. */
   readonly leaseMs: number;
+  /** A claim of its address takes the name of the node to the file `pointer`, sometimes late. */
+  readonly hasPointer?: true;
   readonly prepare?: (cluster: Cluster) => Promise<unknown>;
 }
+
+const provider = `#!/bin/bash
+[ $1 = claim ] || exec cat $2
+((RANDOM % 5)) || exit 1
+((RANDOM % 3)) || { setsid -f sh -c "sleep $((RANDOM % 6)); echo $HA_MACHINE >$2" &>/dev/null; exit; }
+echo $HA_MACHINE >$2
+`;
+
+export const claimedAddress = (shared: string): readonly string[] => [
+  '[ip#9]',
+  'ipname = 203.0.113.9',
+  'ipdev = eth0',
+  'netmask = 32',
+  'holder_interval = 3s',
+  ...['claim', 'holder'].map((verb) => `${verb} = /etc/ha/provider ${verb} ${shared}/pointer`),
+];
 
 export const stages: readonly ChaosStage[] = [
   {
@@ -35,6 +54,14 @@ export const stages: readonly ChaosStage[] = [
     isFenced: false,
     leaseMs: 5_000,
     prepare: (cluster) => EtcdMembers.start(cluster),
+  },
+  {
+    name: 'bucket',
+    options: {...withBucket, extra: {...withBucket.extra, provider}},
+    hasPointer: true,
+    isFenced: false,
+    leaseMs: 4_000,
+    prepare: (cluster) => plugBucket(cluster, 'minio'),
   },
 ];
 

@@ -4,6 +4,7 @@ import {setTimeout as delay} from 'node:timers/promises';
 import type {Chance} from '../../src/base/common/chance.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import type {Trouble as ScriptTrouble} from '../cluster/harness/witnessed-service.ts';
+import {spoilBucket} from '../cluster/kit/bucket.ts';
 import {serviceName, type Pair} from '../cluster/kit/pair.ts';
 import type {Hands, Role} from './hands.ts';
 import type {ChaosStage} from './stages.ts';
@@ -175,6 +176,28 @@ const disks: readonly Kind[] = (['hang', 'fail'] as const).map(
     }),
 );
 
+const buckets: readonly Kind[] = (['hang', 'fail', 'throttle', 'late', 'late'] as const).map(
+  (fault) =>
+    ({hands, pair, chance, node, lastsMs}) => {
+      const victims = chance.percent(40) ? hands.names : [node];
+      const spoil = async (how: typeof fault | null): Promise<void> => {
+        for (const one of victims) spoilBucket(pair.cluster, one, how);
+      };
+      const name = `the bucket for ${victims.join(' and ')}: ${fault}`;
+      return {name, lastsMs, begin: () => spoil(fault), end: () => spoil(null)};
+    },
+);
+
+/** The nodes miss each other, and reach all else. */
+const split: Kind = ({pair, node, other, lastsMs}) => ({
+  name: `${node} and ${other} are split`,
+  lastsMs,
+  begin: async () => {
+    await pair.cluster.network.impair({from: node, to: other});
+    await pair.cluster.network.impair({from: other, to: node});
+  },
+});
+
 const spoiled =
   (action: 'start' | 'stop', troubles: readonly ScriptTrouble[]): Kind =>
   ({pair, chance, node, lastsMs}) => {
@@ -250,6 +273,7 @@ export function drawTrouble(setting: Setting): Trouble {
   const kinds = [network, machines, daemons, scripts, files, people];
   kinds.push(stage.isFenced ? [standstill] : guards);
   if (stage.options.disk === 'faulty') kinds.push(disks);
+  if (stage.name === 'bucket') kinds.push(buckets, buckets, [split]);
   const draw = drawFor(setting, chance.pick(hands.names), chance.between(200, lastsMsMax));
   return chance.pick(chance.pick(kinds))(draw);
 }
@@ -261,6 +285,8 @@ export function drawBlow(setting: Setting): readonly Trouble[] {
   const kinds = chance.percent(60) ? [chance.pick(daemons)] : [cutOff];
   if (kinds[0] === cutOff && !stage.isFenced && chance.percent(60)) kinds.push(chance.pick(guards));
   if (chance.percent(70)) kinds.push(badStop);
+  if (stage.name === 'bucket' && chance.percent(50))
+    kinds.splice(0, 1, split, chance.pick(buckets));
   return kinds.map((kind) => kind(draw));
 }
 

@@ -3,6 +3,7 @@
 import type {KeyTable} from '../../src/config/read/key-spec.ts';
 import {filesCopyKeys} from '../../src/config/options/files-copy.ts';
 import {arrayKeys} from '../../src/drivers/array/config/array.ts';
+import {bucketKeys} from '../../src/config/cluster/bucket.ts';
 import {fenceKeys} from '../../src/config/cluster/fence.ts';
 import {
   defaultKeys,
@@ -38,6 +39,7 @@ export const sectionTables: Readonly<Record<string, KeyTable>> = {
   '`[hb#N]` with `type = multicast`': multicastKeys,
   '`[hb#N]` with `type = unicast`': unicastKeys,
   '`[hb#N]` with `type = disk`': diskKeys,
+  '`[hb#N]` with `type = bucket`': bucketKeys,
   '`[watchdog]`': watchdogKeys,
   '`[fence#NODE]`': fenceKeys,
   '`[ping]`': pingKeys,

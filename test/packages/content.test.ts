@@ -33,6 +33,7 @@ const everywhere = [
   'lib/understudy/bin/ha',
   'lib/understudy/dist/cli/main.js',
   'lib/understudy/dist/daemon/main.js',
+  'lib/understudy/dist/heartbeat/io/bucket/helper.js',
   'lib/understudy/dist/heartbeat/io/disk-helper.js',
   'lib/understudy/node_modules/koffi/index.js',
   'lib/understudy/conf/providers/hetzner',

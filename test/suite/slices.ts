@@ -97,6 +97,7 @@ export const slices: readonly Slice[] = [
   {name: 'upgrade', steps: ['test:upgrade']},
   ...byFiles('documents', {
     freebsd: 'freebsd hast-carp',
+    cloud: 'cloud-',
     illumos: 'zfs-iscsi',
     routed: 'bgp live-migration routes virtual-mac',
     play: 'play.test',
@@ -125,6 +126,7 @@ export const slices: readonly Slice[] = [
   ...['disk', 'etcd', 'majority'].map((stage) =>
     chaos(`chaos/short-${stage}`, `--stage ${stage} --short --parallel 5`, 20),
   ),
+  chaos('chaos/bucket', '--stage bucket --short --parallel 4', 10),
   chaos('chaos/short-mixed', `--old ${neighbourCommit} --short --parallel 4`, 8),
   ...[1, 2].map((number) =>
     chaos(`chaos/mixed-${number}`, `--old ${neighbourCommit} --parallel 2`, 4, number * 1_000_000),

@@ -58,6 +58,12 @@ export const options = {
   'nodes': {takes: 'value', value: 'A,B', help: 'names of the nodes'},
   'iface': {takes: 'value', value: 'A,B', help: 'network interfaces that carry heartbeats'},
   'disk': {takes: 'value', value: 'PATH', help: 'an empty shared disk for heartbeats'},
+  'bucket': {takes: 'value', value: 'URL', help: 'a folder in an S3 bucket for heartbeats'},
+  'addresses': {
+    takes: 'value',
+    value: 'A,B',
+    help: 'the address of each node, for networks without multicast',
+  },
   'port': {takes: 'value', value: 'N', help: 'TCP port of the invitation; default: 7718'},
   'ssh': {takes: 'nothing', help: 'connect with ssh, without a code'},
   'keep': {

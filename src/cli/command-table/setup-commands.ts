@@ -12,12 +12,16 @@ export const setupCommands: readonly CommandSpec[] = [
     summary: 'create secret.key and cluster.conf',
     operands: [],
     needed: 0,
-    options: [...base, 'nodes', 'iface', 'disk', 'yes'],
+    options: [...base, 'nodes', 'iface', 'addresses', 'disk', 'bucket', 'yes'],
     examples: [
       ['ha init', 'ask for the settings and create the files; existing files are not overwritten'],
       [
         'ha init --nodes node1,node2 --iface eth0,eth1',
         'ask only for the remaining settings; add --yes to skip all questions',
+      ],
+      [
+        'ha init --nodes a,b --addresses 10.0.0.2,10.0.0.3 --bucket https://s3.example/leases/blue',
+        'in a cloud; the credentials of the bucket are in bucket.key, beside cluster.conf',
       ],
     ],
     load: async () => (await import('../verbs/init.ts')).init,

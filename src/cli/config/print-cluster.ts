@@ -7,7 +7,13 @@
 import {isObject} from '../../base/common/fields.ts';
 import type {TrackConfig} from '../../config/options/track.ts';
 import type {AlertConfig} from '../../config/options/alert.ts';
-import type {ClusterConfig, FenceConfig, QuorumConfig, ServiceConfig} from '../../config/types.ts';
+import type {
+  ClusterConfig,
+  DiskConfig,
+  FenceConfig,
+  QuorumConfig,
+  ServiceConfig,
+} from '../../config/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import {hideSecretWords, isHiddenName, isPath} from '../../base/common/secret-names.ts';
@@ -65,7 +71,7 @@ function configText(config: ClusterConfig): string {
   return [
     sectionText('cluster', {...cluster, quorum: quorumWords(cluster.quorum), ...resets}),
     ...links.map((link) => sectionText(link.id, link)),
-    ...disks.map((disk) => sectionText(disk.id, {kind: 'disk', ...disk})),
+    ...disks.map(diskText),
     ...fences.map(fenceText),
     ...arrays.map(({name, access, ...rest}) => sectionText(`array#${name}`, {...rest, ...access})),
     ...alerts.map(alertText),
@@ -79,6 +85,12 @@ function configText(config: ClusterConfig): string {
       ...resources.map((resource) => sectionText(`service#${name} ${resource.rid}`, resource)),
     ]),
   ].join('\n');
+}
+
+function diskText({bucket, ...disk}: DiskConfig): string {
+  if (bucket === undefined) return sectionText(disk.id, {kind: 'disk', ...disk});
+  const {device, slotBlock: _, slotBlocks: _size, ...times} = disk;
+  return sectionText(disk.id, {kind: 'bucket', url: [...device.values()][0], ...bucket, ...times});
 }
 
 /**

@@ -4,6 +4,8 @@
  */
 
 import type {InitialChoice} from '../../config/edit/initial.ts';
+import {bucketUrlFault} from '../../config/cluster/bucket.ts';
+import {parseAddress} from '../../base/common/ip-address.ts';
 import {isName} from '../../base/common/ids.ts';
 import {nodesMax} from '../../base/common/limits.ts';
 import {printable} from '../../operator/status/text.ts';
@@ -15,6 +17,8 @@ import type {Sight} from './sight.ts';
 export interface Circumstances {
   readonly flags: Flags;
   readonly ownName: string;
+  /** The configuration directory. */
+  readonly conf?: string;
   readonly openha: {readonly nodes: readonly string[] | null; readonly monitor: boolean};
 }
 
@@ -40,11 +44,37 @@ export async function chooseByOptions(given: Circumstances): Promise<InitialChoi
       : null) ??
     (disk === null ? null : await faultOfDisk(disk));
   if (wrong !== null) return wrong;
+  const cloud = cloudChoice(given, nodes);
+  if (typeof cloud === 'string') return cloud;
   const files = [
     ...(openha.nodes === null ? [] : (['nodes'] as const)),
     ...(openha.monitor ? (['monitor'] as const) : []),
   ];
-  return {nodes, interfaces, disk, openha: files};
+  return {nodes, interfaces, disk, openha: files, ...cloud};
+}
+
+function cloudChoice(
+  {flags, conf, openha}: Circumstances,
+  nodes: readonly string[],
+): Pick<InitialChoice, 'addresses' | 'bucket'> | string {
+  const addresses = wordsOf(flags['addresses']);
+  const url = typeof flags['bucket'] === 'string' ? flags['bucket'] : null;
+  if (addresses !== null && (flags['iface'] !== undefined || openha.monitor))
+    return '--addresses defines the heartbeat, so there must be no --iface and no file "monitor"';
+  if (addresses?.some((one) => parseAddress(one) === null) === true)
+    return '--addresses must list IP addresses';
+  if (
+    addresses !== null &&
+    (addresses.length !== nodes.length || new Set(addresses).size < nodes.length)
+  )
+    return `--addresses must list one address for each of ${nodes.join(', ')}`;
+  if (url !== null && flags['disk'] !== undefined) return 'choose either --disk or --bucket';
+  const fault = url === null ? null : bucketUrlFault(url);
+  if (fault !== null) return `the URL of --bucket ${fault}, as in https://STORE/BUCKET/FOLDER`;
+  return {
+    ...(addresses && {addresses}),
+    ...(url !== null && {bucket: {url, file: `${conf}/bucket.key`}}),
+  };
 }
 
 /**
@@ -77,11 +107,12 @@ interface Question {
   readonly faultOf: (value: string) => string | null | Promise<string | null>;
 }
 
-function questionsOf({ownName, openha}: Circumstances, sight: Sight): readonly Question[] {
+function questionsOf({ownName, openha, flags}: Circumstances, sight: Sight): readonly Question[] {
   const questions: Question[] = [];
   if (openha.nodes === null) questions.push(nodesQuestion(ownName, sight));
-  if (!openha.monitor && sight.interfaces.length > 0) questions.push(linksQuestion(sight));
-  if (sight.disks.length > 0) questions.push(diskQuestion(sight));
+  const hasLinks = openha.monitor || flags['addresses'] !== undefined;
+  if (!hasLinks && sight.interfaces.length > 0) questions.push(linksQuestion(sight));
+  if (sight.disks.length > 0 && flags['bucket'] === undefined) questions.push(diskQuestion(sight));
   return questions;
 }
 

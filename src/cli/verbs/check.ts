@@ -27,6 +27,7 @@ import {
   serviceLines,
 } from '../output/check-lines.ts';
 import {failureLines} from '../output/failure-lines.ts';
+import {bucketLines, bucketReports} from '../config/bucket-check.ts';
 import {findingLines} from '../config/config-lines.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {daemonView, guardFacts, measuredStops} from '../config/guard-facts.ts';
@@ -60,6 +61,7 @@ export async function check(invocation: Invocation): Promise<number> {
   const hostIds = config === null ? [] : await poolFaults(config, node, view);
   const failing = failingProofs(view);
   const valid = config !== null && loaded.findings.every(({severity}) => severity !== 'error');
+  const buckets = valid ? await bucketReports(config, node) : [];
   if (flags['json'] === true) {
     const judged = {
       directory: paths.conf,
@@ -70,6 +72,7 @@ export async function check(invocation: Invocation): Promise<number> {
       differences,
       hostIds,
       failing,
+      ...(buckets.length > 0 && {buckets}),
     };
     printJson(world, {...judged, ...line});
   } else if (line === null || config === null || !valid) {
@@ -85,6 +88,7 @@ export async function check(invocation: Invocation): Promise<number> {
       ...poolFaultLines(hostIds),
       ...arbiterLines(config.arbiter?.id, view),
       ...failingLines(failing),
+      ...bucketLines(buckets),
       blank,
       ...failureLines(config, line),
       ...riskLines(line, weak),

@@ -7,9 +7,12 @@ import {randomBytes} from 'node:crypto';
 import {existsSync} from 'node:fs';
 import {mkdir, readFile} from 'node:fs/promises';
 import {hostname} from 'node:os';
+import {resolve} from 'node:path';
 import {messageOf} from '../../base/common/result.ts';
 import {silent} from '../../config/findings/findings.ts';
 import {initialClusterConf, initialDead, type InitialChoice} from '../../config/edit/initial.ts';
+import {regionIn} from '../../config/cluster/bucket.ts';
+import {tryBucket} from '../config/bucket-check.ts';
 import {createFile} from '../../config/io/create-file.ts';
 import {readNodes} from '../../config/read/openha-lines.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -38,6 +41,7 @@ export async function init(invocation: Invocation): Promise<number> {
     world.stdout.write(`${paths.conf}/secret.key: ${key ? 'made' : 'exists, not changed'}\n`);
     world.stdout.write(`${paths.conf}/cluster.conf: ${conf ? 'made' : 'exists, not changed'}\n`);
     if (conf) world.stdout.write(deadLine({...choice, isPhysical}) + outlook(choice));
+    if (conf && choice.bucket !== undefined) world.stdout.write(await bucketLine(choice.bucket));
     world.stdout.write(nextSteps);
     return exitCodes.done;
   } catch (error) {
@@ -67,7 +71,7 @@ async function choose(invocation: Invocation): Promise<InitialChoice | string | 
     nodes: await openhaNodes(paths.conf),
     monitor: existsSync(`${paths.conf}/monitor`),
   };
-  const given = {flags, openha, ownName: paths.nodeName ?? hostname()};
+  const given = {flags, openha, conf: resolve(paths.conf), ownName: paths.nodeName ?? hostname()};
   const wrong = await chooseByOptions(given);
   if (typeof wrong === 'string' || !world.canAsk || flags['yes'] === true) return wrong;
   if (existsSync(`${paths.conf}/cluster.conf`)) return wrong;
@@ -102,11 +106,25 @@ function deadLine(choice: InitialChoice): string {
 }
 
 /** Which services the new file lets fail over. */
-function outlook({nodes, disk = null}: InitialChoice): string {
+function outlook({nodes, disk = null, bucket}: InitialChoice): string {
   if (nodes.length < 2) return '';
-  return disk === null
-    ? 'Most services need fencing or a lease to fail over. cluster.conf explains both.\n'
-    : 'The disk gives a lease. A service with data also needs fencing or a watchdog.\n';
+  if (disk === null && bucket === undefined)
+    return 'Most services need fencing or a lease to fail over. cluster.conf explains both.\n';
+  const medium = bucket === undefined ? 'disk' : 'bucket';
+  return `The ${medium} gives a lease. A service with data also needs fencing or a watchdog.\n`;
+}
+
+async function bucketLine({url, file}: NonNullable<InitialChoice['bucket']>): Promise<string> {
+  const access = {
+    region: regionIn(url),
+    credentialsFile: file,
+    credentialsCommand: null,
+    caFile: null,
+  };
+  const {fault} = await tryBucket(url, access, 'init');
+  return fault === null
+    ? 'The bucket works.\n'
+    : `The bucket does not work yet: ${printable(fault)}\n`;
 }
 
 const nextSteps = `Next, on this machine: ha check

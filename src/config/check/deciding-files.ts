@@ -8,6 +8,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import {remedyOf, writerMessage} from '../../base/common/foreign-writer.ts';
 import {alertScripts, alertSecrets} from '../options/alert.ts';
 import {arrayFiles, copyAdvice} from '../../drivers/array/config/array-host.ts';
+import {bucketFiles} from '../cluster/bucket.ts';
 import {credentialPaths} from '../cluster/arbitrator.ts';
 import {judgedPath} from './stored.ts';
 import type {ConfigCode} from '../findings/codes.ts';
@@ -44,7 +45,8 @@ export const decidingKinds = {
     code: 'HA_CONF_SCRIPT_WRITABLE',
   },
   secret: {
-    files: 'keys, passwords and certificates of fence devices, arrays, alerts and resources',
+    files:
+      'keys, passwords and certificates of fence devices, buckets, arrays, alerts and resources',
     code: 'HA_CONF_FILE_WRITABLE',
   },
   stored: {
@@ -155,6 +157,10 @@ function namedFiles(
         ? as('secret', place, [method.passwordFile])
         : [],
     ),
+    ...config.disks.flatMap((disk) => [
+      ...as('script', disk.place, bucketFiles(disk).scripts),
+      ...as('secret', disk.place, bucketFiles(disk).secrets),
+    ]),
     ...webFiles(config, own).flatMap(({place, paths}) => as('secret', place, paths)),
     ...config.arrays.flatMap((array) =>
       as('secret', array.place, arrayFiles(array)).map((file) => ({

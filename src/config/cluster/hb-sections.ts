@@ -3,10 +3,12 @@
 import {diskId, linkId, nodeName, type NodeName} from '../../base/common/ids.ts';
 import {familyOf, isLinkLocal} from '../../base/common/ip-address.ts';
 import {ipv6GroupOf} from '../read/address-values.ts';
+import {bucketKeys, readBucket} from './bucket.ts';
 import {diskConfig} from './disk-lease.ts';
 import type {DiskDraft, LinkDraft, MediaDraft} from './drafts.ts';
 import {quote, type Report} from '../findings/findings.ts';
 import type {IniSection} from '../read/ini.ts';
+import type {KeyTable} from '../read/key-spec.ts';
 import {diskKeys, multicastKeys, unicastKeys} from '../keys.ts';
 import {slotBlocksMax} from '../findings/limits.ts';
 import {isLoopback} from './openha-media.ts';
@@ -49,6 +51,9 @@ export function hbSections(sections: readonly IniSection[], options: HbOptions):
       case 'disk':
         disks.push(...disk(section, options));
         break;
+      case 'bucket':
+        disks.push(...readBucket(section.name, sectionOf(section, bucketKeys, options), options));
+        break;
       case null:
         break;
     }
@@ -69,7 +74,7 @@ function sectionNumber(section: IniSection, report: Report): number | null {
   return null;
 }
 
-type HbType = 'multicast' | 'unicast' | 'disk';
+type HbType = 'multicast' | 'unicast' | 'disk' | 'bucket';
 
 /** Reads only `type`, because the other keys depend on the type. */
 function typeOf(section: IniSection, report: Report): HbType | null {
@@ -82,14 +87,14 @@ function typeOf(section: IniSection, report: Report): HbType | null {
     const slip = section.entries.find((entry) => nearest(entry.key, ['type']) !== null);
     const found = slip === undefined ? '' : `; ${quote(slip.key)} may be a misspelling`;
     const message = `[${section.name}] lacks the key "type"${found}`;
-    const hint = 'Write type = multicast, unicast or disk.';
+    const hint = 'Write type = multicast, unicast, disk or bucket.';
     report('HA_CONF_MISSING_KEY', slip ?? section, message, hint);
   }
   return type;
 }
 
 /** Reads all keys except `type`, which was already read. */
-function sectionOf<Keys extends typeof multicastKeys | typeof unicastKeys | typeof diskKeys>(
+function sectionOf<Keys extends KeyTable>(
   section: IniSection,
   keys: Keys,
   options: HbOptions,

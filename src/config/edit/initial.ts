@@ -17,6 +17,10 @@ export interface InitialChoice {
   readonly ipv6?: readonly string[];
   /** Path of a disk that all nodes share. */
   readonly disk?: string | null;
+  /** One for each node. The heartbeat is then unicast. */
+  readonly addresses?: readonly string[];
+  /** A bucket in place of that disk, and the file with its credentials. */
+  readonly bucket?: {readonly url: string; readonly file: string};
   /** True if this machine is known to be no virtual one. */
   readonly isPhysical?: boolean;
   /**
@@ -94,12 +98,12 @@ const proofs = `\
 
 /** Returns the heartbeat sections: first the network heartbeats, then the disk heartbeat. */
 function heartbeats(choice: InitialChoice): string {
-  const {nodes, interfaces = [], disk = null, openha = []} = choice;
+  const {nodes, interfaces = [], disk = null, openha = [], addresses, bucket} = choice;
   const links = openha.includes('monitor')
     ? [`# The heartbeats are read from OpenHA's file "monitor". You can add more here.\n`]
     : [
         '# Heartbeats. Use at least two. They must not share a cable, switch or power supply.\n',
-        ...networks(interfaces, choice.ipv6 ?? []),
+        ...(addresses ? [unicast(nodes, addresses)] : networks(interfaces, choice.ipv6 ?? [])),
       ];
   const second = `# A second network. Use unicast if the switches drop multicast.
 # [hb#2]
@@ -111,8 +115,16 @@ ${nodes.map((node, rank) => `# address@${node} = 192.168.100.${rank + 1}`).join(
   const device = `[hb#${number}]\ntype = disk\ndevice = ${disk ?? '/dev/disk/by-id/SHARED-DISK'}\n`;
   const slots = nodes.map((node, rank) => `slot@${node} = ${rank * 64}\n`).join('');
   const lease = disk === null ? `${device}${slots}`.replaceAll(/^(?=.)/gm, '# ') : device;
+  const stored =
+    bucket &&
+    `[hb#${number}]\ntype = bucket\nurl = ${bucket.url}\ncredentials_file = ${bucket.file}\n`;
   return `${links.join('')}
-${interfaces.length > 1 ? '' : second}${proofs}${lease}`;
+${interfaces.length > 1 ? '' : second}${proofs}${stored ?? lease}`;
+}
+
+function unicast(nodes: readonly string[], addresses: readonly string[]): string {
+  const lines = nodes.map((node, rank) => `address@${node} = ${addresses[rank]}\n`);
+  return `[hb#1]\ntype = unicast\n${lines.join('')}`;
 }
 
 function networks(interfaces: readonly string[], ipv6: readonly string[]): readonly string[] {

@@ -232,6 +232,7 @@ function labelOf(engine: Engine, medium: MediumRuntime): string {
     return `${end?.iface ?? 'any'}:${to?.address ?? '-'}:${to?.port ?? 0}`;
   }
   const disk = engine.config.disks.find((entry) => entry.id === medium.id);
+  if (disk?.bucket !== undefined) return disk.device.get(engine.node) ?? '-';
   return `${disk?.device.get(engine.node) ?? '-'}:${disk?.slotBlock.get(engine.node) ?? 0}`;
 }
 

@@ -7,7 +7,7 @@
 import {backoff} from '../../base/common/backoff.ts';
 import type {DiskConfig} from '../../config/types.ts';
 import {attempt} from '../../base/host/faults.ts';
-import {programUrl, startHelper, type Helper} from '../../base/host/start-helper.ts';
+import {leanFlags, programUrl, startHelper, type Helper} from '../../base/host/start-helper.ts';
 import {assert} from '../../base/common/assert.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {requestBytes} from '../../base/common/lease-request.ts';
@@ -146,8 +146,9 @@ export class DiskClient {
   #start(): void {
     this.#input = '';
     this.#helper = startHelper({
-      script: programUrl(new URL('./disk-helper.js', import.meta.url)),
-      flags: helperFlags,
+      ...(this.#task.bucket === undefined
+        ? {script: programUrl(new URL('./disk-helper.js', import.meta.url)), flags: helperFlags}
+        : {script: programUrl(new URL('./bucket/helper.js', import.meta.url)), flags: leanFlags}),
       isUrgent: true,
       argument: JSON.stringify(this.#task),
       onText: (text) =>
@@ -304,5 +305,6 @@ function taskOf({disk, node}: DiskClientOptions): DiskTask {
   const own = ranges.find((range) => range.node === node);
   const device = disk.device.get(node);
   assert(own !== undefined && device !== undefined, 'this node has no slot on the disk');
-  return {device, own, peers: ranges.filter((range) => range !== own)};
+  const bucket = disk.bucket && {bucket: {...disk.bucket, ioMs: disk.ioMs}};
+  return {device, own, peers: ranges.filter((range) => range !== own), ...bucket};
 }

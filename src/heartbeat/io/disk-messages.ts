@@ -2,6 +2,7 @@
  * The messages between the daemon and the I/O process of a shared disk. Each one is a line of JSON.
  */
 
+import type {BucketAccess} from '../../config/types.ts';
 import {recordBytes} from '../layout.ts';
 
 /** The part of the device that belongs to one node. */
@@ -16,6 +17,8 @@ export interface DiskTask {
   readonly device: string;
   readonly own: SlotRange;
   readonly peers: readonly SlotRange[];
+  /** Set if `device` is the URL of a bucket. */
+  readonly bucket?: BucketAccess & {readonly ioMs: number};
 }
 
 /**

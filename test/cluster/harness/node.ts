@@ -290,7 +290,7 @@ function nameOf(pid: number): string | null {
 }
 
 function isSecret(name: string): boolean {
-  return name === 'secret.key' || name.endsWith('.password');
+  return /^(?:secret|bucket)\.key$/.test(name) || name.endsWith('.password');
 }
 
 /** The only child of a process; null where it has none yet. Never 0, which would be ourselves. */

@@ -1,0 +1,61 @@
+/** Tries a bucket from this node, and says how many requests the cluster makes to it. */
+
+import {messageOf} from '../../base/common/result.ts';
+import type {BucketAccess, ClusterConfig} from '../../config/types.ts';
+import {Store} from '../../heartbeat/io/bucket/store.ts';
+import {tryStore} from '../../heartbeat/io/bucket/trial.ts';
+import {blank, type Line} from '../../operator/status/lines.ts';
+import {labelled} from '../output/check-lines.ts';
+
+export interface BucketReport {
+  readonly id: string;
+  readonly fault: string | null;
+  /** False if the store can not keep a late write from replacing a newer one. */
+  readonly heedsIfMatch: boolean | null;
+  readonly writesPerMonth: number;
+  readonly readsPerMonth: number;
+}
+
+const monthMs = 30 * 86_400_000;
+const requestMs = 3_000;
+
+export async function tryBucket(url: string, access: BucketAccess, node: string) {
+  const store = new Store(url, access);
+  try {
+    // The daemon has a trial of its own.
+    const matching = await tryStore(store, `${node}.check`, requestMs);
+    return {fault: null, heedsIfMatch: matching !== 'none'};
+  } catch (error) {
+    return {fault: messageOf(error), heedsIfMatch: null};
+  } finally {
+    store.close();
+  }
+}
+
+export function bucketReports(config: ClusterConfig, node: string): Promise<BucketReport[]> {
+  const reports = config.disks.flatMap(({id, device, bucket, renewMs}) => {
+    if (bucket === undefined) return [];
+    const writesPerMonth = Math.round((device.size * monthMs) / renewMs);
+    // With each write a node reads the two objects of each node.
+    const counts = {writesPerMonth, readsPerMonth: 2 * device.size * writesPerMonth};
+    const tried = tryBucket([...device.values()][0]!, bucket, node);
+    return [tried.then((found) => ({id, ...found, ...counts}))];
+  });
+  return Promise.all(reports);
+}
+
+export function bucketLines(reports: readonly BucketReport[]): readonly Line[] {
+  const millions = (count: number): string => `${(count / 1e6).toFixed(1)} million`;
+  return reports.flatMap(({id, fault, heedsIfMatch, writesPerMonth, readsPerMonth}) => {
+    const counts = `${millions(writesPerMonth)} writes and ${millions(readsPerMonth)} reads`;
+    const late = heedsIfMatch
+      ? ''
+      : ' It ignores If-Match, so it gives no lease for a minute after a write without an answer.';
+    const works = `The bucket of ${id} works. The cluster makes about ${counts} a month.${late}`;
+    const fails = `The bucket of ${id}: ${fault}. The forecast below assumes that it works.`;
+    return [
+      blank,
+      ...(fault === null ? labelled('note', 'plain', works) : labelled('fails', 'bad', fails)),
+    ];
+  });
+}

@@ -1,0 +1,172 @@
+/** Reads and writes small objects of an S3 store. A fault names its cause and its remedy. */
+
+import {readFileSync} from 'node:fs';
+import * as http from 'node:http';
+import * as https from 'node:https';
+import aws4 from 'aws4';
+import {messageOf} from '../../../base/common/result.ts';
+import type {BucketAccess} from '../../../config/types.ts';
+import {BucketFault, CredentialSource} from './credentials.ts';
+
+export interface Stored {
+  readonly text: string;
+  readonly tag: string;
+}
+
+interface Question {
+  readonly method: 'GET' | 'PUT';
+  readonly name: string;
+  readonly withinMs: number;
+  readonly body?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  /** Called just before the request leaves. It may throw. */
+  readonly beforeSending?: (() => void) | undefined;
+}
+
+interface Answer extends Stored {
+  readonly status: number;
+  /** The name of the error, such as `NoSuchKey`. */
+  readonly code: string;
+  readonly region: string | undefined;
+}
+
+export type Writing = Pick<Question, 'withinMs' | 'headers' | 'beforeSending'>;
+
+/** A slot has 44,000 characters at most. */
+const bytesMax = 100_000;
+
+export class Store {
+  readonly #url: URL;
+  readonly #access: BucketAccess;
+  readonly #credentials: CredentialSource;
+  #agent: http.Agent | undefined;
+
+  /** The objects lie below `url`. */
+  constructor(url: string, access: BucketAccess) {
+    this.#url = new URL(url);
+    this.#access = access;
+    this.#credentials = new CredentialSource(access);
+  }
+
+  /** Fetches the credentials. The first request reports if that fails. */
+  async prepare(): Promise<void> {
+    await Promise.resolve(this.#credentials.get()).catch(() => null);
+  }
+
+  /** Null if there is no such object. */
+  async get(name: string, withinMs: number): Promise<Stored | null> {
+    const headers = {'Cache-Control': 'no-cache'};
+    const answer = await this.#ask({method: 'GET', name, withinMs, headers});
+    if (answer.status === 200) return answer;
+    if (answer.code === 'NoSuchKey') return null;
+    throw this.#faultOf(answer);
+  }
+
+  /** `unmet`: a condition in the headers does not hold. `unknown`: the store knows no such one. */
+  async put(name: string, body: string, how: Writing): Promise<Stored | 'unmet' | 'unknown'> {
+    const answer = await this.#ask({...how, method: 'PUT', name, body});
+    const {status, code, tag} = answer;
+    if (status === 200 && code === '') return {text: body, tag};
+    if (how.headers !== undefined && (status === 412 || status === 409 || code === 'NoSuchKey'))
+      return 'unmet';
+    if (how.headers !== undefined && (status === 501 || code === 'NotImplemented'))
+      return 'unknown';
+    throw this.#faultOf(answer);
+  }
+
+  close(): void {
+    this.#agent?.destroy();
+  }
+
+  async #ask(question: Question, isRepeated = false): Promise<Answer> {
+    const {method, name, body, headers, withinMs} = question;
+    const {host, pathname, origin, protocol} = this.#url;
+    const path = `${pathname.replace(/\/$/, '')}/${name}`;
+    const {region} = this.#access;
+    const unsigned = {
+      service: 's3',
+      region,
+      method,
+      host,
+      path,
+      body: body ?? '',
+      headers: {'Content-Type': 'text/plain', ...headers},
+    };
+    const signed = aws4.sign(unsigned, await this.#credentials.get());
+    const web = protocol === 'https:' ? https : http;
+    this.#agent ??= new web.Agent({keepAlive: true, ...this.#trust()});
+    question.beforeSending?.();
+    const signal = AbortSignal.timeout(withinMs);
+    const options = {method, headers: signed.headers, agent: this.#agent, signal};
+    const request = web.request(origin + path, options);
+    try {
+      return await answerTo(request.end(body));
+    } catch (error) {
+      const {code = ''} = error as NodeJS.ErrnoException;
+      // The store has closed a kept connection just now. Without a condition a write is not
+      // repeated.
+      const mayRepeat = !isRepeated && headers !== undefined;
+      if (request.reusedSocket && code === 'ECONNRESET' && mayRepeat)
+        return this.#ask(question, true);
+      const isSent = !/^(?:ECONNREFUSED|ENOTFOUND|EAI_AGAIN)$/.test(code);
+      if (signal.aborted)
+        throw new BucketFault('the store does not answer in time: check it, or raise "io"', isSent);
+      if (/CERT|SELF_SIGNED|UNABLE_TO_VERIFY/.test(code))
+        throw new BucketFault(`its certificate is refused (${code}): check the URL and ca_file`);
+      const why = code || messageOf(error);
+      throw new BucketFault(`the store is not reached (${why}): check the URL and the way`, isSent);
+    }
+  }
+
+  #trust(): {readonly ca?: Buffer} {
+    const {caFile} = this.#access;
+    try {
+      return caFile === null ? {} : {ca: readFileSync(caFile)};
+    } catch (error) {
+      throw new BucketFault(`ca_file can not be read: ${messageOf(error)}`);
+    }
+  }
+
+  /** The store's own message may quote the request, with the token in it. */
+  #faultOf({status, code, region}: Answer): BucketFault {
+    const source = this.#credentials.name;
+    const fault = (cause: string, remedy: string): BucketFault =>
+      new BucketFault(`${cause} (${code || status}): ${remedy}`, status >= 500 || status === 200);
+    if (code === 'RequestTimeTooSkewed')
+      return fault('the store refuses the clock of this node', 'set the time, as by NTP');
+    if (region !== undefined && region !== this.#access.region)
+      return fault(`the bucket is in ${region}`, `write region = ${region}, and its URL there`);
+    if (status === 429 || /^(?:SlowDown|Throttl|TooMany|RequestLimit)/.test(code))
+      return fault('the store throttles', 'raise "renew", or use a bucket with less traffic');
+    if (status === 404) return fault('there is no such bucket', 'create it, or correct the URL');
+    if (status >= 500) return fault('the store fails', 'ask its operator, if that lasts');
+    if (status < 400) return fault('this is no answer of a bucket', 'correct the URL');
+    this.#credentials.doubt();
+    if (/Expired|TokenRefresh/.test(code))
+      return fault('the credentials have expired', `renew those of ${source}`);
+    if (code === 'AccessDenied')
+      return fault('access is denied', 'allow s3:GetObject, s3:PutObject and s3:ListBucket');
+    return fault('the store refuses the request', `check ${source}, the URL and the region`);
+  }
+}
+
+function answerTo(request: http.ClientRequest): Promise<Answer> {
+  return new Promise((resolve, reject) => {
+    request.on('error', reject).on('response', (response) => {
+      let text = '';
+      response.on('error', reject).setEncoding('latin1');
+      response.on('data', (part: string) => {
+        text += part;
+        if (text.length > bytesMax) request.destroy(new Error('its answer is too long'));
+      });
+      response.on('end', () => {
+        const {statusCode: status = 0, headers} = response;
+        const [, code = ''] = /<Error>.*?<Code>(\w{1,60})</s.exec(text) ?? [];
+        const named = headers['x-amz-bucket-region'] ?? /<Region>([^<]+)</.exec(text)?.[1];
+        const isAbout = /Redirect|AuthorizationHeaderMalformed|Region/.test(code);
+        const region = isAbout ? /^[\w-]{1,40}$/.exec(String(named ?? ''))?.[0] : undefined;
+        resolve({status, code, text, tag: headers.etag ?? '', region});
+      });
+    });
+  });
+}
