@@ -2,7 +2,7 @@
 
 import {expect, test} from 'vitest';
 import {packagesOf} from '../recipes/kit/bare.ts';
-import {recipeBlocks} from '../recipes/kit/blocks.ts';
+import {pageBlocks, recipeBlocks, type PageBlock} from '../recipes/kit/blocks.ts';
 import {recipeNames} from './recipes.ts';
 
 const step =
@@ -21,14 +21,18 @@ test.each(recipeNames)('%s makes one cluster, then its service, and rehearses', 
   expect(packagesOf(setUp, 'node2')).toEqual(expect.arrayContaining(needs));
 });
 
+function commandsIn(blocks: readonly PageBlock[], ...sections: readonly string[]): number {
+  const texts = blocks.filter(({section}) => sections.includes(section)).map(({text}) => text);
+  const lines = texts.join('').replaceAll(/<<'?END'?\n[^]*?^END$/gm, '');
+  return lines.trim().split('\n').length;
+}
+
+test.each(['A web server', 'PostgreSQL'])('%s fails over in a cloud after 15 commands', (name) => {
+  const page = pageBlocks('docs/recipes/cloud.md');
+  // The last one is the move itself.
+  expect(commandsIn(page, 'The cluster', name) + 1).toBeLessThanOrEqual(15);
+});
+
 test('PostgreSQL is set up by ten commands at most', () => {
-  const commands = recipeBlocks('postgresql-replication')
-    .filter(({section}) => section === 'Set up')
-    .flatMap(({text}) =>
-      text
-        .replaceAll(/<<'?END'?\n[^]*?^END$/gm, '')
-        .trim()
-        .split('\n'),
-    );
-  expect(commands.length).toBeLessThanOrEqual(10);
+  expect(commandsIn(recipeBlocks('postgresql-replication'), 'Set up')).toBeLessThanOrEqual(10);
 });
