@@ -123,7 +123,24 @@ describe('a write that arrives late', () => {
     expect(await withLateWrite('quoted')).toEqual({newer: 'none', found: 'newer'});
   });
 
-  test('may do so where If-Match is ignored, and the newer one has then not counted', async () => {
+  test('is no stale read if nothing newer was written', async () => {
+    const {state, slots} = await served();
+    const writer = slots('a');
+    await put(writer, 'first');
+    state.fault = 'late';
+    await expect(put(writer, 'late')).rejects.toThrow();
+    state.fault = null;
+    await expect(writer.write(new Uint8Array(slotBytes), 0)).rejects.toThrow();
+    const before = state.writes;
+    state.deliver();
+    await until('it has arrived', () => state.writes > before);
+    expect([await faultOf(writer.read([])), await faultOf(put(writer, 'next'))]).toEqual([
+      'none',
+      'none',
+    ]);
+  });
+
+  test('may replace a newer one where If-Match is ignored, but that has not counted', async () => {
     expect(await withLateWrite('ignored')).toEqual({
       newer: expect.stringContaining('If-Match'),
       found: 'late',

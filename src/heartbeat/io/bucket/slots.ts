@@ -36,6 +36,10 @@ export class Slots {
   /** With it each write of this process begins its name. */
   readonly #writer = randomUUID();
   #count = 0;
+  /** The number of the last write that the store has confirmed. */
+  #confirmed = 0;
+  /** What the first such write has replaced. */
+  #inherited: string | undefined;
   #matching: Matching | null = null;
   /** The own slot in the store. Undefined if that is not known. */
   #own: Stored | null | undefined;
@@ -116,18 +120,19 @@ export class Slots {
       });
     if (put === 'unknown') this.#matching = null;
     if (typeof put === 'string') throw new BucketFault('the slot of this node had been changed');
-    this.#own = put;
+    if (this.#confirmed === 0) this.#inherited = own?.text;
+    [this.#own, this.#confirmed] = [put, this.#count];
   }
 
   async #checkOwn(): Promise<void> {
-    const wrote = this.#own;
-    if (!wrote || this.#count === 0) return;
+    if (this.#confirmed === 0) return;
     const found = await this.#store.get(`${this.#seat.node}.slot`, this.#withinMs);
-    if (found?.text === wrote.text) return;
-    this.#own = undefined;
-    // That of an earlier process is no other program.
-    const isOlder = this.#count === 1 || found === null || found.text.includes(this.#writer);
-    if (!isOlder) throw new BucketFault(foreignText);
+    if (found?.text !== this.#own?.text) this.#own = undefined;
+    const [writer, count] = slotForm.exec(found?.text ?? '')?.[1]?.split('/') ?? [];
+    // A write whose answer was lost may have arrived since.
+    if (writer === this.#writer && Number(count) >= this.#confirmed) return;
+    if (found !== null && writer !== this.#writer && found.text !== this.#inherited)
+      throw new BucketFault(foreignText);
     this.#staleMs = monotonicMs();
   }
 
