@@ -37,7 +37,7 @@ const refusals = {
 
 /** AWS quotes the request in some of its errors. */
 function refusal(status: number, code: string, {headers}: Asked): Answer {
-  const message = `<Message>${headers.authorization} ${headers['x-amz-security-token']}</Message>`;
+  const message = `<Message>${JSON.stringify(headers)}</Message>`;
   return {status, headers: {}, body: `<Error><Code>${code}</Code>${message}</Error>`};
 }
 

@@ -60,7 +60,7 @@ story('a node that can not be fenced holds no commit up, and is not promoted', a
   expect((await askStatus(primary.node)).nodes[standby.name]!.state).not.toBe('dead');
   await cutPower(cluster, primary);
   await cluster.network.heal();
-  await standby.node.thaw();
+  standby.node.thaw();
   await untilStatus(standby, ({reasonOf}) => reasonOf('db', standby.name) === 'copy-behind');
   await primary.powerOn();
 });

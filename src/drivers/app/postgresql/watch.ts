@@ -78,7 +78,8 @@ export async function unlessCalm(
   if (context.regular === true && last?.grounds === grounds && nowMs - last.atMs < thoroughMs) {
     const isFresh = run.look && nowMs - run.look.sinceMs < 1.5 * watchMs;
     // A look that has not ended may hang, and the probe is to count that time.
-    const seen = isFresh ? await Promise.race([run.look!.seen, null]).catch(() => null) : null;
+    const none = Promise.resolve(null);
+    const seen = isFresh ? await Promise.race([run.look!.seen, none]).catch(() => null) : null;
     if (seen === last.look && run.watch && isThere(run.watch.pid)) return last.outcome;
   }
   calm.delete(resource.rid);

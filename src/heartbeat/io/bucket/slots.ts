@@ -161,7 +161,9 @@ export class Slots {
 }
 
 /** Unlike `Promise.all` it leaves nothing running, so that no request overlaps the next round. */
-async function all<const Work extends readonly Promise<unknown>[]>(work: Work) {
+async function all<const Work extends readonly Promise<unknown>[]>(
+  work: Work,
+): Promise<{-readonly [At in keyof Work]: Awaited<Work[At]>}> {
   await Promise.allSettled(work);
   return Promise.all(work);
 }
