@@ -1,6 +1,7 @@
 /** A pair whose lease is in a bucket: of MinIO, of SeaweedFS, and of the store in memory. */
 
 import {describe, expect} from 'vitest';
+import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {bucketKey, plugBucket, spoilBucket, withBucket} from '../cluster/kit/bucket.ts';
 import {expectTakeover, guardDeeds, killDaemon, runGuarded} from '../cluster/kit/guarded.ts';
@@ -46,6 +47,10 @@ describe.each(['minio', 'seaweedfs', null] as const)('with the store %s', (store
     for (const node of nodes) spoilBucket(pair.cluster, node, null);
     await untilOk(pair);
 
+    const right = pair.files()['cluster.conf']!;
+    pair.node('node1').configure({'cluster.conf': right.replace(':9000/', ':9002/')});
+    expect((await pair.ha('node1', 'apply')).code).toBe(exitCodes.unsafe);
+    pair.node('node1').configure({'cluster.conf': right});
     pair.node('node2').configure({'bucket.key': 'stranger:wrong-secret'});
     expect(await checked(pair)).toMatchObject({fault: expect.stringContaining('bucket.key')});
     pair.node('node2').configure({'bucket.key': bucketKey});

@@ -5,7 +5,10 @@ import type {BucketAccess, ClusterConfig} from '../../config/types.ts';
 import {Store} from '../../heartbeat/io/bucket/store.ts';
 import {tryStore} from '../../heartbeat/io/bucket/trial.ts';
 import {blank, type Line} from '../../operator/status/lines.ts';
+import type {Invocation} from '../command-line/invocation.ts';
 import {labelled} from '../output/check-lines.ts';
+import {daemonView} from './guard-facts.ts';
+import {loadConfiguration} from './load-config.ts';
 
 export interface BucketReport {
   readonly id: string;
@@ -42,6 +45,18 @@ export function bucketReports(config: ClusterConfig, node: string): Promise<Buck
     return [tried.then((found) => ({id, ...found, ...counts}))];
   });
   return Promise.all(reports);
+}
+
+/** A fault that the files would bring. One that the daemon has already must hold no change up. */
+export async function newBucketFault(invocation: Invocation): Promise<string | null> {
+  const {config, files} = await loadConfiguration(invocation.paths);
+  if (config === null) return null;
+  const reports = await bucketReports(config, files.facts.nodeName);
+  const {media = []} = (await daemonView(invocation)) ?? {};
+  const found = reports.find(
+    ({id, fault}) => fault !== null && !media.some((one) => one.id === id && one.fault !== null),
+  );
+  return found === undefined ? null : `the bucket of ${found.id} fails: ${found.fault}`;
 }
 
 export function bucketLines(reports: readonly BucketReport[]): readonly Line[] {

@@ -11,6 +11,7 @@ import {passwordFault} from '../../drivers/app/postgresql/config/password.ts';
 import type {DatabasePaths} from '../declare/kind.ts';
 import {fileBytesMax} from '../findings/limits.ts';
 import type {DatabaseFact} from '../host-facts.ts';
+import {decodeText} from './decode-text.ts';
 import {mapBounded, readBounded} from './bounded.ts';
 
 interface Options {
@@ -78,8 +79,8 @@ async function carriedTexts(
   if (carried === undefined) return undefined;
   const texts: Record<string, string> = {};
   for (const [kind, path] of Object.entries(carried)) {
-    const text = await textOf(locate(path));
-    if (text !== null) texts[kind] = text;
+    const read = await readBounded(locate(path), fileBytesMax);
+    if ('bytes' in read) texts[kind] = decodeText(read.bytes).text.replace(/^\uFEFF/, '');
   }
   return texts;
 }

@@ -12,7 +12,7 @@ const pass = (ms: number) => vi.advanceTimersByTimeAsync(ms);
 function provider() {
   const world = {
     holder: 'other',
-    mode: 'well' as 'well' | 'deaf' | 'failing' | 'silent',
+    mode: 'well' as 'well' | 'deaf' | 'failing' | 'silent' | 'read-only',
     mayClaim: true,
     asked: [] as string[],
     signals: [] as AbortSignal[],
@@ -24,6 +24,7 @@ function provider() {
       world.signals.push(signal);
       if (world.mode === 'silent') return new Promise(() => undefined);
       if (world.mode === 'failing') return {fault: `error ${world.asked.length}`};
+      if (question === 'claim' && world.mode === 'read-only') return {fault: 'forbidden'};
       if (question === 'claim' && world.mode === 'well') world.holder = 'own';
       return {said: world.holder};
     },
@@ -51,6 +52,14 @@ test.each([500, 10_000, 600_000])('a claim of a loser that is %i ms late is undo
   await pass(Math.min(ms, 30_000) + 3_000);
   expect(world.holder).toBe('own');
   expect(world.told).toEqual([expect.stringContaining('loser'), null]);
+});
+
+test('after a claim that is refused, the fault says where the clients go', async () => {
+  const {world, pointer} = provider();
+  world.mode = 'read-only';
+  await pointer.take();
+  await pass(1_500);
+  expect(pointer.fault).toMatch(/other.*forbidden/);
 });
 
 test.each(['deaf', 'failing'] as const)(

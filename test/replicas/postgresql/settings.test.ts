@@ -42,6 +42,16 @@ story('a setting reaches all nodes, and one restart raises or lowers a limit', a
   await expectAll(machines, 'max_connections', '60');
 });
 
+story('a line that is taken back needs no restart, also in a file from Windows', async (scene) => {
+  const {primary} = scene;
+  const good = (await primary.type('cat /etc/ha/db.settings')).trim();
+  await write(primary, 'settings', `\uFEFF${good}\nmax_files_per_process = 900`);
+  await primary.type('ha apply');
+  await untilStatus(primary, ({codes}) => codes.includes('RESTART_PENDING'));
+  await write(primary, 'settings', good);
+  await primary.type('ha apply');
+});
+
 story('a faulty file changes no node, and keeps no server from its start', async (scene) => {
   const {machines, primary, standby} = scene;
   const good = await standby.type('cat /etc/ha/db.settings');

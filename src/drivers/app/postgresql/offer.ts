@@ -147,8 +147,10 @@ export async function shortfall(server: Server, here: Postmaster): Promise<strin
   const hosts = [...resource.addresses].flat().concat(pair.own.addresses, primary.addresses);
   // The other site has other clients.
   const isNear = !isAcross(context.service, node, leader);
+  // One file for all nodes differs only while they load it.
+  const mayDiffer = resource.carried?.hba === undefined;
   const fault =
-    (isNear ? admissionFault(pair, {role, hosts}) : null) ??
+    (isNear && mayDiffer ? admissionFault(pair, {role, hosts}) : null) ??
     followerFault(pair, role) ??
     settingsFault(pair, (name) => found.settings.rows.some((row) => row.name === name));
   if (fault !== null) return fault;

@@ -113,6 +113,7 @@ export class Store {
         throw new BucketFault('the store does not answer in time: check it, or raise "io"', isSent);
       if (/CERT|SELF_SIGNED|UNABLE_TO_VERIFY/.test(code))
         throw new BucketFault(`its certificate is refused (${code}): check the URL and ca_file`);
+      if (code === 'EPROTO') throw new BucketFault('it speaks no TLS there: check the URL');
       const why = code || messageOf(error);
       throw new BucketFault(`the store is not reached (${why}): check the URL and the way`, isSent);
     }
@@ -138,7 +139,8 @@ export class Store {
       return fault(`the bucket is in ${region}`, `write region = ${region}, and its URL there`);
     if (status === 429 || /^(?:SlowDown|Throttl|TooMany|RequestLimit)/.test(code))
       return fault('the store throttles', 'raise "renew", or use a bucket with less traffic');
-    if (status === 404) return fault('there is no such bucket', 'create it, or correct the URL');
+    if (status === 404 || /^(?:MalformedXML|InvalidBucketName)$/.test(code))
+      return fault('there is no such bucket', 'create it, or correct the URL');
     if (status >= 500) return fault('the store fails', 'ask its operator, if that lasts');
     if (status < 400) return fault('this is no answer of a bucket', 'correct the URL');
     this.#credentials.doubt();

@@ -106,6 +106,9 @@ export function lookCommands(role: string | null): readonly string[] {
       name, pg_stat_file(current_setting(name), true)),
     'mayLogIn', (select rolcanlogin and datallowconn from pg_roles, pg_database
       where rolname = session_user and datname = current_database()))`;
+  // The flag stays on a setting whose line was added, and removed again.
+  const isWanted = `and (source <> 'default'
+    or name in (select lower(name) from pg_file_settings))`;
   const facts = `select jsonb_build_object(
     'rules', ${role === null ? 'null' : rules},
     'inserted', case when reads then 0 else pg_current_wal_insert_lsn() - '0/0' end,
@@ -141,6 +144,7 @@ export function lookCommands(role: string | null): readonly string[] {
     'replayedAgeMs', greatest(1, round(1000 * extract(epoch
       from now() - greatest(pg_last_xact_replay_timestamp(), checkpoint_time)))),
     'pending', array(select name from pg_settings where pending_restart
+      ${role === null ? '' : isWanted}
       and not (source = 'command line' and (reads or name not in (${limitNames})))),
     'limits', limits, 'isRaised', raised, 'login', ${role === null ? 'null' : login})
     from pg_is_in_recovery() reads, pg_control_checkpoint(),

@@ -159,10 +159,10 @@ export class Pointer {
   #claimed(reply: Reply): void {
     this.#claimedMs = performance.now();
     if ('fault' in reply) {
+      // One question tells where the clients go. An API in trouble needs no further ones.
+      this.#looks = this.#faults.claim === null ? 0 : 20;
       this.#faults.claim = reply.fault;
       this.#wantsClaim = true;
-      // Claims are repeated soon enough, and an API in trouble needs no further questions.
-      this.#looks = 20;
       return;
     }
     this.#faults.claim = this.#faults.holder = null;
