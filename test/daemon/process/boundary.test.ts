@@ -32,7 +32,9 @@ const folders = [
 ];
 
 /** They throw where something ends; `boundary-watchdog.test.ts` has the watchdog. */
-const elsewhere = ['InterfaceWatch', 'Session', 'Watchdog'];
+const atEnds = ['InterfaceWatch', 'Session', 'Watchdog'];
+/** The others run in the process of a bucket, whose end is a fault of that medium. */
+const elsewhere = [...atEnds, 'CredentialSource', 'Slots', 'Store'];
 
 let site: Site;
 let etcd: Server;
