@@ -4,9 +4,7 @@ import {messageOf} from '../../base/common/result.ts';
 import type {BucketAccess, ClusterConfig} from '../../config/types.ts';
 import {Store} from '../../heartbeat/io/bucket/store.ts';
 import {tryStore} from '../../heartbeat/io/bucket/trial.ts';
-import {blank, type Line} from '../../operator/status/lines.ts';
 import type {Invocation} from '../command-line/invocation.ts';
-import {labelled} from '../output/check-lines.ts';
 import {daemonView} from './guard-facts.ts';
 import {loadConfiguration} from './load-config.ts';
 
@@ -57,20 +55,4 @@ export async function newBucketFault(invocation: Invocation): Promise<string | n
     ({id, fault}) => fault !== null && !media.some((one) => one.id === id && one.fault !== null),
   );
   return found === undefined ? null : `the bucket of ${found.id} fails: ${found.fault}`;
-}
-
-export function bucketLines(reports: readonly BucketReport[]): readonly Line[] {
-  const millions = (count: number): string => `${(count / 1e6).toFixed(1)} million`;
-  return reports.flatMap(({id, fault, heedsIfMatch, writesPerMonth, readsPerMonth}) => {
-    const counts = `${millions(writesPerMonth)} writes and ${millions(readsPerMonth)} reads`;
-    const late = heedsIfMatch
-      ? ''
-      : ' It ignores If-Match, so it gives no lease for a minute after a write without an answer.';
-    const works = `The bucket of ${id} works. The cluster makes about ${counts} a month.${late}`;
-    const fails = `The bucket of ${id}: ${fault}. The forecast below assumes that it works.`;
-    return [
-      blank,
-      ...(fault === null ? labelled('note', 'plain', works) : labelled('fails', 'bad', fails)),
-    ];
-  });
 }

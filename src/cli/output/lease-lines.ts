@@ -1,4 +1,4 @@
-/** What `ha check` says of the short lease: what it would gain and cost, or what keeps it away. */
+/** What `ha check` says of leases: the gain and the cost of the short one, and of a bucket. */
 
 import {someOf} from '../../base/common/plural.ts';
 import {allowsShortLease} from '../../config/times/guard-hold.ts';
@@ -9,6 +9,7 @@ import type {ClusterConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {blank, type Line} from '../../operator/status/lines.ts';
 import {formatWait} from '../../operator/status/model.ts';
+import type {BucketReport} from '../config/bucket-check.ts';
 import {labelled} from './check-lines.ts';
 
 export function shortLeaseLines(
@@ -44,4 +45,20 @@ function offerText(config: ClusterConfig, weak: ReadonlySet<NodeName>): string |
     `instead of ${slow}. The price: a node ${who} stands still for more than ${pause} ` +
     'may lose its services. To keep the present times, write lease = long.'
   );
+}
+
+export function bucketLines(reports: readonly BucketReport[]): readonly Line[] {
+  const millions = (count: number): string => `${(count / 1e6).toFixed(1)} million`;
+  return reports.flatMap(({id, fault, heedsIfMatch, writesPerMonth, readsPerMonth}) => {
+    const counts = `${millions(writesPerMonth)} writes and ${millions(readsPerMonth)} reads`;
+    const late = heedsIfMatch
+      ? ''
+      : ' It ignores If-Match, so it gives no lease for a minute after a write without an answer.';
+    const works = `The bucket of ${id} works. The cluster makes about ${counts} a month.${late}`;
+    const fails = `The bucket of ${id}: ${fault}. The forecast below assumes that it works.`;
+    return [
+      blank,
+      ...(fault === null ? labelled('note', 'plain', works) : labelled('fails', 'bad', fails)),
+    ];
+  });
 }

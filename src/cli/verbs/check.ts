@@ -27,14 +27,14 @@ import {
   serviceLines,
 } from '../output/check-lines.ts';
 import {failureLines} from '../output/failure-lines.ts';
-import {bucketLines, bucketReports} from '../config/bucket-check.ts';
+import {bucketReports} from '../config/bucket-check.ts';
 import {findingLines} from '../config/config-lines.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {daemonView, guardFacts, measuredStops} from '../config/guard-facts.ts';
 import {loadConfiguration} from '../config/load-config.ts';
 import {parentsNotes} from '../config/parents-notes.ts';
 import {poolFaultLines, poolFaults} from '../config/pool-faults.ts';
-import {shortLeaseLines} from '../output/lease-lines.ts';
+import {bucketLines, shortLeaseLines} from '../output/lease-lines.ts';
 import {printJson, printLines} from '../terminal/print.ts';
 
 /**
