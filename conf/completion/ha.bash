@@ -52,7 +52,7 @@ _ha() {
     confirm-dead) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --i-have-checked" words="$(ha completion nodes 2>/dev/null)" ;;
     fence) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --yes" words="$(ha completion nodes 2>/dev/null)" ;;
     daemon) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --keep --force --yes --log-level" words="stop reload" ;;
-    init) flags="--conf --state --run --nodename --help --nodes --iface --disk --yes" words="" ;;
+    init) flags="--conf --state --run --nodename --help --nodes --iface --addresses --disk --bucket --yes" words="" ;;
     invite) flags="--conf --state --run --nodename --help --port --ssh --yes" words="" ;;
     join) flags="--conf --state --run --nodename --help --port --ssh" words="" ;;
     node) flags="--conf --state --run --nodename --help --json --dry-run --yes --kw" words="add replace remove $(ha completion nodes 2>/dev/null) $(ha completion nodes 2>/dev/null)" ;;

@@ -20,7 +20,7 @@ export const setupCommands: readonly CommandSpec[] = [
         'ask only for the remaining settings; add --yes to skip all questions',
       ],
       [
-        'ha init --nodes a,b --addresses 10.0.0.2,10.0.0.3 --bucket https://s3.example/leases/blue',
+        'ha init --nodes a,b --addresses 10.0.0.2,10.0.0.3 --bucket https://s3/leases',
         'in a cloud; the credentials of the bucket are in bucket.key, beside cluster.conf',
       ],
     ],
