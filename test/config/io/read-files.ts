@@ -22,6 +22,11 @@ export const namedByKeys = {
   '`[disk#N]` with `type = crypt` key_file': 'secret',
   '`[share#N]` with `type = iscsi` chap_file': 'secret',
   '`[app#N]` with `type = postgresql` password_file': 'secret',
+  '`[app#N]` with `type = postgresql` settings_file': 'foreign',
+  '`[app#N]` with `type = postgresql` hba_file': 'foreign',
+  '`[app#N]` with `type = postgresql` ident_file': 'foreign',
+  '`[hb#N]` with `type = bucket` credentials_file': 'secret',
+  '`[hb#N]` with `type = bucket` ca_file': 'secret',
   '`[disk#N]` with `type = hast` conf': 'foreign',
   '`[container#N]` with `type = lxc` cf': 'foreign',
   '`[alert#N]` webhook_file': 'secret',
@@ -99,6 +104,9 @@ const databaseText = (at: (key: Key) => string): string => `[app#2]
 type = postgresql
 data = /var/lib/postgresql/15/main
 password_file = ${at('`[app#N]` with `type = postgresql` password_file')}
+settings_file = ${at('`[app#N]` with `type = postgresql` settings_file')}
+hba_file = ${at('`[app#N]` with `type = postgresql` hba_file')}
+ident_file = ${at('`[app#N]` with `type = postgresql` ident_file')}
 `;
 
 const storedText = 'secrets_environment = PASSWORD=web/password\nconfigs_environment = web/MODE\n';
@@ -113,6 +121,11 @@ ${webText(site)}[fence#node2]
 agent = fence_none
 ip = 127.0.0.1
 password_file = ${at('`[fence#NODE]` password_file')}
+[hb#8]
+type = bucket
+url = https://127.0.0.1:1/leases
+credentials_file = ${at('`[hb#N]` with `type = bucket` credentials_file')}
+ca_file = ${at('`[hb#N]` with `type = bucket` ca_file')}
 [array#one]
 type = hp3par
 username = ha
