@@ -126,10 +126,12 @@ story('commits that were freed by hand are not dropped by a takeover', async (sc
   await sql(primary, `alter system reset synchronous_standby_names; ${reload}`);
 });
 
-/** One that was never used would be moved aside. */
+const pgCtl = `runuser -u postgres -- /usr/lib/postgresql/15/bin/pg_ctl -D ${dataFolder}`;
+/** One that was never used would be moved aside. A table made with `--single` does not count. */
 const initdb = `runuser -u postgres -- /usr/lib/postgresql/15/bin/initdb -N ${dataFolder}
-  echo 'create table used ()' |
-    runuser -u postgres -- /usr/lib/postgresql/15/bin/postgres --single -D ${dataFolder} postgres`;
+  ${pgCtl} -l /dev/null -o "-p 5499 -h '' -k ${dataFolder}" start
+  runuser -u postgres -- psql -h ${dataFolder} -p 5499 -c 'create table used ()'
+  ${pgCtl} stop`;
 const strangers = [
   {what: 'another cluster', make: initdb, sign: /\(\d{19}\)/},
   {
