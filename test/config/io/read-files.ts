@@ -100,6 +100,13 @@ template = ${at('`[alert#N]` template')}
 command = ${at('an alert program')}
 `;
 
+const bucketText = (at: (key: Key) => string): string => `[hb#8]
+type = bucket
+url = https://127.0.0.1:1/leases
+credentials_file = ${at('`[hb#N]` with `type = bucket` credentials_file')}
+ca_file = ${at('`[hb#N]` with `type = bucket` ca_file')}
+`;
+
 const databaseText = (at: (key: Key) => string): string => `[app#2]
 type = postgresql
 data = /var/lib/postgresql/15/main
@@ -121,12 +128,7 @@ ${webText(site)}[fence#node2]
 agent = fence_none
 ip = 127.0.0.1
 password_file = ${at('`[fence#NODE]` password_file')}
-[hb#8]
-type = bucket
-url = https://127.0.0.1:1/leases
-credentials_file = ${at('`[hb#N]` with `type = bucket` credentials_file')}
-ca_file = ${at('`[hb#N]` with `type = bucket` ca_file')}
-[array#one]
+${bucketText(at)}[array#one]
 type = hp3par
 username = ha
 key = ${at('`[array#NAME]` key')}
