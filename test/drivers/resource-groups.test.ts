@@ -98,6 +98,10 @@ async function killTargetOf(one: ResourceConfig): Promise<KillTarget | undefined
   return registry().driverFor(one).killTarget?.(one, contextFor(one));
 }
 
+/** A probe does not wait until the main processes that it has found are saved. */
+const untilMainsAreSaved = (one: ResourceConfig) =>
+  until('the next daemon knows them', async () => (await killTargetOf(one))?.mains !== undefined);
+
 const members = (killTarget?: KillTarget) =>
   (killTarget?.processes ?? []).flatMap((set) => membersOf(set));
 const groupOf = (killTarget?: KillTarget) =>
@@ -228,6 +232,7 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
   test('is not whole once one of its main processes is gone', async () => {
     const one = await app(`${plain}; ${plain}`);
     await act(one, 'start');
+    await untilMainsAreSaved(one);
     expect((await killTargetOf(one))?.isWhole).toBe(true);
     process.kill((await pids())[0]!, 'SIGKILL');
     await until(
@@ -244,6 +249,7 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
     await driver.start(one, contextFor(one));
     await until('the child runs', async () => (await living()) === 1);
     await driver.probe(one, contextFor(one));
+    await untilMainsAreSaved(one);
     const killTarget = (await killTargetOf(one))!;
     const pid = Number(await folder.read('main'));
     expect([killTarget.mains, holds(killTarget)]).toMatchObject([[{pid}], true]);
