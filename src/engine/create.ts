@@ -326,6 +326,7 @@ const nothingPending = {
   handUntilMs: null,
   deferredMs: null,
   unableSinceMs: null,
+  fallback: null,
 } as const;
 
 const nothingSeen = {
@@ -400,7 +401,7 @@ export function addService(
     tracking: createTracking(),
     checks: new Map(),
     restarts: new Map(),
-    fallback: null,
+    ailing: new Map(),
     announcement: new Announcement(),
     ordered: new StartOrder(),
     freezeAfterStart: null,

@@ -58,6 +58,8 @@ export interface PlanIntent extends Grounds {
   readonly hung?: readonly ResourceId[];
   /** Those that have failed, but may still run. */
   readonly broken?: readonly ResourceId[];
+  /** For a start: true if a program is left running although it fails its check. */
+  readonly endures?: boolean;
   /** For a restart: the resources that are stopped before it (`followersOf`). */
   readonly followers?: readonly ResourceId[];
   /** A number that makes the id of this action unique. */
@@ -221,6 +223,7 @@ function stepOf(resource: ResourceConfig, {service, intent, stage}: StepPlace): 
     owesStop: intent.ranHere === true && mayLiveUnseen(resource),
     ...(hangs && {hangs}),
     ...(isBroken && policyOf(service, resource).timeoutFails && {mayHang: true}),
+    ...(action === 'start' && intent.endures === true && !resource.optional && {endures: true}),
     requires: action === 'start' ? conditionsOf(resource, service) : [],
   };
 }

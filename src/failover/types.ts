@@ -45,6 +45,8 @@ export interface PlanStep {
   readonly hangs?: true;
   /** Set if its check has failed in another way. If it now gives no answer, it hangs as well. */
   readonly mayHang?: true;
+  /** Set if its start counts as done even if it is `ailing` afterwards. */
+  readonly endures?: true;
   /**
    * Conditions for a start. They are checked when the step begins. If one is not fulfilled, the
    * step fails and does not wait.
@@ -194,6 +196,8 @@ export interface ProbeOutcome {
    * again.
    */
   readonly broken?: true;
+  /** True if its check fails or times out although its program runs. The state is not `up`. */
+  readonly ailing?: true;
   /** True if its processes are frozen, so that no check has run. The state is `unknown`. */
   readonly frozen?: true;
   /**

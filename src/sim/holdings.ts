@@ -81,7 +81,7 @@ export class ByName implements Holdings {
   }
 
   isActive(service: ServiceName): boolean {
-    return this.of(service).some((resource) => resource.active && !resource.isInstance);
+    return this.of(service).some((resource) => resource.active && !resource.behaviour.isStandby);
   }
 
   owned(): ReadonlyMap<string, ServiceName> {

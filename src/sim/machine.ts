@@ -141,7 +141,7 @@ export class Machine {
 
   /** When a start script of the service last began here, apart from its standby instance. */
   lastStartMs(service: ServiceName): number {
-    const own = this.resourcesOf(service).filter(({isInstance}) => !isInstance);
+    const own = this.resourcesOf(service).filter(({behaviour}) => !behaviour.isStandby);
     return Math.max(...own.map(({startedMs}) => startedMs));
   }
 

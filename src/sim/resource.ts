@@ -26,9 +26,9 @@ export type ScriptMode = (typeof scriptModes)[number];
 /**
  * How a status script behaves. In mode `unknown` its result is unclear. In mode `lost` it reports
  * that another node has taken the resource's disk. In mode `down` it fails although the
- * application lives.
+ * application lives. So it does in mode `wrong`, where the driver sees its process, as with a URL.
  */
-export const probeModes = ['ok', 'unknown', 'hang', 'lost', 'down'] as const;
+export const probeModes = ['ok', 'unknown', 'hang', 'lost', 'down', 'wrong'] as const;
 export type ProbeMode = (typeof probeModes)[number];
 
 export type Exit = 'ok' | 'failed' | 'killed' | 'refused';
@@ -50,6 +50,8 @@ export interface Behaviour {
   stopMs: number;
   /** True if the faults of its service pass this resource by. */
   readonly isSpared: boolean;
+  /** True if it runs on every node, and so does not count as the service. */
+  readonly isStandby: boolean;
 }
 
 /** A running script. */

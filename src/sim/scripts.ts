@@ -62,6 +62,11 @@ export class SimScripts implements WorkDriver {
       return {state: 'unknown', ...code, verifiable: true, detail: 'no clear answer'};
     }
     const state = resource.ask(mode);
+    const isHeld = resource.up && resource.behaviour.nature === 'program';
+    if (mode === 'wrong' && isHeld) {
+      const detail = 'it runs, but its answer is wrong';
+      return {state: 'unknown', verifiable: true, detail, broken: true, ailing: true};
+    }
     // No data is simulated, so a standby lacks nothing.
     const isShared = state === 'up' && (config.part === 'primary' || 'keepsCopy' in config);
     return {
@@ -70,6 +75,7 @@ export class SimScripts implements WorkDriver {
       detail: `status says ${state}`,
       ...(isShared && {shared: true}),
       ...(state === 'down' && resource.up && resource.stoppedMs === Infinity && {unproven: true}),
+      ...(state === 'down' && isHeld && {ailing: true}),
     };
   }
 

@@ -22,6 +22,8 @@ export interface ResourcesShape {
   readonly late?: readonly number[];
   readonly twice?: readonly number[];
   readonly often?: readonly number[];
+  /** The resources that run on every node. */
+  readonly standby?: readonly number[];
   /** The resources that the faults of the service hit. If absent, they hit all. */
   readonly weak?: readonly number[];
   /** The resources that are no plain programs for the guard (see `Nature`). */
@@ -45,6 +47,7 @@ export const resourceLists = [
   'late',
   'twice',
   'often',
+  'standby',
   'weak',
   'addresses',
   'loose',
@@ -86,7 +89,7 @@ export function arrange(shape: ResourcesShape, number: number, place: Place): Ar
     ...(Object.keys(repair).length > 0 && {repair}),
     rid: part === 'primary' ? primaryRid(resourceId('script#1')) : rid,
     ...(part !== undefined && {part}),
-    standby: part === 'instance',
+    standby: part === 'instance' || shape.standby?.includes(number) === true,
     optional: shape.optional?.includes(number) === true,
     parallel,
     subset: parallel ? 'together' : baseDefaults.subset,

@@ -145,7 +145,7 @@ export function parseCluster(text: string, faults: string[]): ClusterShape {
 }
 
 const serviceFields = (
-  'class orchestrate origin nodes drp has resources optional parallel requires weak ' +
+  'class orchestrate origin nodes drp has resources optional parallel requires weak standby ' +
   'follows late twice often addresses loose unkillable triggers probe start stop failback flex ' +
   'promotable soft down suspend ' +
   'startlimit stoplimit monitor restarts memory retry track placement parents affinity anti copies'

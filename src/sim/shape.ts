@@ -203,14 +203,14 @@ export const simClusterName = 'sim';
 export function behaviourOf(
   {services}: ClusterShape,
   service: string,
-  {type}: ResourceConfig,
+  {type, standby: isStandby}: ResourceConfig,
   index: number,
 ): Behaviour {
   const shape = services.find((one) => one.name === service) ?? defaultService;
   const {startMs, stopMs, weak} = shape;
   const isSpared = weak?.includes(index + 1) === false;
   const nature = type === 'ip' ? 'address' : natureOf(shape, index + 1);
-  return {nature, start: 'ok', stop: 'ok', probe: 'ok', startMs, stopMs, isSpared};
+  return {nature, start: 'ok', stop: 'ok', probe: 'ok', startMs, stopMs, isSpared, isStandby};
 }
 
 /**

@@ -140,6 +140,8 @@ export interface ServiceRuntime {
   readonly failback: Readonly<FailbackRuntime>;
   /** The restarts of each resource on this node that are not forgotten yet. */
   readonly restarts: Map<ResourceId, Restarts>;
+  /** The programs that run here but fail their checks: engine/service/ailing.ts. */
+  readonly ailing: Map<ResourceId, Ailing>;
   /** Of addresses, by other programs. Only engine/resources/removed-addresses.ts changes it. */
   removals?: {timesMs: readonly number[]; failed: number; readonly seenUp: Set<ResourceId>};
   /** The other node that ran the service when the standby resources were last checked. */
@@ -223,8 +225,19 @@ export interface Checked {
   readonly wasUp: boolean;
   /** Set if the next check is due before its interval has passed. */
   readonly againMs?: number;
+  /** Set if the last check has failed although its program runs. */
+  readonly isAiling?: true;
   /** True while a slow check goes on. */
   readonly isPending?: boolean;
+}
+
+export interface Ailing {
+  /** When a start or restart last left it so. Null if none was tried. */
+  triedMs: number | null;
+  /** True if it has not passed a check since the service was started here. */
+  isFromStart: boolean;
+  /** Until then the other nodes are asked for a new check. */
+  asksUntilMs: number;
 }
 
 export interface Restarts {
@@ -344,7 +357,15 @@ export interface RetryRuntime {
    * Set when the service fails here, until something shows that the cause is gone: a start, an
    * operator, or a check that passes after the fault was seen (`isSeen`). Or until it is old.
    */
-  mark: {readonly detail: string; readonly sinceMs: number; readonly isSeen: boolean} | null;
+  mark: {
+    readonly detail: string;
+    readonly sinceMs: number;
+    readonly isSeen: boolean;
+    /** True if more than a check has failed. A new daemon does not know that. */
+    readonly hasEnded?: boolean;
+    /** The node that has run the service since, and whose check has failed too. */
+    readonly sharedWith?: NodeName;
+  } | null;
   /** Set in the state STOP_FAILED. */
   stop: FailedStop | null;
   /** A start that has just failed. Reset to null once the failure has been recorded. */

@@ -240,7 +240,7 @@ describe('a program in the foreground', () => {
     await folder.file('code', '0');
     expect((await look(one)).state).toBe('up');
     await folder.file('code', '1');
-    expect(await look(one)).toMatchObject({state: 'unknown', broken: true});
+    expect(await look(one)).toMatchObject({state: 'unknown', broken: true, ailing: true});
     expect((await driver().stop(one, contextFor(one))).kind).toBe('done');
     expect((await look(one)).state).toBe('down');
   });

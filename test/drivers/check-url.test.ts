@@ -162,7 +162,7 @@ describe('a resource', () => {
     server.status = 200;
     expect((await started).kind).toBe('done');
     server.status = 503;
-    expect(await daemon.probe()).toMatchObject({state: 'unknown', broken: true});
+    expect(await daemon.probe()).toMatchObject({state: 'unknown', broken: true, ailing: true});
     expect((await daemon.stop()).kind).toBe('done');
   });
 

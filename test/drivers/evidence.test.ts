@@ -158,6 +158,15 @@ describe.skipIf(findTracking().way === 'marks')('with cgroups', () => {
     expect([(await daemon.stop()).kind, await lives()]).toEqual(['done', false]);
   });
 
+  test('a program that fails its check is ailing only while its process lives', async () => {
+    const daemon = daemonWith(await app(serve));
+    await daemon.start();
+    await folder.file('hangs', '');
+    expect((await daemon.probe()).ailing).toBe(true);
+    await kill('pid');
+    expect((await daemon.probe()).ailing).toBeUndefined();
+  });
+
   test('a start that fails is undone, although the stop fails too', async () => {
     expect(await daemonWith(await app('exit 1')).start()).toMatchObject({clean: true});
   });

@@ -113,9 +113,11 @@ export interface ReadyClaim {
   readonly hasFailed: boolean;
   /** Set if a check has `loses`. */
   readonly loses?: boolean;
+  /** Set with `hasFailed` if more has failed than the check of a program that ran. */
+  readonly hasEnded?: boolean;
 }
 
-const claims: readonly ReadyClaim[] = Array.from({length: 128}, (_, bits) =>
+const claims: readonly ReadyClaim[] = Array.from({length: 256}, (_, bits) =>
   Object.freeze({
     word: readyWords[bits & 3]!,
     isUnproved: (bits & 4) !== 0,
@@ -123,16 +125,17 @@ const claims: readonly ReadyClaim[] = Array.from({length: 128}, (_, bits) =>
     isFresh: (bits & 16) !== 0,
     hasFailed: (bits & 32) !== 0,
     ...((bits & 64) !== 0 && {loses: true}),
+    ...((bits & 128) !== 0 && {hasEnded: true}),
   }),
 );
 
-/** Bits that this version does not know are ignored. */
 export function readyClaimOf(bits: number): ReadyClaim {
-  return claims[bits & 127]!;
+  return claims[bits & 255]!;
 }
 
 export function readyBitsOf(claim: ReadyClaim): number {
-  const {word, isUnproved, asks, isFresh, hasFailed, loses} = claim;
+  const {word, isUnproved, asks, isFresh, hasFailed, loses, hasEnded} = claim;
   const flags = (isUnproved ? 4 : 0) | (asks ? 8 : 0) | (isFresh ? 16 : 0) | (hasFailed ? 32 : 0);
-  return readyWords.indexOf(word) | flags | (loses === true ? 64 : 0);
+  const rare = (loses === true ? 64 : 0) | (hasEnded === true ? 128 : 0);
+  return readyWords.indexOf(word) | flags | rare;
 }

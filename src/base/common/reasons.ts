@@ -163,6 +163,8 @@ export const reasons = {
     'the service also runs on another node, which has precedence and keeps running it',
   'dual-active': 'the service runs on two nodes at once',
   'resource-failed': 'a resource is down and has reached its restart limit',
+  'check-fails':
+    'a program runs but fails its check; it stays, because neither a restart nor a move would help',
   'monitor-none':
     'a resource has failed and is not restarted any more; the service is neither stopped nor moved',
   'monitor-freezestop':

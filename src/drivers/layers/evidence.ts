@@ -53,7 +53,10 @@ export class Evidence {
     if (!isAsked || config.tags.includes('noaction')) return driver;
     return {
       ...driver,
-      probe: (resource, context) => this.#probe(driver, {resource, context}),
+      probe: async (resource, context) => {
+        const seen = await this.#probe(driver, {resource, context});
+        return (await this.#ails({resource, context}, seen)) ? {...seen, ailing: true} : seen;
+      },
       start: (resource, context) => this.#start(driver, {resource, context}),
       stop: (resource, context) => this.#stop(driver, {resource, context}),
       ...(driver.clear && {
@@ -93,6 +96,13 @@ export class Evidence {
     if (sighting === null || sighting.client !== undefined) return seen;
     const detail = `the check that has found it up is gone. ${putBack}`;
     return {...answer('unknown', detail, 'absent'), missing: true};
+  }
+
+  /** A type that watches its own main process says itself whether that runs. */
+  async #ails(order: Order, {state, broken, code}: ProbeOutcome): Promise<boolean> {
+    const fails = state === 'down' || broken === true || code === 'timed-out';
+    if (!fails || code === 'busy' || traitsOf(order.resource).staysDown === true) return false;
+    return this.#tracked.holdsAll(order);
   }
 
   #start(driver: Driver, order: Order): Promise<StepOutcome> {

@@ -89,5 +89,6 @@ function judged(seen: ProbeOutcome, {kind, detail: said}: Reply, isNew: boolean)
     return {...seen, detail, ...(seen.state === 'up' && {impaired: true})};
   }
   const why = kind === 'bad' ? ({code: 'degraded', broken: true} as const) : {code: kind};
-  return {...seen, state: 'unknown', detail, ...why};
+  const runs = seen.state === 'up' && kind !== 'cancelled';
+  return {...seen, state: 'unknown', detail, ...why, ...(runs && {ailing: true})};
 }

@@ -132,9 +132,20 @@ function markEndsMs({retry: {mark}, config}: ServiceRuntime): number {
 }
 
 export function expireMark(engine: Engine, service: ServiceRuntime): void {
-  if (engine.nowMs < markEndsMs(service)) return;
+  if (engine.nowMs < markEndsMs(service) && !isMendedElsewhere(engine, service)) return;
   setMark(service, null);
   persistChanged(engine, service);
+}
+
+/** A check that has failed here, then on the active node, and passes there now, had one cause. */
+function isMendedElsewhere(engine: Engine, service: ServiceRuntime): boolean {
+  const {mark} = service.retry;
+  if (mark === null || mark.hasEnded === true) return false;
+  const runner = runnerOf(engine, service, ['STARTED', 'FROZEN_START']);
+  if (runner === null) return false;
+  if (service.ready.heard.get(runner)?.claim.hasFailed !== true) return mark.sharedWith === runner;
+  setMark(service, {...mark, sharedWith: runner});
+  return false;
 }
 
 function unanswered(about: string): Check {

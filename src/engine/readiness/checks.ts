@@ -48,11 +48,15 @@ function standbyChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly
     config.resources.some((one) => one.rid === rid && !one.optional);
   return probe.resources
     .filter((one) => standby.includes(one.rid) && isDead(one) && isNeeded(one.rid))
-    .map(({rid, detail}) => {
+    .map(({rid, detail, ailing}) => {
       const found = {about: rid, ageMs: nowMs - (probeAtMs ?? nowMs)};
       const tries = restarts.get(rid)?.count ?? 0;
       if (!held.has(rid) && tries === 1 && side !== null) {
         return {...found, word: 'unknown', detail: 'its standby is being started'};
+      }
+      // It is restarted by itself, so another start would show nothing new.
+      if (ailing === true && !held.has(rid)) {
+        return {...found, word: 'not-ready', detail: `its standby fails its check: ${detail}`};
       }
       const why = held.has(rid) ? 'was stopped by an operator' : `is down: ${detail}`;
       const remedy = `ha start ${config.name} --rid ${rid} --node ${node}`;

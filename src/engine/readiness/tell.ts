@@ -7,6 +7,7 @@ import type {AgedCheck, Check, ReadyClaim} from '../../base/common/readiness.ts'
 import {announceService} from '../../state/claims.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
+import {asksOthers, failsSinceStart} from '../service/ailing.ts';
 import {askResources, expireMark} from './ask.ts';
 import {startChecks} from './checks.ts';
 import {tendExpectation} from './expect.ts';
@@ -40,10 +41,12 @@ export function tendReadiness(engine: Engine, service: ServiceRuntime): void {
   const word = weakestOf(checks.filter(holdsMove))?.word ?? 'ready';
   const isUnproved = isAsked && (needsMove(engine, service) || lacksProof(engine, service));
   const isFresh = ready.wantedMs !== null && ready.beganMs >= ready.wantedMs;
-  const hasFailed = isAsked && service.retry.mark !== null;
+  const hasFailed = isAsked ? service.retry.mark !== null : failsSinceStart(service);
   const loses = checks.some((one) => one.loses !== undefined);
-  const {asks} = ready;
-  const sent = readyClaimOf(readyBitsOf({word, isUnproved, asks, isFresh, hasFailed, loses}));
+  const hasEnded = isAsked && service.retry.mark?.hasEnded === true;
+  const asks = ready.asks || asksOthers(engine, service);
+  const claim = {word, isUnproved, asks, isFresh, hasFailed, loses, hasEnded};
+  const sent = readyClaimOf(readyBitsOf(claim));
   if (sent === ready.sent) return;
   // The word counts for placement, which this turn has already decided.
   if (sent.word !== ready.sent.word && service.state === 'STOPPED') markDirty(engine, service);

@@ -78,7 +78,9 @@ export function noteChecks(
     const counted = seen && count(engine, service, {resource, seen, before: known.failures});
     const wasUp = known.wasUp || seen?.state === 'up';
     const again = seen?.silent === true && {againMs: engine.nowMs + silentPauseMs};
-    checks.set(rid, {atMs: engine.nowMs, failures: counted?.failures ?? 0, wasUp, ...again});
+    const ails = seen?.ailing === true && ({isAiling: true} as const);
+    const failures = counted?.failures ?? 0;
+    checks.set(rid, {atMs: engine.nowMs, failures, wasUp, ...again, ...ails});
     if (counted?.hangs !== true) continue;
     answers.set(rid, {...seen!, broken: true});
     hasHung = true;
@@ -106,6 +108,8 @@ function count(
 ): {readonly failures: number; readonly hangs: boolean} {
   const isActedOn = service.plan !== null || service.side?.rids.includes(seen.rid) === true;
   if (isActedOn) return {failures: before, hangs: false};
+  if (seen.state === 'up' || (isDead(seen) && seen.ailing !== true))
+    service.ailing.delete(seen.rid);
   if (seen.state === 'up' && seen.broken !== true) {
     forgetRestarts(engine, service, resource);
     return {failures: 0, hangs: false};

@@ -22,7 +22,8 @@ import {startPlan} from '../service/plans.ts';
 import {dateOf, type Engine} from '../../state/state.ts';
 import {endNode} from '../proof/watchdog.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
-import type {ServiceRuntime} from '../../state/service.ts';
+import type {Ailing, ServiceRuntime} from '../../state/service.ts';
+import {nextRestartMs, noteAiling, reasonToStay} from '../service/ailing.ts';
 import {isNew, isUnfit, deadIn, policyFor} from './dead-resources.ts';
 import {setFreeze} from '../../ownership/epoch.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
@@ -74,6 +75,8 @@ interface Dead {
    * having no restarts left.
    */
   readonly unfit?: true;
+  /** Set if its program runs, and only its check fails. */
+  readonly ailing?: Ailing;
 }
 
 /**
@@ -116,15 +119,50 @@ export function onResourceDown(engine: Engine, service: ServiceRuntime, probe: S
     service.waiting = cause('waiting-for-probe', `${detail}; ${awaited.cause.detail}`);
     return;
   }
-  answerFailure(engine, service, {probe, detail});
+  const dead = deadOf(engine, service, probe);
+  const ailing = dead.filter((one) => isToLeave(service, one));
+  if (ailing.length === 0) answerFailure(engine, service, {dead, probe, detail});
+  else answerAiling(engine, service, {dead, probe, detail}, ailing);
 }
 
-function answerFailure(
+const wasTried = ({ailing}: Dead): boolean => ailing?.triedMs != null;
+
+/** True if the service would leave this node for a program that runs. */
+function isToLeave({config}: ServiceRuntime, one: Dead): boolean {
+  const {ailing, left, policy} = one;
+  const moves = policy.idleBy === null && policy.actions[0] !== 'freezestop';
+  const isSpent = left === 0 && moves && config.orchestrate === 'ha';
+  return wasTried(one) || (ailing !== undefined && isSpent);
+}
+
+function answerAiling(
   engine: Engine,
   service: ServiceRuntime,
-  {probe, detail}: Omit<Failure, 'tried'>,
+  failure: Failure,
+  ailing: readonly Dead[],
 ): void {
-  const dead = deadOf(engine, service, probe);
+  const {dead, detail} = failure;
+  const rids = ailing.map(({rid}) => rid);
+  const stay = reasonToStay(engine, service, rids);
+  if (stay === null) {
+    if (!ailing.some(wasTried)) return answerFailure(engine, service, failure);
+    const text = `the restart on this node failed: ${detail}`;
+    return takeAction(engine, service, {action: 'switch', fallback: null, detail: text});
+  }
+  service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, engine.nowMs + stay.lookMs);
+  const due = ailing
+    .filter(({rid}) => !stay.isAsking && nextRestartMs(service, rid) <= engine.nowMs)
+    .map((one) => ({...one, left: 1}));
+  const others = dead.filter(
+    (one) => !ailing.includes(one) && (one.left > 0 || one.policy.idleBy === null),
+  );
+  const why = cause(stay.isAsking ? 'waiting-for-probe' : 'check-fails', `${detail}; ${stay.why}`);
+  if (due.length + others.length === 0) waitFor(engine, service, why);
+  else answerFailure(engine, service, {...failure, dead: [...others, ...due]});
+}
+
+function answerFailure(engine: Engine, service: ServiceRuntime, failure: Failure): void {
+  const {dead, probe, detail} = failure;
   const spent = dead.filter(({left}) => left === 0);
   const given = spent.filter(({policy}) => policy.idleBy === null);
   if (given.length > 0) {
@@ -141,7 +179,7 @@ function answerFailure(
   const isStuck = spent.some(
     ({unfit, policy}) => policy.idleBy === 'monitor_action' || (unfit && isNeeded(policy)),
   );
-  if (tried.length > 0 && !isStuck) restart(engine, service, {tried, probe, detail});
+  if (tried.length > 0 && !isStuck) restart(engine, service, {dead: tried, probe, detail});
   else if (idleBy != null) {
     const text = `${detail}; ${idleTexts[idleBy]}`;
     waitFor(engine, service, cause('monitor-none', text));
@@ -149,14 +187,14 @@ function answerFailure(
 }
 
 interface Failure {
-  readonly tried: readonly Dead[];
+  readonly dead: readonly Dead[];
   readonly probe: ServiceProbe;
   readonly detail: string;
 }
 
 /** Proposes the restart of the failed resources to the state machine. */
 function restart(engine: Engine, service: ServiceRuntime, failure: Failure): void {
-  const {tried, probe, detail} = failure;
+  const {dead: tried, probe, detail} = failure;
   // A service that this daemon only found running has no recorded proof. If it is down as a whole
   // and needs one, it is stopped, and the usual rules decide where it starts.
   const isUnproven = service.announcement.isFound && probe.state === 'down';
@@ -255,6 +293,9 @@ function deadOf(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): r
   return dead.map((one) => {
     const known = deadOne(engine, service, one.rid);
     if (isUnfit(one)) return {...known, left: 0, unfit: true};
+    if (one.ailing === true && isNeeded(known.policy) && !hasRoles(service.config)) {
+      return {...known, ailing: noteAiling(engine, service, one.rid)};
+    }
     const yields =
       one.late === true && known.policy.yields && heirOf(engine, service) !== undefined;
     return yields ? {...known, left: 0} : known;

@@ -11,15 +11,19 @@ export function isRunning({state}: Pick<ServiceRuntime, 'state'>): boolean {
 
 /**
  * Where the service is stopped, all resources are probed together, and seldom. Only a standby
- * resource with an interval of its own is also checked in between.
+ * resource is also checked in between: if it has an interval of its own, if it is ailing, or while
+ * the active node asks.
  */
 export function dueMsOf(service: ServiceRuntime, resource: ResourceConfig): number {
   const {config, probing, plan, leftover, lease} = service;
   if (probing || plan !== null || leftover !== null || lease.suspension !== null) return Infinity;
   const intervalMs = resource.disabled ? 0 : intervalOf(config, resource);
-  const hasOwn = resource.standby && intervalMs !== config.monitorMs && isDown(service.state);
-  if (intervalMs === 0 || !(hasOwn || isRunning(service))) return Infinity;
   const last = service.checks.get(resource.rid);
+  const isAsked = service.ready.wantedMs !== null;
+  const isWatched = service.side === null && (isAsked || last?.isAiling === true);
+  const hasOwn =
+    resource.standby && (intervalMs !== config.monitorMs || isWatched) && isDown(service.state);
+  if (intervalMs === 0 || !(hasOwn || isRunning(service))) return Infinity;
   if (last?.isPending === true) return service.sinceMs;
   const lastMs = Math.max(last?.atMs ?? service.probeAtMs ?? -Infinity, service.sinceMs);
   return Math.min(lastMs + intervalMs, last?.againMs ?? Infinity);

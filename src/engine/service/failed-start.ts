@@ -102,7 +102,9 @@ function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceS
       from === 'STARTING' && ordered.kind === null && handedBy(engine, service) === null;
     // The program of a primary that has crashed runs on as a standby, which the checks look at.
     const isSeen = hasRoles(config) && service.cause.reason === 'resource-failed';
-    if (!retry.isLost) retry.mark = {detail: service.cause.detail, sinceMs: nowMs, isSeen};
+    const hasEnded = service.ailing.size === 0;
+    if (!retry.isLost)
+      retry.mark = {detail: service.cause.detail, sinceMs: nowMs, isSeen, hasEnded};
     const sinceMs = ended?.beganMs ?? nowMs;
     const counted = afterFailure(failures, {nowMs, sinceMs, mayStay}, config);
     // In two cases there is no automatic retry, and an operator must act:

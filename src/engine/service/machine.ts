@@ -125,6 +125,7 @@ function enter(
   // STARTING service as running.
   if (from !== 'STARTING' || to !== 'STARTED') service.announcement.begin();
   if (to === 'STARTING') service.deferredMs = null;
+  if (to === 'STARTING') service.ailing.clear();
   if (to === 'STOPPING') service.freezeAfterStart = null;
   else if (to !== 'STOP_FAILED') service.fallback = null;
   if (to === 'START_FAILED' || to === 'STOP_FAILED') withdrawStart(service);

@@ -19,6 +19,7 @@ import {lacksWatchdog} from '../../ownership/watchdog-rule.ts';
 import {assert} from '../../base/common/assert.ts';
 import type {Permit} from '../../ownership/permit.ts';
 import {toldRoles} from '../../state/roles.ts';
+import {endures} from './ailing.ts';
 import {notePlan, prepareItems} from '../inventory/items.ts';
 
 type Action =
@@ -61,6 +62,7 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
     ...(intent.type === 'start' && intent.patient === true ? {patient: true} : {}),
     ...(!isStart && recoveryGrounds(engine, service)),
     whole: !repair,
+    endures: intent.type === 'start' && endures(engine, service, repair),
     ranHere: (repair || intent.type === 'stop') && wasStartedHere(engine, service),
     ...failedIn(service),
     ...extentOf(engine, service, intent),

@@ -62,7 +62,8 @@ export function healthAlarms(engine: Engine, service: ServiceRuntime): readonly 
     if (faults.length === 0) return [];
     const severity = faults.some((one) => one.severity === 'critical') ? 'critical' : 'warning';
     const {name} = service.config;
-    const held = kind === 'broken' && service.waiting?.reason === 'thing-held' && service.waiting;
+    const isVain = ['thing-held', 'check-fails'].includes(service.waiting?.reason ?? '');
+    const held = kind === 'broken' && isVain && service.waiting!;
     const what = held === false ? faults.map(faultText).join('; ') : held.detail;
     const text = `${name} ${says} on ${engine.node}: ${what}`;
     const rids = faults.map(({rid}) => rid).join(',');

@@ -15,7 +15,8 @@ export function repairViews(engine: Engine, service: ServiceRuntime): readonly R
     if (!hasFailed || !(runs || standby) || service.held.has(rid)) return [];
     const {policy, count, left} = restartsOf(engine, service, rid);
     // Where the service does not run, a standby resource is started again and again.
-    const isRetried = !runs && policy.idleBy !== 'on_fail';
+    const stays = service.waiting?.reason === 'check-fails' && service.ailing.has(rid);
+    const isRetried = stays || (!runs && policy.idleBy !== 'on_fail');
     const wellMs = engine.nowMs - (known?.wellSinceMs ?? engine.nowMs);
     const isFading = known?.wellSinceMs !== undefined && policy.forgetMs > 0;
     return [

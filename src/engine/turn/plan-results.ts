@@ -8,6 +8,7 @@ import {stepWords} from '../../base/common/roles.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import {endFailedStop} from '../service/failed-stop.ts';
 import {sendEvent} from '../service/machine.ts';
+import {noteVainStart} from '../service/ailing.ts';
 import {partEnded} from '../resources/parts.ts';
 import {lookAnew} from '../service/plans.ts';
 import {resumeEnded} from '../resources/suspension.ts';
@@ -27,6 +28,8 @@ export function onPlanProgress(engine: Engine, {seen, ...progress}: PlanProgress
   if (service.plan?.id !== progress.plan && service.side?.id !== progress.plan) return;
   service.progress = progress;
   noteCopyStep(service, progress);
+  if (seen?.ailing === true && service.plan?.id === progress.plan && progress.action === 'start')
+    noteVainStart(engine, service, progress.rid);
   if (seen !== undefined) showSeen(service, {rid: progress.rid, ...seen});
   for (const order of engine.orders.values()) {
     if (order.service !== progress.service) continue;
@@ -120,12 +123,9 @@ function onRepaired(
   event: ServiceEvent,
 ): void {
   if (outcome.kind === 'done') {
-    notice(
-      engine,
-      'info',
-      service,
-      cause('restarting-resource', 'the failed resource was restarted'),
-    );
+    const isVain = [...service.ailing.values()].some(({triedMs}) => triedMs !== null);
+    const text = `the failed resource was restarted${isVain ? ', but a check still fails' : ''}`;
+    notice(engine, 'info', service, cause('restarting-resource', text));
     return;
   }
   // This reason keeps a probe from ending STOP_FAILED: see `isStopUnconfirmed`.

@@ -101,6 +101,9 @@ export function* startOnce(
   const detail = `${acted.detail}; ${lookText(seen)}`;
   if (acted.kind !== 'done') return {...acted, detail, durationMs};
   if (!tells(actor, seen) || seen.state === 'up') return {kind: 'done', detail, durationMs, seen};
+  if (limits.endures === true && seen.ailing === true && !signal.aborted) {
+    return {kind: 'done', detail: `it runs, but fails its check: ${detail}`, durationMs, seen};
+  }
   const kind = seen.state === 'down' ? 'failed' : 'unknown';
   return {kind, detail: `${saidAndSeen(actor, seen)}: ${detail}`, durationMs, seen};
 }

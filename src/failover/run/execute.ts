@@ -185,7 +185,10 @@ class PlanRun {
   #faultOf(step: PlanStep, outcome: StepOutcome | null): Fault | null {
     if (outcome === null)
       return {detail: 'the start was cancelled', brief: 'the start was cancelled'};
-    if (outcome.kind === 'done') return null;
+    if (outcome.kind === 'done') {
+      if (outcome.seen?.ailing === true) this.#notes.push(`${step.rid} fails its check`);
+      return null;
+    }
     if (step.optional && !this.#execution.signal.aborted) {
       this.#notes.push(`optional ${step.rid} did not start: ${outcome.detail}`);
       return null;

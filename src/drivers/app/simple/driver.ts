@@ -160,9 +160,11 @@ async function probe(act: ProgramAct): Promise<ProbeOutcome> {
   if (typeof said === 'string') {
     return {...answer('up', `process ${pid} runs, but ${said}`), impaired: true};
   }
+  if (said.broken === true || said.code === 'timed-out') return {...said, ailing: true};
   if (said.state !== 'down') return said;
   // A process is still running, so report `unknown`, never `down`, whatever the check command says.
-  return {...answer('unknown', `process ${pid} runs, but ${said.detail}`), broken: true};
+  const detail = `process ${pid} runs, but ${said.detail}`;
+  return {...answer('unknown', detail), broken: true, ailing: true};
 }
 
 /** Runs the check command, or returns why it was skipped. */
