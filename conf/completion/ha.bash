@@ -65,7 +65,7 @@ _ha() {
     web) flags="--conf --state --run --nodename --help --json --role --yes" words="token certificate openapi" ;;
     alert) flags="--conf --state --run --nodename --help --json" words="" ;;
     timeline) flags="--conf --state --run --nodename --help --json --all" words="$(ha completion services 2>/dev/null)" ;;
-    apply) flags="--conf --state --run --nodename --help --json --dry-run --yes --force --why" words="" ;;
+    apply) flags="--conf --state --run --nodename --help --json --node --dry-run --yes --force --why" words="" ;;
     config) flags="--conf --state --run --nodename --help --json --kw --eval --impersonate --dry-run --yes --force --why --hand-back" words="create print get set unset edit validate rename remove history diff rollback $(ha completion services 2>/dev/null)" ;;
     demo) flags="--help --once --launcher" words="" ;;
     carp) flags="--conf --state --run --nodename --help --for" words="watch" ;;

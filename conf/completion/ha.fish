@@ -492,6 +492,7 @@ complete -c ha -n '__fish_seen_subcommand_from apply' -l run -r -d 'directory of
 complete -c ha -n '__fish_seen_subcommand_from apply' -l nodename -r -d 'name of this node (HA_NODE); default: uname -n'
 complete -c ha -n '__fish_seen_subcommand_from apply' -l help -s h -d 'show this help'
 complete -c ha -n '__fish_seen_subcommand_from apply' -l json -d 'print JSON, for scripts'
+complete -c ha -n '__fish_seen_subcommand_from apply' -l node -s n -r -d 'send the command to this node'
 complete -c ha -n '__fish_seen_subcommand_from apply' -l dry-run -d 'show what would be done, and do nothing'
 complete -c ha -n '__fish_seen_subcommand_from apply' -l yes -s y -d 'do not ask for confirmation; needed in scripts'
 complete -c ha -n '__fish_seen_subcommand_from apply' -l force -d 'override a safety check; docs/reference/commands.md says which'

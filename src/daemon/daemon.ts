@@ -357,6 +357,7 @@ export class Daemon {
 
   #sharedPorts() {
     return {
+      orders: this.#orders,
       node: this.#node,
       log: this.#setup.log,
       wallMs: () => this.#setup.clocks().wallMs,
@@ -395,7 +396,6 @@ export class Daemon {
     const {life, clocks} = this.#setup;
     return {
       ...this.#sharedPorts(),
-      orders: this.#orders,
       events: this.#events,
       turns: this.#turns,
       news: this.#services.news,

@@ -15,6 +15,7 @@ import type {storageLayers} from './storage/layers.ts';
 import {ResourceGroups, type Subject} from './kit/resource-groups.ts';
 import {serviceProcesses} from './service/processes.ts';
 import {serviceTriggers} from './service/triggers.ts';
+import {ReplacedPrograms} from './layers/replaced-programs.ts';
 import {withTags} from './layers/tagged.ts';
 import type {Copier} from './copy/copier.ts';
 import {Evidence} from './layers/evidence.ts';
@@ -122,6 +123,7 @@ function wrapped(
       return failing(one.type, error);
     }
   };
+  const replaced = new ReplacedPrograms(host.held!);
   let urls: UrlLayers | undefined;
   /** A primary is judged through its instance. */
   const urlsOf = (one: ResourceConfig): UrlLayers | undefined => {
@@ -139,7 +141,7 @@ function wrapped(
     const held = tracked?.track(whole, resource) ?? whole;
     const proved = evidence?.demand(held, resource) ?? held;
     const asked = byKernel(url?.outer(proved) ?? proved, resource, host.held!);
-    return guardedDriver(withTags(asked, resource), resource);
+    return guardedDriver(withTags(replaced.watch(asked, resource), resource), resource);
   };
 }
 

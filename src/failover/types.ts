@@ -260,13 +260,14 @@ export interface ProbeOutcome {
   readonly shared?: true;
   /** In place of these two, from a writer that can name its copies: see copy-record.ts. */
   readonly quorum?: Quorum;
+  /** What it would use after a restart, such as a new program. */
+  readonly pendingRestart?: string;
   /** The role in which a promotable instance runs. */
   readonly role?: 'primary' | 'standby';
   /** What such an instance has measured. The texts say why. */
   readonly replica?: {
     readonly lagBytes?: number;
     readonly lagMs?: number;
-    readonly pendingRestart?: string;
     readonly commitsWait?: string;
     readonly archive?: {readonly lagBytes: number; readonly hasGap: boolean};
     /** It works, but an operator should look at it. */

@@ -39,7 +39,7 @@ export function notSimple({engine, service: {config}}: Question): Refusal | null
   const isChanged = config.resources.some(({older}) => older !== undefined && older !== 'renamed');
   const isAwaited = engine.holds.some(({holder}) => holder === config.name);
   if (config.removed === true || isChanged || isAwaited)
-    return no('outcome-unknown', 'it runs by an older definition');
+    return no('outcome-unknown', 'it runs with its old settings');
   const rivalry = [...rivalriesOf(engine.contests, config.name)].find(isClusterWide);
   if (rivalry === undefined) return null;
   return no(

@@ -17,6 +17,8 @@ export interface Inventory {
   readonly items: readonly Item[];
   /** The stop under way, and the items that it ends. */
   readonly ending: {readonly plan: string; readonly rids: readonly ResourceId[]} | null;
+  /** The items whose start has begun, and which no probe has found up since. */
+  readonly begun: readonly ResourceId[];
   /** The items whose script is gone, and for which the next probe tries today's definition. */
   readonly tried: readonly ResourceId[];
   /** A rename that is proposed. The folder of the service has moved already. */

@@ -14,6 +14,7 @@ import type {Cause, ServiceState} from '../base/common/words.ts';
 import type {FaultKind} from './service.ts';
 import type {FreezeInfo, OrderKind} from './saved-state.ts';
 import type {ResourceBase} from '../config/declare/base.ts';
+import type {Work} from './work.ts';
 
 export type NodeState = 'alive' | 'degraded' | 'silent' | 'left' | 'dead' | 'joining';
 /**
@@ -387,6 +388,8 @@ export interface EngineView {
   /** The standing orders about nodes and the cluster. */
   readonly orders?: readonly OrderView[];
   readonly joining: boolean;
+  /** The orders at work. The daemon adds those of the other nodes. */
+  readonly work?: readonly Work[];
 }
 
 export interface GuardView {

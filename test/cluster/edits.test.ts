@@ -33,7 +33,7 @@ describe('a service that is edited while it runs', () => {
     await pair.must('node1', 'unfreeze', 'web');
     await pair.untilRuns('node1', 'node2');
     const {stdout: tree} = await pair.ha('node1', 'status', 'web');
-    expect(tree).toEqual(naming('10.50.0.100', 'older definition', 'was disabled'));
+    expect(tree).toEqual(naming('10.50.0.100', 'old settings', 'was disabled'));
     expect([await addressesOn(pair, 'node1'), await pair.runsOn('node1')]).toEqual([['100'], true]);
 
     await pair.must('node1', 'switch', 'web');

@@ -54,7 +54,7 @@ clusterTest(
 
     await sql(node2, 'stop slave sql_thread');
     await untilShows(node2, /replication has stopped/);
-    await node2.type('ha restart db --rid ocf#1 --node node2 --force');
+    await node2.type('ha restart db --rid ocf#1 --node node2');
     await expectWell('a standby that has stopped to replicate', node1);
 
     // No write is under way, so node1 has none that node2 lacks.

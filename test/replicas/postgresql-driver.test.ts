@@ -186,7 +186,7 @@ real('the primary', slow, () => {
       await one.configure(`max_connections = ${value}`);
       await one.sql('select pg_reload_conf()');
       await eventually(async () =>
-        expect((await one.probe('instance')).replica?.pendingRestart).toContain('max_connections'),
+        expect((await one.probe('instance')).pendingRestart).toContain('max_connections'),
       );
       await one.must('stop', 'primary');
       await one.must('start', 'instance');

@@ -33,7 +33,10 @@ describe('a command that can destroy data', () => {
       sentences: [],
       commands: ['ha hb', 'ha confirm-dead node2 --i-have-checked'],
     } as const;
-    const lines = toText(itemLines(item), {colour: false}).split('\n');
+    const lines = toText(
+      itemLines(item, () => null),
+      {colour: false},
+    ).split('\n');
     expect(lines[1]).toBe('   -> ha hb');
     expect(lines[2]).toMatchSnapshot();
     expect(lines.at(-2)).toBe('   -> ha confirm-dead node2 --i-have-checked');

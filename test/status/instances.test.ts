@@ -173,11 +173,11 @@ describe('a service with roles', () => {
   });
 
   test.each([
-    ['COMMITS_WAITING', 'node1', {commitsWait: 'node2 does not confirm'}, 2],
+    ['COMMITS_WAITING', 'node1', {replica: {commitsWait: 'node2 does not confirm'}}, 2],
     ['RESTART_PENDING', 'node2', {pendingRestart: 'max_connections has changed'}, 1],
-  ])('raises %s while the probe on %s says so', (code, node, replica, exit) => {
+  ])('raises %s while the probe on %s says so', (code, node, found, exit) => {
     const stage = staged(promotable, 'run 2s');
-    finds(stage, node, {replica});
+    finds(stage, node, found);
     stage.run(1_000);
     expect([codesOn(stage, node), check(viewOn(stage, node), null).exit]).toEqual([[code], exit]);
     expect(check(viewOn(stage, node), null).line).toMatchSnapshot();

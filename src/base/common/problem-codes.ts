@@ -116,6 +116,7 @@ const conditions = {
   PARTIAL: {severity: 'warning', ends: 'run'},
   PART_STOPPED: {severity: 'note', ends: 'run'},
   PATCH: {severity: 'note'},
+  AT_WORK: {severity: 'note'},
   RESTARTING: {severity: 'warning', level: 'CHANGING', ends: 'seen'},
   START_FAILED: {severity: 'critical'},
   UNGUARDED: {severity: 'warning', ends: 'run'},

@@ -99,6 +99,7 @@ export function psProcesses({facts, environments, commandLines}: PsWords): Proce
     childrenOf: () => Promise.resolve([]),
     memoryOf: () => Promise.resolve(null),
     exeOf: () => '',
+    replacedIn: () => Promise.resolve([]),
     commandLines: async () =>
       rowsOf(await ask(commandLines)).map(([pid, ...words]) => ({
         pid: Number(pid),

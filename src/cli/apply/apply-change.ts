@@ -7,6 +7,7 @@ import {randomBytes} from 'node:crypto';
 import {pieceCharsMax, whatCharsMax} from '../../operator/control/apply-types.ts';
 import type {ApplyReport, Edits, WrittenFile} from '../../operator/control/apply-types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {printable, printableLines} from '../../operator/status/text.ts';
 import {ask, explainFailure, type Question} from '../ask-daemon/ask.ts';
 import {confirm} from '../ask-daemon/confirm.ts';
@@ -21,6 +22,8 @@ import {outcomeText, previewText} from './report-text.ts';
 export interface Change {
   /** What the change does, for `ha config history`. Empty: the names of the changed files. */
   readonly what: string;
+  /** The node whose files count, if it is another one. No edits travel to it. */
+  readonly node?: NodeName | null;
   /** Null removes a file or a folder. `secret.key` travels only if it is named here. */
   readonly write?: ReadonlyMap<string, WrittenFile | null>;
   /** Renames files and folders, before `write`. */
@@ -70,7 +73,7 @@ export function tryChange(invocation: Invocation, change: Change): Promise<Answe
 
 async function send(
   invocation: Invocation,
-  {what, write = new Map(), move = new Map(), back}: Change,
+  {what, write = new Map(), move = new Map(), back, node = null}: Change,
   agreed: string | null,
 ): Promise<Answer | number> {
   const {flags} = invocation;
@@ -86,7 +89,7 @@ async function send(
   }
   const answer = await askFor(invocation, {
     op: 'apply',
-    node: null,
+    node,
     change,
     pieces,
     what: what === '' ? null : printable(what).slice(0, whatCharsMax),

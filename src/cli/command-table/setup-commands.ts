@@ -218,11 +218,12 @@ export const setupCommands: readonly CommandSpec[] = [
     summary: "put this node's files in force on every node",
     operands: [],
     needed: 0,
-    options: [...base, 'json', 'dry-run', 'yes', 'force', 'why'],
+    options: [...base, 'json', 'node', 'dry-run', 'yes', 'force', 'why'],
     examples: [
       ['ha apply', 'check the files on every node, and put them in force'],
       ['ha apply --dry-run', 'show the difference, and what it will do to the services'],
       ['ha apply --why "new port"', 'give a reason, for ha config history'],
+      ['ha apply --node node2', 'put the files of node2 in force'],
       ['ha apply --force', 'also overwrite files that were changed on another node'],
     ],
     load: async () => (await import('../verbs/apply.ts')).apply,

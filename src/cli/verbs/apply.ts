@@ -4,13 +4,16 @@ import {readFile} from 'node:fs/promises';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../operator/status/text.ts';
 import {applyChange} from '../apply/apply-change.ts';
+import {nodeFlag} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printJson} from '../terminal/print.ts';
 
 export async function apply(invocation: Invocation): Promise<number> {
   const {why, force, json} = invocation.flags;
-  const error = force === true ? null : await bucketRefusal(invocation);
-  if (error === null) return applyChange(invocation, {what: typeof why === 'string' ? why : ''});
+  const node = nodeFlag(invocation);
+  const error = force === true || node !== null ? null : await bucketRefusal(invocation);
+  if (error === null)
+    return applyChange(invocation, {what: typeof why === 'string' ? why : '', node});
   invocation.world.stderr.write(`ha: ${printable(error)}\n`);
   if (json === true) printJson(invocation.world, {result: 'refused', error});
   return exitCodes.unsafe;

@@ -11,7 +11,10 @@ import {
   isRetired,
   waitsFor,
   stopsAlone,
+  type Started,
 } from '../../config/service/as-started.ts';
+import {hasRoles} from '../../base/common/roles.ts';
+import {restartPlan} from '../../failover/restart-plan.ts';
 import {heirsAfter, type Heir} from '../../config/service/heirs.ts';
 
 type Effect = readonly [change: ServiceChange['change'], text: string, isDangerous?: true];
@@ -116,14 +119,14 @@ function changeOf(
   const rids = changedResources(was.resources, now.resources);
   const isOwnFile = hasFile && now.origin === 'service';
   if (rids.length === 0 && was.digest === now.digest && !isOwnFile && !hasScripts) return null;
-  if (node === undefined) return ['changed', 'changed; it does not run'];
-  if (!now.nodes.includes(node)) {
+  if (node !== undefined && !now.nodes.includes(node)) {
     return [
       'leaves-node',
       `keeps running on ${node}, which it may no longer use. To move it: ha switch ${name}`,
     ];
   }
-  const fates = fatesOf(edit, node);
+  const fates = [...(node === undefined ? [] : fatesOf(edit, node)), ...restartsOf(edit, node)];
+  if (node === undefined) return ['changed', ['changed; it does not run', ...fates].join('. ')];
   if (fates.length > 0) return ['needs-restart', fates.join('. ')];
   const scripts = hasScripts ? ', and its next action uses the new scripts' : '';
   if (rids.length === 0) return ['changed', `keeps running on ${node}${scripts}`];
@@ -131,13 +134,50 @@ function changeOf(
   return ['needs-restart', `${text}. What only a start sets needs: ha restart ${name}`];
 }
 
+const resourcesOn = (service: ServiceConfig, node: NodeName): readonly ResourceConfig[] =>
+  service.variants?.get(node) ?? service.resources;
+
+/** What will run on the node with other settings than the new file has. */
+function olderOn(
+  {was, now, before, after}: Edit,
+  node: NodeName,
+  runs: boolean,
+): readonly Started[] {
+  const written = resourcesOn(now, node);
+  return startedOf(resourcesOn(was, node), before)
+    .filter(({resource}) => runs || resource.standby)
+    .map((one): Started => {
+      const today = asStarted(one, written, after);
+      const isStranded = !runs && !today.standby;
+      return {...one, resource: isStranded ? {...one.resource, older: 'changed'} : today};
+    })
+    .filter(({resource}) => resource.older !== undefined);
+}
+
+/** The commands that the status will offer, those for the standbys first. */
+function restartsOf(edit: Edit, owner: NodeName | undefined): readonly string[] {
+  const {was, now, after} = edit;
+  const leaves = heirsAfter(was, now, edit).map(({rid}) => rid);
+  // The daemon itself stops what passes to another service.
+  const stays = ({resource}: Started): boolean =>
+    !(leaves.includes(resource.rid) && isRetired(resource) && stopsAlone(resource));
+  const on = (node: NodeName): readonly string[] => {
+    const runs = node === owner || (owner !== undefined && now.flex !== undefined);
+    const wanted = {...now, resources: resourcesOn(now, node)};
+    const differing = olderOn(edit, node, runs).filter(stays);
+    return restartPlan({cluster: after, wanted, node, runs, differing});
+  };
+  const own = owner === undefined ? [] : on(owner);
+  const others = was.nodes.filter((node) => node !== owner && now.nodes.includes(node)).flatMap(on);
+  const commands = hasRoles(now) && own[0] === `ha restart ${now.name}` ? own : [...others, ...own];
+  return commands.length === 0 ? [] : [`To use the change: ${commands.join(', then ')}`];
+}
+
 /** What will be stopped, left running or started on the node that runs the service. */
 function fatesOf(edit: Edit, node: NodeName): readonly string[] {
-  const {was, now, before, after} = edit;
-  const on = (one: ServiceConfig) => one.variants?.get(node) ?? one.resources;
-  const older = startedOf(on(was), before)
-    .map((one) => ({...one, resource: asStarted(one, on(now), after)}))
-    .filter(({resource}) => resource.older !== undefined);
+  const {was, now, after} = edit;
+  const on = (one: ServiceConfig) => resourcesOn(one, node);
+  const older = olderOn(edit, node, true);
   const added = on(now)
     .filter(
       (one) => !one.disabled && !one.neutral && !older.some((old) => waitsFor(old, one, after)),
@@ -153,7 +193,6 @@ function fatesOf(edit: Edit, node: NodeName): readonly string[] {
   const fates = Map.groupBy(older, ({resource}) =>
     olderFate(resource, {
       node,
-      name: now.name,
       heirs: namesOf(heirs.filter(({rid}) => rid === resource.rid)),
     }),
   );
@@ -169,15 +208,15 @@ function namesOf(heirs: readonly Heir[]): string {
 
 function olderFate(
   resource: ResourceConfig,
-  {node, name, heirs}: Readonly<Record<'node' | 'name' | 'heirs', string>>,
+  {node, heirs}: Readonly<Record<'node' | 'heirs', string>>,
 ): string {
   if (heirs !== '' && isRetired(resource) && stopsAlone(resource)) {
     return `goes to ${heirs}, and is stopped on ${node}, unless ${heirs} adopts it there`;
   }
   const waits = heirs === '' ? '' : `, and ${heirs} can not start meanwhile`;
   return isRetired(resource)
-    ? `${resource.older}, but keeps running on ${node}${waits}. To stop it: ha restart ${name}`
-    : `keeps running as it was started on ${node}${waits}. To use the change: ha restart ${name}`;
+    ? `${resource.older}, but keeps running on ${node}${waits}`
+    : `keeps running as it was started on ${node}${waits}`;
 }
 
 function changedResources(

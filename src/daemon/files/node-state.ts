@@ -4,7 +4,7 @@ import {someOf} from '../../base/common/plural.ts';
 import {alarmOf} from '../../base/common/problem-codes.ts';
 import type {AlarmView} from '../../state/view.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {filesOf, headOf, lastApplied, type Generation} from './history.ts';
+import {filesOf, headOf, isLater, lastApplied, type Generation} from './history.ts';
 import {changesBetween, digestOf, pathsOf, sumOf, type Marks} from './marks.ts';
 import type {OwnFiles} from './own-files.ts';
 import {isOff, type ApplyPorts} from './ports.ts';
@@ -92,17 +92,50 @@ export function findingsOf(known: Known): readonly Finding[] {
   });
   const text = `scripts that ha apply does not carry differ ${scripts.join('; ')}`;
   return [
-    ...(differing === null
-      ? []
-      : [alarmOf('FILES_DIFFER', differing, ['ha config diff', 'ha apply'])]),
+    ...(differing === null ? [] : [filesAlarm(differing, known, answers)]),
     ...(scripts.length === 0 ? [] : [alarmOf('SCRIPTS_DIFFER', text, [])]),
   ];
 }
 
-function filesFinding(
-  {ports, files, heard}: Known,
-  answers: readonly (PeerFiles & {readonly node: NodeName})[],
-): string | null {
+function filesAlarm(text: string, {ports, files}: Known, answers: readonly Answer[]): Finding {
+  const own = {
+    node: ports.node,
+    ...ownState(ports, files, null),
+    marks: files.disk?.marks ?? new Map(),
+  };
+  const {why, command} = whoseFiles([own, ...answers]);
+  return alarmOf('FILES_DIFFER', `${text}${why}`, ['ha config diff', ...command]);
+}
+
+type Answer = Omit<PeerFiles, 'scripts'> & {readonly node: NodeName};
+
+/** Says whose files to apply. This node comes first. Only an edit of the latest files counts. */
+export function whoseFiles(all: readonly Answer[]): {why: string; command: readonly string[]} {
+  if (all.some(({disk}) => disk === null)) return {why: '', command: []};
+  const apply = ({node}: Answer): string =>
+    `ha apply${node === all[0]!.node ? '' : ` --node ${node}`}`;
+  const names = (some: readonly Answer[]): string => some.map(({node}) => node).join(' and ');
+  const latest = all.filter(({head}) => all.every((other) => !isLater(other.head, head)));
+  const edited = all.filter(({head, disk}) => disk !== head?.digest);
+  const hasAllOf = (one: Answer, other: Answer): boolean =>
+    one.disk === other.disk ||
+    (one.head === null && [...other.marks].every(([path, mark]) => one.marks.get(path) === mark));
+  const source = edited.find(
+    (one) => latest.includes(one) && edited.every((other) => hasAllOf(one, other)),
+  );
+  if (source !== undefined)
+    return {why: `; those on ${source.node} are the new ones`, command: [apply(source)]};
+  if (edited.length === 0) return {why: '', command: []};
+  if (edited.some((one) => latest.includes(one))) {
+    const merge = 'merge them on one node, and type "ha apply --force" there';
+    const why = `; ${names(edited)} each have their own edits: ${merge}`;
+    return {why, command: []};
+  }
+  const why = `; ${names(edited)} has missed a change, which ${latest[0]!.node} has`;
+  return {why, command: [`${apply(latest[0]!)} --force`]};
+}
+
+function filesFinding({ports, files, heard}: Known, answers: readonly Answer[]): string | null {
   const {disk, history, loaded} = files;
   if (disk === null)
     return `the configuration files on ${ports.node} can not be compared: ${files.fault}`;

@@ -3,6 +3,7 @@
  */
 
 import type {Answer} from '../../state/types.ts';
+import type {Work} from '../../state/work.ts';
 import {ordersMax} from '../../base/common/limits.ts';
 
 /** A client that waits for the end of a command. */
@@ -20,6 +21,20 @@ const waitersMax = 2 * ordersMax;
 export class Orders {
   readonly #waiters = new Map<number, Waiter>();
   #nextId = 1;
+  readonly #rounds = new Map<Omit<Work, 'ageMs'>, number>();
+
+  /** Notes a command that goes from node to node. The engines see only its steps. */
+  async during<Result>(round: Omit<Work, 'ageMs'>, work: () => Promise<Result>): Promise<Result> {
+    this.#rounds.set(round, performance.now());
+    return work().finally(() => this.#rounds.delete(round));
+  }
+
+  rounds(): readonly Work[] {
+    return [...this.#rounds].map(([one, sinceMs]) => ({
+      ...one,
+      ageMs: performance.now() - sinceMs,
+    }));
+  }
 
   /**
    * Adds a client. Returns the number by which the engine knows its command, or null if too many

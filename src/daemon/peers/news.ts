@@ -1,6 +1,7 @@
 /**
  * What the nodes tell each other over TCP, once a minute and after each change:
  * - the alarms about services, so that each appears in the status of every node;
+ * - the orders at work, so that no node offers a command against one;
  * - the host id, which is checked before a ZFS pool is imported;
  * - where services ran last, which is checked before a start on a copy.
  */
@@ -25,6 +26,7 @@ import {hostIdHere} from '../../base/host/host-id.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {poolsOn} from '../../config/service/pools.ts';
 import type {AlarmView} from '../../state/view.ts';
+import type {Work} from '../../state/work.ts';
 import {askPeer, dataOf, type PeerPorts} from './ask-peer.ts';
 import type {KnownHostIds} from './host-ids.ts';
 import {Poller} from './poller.ts';
@@ -40,8 +42,15 @@ interface News {
   /** Undefined if the node has no ZFS pool. */
   readonly hostId: HostId | undefined;
   readonly alarms: readonly ToldAlarm[];
+  readonly work: readonly (Omit<Work, 'ageMs' | 'node'> & {readonly sinceMs: number})[];
   /** peer 0.3: where each service with copies ran last. */
   readonly runs: unknown;
+}
+
+/** The alarms of the other nodes, and the orders at work on all. */
+export interface Reported {
+  readonly alarms: readonly AlarmView[];
+  readonly work: readonly Work[];
 }
 
 export interface NewsPorts extends PeerPorts {
@@ -49,6 +58,7 @@ export interface NewsPorts extends PeerPorts {
   readonly wallMs: () => number;
   /** Returns the alarms of this node. */
   readonly alarms: () => readonly AlarmView[];
+  readonly work: () => readonly Work[];
   readonly runs: {told(): unknown};
   readonly changed: () => void;
   readonly digestOfFiles: () => Promise<string>; // peer 0.3
@@ -72,10 +82,17 @@ const alarm = object({
   remedies: mapped(or(fitting(cutText), []), (all) => all.slice(0, remediesMax)),
 });
 export const toldAlarms = or(fitting(alarm, alarmsMax), []);
+const order = object({
+  service: mapped(anyText, serviceName),
+  verb: cutText,
+  by: cutText,
+  sinceMs: number,
+});
 const news = object({
   sum: or(anyText, ''),
   hostId: readHostId,
   alarms: toldAlarms,
+  work: or(fitting(order, alarmsMax), []),
   runs: (value: unknown) => value,
 });
 
@@ -96,9 +113,9 @@ export class PeerNews {
   async own(): Promise<News> {
     const {config, node, runs} = this.#ports;
     const hostId = poolsOn(config(), node).length > 0 ? await hostIdHere() : undefined;
-    const alarms = this.#ownAlarms();
-    const sum = digestText(JSON.stringify([hostId, sumOfAlarms(alarms)]));
-    this.#own = {sum, hostId, alarms, runs: runs.told()};
+    const now = this.#now();
+    const sum = digestText(JSON.stringify([hostId, printOf(now)]));
+    this.#own = {sum, hostId, ...now, runs: runs.told()};
     return this.#own;
   }
 
@@ -115,8 +132,7 @@ export class PeerNews {
   /** Call this after any change that the engine reports. */
   heard(): void {
     if (this.#own === null) return;
-    const [told, now] = [this.#own.alarms, this.#ownAlarms()].map((all) => sumOfAlarms(all).join());
-    if (told !== now) this.poll();
+    if (printOf(this.#own) !== printOf(this.#now())) this.poll();
   }
 
   /** Call this when another node can be reached again. */
@@ -132,26 +148,31 @@ export class PeerNews {
   }
 
   /** A node that does not answer is left out, because its current alarms are unknown. */
-  alarmsOfOthers(): readonly AlarmView[] {
+  reported(): Reported {
     const wallMs = this.#ports.wallMs();
-    return [...this.#known]
-      .filter(([node]) => this.#answering.has(node))
-      .flatMap(([node, {alarms}]) =>
-        alarms.map(({sinceMs, ...one}) => ({...one, node, ageMs: Math.max(0, wallMs - sinceMs)})),
+    const known = [...this.#known].filter(([node]) => this.#answering.has(node));
+    const aged = <One extends {readonly sinceMs: number}>(pick: (news: News) => readonly One[]) =>
+      known.flatMap(([node, told]) =>
+        pick(told).map(({sinceMs, ...one}) => ({
+          ...one,
+          node,
+          ageMs: Math.max(0, wallMs - sinceMs),
+        })),
       );
+    const work = [...this.#ports.work(), ...aged((told) => told.work)];
+    return {alarms: aged(({alarms}) => alarms), work};
   }
 
   close(): Promise<void> {
     return this.#poller.close();
   }
 
-  #ownAlarms(): readonly ToldAlarm[] {
+  #now(): Pick<News, 'alarms' | 'work'> {
     const wallMs = this.#ports.wallMs();
-    return this.#ports
-      .alarms()
-      .filter(({service, code}) => service !== undefined && !derived.includes(code))
-      .slice(0, alarmsMax)
-      .map(({ageMs, ...one}) => ({...one, sinceMs: wallMs - ageMs}));
+    const dated = <One extends {readonly ageMs: number}>(all: readonly One[]) =>
+      all.slice(0, alarmsMax).map(({ageMs, ...one}) => ({...one, sinceMs: wallMs - ageMs}));
+    const isTold = ({service, code}: AlarmView) => service !== undefined && !derived.includes(code);
+    return {alarms: dated(this.#ports.alarms().filter(isTold)), work: dated(this.#ports.work())};
   }
 
   async #askAll(): Promise<void> {
@@ -174,6 +195,12 @@ export class PeerNews {
     this.#known.set(node, told);
     this.#answering.add(node);
   }
+}
+
+/** Advice that has changed is news, because an operator types it on any node. */
+function printOf({alarms, work}: Pick<News, 'alarms' | 'work'>): string {
+  const orders = new Set(work.map(({service}) => service));
+  return [sumOfAlarms(alarms), alarms.map(({remedies}) => remedies), [...orders]].join('\n');
 }
 
 /** It changes when an alarm begins or ends, but not when only its text changes. */

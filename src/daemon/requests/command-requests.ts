@@ -69,9 +69,12 @@ export class CommandRequests {
       const question = {op: 'stored-data', service: service.config.name, rid} as const;
       return dataOf(await askPeer(this.#ports, node, question, {deadline: Deadline.in(8_000)}));
     };
-    const outcome = await (isClone
-      ? leadRound(command, round)
-      : restartStandbysFirst(round, stored));
+    const {node, orders} = this.#ports;
+    const work = {service: service.config.name, verb: command.verb, by: request.actor, node};
+    const outcome = await orders.during(work, () =>
+      isClone ? leadRound(command, round) : restartStandbysFirst(round, stored),
+    );
+    this.#ports.copies.heard();
     client.reply({kind: 'end', ...outcome, data: null});
   }
 

@@ -10,6 +10,7 @@ import {isPresent} from '../../operator/status/running.ts';
 import type {LoopLag} from '../loop/lag.ts';
 import type {ResourceLabels} from '../node/resource-labels.ts';
 import {hostIdAlarms, type KnownHostIds} from '../peers/host-ids.ts';
+import type {Reported} from '../peers/news.ts';
 import {lateCopies} from '../sync/late-copies.ts';
 import type {CopyView} from '../../base/common/copy-view.ts';
 import type {PatchView} from '../../base/common/patch.ts';
@@ -47,8 +48,7 @@ export function daemonView(
     readonly faultCount: number;
     readonly copies: readonly CopyView[];
     readonly differences: Readonly<Record<string, readonly string[]>>;
-    /** Alarms of other nodes about their services. Default: none. */
-    readonly alarmsOfOthers?: readonly AlarmView[];
+    readonly news?: Reported;
     /** Alarms about TCP connections, side processes and tasks. Default: none. */
     readonly alarms?: readonly AlarmView[];
     /** The known host ids of the nodes. If absent, there are no alarms about host ids. */
@@ -58,7 +58,10 @@ export function daemonView(
   },
 ): DaemonView {
   const {life, config, wallMs, loopLag, mediaPids, resources, tasks} = shell;
-  const {copies, differences, faultCount, hostIds = noHostIds, alarmsOfOthers = []} = shell;
+  const {copies, differences, faultCount, hostIds = noHostIds, news} = shell;
+  // What a node said before it fell silent is no longer known to be true.
+  const isHeard = ({node}: {readonly node?: string}): boolean =>
+    view.nodes.some((one) => one.name === node && isPresent(one));
   const at = new Date(wallMs).toISOString();
   const drops = {...view.drops, ...shell.drops};
   return {
@@ -77,12 +80,10 @@ export function daemonView(
       ...(shell.alarms ?? []),
       ...hostIdAlarms(config, view.node, hostIds),
       ...lateCopies(copies),
-      // What a node said before it fell silent is no longer known to be true.
-      ...alarmsOfOthers.filter(({node}) =>
-        view.nodes.some((one) => one.name === node && isPresent(one)),
-      ),
+      ...(news?.alarms ?? []).filter(isHeard),
       ...patchAlarms(shell.patch ?? null),
     ],
+    ...(news && {work: news.work.filter(isHeard)}),
     ...(shell.patch && {patch: shell.patch}),
     ...(shell.knownConnections && {knownConnections: shell.knownConnections}),
     differences,

@@ -1,5 +1,5 @@
 /**
- * A second copy of what runs by an older definition. Only the inventory knows that, and the files
+ * A second copy of what runs with its old settings. Only the inventory knows that, and the files
  * can not replace it. The run directory lasts as long as these resources, and is on another disk.
  */
 

@@ -10,7 +10,6 @@ import {dayMs} from '../../config/read/spans.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {Exchange} from '../../operator/control/io/session.ts';
 import type {Request} from '../../operator/control/types.ts';
-import type {AlarmView} from '../../state/view.ts';
 import type {DriverContext} from '../../failover/types.ts';
 import {isSelected, unknownWord, type Named} from '../../failover/selection.ts';
 import {unreachable} from '../../base/common/assert.ts';
@@ -27,7 +26,7 @@ import {filesRid, type SyncVerb} from '../../base/common/sync-verbs.ts';
 import type {NewNames} from '../../base/common/new-names.ts';
 import {closeInTurn, inTurn} from '../process/in-turn.ts';
 import type {ArrayOrder, ArrayPorts} from './array-copies.ts';
-import {PeerNews, type NewsPorts} from '../peers/news.ts';
+import {PeerNews, type NewsPorts, type Reported} from '../peers/news.ts';
 import {Compare, digestOf, type ComparePorts} from './compare.ts';
 import type {KnownHostIds} from '../peers/host-ids.ts';
 import {CopyTurns} from './copy-turns.ts';
@@ -47,7 +46,7 @@ type CopyOp = 'sync' | 'sync-offer' | 'trial' | `copy-${string}` | 'node-news';
 export type CopyRequest = Extract<Request, {op: CopyOp | `config-${'sums' | 'files' | 'entries'}`}>;
 
 export type CopiesPorts = ComparePorts &
-  Pick<NewsPorts, 'alarms'> &
+  Pick<NewsPorts, 'alarms' | 'work'> &
   DataPorts & {
     /** The configuration that this daemon has loaded, if that is not in force yet. */
     readonly proposed?: () => ClusterConfig | null;
@@ -252,11 +251,10 @@ export class Copies {
     readonly copies: readonly CopyView[];
     readonly differences: Readonly<Record<string, readonly string[]>>;
     readonly hostIds: KnownHostIds;
-    readonly alarmsOfOthers: readonly AlarmView[];
+    readonly news: Reported;
   } {
-    const differences = this.#compare.differences();
-    const alarmsOfOthers = this.#news.alarmsOfOthers();
-    return {copies: this.#views(about), differences, hostIds: this.hostIds(), alarmsOfOthers};
+    const [differences, news] = [this.#compare.differences(), this.#news.reported()];
+    return {copies: this.#views(about), differences, hostIds: this.hostIds(), news};
   }
 
   /** Cancels the running transfers, except those that a storage array performs itself. */

@@ -16,6 +16,7 @@ import {standingViews} from '../../engine/status/alarms.ts';
 import type {DriverRegistry} from '../../drivers/registry.ts';
 import type {ClusterKey} from '../../heartbeat/io/key-file.ts';
 import type {InstanceView} from '../../state/view.ts';
+import {workOf} from '../../engine/status/work-view.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 import {isPresent} from '../../operator/status/running.ts';
@@ -46,6 +47,7 @@ export interface CopiesSetup extends Pick<
   readonly recheck: (service: ServiceName) => void;
   readonly engine: () => Engine;
   readonly taskAlarms: CopiesPorts['alarms'];
+  readonly orders: {readonly rounds: CopiesPorts['work']};
   readonly keys: () => readonly ClusterKey[];
   readonly registry: Pick<DriverRegistry, 'runCopy' | 'copierOf' | 'between'>;
 }
@@ -102,6 +104,7 @@ export function createCopies(setup: CopiesSetup): Copies {
     hide: (value: string) => hider(keys())(value),
     skewed: () => skewedPeers(engine()),
     alarms: () => [...standingViews(engine()), ...setup.taskAlarms()],
+    work: () => [...setup.orders.rounds(), ...workOf(engine())],
   };
   return new Copies(copies, arrays);
 }

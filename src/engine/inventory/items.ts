@@ -26,7 +26,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 
 export function emptyInventory(written: readonly ResourceConfig[]): Inventory {
-  return {written, items: [], ending: null, tried: [], moving: null};
+  return {written, items: [], ending: null, begun: [], tried: [], moving: null};
 }
 
 export function itemOf({inventory}: ServiceRuntime, rid: ResourceId): Item | undefined {
@@ -155,7 +155,7 @@ export function release(
 }
 
 /** True if it is up as a standby, and today's file wants it only where the service runs. */
-export function isFormerStandby(service: ServiceRuntime, {rid, standby}: ResourceConfig): boolean {
+function isFormerStandby(service: ServiceRuntime, {rid, standby}: ResourceConfig): boolean {
   const {written} = service.inventory;
   return standby && onlyStandsBy(service) && written.some((one) => one.rid === rid && !one.standby);
 }
@@ -174,8 +174,11 @@ export function forgetRetired(engine: Engine, service: ServiceRuntime): void {
 /** Call it before a plan leaves the engine. What it starts is saved first. */
 export function notePlan(engine: Engine, service: ServiceRuntime, plan: ActionPlan): void {
   const rids = plan.steps.map(({rid}) => rid);
-  if (plan.kind === 'stop') setInventory(engine, service, {ending: {plan: plan.id, rids}});
-  else take(engine, service, rids);
+  if (plan.kind === 'stop') return setInventory(engine, service, {ending: {plan: plan.id, rids}});
+  take(engine, service, rids);
+  const apart = plan.steps.flatMap(({rid, standby, optional}) => (standby || optional ? rid : []));
+  if (apart.length === 0) return;
+  setInventory(engine, service, {begun: [...new Set([...service.inventory.begun, ...apart])]});
 }
 
 export function notePlanEnd(
@@ -224,9 +227,31 @@ export function noteProbe(engine: Engine, service: ServiceRuntime, probe: Servic
       service,
       found.map(({rid}) => rid),
     );
+  followStarts(engine, service, probe);
   const counts = followScripts(engine, service, probe);
   if (service.inventory !== before) persistChanged(engine, service);
   return counts;
+}
+
+/**
+ * A standby or an optional resource stays in the inventory when its start fails, because no
+ * rollback stops it. If it is surely down, a corrected file counts for the next try.
+ */
+function followStarts(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
+  const {begun} = service.inventory;
+  if (begun.length === 0) return;
+  const seen = probe.resources.filter(
+    ({rid}) => begun.includes(rid) && !probe.pending?.includes(rid),
+  );
+  const corrected = seen
+    .filter(({state, verifiable, unproven}) => state === 'down' && verifiable && unproven !== true)
+    .map(({rid}) => rid)
+    .filter((rid) => itemOf(service, rid)?.resource.older !== undefined);
+  const over = [...corrected, ...seen.flatMap(({rid, state}) => (state === 'up' ? rid : []))];
+  if (over.length === 0) return;
+  setInventory(engine, service, {begun: begun.filter((rid) => !over.includes(rid))});
+  for (const rid of corrected) service.restarts.delete(rid);
+  release(engine, service, ({resource}) => corrected.includes(resource.rid));
 }
 
 /**
@@ -246,7 +271,7 @@ function followScripts(engine: Engine, service: ServiceRuntime, probe: ServicePr
     });
     setInventory(engine, service, {items: next, tried: []});
     for (const rid of moved) {
-      const detail = `the old script of ${rid} is gone, and today's definition finds it up`;
+      const detail = `the old script of ${rid} is gone, and the new one finds it up`;
       notice(engine, 'info', service, cause('adopted', detail));
     }
     return moved.length === tried.length;

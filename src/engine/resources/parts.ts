@@ -7,6 +7,7 @@
  */
 
 import {buildPlan} from '../../failover/plan.ts';
+import {isUnwanted} from '../../failover/restart-plan.ts';
 import type {ActionPlan, PlanOutcome} from '../../failover/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {ResourceId} from '../../base/common/ids.ts';
@@ -47,7 +48,11 @@ export function orderPart(
   const kind = verb === 'start' ? 'start' : 'stop';
   const {epoch} = service;
   const part = selection === undefined ? {rids: service.held} : {selection};
-  const named = buildPlan(service.config, {kind, epoch, count: 0, ...part, force: force === true});
+  const intent = {kind, epoch, count: 0, ...part} as const;
+  const named = buildPlan(service.config, {
+    ...intent,
+    force: force === true || leavesNoGap(service, command),
+  });
   if (!named.ok) return refused(exitCodes.failed, textOf(named.error));
   const rids = named.value.steps.flatMap(({rid}) => withPrimary(service, rid, named.value));
   const busy = busyText(service);
@@ -85,6 +90,24 @@ export function isOfStandby({config}: ServiceRuntime, {select}: PartCommand): bo
   if (select === undefined) return false;
   const plan = buildPlan(config, {kind: 'start', epoch: 0, count: 0, selection: select});
   return plan.ok && plan.value.steps.every(({standby}) => standby);
+}
+
+/** Standby resources need no `--force` if they come back, or if the file wants them gone. */
+function leavesNoGap(service: ServiceRuntime, {verb, select}: PartCommand): boolean {
+  if (verb === 'start' || select === undefined) return false;
+  const {config, inventory} = service;
+  const plan = buildPlan(config, {
+    kind: 'stop',
+    epoch: 0,
+    count: 0,
+    selection: select,
+    force: true,
+  });
+  const named = config.resources.filter(
+    ({rid}) => plan.ok && plan.value.steps.some((one) => one.rid === rid),
+  );
+  const wish = {written: inventory.written, runs: runsHere(service)};
+  return named.every((one) => one.standby && (verb === 'restart' || isUnwanted(one, wish)));
 }
 
 function permitFor(

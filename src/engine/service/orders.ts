@@ -17,6 +17,7 @@ import {claimOf, markDirty, type Engine, type Order} from '../../state/state.ts'
 import type {Answer, Command} from '../../state/types.ts';
 import {instanceOn} from '../../state/instances.ts';
 import {orderDelayMs} from './children-first.ts';
+import {leftByRestart} from '../inventory/differences.ts';
 
 /** A command's deadline is the sum of its actions' timeouts, plus this many ms. */
 const orderSlackMs = 30_000;
@@ -151,7 +152,8 @@ function startOutcome(engine: Engine, service: ServiceRuntime, order: Order): An
   const name = order.service;
   if (state === 'STARTED' || state === 'FROZEN_START') {
     if (service.ordered.kind === 'restart' || service.freezeAfterStart !== null) return null;
-    return answer(exitCodes.done, `${name} is ${state} on ${engine.node}`);
+    const left = order.verb === 'restart' ? leftByRestart(engine, service) : '';
+    return answer(exitCodes.done, `${name} is ${state} on ${engine.node}${left}`);
   }
   if (state === 'START_FAILED' || state === 'STOP_FAILED') {
     if (service.sinceMs < order.startedMs) return null;

@@ -29,7 +29,7 @@ import {ordersAbout} from '../../state/order-record.ts';
 import {isOutage} from '../../base/common/outage.ts';
 import {failingOf} from '../service/failing.ts';
 import {standsBy} from '../service/removed.ts';
-import {heirsOf, olderAlarm} from './inventory-view.ts';
+import {heirsOf, restartAlarm} from './inventory-view.ts';
 
 const ofResources = [healthAlarms, roleAlarms, removalAlarms];
 
@@ -141,8 +141,8 @@ function standingAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
         standing.set(`${alarm.code}/${service.config.name}`, alarm);
       }
     }
-    const older = olderAlarm(engine, service);
-    if (older !== null) standing.set(`${older.code}/${service.config.name}`, older);
+    const restart = restartAlarm(engine, service);
+    if (restart !== null) standing.set(`${restart.code}/${service.config.name}`, restart);
     const cutOff = reachAlarm(engine, service);
     if (cutOff !== null) standing.set(`clients/${service.config.name}`, cutOff);
   }
@@ -270,7 +270,7 @@ function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRunti
     const text = `${how}; nothing is started or taken over automatically`;
     const alarm = isTooOld(peer)
       ? alarmOf('CONFIG_SKEW', tooOldText(peer.name), [])
-      : alarmOf('CONFIG_SKEW', text, ['ha config print', 'ha check']);
+      : alarmOf('CONFIG_SKEW', text, ['ha config diff']);
     standing.set(`skew/${peer.name}`, alarm);
   }
   if (engine.peerView.hasStranger(peer.name, engine.nowMs)) {

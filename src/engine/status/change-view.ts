@@ -22,11 +22,9 @@ export function pendingAlarms(engine: Engine): readonly AlarmView[] {
       (peer) => isAlive(peer) && !peer.isSkewed && peer.configReport?.proposal != null,
     );
     if (first === undefined) return [];
-    const text =
-      `a new configuration on ${first.name} waits for ${node}: type "ha apply" on ${first.name}, ` +
-      'or copy its files here and reload';
+    const text = `a new configuration on ${first.name} waits for ${node}, which has the old files`;
     const ageMs = nowMs - first.configReport!.sinceMs;
-    return [{...alarmOf('CONFIG_PENDING', text, ['ha daemon reload']), ageMs}];
+    return [{...alarmOf('CONFIG_PENDING', text, [`ha apply --node ${first.name}`]), ageMs}];
   }
   const ageMs = nowMs - proposal.sinceMs;
   const refusal = refusalOf(engine, proposal);

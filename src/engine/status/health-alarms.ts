@@ -4,6 +4,7 @@ import {alarmOf, type Alarm, type RecordedCode} from '../../base/common/problem-
 import {atRest} from '../resources/health.ts';
 import type {FaultKind, ResourceFault, ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
+import {commandsToRenew} from '../inventory/differences.ts';
 import {isUpState} from '../placement/relations.ts';
 
 interface KindOfAlarm {
@@ -15,9 +16,8 @@ interface KindOfAlarm {
     readonly service: string;
     readonly node: string;
     readonly rids: string;
-    /** True if the service is frozen. Then a start or stop would be refused. */
-    readonly frozen: boolean;
-    readonly isClone: boolean;
+    /** The commands that restart these resources. None if that would be refused, or be in vain. */
+    readonly restart: readonly string[];
   }) => readonly string[];
 }
 
@@ -26,12 +26,7 @@ const kinds: readonly KindOfAlarm[] = [
     kind: 'broken',
     code: 'RESOURCE_BROKEN',
     says: 'is broken',
-    commands: ({service, node, frozen, isClone}) => [
-      `ha explain ${service}`,
-      ...(frozen
-        ? []
-        : [isClone ? `ha restart ${service} --node ${node}` : `ha restart ${service}`]),
-    ],
+    commands: ({service, restart}) => [`ha explain ${service}`, ...restart],
   },
   {
     kind: 'unknown',
@@ -66,15 +61,10 @@ export function healthAlarms(engine: Engine, service: ServiceRuntime): readonly 
     const held = kind === 'broken' && isVain && service.waiting!;
     const what = held === false ? faults.map(faultText).join('; ') : held.detail;
     const text = `${name} ${says} on ${engine.node}: ${what}`;
-    const rids = faults.map(({rid}) => rid).join(',');
-    const isClone = service.config.flex !== undefined;
-    const remedies = commands({
-      service: name,
-      node: engine.node,
-      rids,
-      frozen: frozen || held !== false,
-      isClone,
-    });
+    const rids = faults.map(({rid}) => rid);
+    const helps = kind === 'broken' && !frozen && held === false;
+    const restart = helps ? commandsToRenew(engine, service, rids) : [];
+    const remedies = commands({service: name, node: engine.node, rids: rids.join(','), restart});
     return [{code, severity, text, remedies, service: name}];
   });
 }
@@ -86,7 +76,7 @@ export function roleAlarms(
 ): readonly Alarm[] {
   const {name: service} = config;
   const alarms: Alarm[] = [];
-  const said = (key: 'commitsWait' | 'pendingRestart' | 'warning'): string | undefined =>
+  const said = (key: 'commitsWait' | 'warning'): string | undefined =>
     probe?.resources.find(({replica}) => replica?.[key] !== undefined)?.replica?.[key];
   const waits = said('commitsWait');
   if (waits !== undefined && isUpState(state)) {
@@ -98,12 +88,6 @@ export function roleAlarms(
   if (warning !== undefined) {
     const text = `${service} has a degraded resource on ${node}: ${warning}`;
     alarms.push({...alarmOf('IMPAIRED', text, [`ha explain ${service}`]), service});
-  }
-  const why = said('pendingRestart');
-  if (why !== undefined) {
-    const text = `${service} needs a restart on ${node}: ${why}`;
-    const remedies = [`ha restart ${service}`];
-    alarms.push({...alarmOf('RESTART_PENDING', text, remedies), service});
   }
   return alarms;
 }

@@ -51,6 +51,7 @@ import {isHeld} from '../../ownership/arbiter.ts';
 import type {ArbiterView} from '../../state/view.ts';
 import {parentsDownOf} from '../placement/parents-down.ts';
 import {preferredTo} from '../placement/preferred.ts';
+import {workOf} from './work-view.ts';
 import {olderViews} from './inventory-view.ts';
 
 export function buildView(engine: Engine, about?: ServiceName): EngineView {
@@ -86,6 +87,7 @@ export function buildView(engine: Engine, about?: ServiceName): EngineView {
     nodeFrozen: engine.facts.frozen,
     orders: orderViews(engine, null),
     joining: [...engine.peers.values()].some((peer) => peer.state === 'joining'),
+    work: workOf(engine),
   };
 }
 

@@ -2,6 +2,7 @@
 
 import {someOf} from '../../base/common/plural.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
+import {interruptionBy, workItems} from './advice.ts';
 import {failbackItems} from './failback.ts';
 import {bySeverity, itemLines, withoutRepeats, type Item} from './item.ts';
 import {blank, type Line} from './lines.ts';
@@ -17,7 +18,7 @@ export interface Shown extends Problem {
 
 export function abnormal(view: DaemonView): readonly Shown[] {
   const problems = problemsOf(view);
-  // A failback that is still to come is no problem, and neither is a patch.
+  // A failback that is still to come is no problem, and neither is a patch or an order.
   const coming = view.services.flatMap(failbackItems).filter(({code}) => code === 'FAILBACK');
   const implied = problems.filter(({isImplied}) => isImplied);
   const impliedBy = ({code, service}: Problem): readonly Problem[] =>
@@ -26,6 +27,7 @@ export function abnormal(view: DaemonView): readonly Shown[] {
       : [];
   const shown = [
     ...patchItems(view).map((item) => problemOf(item, null)),
+    ...workItems(view).map((item) => problemOf(item, item.subject)),
     ...problems.filter(({isImplied}) => isImplied !== true),
     ...coming.map((item) => problemOf(item, item.subject)),
   ].map((one) => ({...one, ids: [one, ...impliedBy(one)].map(({id}) => id)}));
@@ -42,7 +44,12 @@ function patchItems({patch}: DaemonView): readonly Item[] {
 
 /** Returns the items as `ha status` shows them below the links, with a blank line before each. */
 export function abnormalLines(view: DaemonView): readonly Line[] {
-  return withoutRepeats(abnormal(view)).flatMap((item) => [blank, ...itemLines(item)]);
+  return problemLines(view, abnormal(view));
+}
+
+export function problemLines(view: DaemonView, items: readonly Problem[]): readonly Line[] {
+  const harmOf = (command: string) => interruptionBy(view, command);
+  return withoutRepeats(items).flatMap((item) => [blank, ...itemLines(item, harmOf)]);
 }
 
 /** Merges similar items, so that one fault that affects 200 services is shown only once. */

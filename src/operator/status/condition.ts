@@ -36,6 +36,12 @@ const conditions: readonly (readonly [RegExp, Condition])[] = [
       'be lost, and asks.',
   ],
   [
+    /^ha apply(?: --node (?<node>\S+))? --force/,
+    () =>
+      'Run the next command only if "ha config diff" shows nothing that you want to keep on the ' +
+      'other nodes. It overwrites their files.',
+  ],
+  [
     /^ha fence (?<node>\S+) --yes/,
     ({node}) => `This cuts the power of ${node}. Everything that runs there is killed.`,
   ],
@@ -51,9 +57,10 @@ export function conditionOf(command: string): string | null {
   return null;
 }
 
-/** What a screen says before a suggested command: its warning, or what `--rid` does. */
-export function remarkOn(command: string): string | null {
+/** What a screen says before a suggested command: its warning, what `--rid` does, and its harm. */
+export function remarkOn(command: string, harm: string | null): string | null {
   const [, verb, rids] = /^ha (start|stop|restart) \S+ --rid (\S+)/.exec(command) ?? [];
   const part = rids === undefined ? null : `This ${verb}s only ${rids}, not the whole service.`;
-  return conditionOf(command) ?? part;
+  const said = [conditionOf(command) ?? part ?? [], harm ?? []].flat();
+  return said.length === 0 ? null : said.join(' ');
 }

@@ -13,6 +13,7 @@ import {weakestOf} from '../../base/common/readiness.ts';
 import {reasons} from '../../base/common/reasons.ts';
 import {promotedBy} from '../../base/common/roles.ts';
 import {peerOf} from './abnormal-services.ts';
+import {advised, interruptionBy, workItems} from './advice.ts';
 import {readinessTexts} from './checks.ts';
 import {remarkOn} from './condition.ts';
 import {copyText} from './copy-states.ts';
@@ -88,7 +89,7 @@ function orderLines({view, service}: Explanation): readonly Line[] {
 }
 
 export function explain(explanation: Explanation): readonly Line[] {
-  const {service, stale, all} = explanation;
+  const {view, service, stale, all} = explanation;
   const epoch = all === true ? `, epoch ${service.epoch}` : '';
   const instances = instancesText(service);
   const head: readonly Line[] = [
@@ -97,6 +98,7 @@ export function explain(explanation: Explanation): readonly Line[] {
     ...paragraph(needsText(service), 0, 'dim'),
     ...(service.placement === undefined ? [] : paragraph(service.placement, 0)),
     ...orderLines(explanation),
+    ...workItems({...view, services: [service]}).flatMap(({title}) => paragraph(`${title}.`, 0)),
   ];
   const body = service.nodes.flatMap((node) => [blank, ...nodeLines(explanation, node)]);
   if (stale === null) return [...head, ...body];
@@ -165,15 +167,15 @@ function nodeLines(explanation: Explanation, node: string): readonly Line[] {
   const said =
     local === null
       ? heardLines(explanation, node)
-      : localLines({view, all}, service, instance, local);
+      : localLines({view, all, seat: explanation.view}, service, instance, local);
   // One daemon compares all copies, so that the lines agree.
   const {copy} = explanation.service.instances.find((one) => one.node === node) ?? {};
   const copyLines = field('copy', copy === undefined ? [] : [copyText(copy)]);
-  return [title, ...copyLines, ...said, ...readyLines(instance, explanation.view.node)];
+  return [title, ...copyLines, ...said, ...readyLines(instance, explanation.view)];
 }
 
 /** Only what the other fields do not say: a failed or unknown state is already explained. */
-function readyLines(instance: InstanceView, here: string): readonly Line[] {
+function readyLines(instance: InstanceView, seat: DaemonView): readonly Line[] {
   const {readiness, node} = instance;
   if (readiness === undefined) return [];
   const isOfState = readiness.checks.some(({about}) => about === 'state');
@@ -182,10 +184,10 @@ function readyLines(instance: InstanceView, here: string): readonly Line[] {
   );
   const isWell = isOfState ? weakestOf(checks) === null : readiness.word === 'ready';
   if (isWell && checks.every(({copy}) => copy === undefined)) return [];
-  const commands = checks.flatMap((check) => remedyOn(check, node, here));
+  const commands = checks.flatMap((check) => remedyOn(check, node, seat.node));
   return [
     ...field('checks', readinessTexts({word: readiness.word, checks})),
-    ...field('try', [...new Set(commands)].flatMap(withRemark)),
+    ...tryLines(seat, commands),
   ];
 }
 
@@ -205,8 +207,11 @@ function heardLines(explanation: Explanation, node: string): readonly Line[] {
   return [state, ...(why === undefined ? [] : field('asked', [why]))];
 }
 
+/** The alarms whose commands come from the comparison of what runs with what is wanted. */
+const restarts: readonly string[] = ['RESTART_PENDING', 'RESOURCE_BROKEN'];
+
 function localLines(
-  {view, all}: {readonly view: DaemonView; readonly all: boolean},
+  {view, all, seat}: {readonly view: DaemonView; readonly all: boolean; readonly seat: DaemonView},
   service: ServiceView,
   instance: InstanceView,
   local: LocalInstanceView,
@@ -215,6 +220,17 @@ function localLines(
   const watchdog = service.serviceClass === 'data' ? watchdogText(view) : null;
   const isLeased = service.serviceClass === 'data' || service.serviceClass === 'exclusive';
   const third = isLeased ? arbiterText(view) : null;
+  const alarms = view.alarms.filter(
+    (one) =>
+      one.service === service.name &&
+      (one.node ?? view.node) === instance.node &&
+      restarts.includes(one.code),
+  );
+  const pending = alarms.filter(({code}) => code === 'RESTART_PENDING').map(({text}) => text);
+  const commands = [
+    ...remedies({view, seat}, service, instance, local),
+    ...alarms.flatMap((one) => one.remedies),
+  ];
   return [
     ...field('why', whyTexts(instance, local)),
     ...(local.freeze === null ? [] : field('freeze', [freezeSentence(local.freeze)])),
@@ -222,16 +238,20 @@ function localLines(
     ...field('probe', [probeText(instance, local)]),
     ...field('failed', repairSentences(local)),
     ...field('role', instance.role === undefined ? [] : roleTexts(local)),
+    ...field('differs', pending),
     ...field('guard', [
       ...holdSentences(view, service),
       ...(watchdog === null ? [] : [`watchdog ${watchdog}`]),
     ]),
     ...(third === null ? [] : field('arbiter', [third])),
     ...waitingLines(view, service, instance, local),
-    ...failbackLines(service, instance),
+    ...failbackLines(seat, service, instance),
     ...skewLines(view, local),
     ...local.verdicts.flatMap((entry) => verdictLines(entry, all)),
-    ...field('try', remedies(view, service, instance, local).flatMap(withRemark)),
+    ...tryLines(
+      seat,
+      commands.filter((one) => one !== `ha explain ${service.name}`),
+    ),
   ];
 }
 
@@ -241,13 +261,17 @@ function whyTexts(instance: InstanceView, {cause}: LocalInstanceView): readonly 
   return cause.detail === '' ? [general] : [general, cause.detail];
 }
 
-function failbackLines(service: ServiceView, {node}: InstanceView): readonly Line[] {
+function failbackLines(
+  seat: DaemonView,
+  service: ServiceView,
+  {node}: InstanceView,
+): readonly Line[] {
   const why = service.failback?.cause ?? null;
   const [item] = failbackItems(service);
   if (why === null || item === undefined || node !== service.owner) return [];
   return [
     ...field('return', [`${why.reason}: ${item.title}`, ...item.sentences]),
-    ...field('try', item.commands),
+    ...tryLines(seat, item.commands),
   ];
 }
 
@@ -296,11 +320,10 @@ function waitingLines(
 /** What each promotable instance says about itself. */
 function roleTexts({probe}: LocalInstanceView): readonly string[] {
   return (probe?.resources ?? []).flatMap(
-    ({rid, role, replica: {commitsWait, pendingRestart, warning} = {}, detail}) => [
+    ({rid, role, replica: {commitsWait, warning} = {}, detail}) => [
       ...(role === undefined || detail === '' ? [] : [`${rid}: ${detail}`]),
       ...(commitsWait === undefined ? [] : [`commits are waiting: ${commitsWait}`]),
       ...(warning === undefined ? [] : [`${rid}: ${warning}`]),
-      ...(pendingRestart === undefined ? [] : [`${rid} needs a restart: ${pendingRestart}`]),
     ],
   );
 }
@@ -353,7 +376,7 @@ function verdictLines(entry: VerdictView, all: boolean): readonly Line[] {
 }
 
 function remedies(
-  view: DaemonView,
+  {view, seat}: Readonly<Record<'view' | 'seat', DaemonView>>,
   service: ServiceView,
   instance: InstanceView,
   local: LocalInstanceView,
@@ -361,21 +384,22 @@ function remedies(
   const cause = local.waiting ?? local.cause;
   const peer = local.waiting === null ? null : peerOf(local, local.waiting, view);
   if (cause.reason === 'config-skew') {
-    const skewed = view.nodes.filter(({configSkew}) => configSkew);
-    return [...new Set(skewed.flatMap(({name}) => skewCommands(view, name)))].slice(0, 2);
+    return seat.nodes
+      .filter(({configSkew}) => configSkew)
+      .flatMap(({name}) => skewCommands(seat, name));
   }
   const context = {service: service.name, node: instance.node, peer};
-  const self = `ha explain ${service.name}`;
   // The start that only an operator can order would be refused as long as a proof is missing.
   const first = (cause.reason === 'not-orchestrated' ? local.verdicts : [])
     .filter(({verdict}) => verdict.decision === 'refuse')
     .flatMap(({node, verdict}) => remediesFor(verdict.cause.reason, {...context, peer: node}));
-  return [...first, ...remediesFor(cause.reason, context)].filter((command) => command !== self);
+  return [...first, ...remediesFor(cause.reason, context)];
 }
 
-function withRemark(command: string): readonly string[] {
-  const remark = remarkOn(command);
-  return remark === null ? [command] : [remark, command];
+/** `seat` is the view of the node on which they are typed. */
+function tryLines(seat: DaemonView, commands: readonly string[]): readonly Line[] {
+  const withRemark = (one: string) => [remarkOn(one, interruptionBy(seat, one)) ?? [], one].flat();
+  return field('try', advised(seat, [...new Set(commands)]).flatMap(withRemark));
 }
 
 const labelWidth = 10;

@@ -57,7 +57,10 @@ const marks: Readonly<Record<Severity, {readonly mark: string; readonly tone: To
 /** `ha status` shows at most this many commands for an item. */
 const commandsMax = 2;
 
-export function itemLines(item: Graded): readonly Line[] {
+export function itemLines(
+  item: Graded,
+  harmOf: (command: string) => string | null,
+): readonly Line[] {
   const {mark, tone} = marks[item.severity];
   return [
     ...titleLines(item).map((line, at): Line => [
@@ -66,12 +69,12 @@ export function itemLines(item: Graded): readonly Line[] {
       ...line,
     ]),
     ...item.sentences.flatMap((sentence) => paragraph(sentence, 3)),
-    ...item.commands.slice(0, commandsMax).flatMap(commandLines),
+    ...item.commands.slice(0, commandsMax).flatMap((one) => commandLines(one, harmOf(one))),
   ];
 }
 
-function commandLines(command: string): readonly Line[] {
-  const remark = remarkOn(command);
+function commandLines(command: string, harm: string | null): readonly Line[] {
+  const remark = remarkOn(command, harm);
   const first = remark === null ? [] : paragraph(remark, 3);
   return [...first, ['   -> ', command]];
 }

@@ -84,7 +84,7 @@ const remedies: Partial<Readonly<Record<ReasonCode, Remedy>>> = {
     `ha history ${service}`,
     `ha clear ${service} --node ${node}`,
   ],
-  'resource-broken': ({service}) => [`ha explain ${service}`, `ha restart ${service}`],
+  'resource-broken': ({service}) => [`ha explain ${service}`],
   'resource-unknown': ({service}) => [`ha status ${service}`],
   'resource-impaired': ({service}) => [`ha status ${service}`],
   'monitor-none': ({service}) => [`ha history ${service}`],

@@ -14,7 +14,8 @@ import {alarmItem, problemOf} from './problems.ts';
 import {checkLines} from './checks.ts';
 import {copyReason, copySentences} from './copy-states.ts';
 import {holdSentences} from './guard.ts';
-import {itemLines, withoutRepeats} from './item.ts';
+import {problemLines} from './abnormal.ts';
+import {advised, workItems} from './advice.ts';
 import {
   blank,
   dim,
@@ -72,10 +73,10 @@ export function servicePage(
   const own = serviceItems(narrowed)
     .filter(({isImplied}) => isImplied !== true)
     .map((item) => ({...item, sentences: item.sentences.filter((one) => !inTable.includes(one))}));
-  const items = [...alarms.map(alarmItem), ...own, ...remedies].map((one) =>
-    problemOf(one, service.name),
+  const items = [...workItems(narrowed), ...alarms.map(alarmItem), ...own, ...remedies].map((one) =>
+    problemOf({...one, commands: advised(view, one.commands)}, service.name),
   );
-  return [...body, ...withoutRepeats(items).flatMap((item) => [blank, ...itemLines(item)])];
+  return [...body, ...problemLines(view, items)];
 }
 
 function instances(view: DaemonView, service: ServiceView, all: boolean): readonly Line[] {

@@ -26,29 +26,8 @@ export function skewSentences(view: DaemonView, node: string): readonly string[]
   return [...lines.slice(0, shownMax).map((line) => `${line}.`), ...more];
 }
 
-/**
- * Returns the commands that bring the configurations in sync. Service files can be copied with `ha
- * sync nodes`, but the operator must compare and copy `cluster.conf` by hand.
- */
+/** The comparison of the files on disk says whose to apply. */
 export function skewCommands(view: DaemonView, node: string): readonly string[] {
   if (tooOldNodes(view).includes(node)) return [];
-  const services = servicesOf(view, node).map(
-    (service) => `ha sync nodes ${service.name}${senderFlag(view, service.owner)}`,
-  );
-  return services.length > 0 ? services : ['ha config print', 'ha daemon reload'];
-}
-
-/** Returns the services whose configuration files differ between this node and `node`. */
-function servicesOf(view: DaemonView, node: string): DaemonView['services'] {
-  const lines = view.differences?.[node] ?? [];
-  const isOf = (name: string, line: string): boolean =>
-    [`${name}.conf`, `${name}.env`, `${name}.d`].some(
-      (file) =>
-        line.startsWith(`${file} `) || line.startsWith(`${file}:`) || line.startsWith(`${file}/`),
-    );
-  return view.services.filter(({name}) => lines.some((line) => isOf(name, line)));
-}
-
-function senderFlag(view: DaemonView, owner: string | null): string {
-  return owner === null || owner === view.node ? '' : ` --node ${owner}`;
+  return view.alarms.find(({code}) => code === 'FILES_DIFFER')?.remedies ?? ['ha config diff'];
 }

@@ -48,6 +48,7 @@ const acting = [
   'fence node3 --yes',
   'daemon stop --yes',
   'daemon reload',
+  'apply',
 ];
 
 /** Lines that are refused before anything is ordered. */
@@ -72,6 +73,7 @@ async function typed(line: string, name = 'node2') {
   const place = new Place();
   const {requests} = await serve(place, view, (request, exchange) => {
     if (request.op === 'view') exchange.reply({kind: 'end', exit: 0, text: '', data: view});
+    else if (request.op === 'apply') exchange.reply({kind: 'end', exit: 1, text: 'no', data: null});
     else answerDone(request, exchange);
   });
   const {exit} = await place.ha([...line.split(' '), '--node', name]);

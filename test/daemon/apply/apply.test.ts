@@ -225,6 +225,16 @@ describe('ha apply', {timeout: 120_000}, () => {
     await one.alarms();
   });
 
+  test('takes the files of the node that the status names', async () => {
+    two.write('app.d/run', script(21));
+    await one.alarms('FILES_DIFFER');
+    const offered = (await one.daemon.view()).alarms.find(({code}) => code === 'FILES_DIFFER');
+    expect(offered?.remedies).toEqual(['ha config diff', 'ha apply --node node2']);
+    expect((await one.report('apply --node node2')).exit).toBe(0);
+    expect(one.read('app.d/run')).toBe(script(21));
+    await one.alarms();
+  });
+
   test('never carries the cluster key by itself', async () => {
     one.write('secret.key', `# ours\n${secret}`);
     expect((await one.report('config rollback')).exit).toBe(0);

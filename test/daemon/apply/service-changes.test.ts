@@ -43,11 +43,11 @@ test.each(['check_failures = 3', 'on_fail = move', 'check_url = tcp://127.0.0.1:
 );
 
 test('it says what keeps running, and what ends it', () => {
-  const way = 'ha restart web';
-  expect(said(app + ip(1), app + ip(2))).toEqual(naming('ip#1', 'started', 'node1', way));
-  expect(said(app + ip(1), ip(1))).toEqual(naming('app#1: removed', 'running', way));
+  const [restart, stop] = ['ha restart web --rid ip#1', 'ha stop web --rid app#1'];
+  expect(said(app + ip(1), app + ip(2))).toEqual(naming('ip#1', 'started', 'node1', restart));
+  expect(said(app + ip(1), ip(1))).toEqual(naming('app#1: removed', 'running', stop));
   expect(said(ip(1) + app, `${ip(1) + app}disable = yes\n`)).toEqual(
-    naming('app#1: disabled', way),
+    naming('app#1: disabled', stop),
   );
 });
 

@@ -34,6 +34,7 @@ function newsOf(node: NodeName, answer: Answer, ports: Partial<NewsPorts> = {}):
     config: () => config,
     wallMs: () => 10_000,
     alarms: () => [],
+    work: () => [],
     runs: {told: () => ({})},
     changed: () => undefined,
     digestOfFiles: () => Promise.resolve('files'),
@@ -92,10 +93,21 @@ test('an alarm is told when it comes and goes, unless the states tell it', async
   const {service: _, ...ofNode} = {...broken, code: 'JEOPARDY'} as const;
   standing = [broken, {...broken, code: 'DUAL_ACTIVE'}, ofNode];
   one.heard();
-  await eventually(() => expect(two.alarmsOfOthers()).toEqual([{...broken, node: node1}]));
+  await eventually(() => expect(two.reported().alarms).toEqual([{...broken, node: node1}]));
   standing = [];
   one.heard();
-  await eventually(() => expect(two.alarmsOfOthers()).toEqual([]));
+  await eventually(() => expect(two.reported().alarms).toEqual([]));
+});
+
+test('an order is reported while it is at work', async () => {
+  const order = {service: serviceName('web'), verb: 'restart', by: 'root', node: node1, ageMs: 500};
+  let work = [order];
+  const [one, two] = pair({work: () => work});
+  one.poll();
+  await eventually(() => expect(two.reported().work).toEqual([order]));
+  work = [];
+  one.heard();
+  await eventually(() => expect(two.reported().work).toEqual([]));
 });
 
 test('of a node that no longer answers, the host id stays and the alarms go', async () => {
@@ -105,11 +117,11 @@ test('of a node that no longer answers, the host id stays and the alarms go', as
   const news = newsOf(node1, () => answer);
   news.poll();
   await eventually(() =>
-    expect(news.alarmsOfOthers()).toEqual([{...broken, node: node2, ageMs: 6_000}]),
+    expect(news.reported().alarms).toEqual([{...broken, node: node2, ageMs: 6_000}]),
   );
   answer = exitCodes.unreachable;
   news.poll();
-  await eventually(() => expect(news.alarmsOfOthers()).toEqual([]));
+  await eventually(() => expect(news.reported().alarms).toEqual([]));
   expect(news.hostIds().others.get(node2)).toEqual({kind: 'none'});
 });
 
@@ -120,7 +132,7 @@ test('a node of 0.3 gets and gives the news with the checksums of the files', as
   onTestFinished(() => compare.close());
   const here = newsOf(node1, ({op}) => (op === 'config-sums' ? compare.own() : exitCodes.usage));
   here.poll();
-  await eventually(() => expect(here.alarmsOfOthers()).toEqual([{...broken, node: node2}]));
+  await eventually(() => expect(here.reported().alarms).toEqual([{...broken, node: node2}]));
   // From this digest it learns that an alarm has come or gone.
   const sums = await compare.own();
   expect(digestOf(sums)).not.toBe(digestOf({...sums, alarms: []}));

@@ -17,8 +17,8 @@ test('the alarms of another node are shown only while it is heard', () => {
     copies: [],
     faultCount: 0,
     differences: {},
-    alarmsOfOthers: [{...alarm, node: 'node2'}],
+    news: {alarms: [{...alarm, node: 'node2'}], work: []},
   };
-  expect(daemonView(healthy(), shell).alarms).toEqual(shell.alarmsOfOthers);
+  expect(daemonView(healthy(), shell).alarms).toEqual(shell.news.alarms);
   expect(daemonView(takeoverWaiting(), shell).alarms).toEqual([]);
 });

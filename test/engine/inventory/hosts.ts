@@ -45,8 +45,9 @@ export class Host {
   /** Scripts that were deleted, and scripts that are another name of a program. */
   readonly gone = new Set<string>();
   readonly aliases = new Map<string, string>();
-  /** The stop commands that fail. */
+  /** The commands that fail, and the scripts whose program may run although they say no. */
   readonly failing = new Set<string>();
+  readonly unproven = new Set<string>();
   readonly saved = new Map<ServiceName, ServiceFacts>();
   isHeard = true;
   #lives = 1;
@@ -84,26 +85,31 @@ export class Host {
     const seen = enabled.map((one): ResourceProbe => {
       const known = {rid: one.rid, verifiable: true, detail: ''};
       if (this.gone.has(thingOf(one))) return {...known, state: 'unknown', missing: true};
+      if (this.unproven.has(thingOf(one))) return {...known, state: 'down', unproven: true};
       return {...known, state: this.up.has(this.#thing(one)) ? 'up' : 'down'};
     });
     this.desk.give({type: 'probe-result', service, probe: mergeProbes(seen, enabled)});
   }
 
-  #run({id, service, steps}: ActionPlan): void {
+  #run({id, service, steps, kind}: ActionPlan): void {
     const {resources} = onHost(this.desk.engine, service)!.config;
+    const before = new Set(this.up);
     let clean = true;
     for (const {rid, action} of steps) {
       const resource = resources.find((one) => one.rid === rid)!;
       const thing = this.#thing(resource);
-      const stop = resource.type === 'app' ? resource.stop!.join(' ') : '';
-      if (this.gone.has(thingOf(resource)) || (action === 'stop' && this.failing.has(stop))) {
-        clean = false;
+      const command = resource.type === 'app' ? resource[action]!.join(' ') : '';
+      if (this.gone.has(thingOf(resource)) || this.failing.has(command)) {
+        clean &&= action === 'start' && resource.optional;
       } else if (this.up.has(thing) === (action === 'stop')) {
         this.done.push(`${action} ${thing}`);
         if (!this.up.delete(thing)) this.up.add(thing);
       }
     }
-    const outcome = {kind: clean ? 'done' : 'failed', clean, detail: '', durationMs: 1} as const;
+    const isUndone = !clean && kind === 'start' && this.gone.size === 0;
+    for (const thing of isUndone ? this.up.difference(before) : []) this.up.delete(thing);
+    const end = {kind: clean ? 'done' : 'failed', clean: clean || isUndone} as const;
+    const outcome = {...end, detail: '', durationMs: 1};
     this.desk.give({type: 'plan-result', plan: id, service, outcome});
   }
 
@@ -128,9 +134,10 @@ export class Pair {
   readonly twice = new Set<string>();
 
   /** The services have started when this returns. */
-  constructor(config: ClusterConfig) {
+  constructor(config: ClusterConfig, prepare: (host: Host) => unknown = () => null) {
     this.one = new Host(node1, config);
     this.two = new Host(node2, config);
+    for (const host of [this.one, this.two]) prepare(host);
     this.run();
     this.one.done.length = this.two.done.length = 0;
   }

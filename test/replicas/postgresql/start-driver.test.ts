@@ -166,7 +166,7 @@ real('a standby', slow, () => {
     expect(await two.sql('select pg_is_in_recovery()', count)).toBe('t\n1');
     await one.must('stop', 'primary');
     await world.promote(two);
-    expect((await two.probe('instance')).replica?.pendingRestart).toBeUndefined();
+    expect((await two.probe('instance')).pendingRestart).toBeUndefined();
   });
 
   test('names the cause of a failed start, wherever the log goes', async () => {

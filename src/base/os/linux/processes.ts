@@ -1,7 +1,7 @@
 /** The processes as /proc shows them (proc(5)). */
 
 import {readdirSync, readFileSync, readlinkSync} from 'node:fs';
-import {readdir, readFile} from 'node:fs/promises';
+import {access, readdir, readFile} from 'node:fs/promises';
 import {
   isZombie,
   meansGone,
@@ -110,6 +110,23 @@ async function readProc(path: string): Promise<string | null> {
   }
 }
 
+/**
+ * A program that is only gone could not be started again. A library may have changed its name with
+ * its version, but one outside of the system's folders may have been unpacked for this run.
+ */
+async function replacedIn(pid: number): Promise<readonly string[]> {
+  if ((await factsOf(pid))?.state === 'D') return [];
+  const maps = (await readProc(`${pid}/maps`)) ?? '';
+  const gone = [...maps.matchAll(/^\S+ ..x. (?:\S+ +){3}(\/.*) \(deleted\)$/gm)];
+  const found: string[] = [];
+  for (const path of new Set(gone.map(([, one]) => one!))) {
+    const isProgram = exeOf(pid) === `${path} (deleted)`;
+    const isThere = async () => (await access(path).catch(() => null)) !== null;
+    if (isProgram ? await isThere() : /^\/(?:usr|lib\d*|opt)\//.test(path)) found.push(path);
+  }
+  return found;
+}
+
 /** The processes whose environment is being read. A read that hangs keeps its thread. */
 const beingRead = new Set<number>();
 
@@ -152,6 +169,7 @@ export const processes: Processes = {
     return size === undefined ? null : Number(size) * 1_024;
   },
   exeOf,
+  replacedIn,
   commandLines: async () =>
     readEach(pidsAmong(await readdir('/proc')), async (pid) => {
       const text = await readProc(`${pid}/cmdline`).catch(() => null);

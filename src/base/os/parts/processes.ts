@@ -44,7 +44,9 @@ export interface Processes {
   /** The resident memory in bytes. Null if the system does not tell. */
   memoryOf(pid: number): Promise<number | null>;
   /** The path of the program. Empty if it is unknown. */
-  exeOf(pid: number): string;
+  exeOf(this: void, pid: number): string;
+  /** Its program and the system's libraries, as far as other files have taken their place. */
+  replacedIn(this: void, pid: number): Promise<readonly string[]>;
   /** The command line of a zombie does not contain its arguments. */
   commandLines(): Promise<readonly ProcessLine[]>;
   /** Null if children are started through Node.js. */

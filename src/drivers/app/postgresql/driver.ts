@@ -208,8 +208,8 @@ async function probe(server: Server): Promise<ProbeOutcome> {
   if (own instanceof Trouble) return followUnasked(server, here, own);
   if (isOpen(own)) await checkEntry(server, here, own);
   else if (closureOf(server) === 'stuck') return broken(stuckText);
+  const restart = isOpen(own) && pendingRestart(here, own);
   const pending = {
-    ...(isOpen(own) && pendingRestart(here, own)),
     ...(run.warning && {warning: run.warning}),
     ...(run.archive && {archive: run.archive}),
     ...(memory.carrying.fault && {warning: memory.carrying.fault}),
@@ -218,6 +218,7 @@ async function probe(server: Server): Promise<ProbeOutcome> {
   if (isOpen(own) && own.writes) {
     return {
       ...answer('up', `${title}, primary`),
+      ...restart,
       role: 'primary',
       replica: {...onTrial(server), ...pending, ...commitsWait(server, own)},
     };
@@ -232,7 +233,7 @@ async function probe(server: Server): Promise<ProbeOutcome> {
   if (run === memory.run) followApart(server, here, own);
   const lag = typeof run.lagBytes === 'number' && {lagBytes: run.lagBytes};
   const detail = `${title}, standby${isOpen(own) ? '' : ', not yet open for queries'}`;
-  return {...answer('up', detail), role: 'standby', replica: {...pending, ...lag}};
+  return {...answer('up', detail), ...restart, role: 'standby', replica: {...pending, ...lag}};
 }
 
 /** What refuses ha may be in the data, and is then mended by the WAL of the primary. */

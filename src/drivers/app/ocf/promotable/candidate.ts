@@ -142,7 +142,7 @@ export class Candidate {
   }
 
   #restart({context, resource}: Act<OcfResource>): string {
-    return `ha restart ${context.service.name} --rid ${resource.rid} --node ${this.#node} --force`;
+    return `ha restart ${context.service.name} --rid ${resource.rid} --node ${this.#node}`;
   }
 }
 

@@ -1,0 +1,79 @@
+/**
+ * The last word on each command that a screen offers for a service: whether it may be typed now,
+ * and whether clients will notice. The status and `ha explain` both ask here.
+ */
+
+import type {ServiceView} from '../../state/view.ts';
+import type {Work} from '../../state/work.ts';
+import type {DaemonView} from '../control/daemon-view.ts';
+import type {Item} from './item.ts';
+import {isFrozenInstance, runningNodes} from './model.ts';
+
+const acting = /^ha (start|stop|restart|switch|takeover|clear|freeze-stop) (\S+)/;
+
+interface Act {
+  readonly verb: string;
+  readonly service: ServiceView;
+  readonly nodes: readonly string[];
+}
+
+function actOf({services}: DaemonView, command: string): Act | null {
+  const [, verb, name] = acting.exec(command) ?? [];
+  const service = verb === undefined ? undefined : services.find((one) => one.name === name);
+  if (service === undefined) return null;
+  const node = / --node (\S+)/.exec(command)?.[1];
+  return {verb: verb!, service, nodes: node === undefined ? runningNodes(service) : [node]};
+}
+
+export function advised(view: DaemonView, commands: readonly string[]): readonly string[] {
+  return commands.flatMap((command) => {
+    const act = actOf(view, command);
+    if (act === null) return command;
+    const {verb, service, nodes} = act;
+    if (isAtWork(view, service)) return [];
+    const there = service.instances.filter(({node}) => nodes.includes(node));
+    if (verb === 'restart' && there.some(isFrozenInstance)) return [];
+    const isAll = command === `ha restart ${service.name}` && nodes.length === 1;
+    return isAll && sparesStandbys(view, service) ? `${command} --node ${nodes[0]}` : command;
+  });
+}
+
+/** A start that waits for its turn may wait for ever, so START_READY is no work. */
+function isAtWork({work = []}: DaemonView, {name, instances}: ServiceView): boolean {
+  const isActing = instances.some(({state}) => state === 'STARTING' || state === 'STOPPING');
+  return isActing || work.some(({service}) => service === name);
+}
+
+/** Without a node, `ha restart` begins with the standbys, in the order that a database needs. */
+function sparesStandbys({alarms, node: here}: DaemonView, service: ServiceView): boolean {
+  if (service.instances.every(({role}) => role === undefined)) return false;
+  return !alarms.some(
+    ({code, service: name, node = here}) =>
+      code === 'RESTART_PENDING' && name === service.name && !runningNodes(service).includes(node),
+  );
+}
+
+/** What must be said before the command, if it stops something that serves. */
+export function interruptionBy(view: DaemonView, command: string): string | null {
+  const act = actOf(view, command);
+  if (act === null || !/stop|restart|switch/.test(act.verb)) return null;
+  const {service, nodes} = act;
+  const hit = nodes.filter((node) => runningNodes(service).includes(node));
+  const where = runningNodes(service).length > 1 ? ` on ${hit.join(' and ')}` : '';
+  return hit.length === 0 ? null : `This interrupts the clients of ${service.name}${where}.`;
+}
+
+/** One note for each service with an order at work. Its steps are in the other items. */
+export function workItems({work = [], services}: DaemonView): readonly Item[] {
+  const oldest = new Map<string, Work>(
+    work.toSorted((one, other) => one.ageMs - other.ageMs).map((one) => [one.service, one]),
+  );
+  return services.flatMap(({name}): readonly Item[] => {
+    const order = oldest.get(name);
+    if (order === undefined) return [];
+    const {verb, by, node, ageMs} = order;
+    const title = `${by} has ordered the ${verb} of ${name}, and ${node} is at work on it`;
+    const sentences = ['Wait for its end.'];
+    return [{code: 'AT_WORK', node, subject: name, title, ageMs, sentences, commands: []}];
+  });
+}
