@@ -17,7 +17,7 @@ import {readAccepted} from '../../src/daemon/files/accepted-files.ts';
 import {readFacts} from '../../src/daemon/saved-state/facts-store.ts';
 import {FolderRecords} from '../../src/daemon/sync/folders/records.ts';
 import {lagHistory} from '../../src/daemon/sync/replica-status.ts';
-import {syncedSums} from '../../src/daemon/sync/send-files.ts';
+import {syncedSums} from '../../src/daemon/sync/synced-files.ts';
 import {ActionRecords} from '../../src/base/host/action-records.ts';
 import {BootFolder} from '../../src/base/host/boot-folder.ts';
 import {LeaderRecords} from '../../src/base/host/leader-records.ts';

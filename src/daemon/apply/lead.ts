@@ -31,7 +31,8 @@ import {
 } from '../files/history.ts';
 import {changesBetween, keyFile, pathsOf, sumsIn, withChanges} from '../files/marks.ts';
 import {withFolders, type Change} from '../files/marks.ts';
-import type {Accepted, Claim, StageRefusal} from './member.ts';
+import type {Claim} from './member.ts';
+import type {Accepted, StageRefusal} from './stage-offer.ts';
 import type {NodeFiles} from '../files/node-state.ts';
 import {rootOwner} from '../files/owners.ts';
 import {isOff, refusal, type Refusal} from '../files/ports.ts';

@@ -7,7 +7,6 @@
 import {chmod, mkdir, readdir, stat} from 'node:fs/promises';
 import {join} from 'node:path';
 import {noNodeFacts, type ServiceFacts} from '../../state/saved-state.ts';
-import {finishInstalls} from '../files/install.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {FoundAction} from '../../base/host/action-lines.ts';
 import {ActionRecords} from '../../base/host/action-records.ts';
@@ -22,7 +21,8 @@ import {servicesMax} from '../../base/common/limits.ts';
 import {err, ok, type HaError, type Result} from '../../base/common/result.ts';
 import {readBootId} from '../../base/host/boot-id.ts';
 import {nextIncarnation} from '../../heartbeat/next-life.ts';
-import {finishStage, stageOf} from '../files/stage.ts';
+import {dropNext} from '../files/history-file.ts';
+import {isMissing} from '../../config/io/bounded.ts';
 import type {BothClocks, StoredFacts} from '../saved-state/facts-format.ts';
 import {markedOf03} from '../saved-state/of-release-03.ts';
 import {FactsStore, factsFileName, readFacts, unfreezeHint} from '../saved-state/facts-store.ts';
@@ -129,8 +129,16 @@ async function confOfStart(
 /** Completes an interrupted installation of configuration files that came from another node. */
 async function finishSync(options: DaemonOptions): Promise<HaError | null> {
   try {
-    await finishInstalls(options.conf);
-    await finishStage(stageOf(options));
+    const names = await readdir(options.conf).catch((error: unknown) => {
+      if (isMissing(error)) return [];
+      throw error;
+    });
+    // Without a staging folder nothing has begun, and the code that completes it is not needed.
+    if (names.some((name) => /^\.(?:sync|apply)-/.test(name))) {
+      const {finishStage, stageOf} = await import('../files/stage.ts');
+      await (await import('../files/install.ts')).finishInstalls(options.conf);
+      await finishStage(stageOf(options));
+    } else await dropNext(options.state);
     return null;
   } catch (cause) {
     return storageError('write', options.conf, cause);

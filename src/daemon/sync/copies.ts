@@ -4,8 +4,6 @@
  * Configuration files and storage arrays are synced one at a time.
  */
 
-import {readBundle} from '../../config/io/service-bundle.ts';
-import {withOwners} from '../files/owners.ts';
 import {dayMs} from '../../config/read/spans.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {Exchange} from '../../operator/control/io/session.ts';
@@ -33,10 +31,11 @@ import {CopyTurns} from './copy-turns.ts';
 import {orderBetween} from './copy-work.ts';
 import type {DataCopies, DataPorts} from './data-copies.ts';
 import {filesView} from './files-view.ts';
-import {hasReplicas, replicasCode, receiveCode} from './lazy.ts';
+import {hasReplicas, replicasCode, filesCode} from './lazy.ts';
 import type {End} from './ports.ts';
 import type {Replicas} from './replicas.ts';
-import {filesTargets, sendFiles, syncedSums, type FilesOrder} from './send-files.ts';
+import type {FilesOrder} from './send-files.ts';
+import {filesTargets, syncedSums} from './synced-files.ts';
 import type {TimedCopy} from './timed-copies.ts';
 import {isDataCopy} from '../../drivers/traits.ts';
 import {loadForCommand} from '../process/optional-code.ts';
@@ -289,17 +288,9 @@ export class Copies {
         return done(await this.#compare.answer(peer, request.seen));
       case 'config-entries':
         return done(await this.#compare.entries(request.service));
-      case 'config-files': {
-        const read = await readBundle(this.#ports.directory, request.service);
-        if (read.ok && read.value !== null) {
-          const entries = await withOwners(this.#ports.directory, read.value.entries);
-          return done({...read.value, entries});
-        }
-        const text = read.ok
-          ? `${request.service} has no configuration file on ${this.#ports.node}`
-          : read.error.message;
-        return {exit: exitCodes.failed, text, data: null};
-      }
+      case 'config-files':
+        await filesCode.load();
+        return filesCode.get().answerFiles(this.#ports, request.service);
       default:
         return unreachable(request);
     }
@@ -320,9 +311,9 @@ export class Copies {
   ): Promise<End> {
     const {hide} = this.#ports;
     const context = {ports: this.#ports, records: this.#records, hide};
-    const unloaded = await loadForCommand(receiveCode);
+    const unloaded = await loadForCommand(filesCode);
     if (unloaded !== null) return {exit: exitCodes.failed, text: unloaded};
-    const end = await receiveCode.get().receiveFiles(peer, offer, context);
+    const end = await filesCode.get().receiveFiles(peer, offer, context);
     this.#compare.look();
     return end;
   }
@@ -448,9 +439,11 @@ export class Copies {
   }
 
   async #send(order: FilesOrder, progress: (text: string) => void): Promise<End> {
+    const unloaded = await loadForCommand(filesCode);
+    if (unloaded !== null) return {exit: exitCodes.failed, text: unloaded};
     const {service, verb, dryRun} = order;
     const work = (): Promise<End> =>
-      sendFiles(order, {
+      filesCode.get().sendFiles(order, {
         ports: this.#ports,
         records: this.#records,
         loadedSum: (name) => this.#loaded.get(name) ?? null,

@@ -7,8 +7,11 @@ import {isDataCopy} from '../../drivers/traits.ts';
 
 export const copyFenceCode = lazy('the code for DRBD', () => import('./copy-fence.ts'));
 export const replicasCode = lazy('the code for copies', () => import('./replicas.ts'));
-/** Loaded when another node offers the files of a service. */
-export const receiveCode = lazy('the code for ha sync', () => import('./receive-files.ts'));
+/** Loaded when the files of a service are sent or received, or have a schedule. */
+export const filesCode = lazy('the code for ha sync', async () => ({
+  ...(await import('./receive-files.ts')),
+  ...(await import('./send-files.ts')),
+}));
 
 export function hasReplicas({resources, filesCopy}: ServiceConfig): boolean {
   const isTimed = filesCopy !== null && filesCopy.schedule.entries.length > 0;
@@ -17,7 +20,7 @@ export function hasReplicas({resources, filesCopy}: ServiceConfig): boolean {
 
 /** Call this before the configuration goes in force, so that no takeover waits for code. */
 export async function loadCopies(config: Pick<ClusterConfig, 'services'>): Promise<void> {
-  if (config.services.some(hasReplicas)) await replicasCode.load();
+  if (config.services.some(hasReplicas)) await Promise.all([replicasCode.load(), filesCode.load()]);
   const resources = config.services.flatMap((service) => service.resources);
   if (resources.some(({type}) => type === 'disk.drbd')) await copyFenceCode.load();
   await loadTasks(config);

@@ -3,32 +3,21 @@
  * daemon has itself loaded without errors are sent. Each receiver decides whether to install them.
  */
 
-import {join} from 'node:path';
 import {changedMsOf} from '../../config/edit/bundle.ts';
 import {readBundle, sumOf} from '../../config/io/service-bundle.ts';
 import type {ServiceConfig} from '../../config/types.ts';
-import {mainNodes} from '../../config/times/sites.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {servicesMax} from '../../base/common/limits.ts';
-import {SavedMap} from '../../base/host/saved-map.ts';
+import type {SavedMap} from '../../base/host/saved-map.ts';
 import {filesRid, type SyncVerb} from '../../base/common/sync-verbs.ts';
 import {type End, type SyncPorts} from './ports.ts';
+import {filesTargets} from './synced-files.ts';
+import {withOwners} from '../files/owners.ts';
 import {askPeer} from '../peers/ask-peer.ts';
 import {Deadline} from '../../base/os/deadline.ts';
 
 /** How long a receiver may take to read, check, write and load the files, ms. */
 const offerMs = 120_000;
-
-/**
- * The checksum of each service's files from when they were last sent or received. A different one
- * later means that somebody has edited them on this node. If it is lost, the newer files win.
- */
-export const syncedSums = (state: string): SavedMap<string> =>
-  new SavedMap(join(state, 'sync.json'), {
-    most: servicesMax,
-    read: (sum) => (typeof sum === 'string' ? sum : null),
-  });
 
 export interface FilesOrder {
   readonly service: ServiceConfig;
@@ -51,24 +40,6 @@ export interface SendContext {
   readonly progress: (text: string) => void;
 }
 
-/**
- * Returns the nodes to which `ha sync VERB` copies the service's configuration files. Null if the
- * resource that copies these files (`sync#i0`) does not support this verb.
- */
-export function filesTargets(
-  service: ServiceConfig,
-  verb: SyncVerb,
-  own: NodeName,
-): readonly NodeName[] | null {
-  const others = (names: readonly NodeName[]): readonly NodeName[] =>
-    names.filter((name) => name !== own);
-  const {nodes, drpnodes} = service;
-  if (verb === 'nodes') return others(mainNodes(service));
-  if (verb === 'drp') return others(drpnodes);
-  if (verb === 'all' || verb === 'update') return others([...new Set([...nodes, ...drpnodes])]);
-  return null;
-}
-
 /** Explains why no node gets the files, and names the command that would send the files. */
 function noTargetText({service, verb}: FilesOrder, own: NodeName): string {
   const {name} = service;
@@ -77,6 +48,20 @@ function noTargetText({service, verb}: FilesOrder, own: NodeName): string {
   const [key, order] = verb === 'nodes' ? ['drpnodes', 'drp'] : ['nodes', 'nodes'];
   const what = `nothing was copied: this command skips the nodes in "${key}"`;
   return `${name}: ${what}. To copy to them, type: ha sync ${order} ${name}`;
+}
+
+/** Answers a node that asks for the files of a service. */
+export async function answerFiles(
+  {directory, node}: Pick<SyncPorts, 'directory' | 'node'>,
+  service: string,
+): Promise<End & {readonly data: unknown}> {
+  const read = await readBundle(directory, service);
+  if (read.ok && read.value !== null) {
+    const entries = await withOwners(directory, read.value.entries);
+    return {exit: exitCodes.done, text: '', data: {...read.value, entries}};
+  }
+  const text = read.ok ? `${service} has no configuration file on ${node}` : read.error.message;
+  return {exit: exitCodes.failed, text, data: null};
 }
 
 export async function sendFiles(order: FilesOrder, context: SendContext): Promise<End> {
