@@ -23,7 +23,7 @@ export const wanted = {
   'btrfs-progs': 'mkfs.btrfs, btrfs',
   'faketime': 'a wall clock that steps',
   'spin': 'searches the models',
-  'etcd-server': 'the arbiter',
+  'etcd-server': 'the witness',
   'gcc': 'compiles the search that spin writes',
   'libc6-dev': 'the headers for that',
   'resource-agents': 'agents of the Open Cluster Framework: Dummy, IPaddr2, Filesystem',

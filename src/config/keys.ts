@@ -159,7 +159,7 @@ export const defaultKeys = {
       agree: true,
     },
   ),
-  monitor: key.duration('Interval between two probes of a running service. 0: none.', {
+  monitor: key.duration('Interval between two checks of a running service. 0: none.', {
     range: [0, '1d'],
     default: '10s',
   }),
@@ -181,7 +181,7 @@ export const defaultKeys = {
     {range: ['100ms', '1d'], otherwise: '`timeout`', agree: true},
   ),
   check_timeout: key.duration(
-    'Timeout of a probe. Its result is then unknown, or see `timeout_fails`.',
+    'Timeout of a check. Its result is then unknown, or see `timeout_fails`.',
     {
       range: ['100ms', '1h'],
       default: '10s',
@@ -289,7 +289,7 @@ export const defaultKeys = {
 export const serviceOverrideKeys = {
   probe: key.choice(
     '`status`: the script understands `status` (0 is up, 1 or 3 down). `none`: it has ' +
-      'no probe, and the last action counts.',
+      'no check, and the last action counts.',
     {choices: ['none', 'status'], default: 'none'},
   ),
   class: key.choice('The [proof](safety.md#proofs-and-classes) that a takeover needs.', {
@@ -302,7 +302,7 @@ export const serviceOverrideKeys = {
     default: 'ha',
     agree: true,
   }),
-  monitor: {...defaultKeys.monitor, doc: 'Interval between two probes, with `probe = status`.'},
+  monitor: {...defaultKeys.monitor, doc: 'Interval between two checks, with `probe = status`.'},
   ...readyKeys,
   ...readyIntervalKeys,
   start_timeout: {...defaultKeys.timeout, doc: defaultKeys.start_timeout.doc},

@@ -176,7 +176,7 @@ export class Daemon {
     apart('checking the watchdog', () => this.#watchdog.lookForLeft(watchdog));
     atOnce({
       'watching the configuration files': () => this.#files.begin(),
-      'reading the generations': () => this.#applier.begin(prepared.former === null),
+      'reading the history of the files': () => this.#applier.begin(prepared.former === null),
       'configuring the ping targets and the load report': () => this.#senses.apply(this.#config),
       'opening the status file': () => {
         this.#viewFile = new ViewFile(options.state, () => this.#view());
@@ -219,7 +219,7 @@ export class Daemon {
       'carrying the records of renamed services': () => this.#carryRecords(renames),
       'updating the service list': () => this.#services.apply(config),
       'configuring the heartbeat links and disks': () => this.#media.apply(config),
-      'configuring the arbiter': () => this.#arbiter.apply(config),
+      'configuring the witness': () => this.#arbiter.apply(config),
       'configuring the ping targets and the load report': () => this.#senses.apply(config),
     });
     return this.#follow().then((more) => [...failed, ...more]);

@@ -269,6 +269,13 @@ export function isDataCopy(resource: ResourceConfig): resource is DataCopyResour
   return ['task.rsync', 'task.zfs', 'task.btrfs', 'task.snapshot'].includes(resource.type);
 }
 
+/** The address or host name that the resource gives to the service, if the files name one. */
+export function clientAddress(resource: ResourceConfig): string | null {
+  if (resource.type === 'ip') return resource.name;
+  if (resource.type === 'ip.carp') return resource.address.text;
+  return resource.type === 'ip.netns' ? (resource.plug?.name ?? null) : null;
+}
+
 /** Only for an address that ha itself adds does it hold clients back, and wake them. */
 export function isPlainAddress(resource: ResourceConfig): resource is ResourceOf<'ip'> {
   return resource.type === 'ip';

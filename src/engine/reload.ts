@@ -65,7 +65,7 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
   refreshHolds(engine);
   engine.claimsDigest = null;
   engine.announce = engine.guard.isStale = true;
-  const why = cause('operator-order', `configuration reloaded, digest ${config.digest}`);
+  const why = cause('operator-order', `configuration reloaded, checksum ${config.digest}`);
   record(engine, {
     kind: 'config',
     service: null,

@@ -185,7 +185,7 @@ export function describePlan(plan: ActionPlan): readonly string[] {
   const head = `${plan.kind} ${plan.service}: ${stepCount(plan)}, ${most}`;
   const lines = plan.steps.map((step, index) => {
     const within = `within ${formatDuration(step.deadlineMs)}`;
-    const probe = `probed within ${formatDuration(step.probeMs)}`;
+    const probe = `checked within ${formatDuration(step.probeMs)}`;
     const optional = step.optional ? ', optional' : '';
     const together = plan.steps.filter(({stage}) => stage === step.stage).length > 1;
     const parallel = together ? '+ ' : '';

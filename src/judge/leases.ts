@@ -147,17 +147,17 @@ function names(disks: readonly DiskEvidence[]): string {
 function judgeArbiter(peer: PeerEvidence): Part | null {
   const {arbiter} = peer;
   if (arbiter === null) return null;
-  const {medium, fault, member} = arbiter;
+  const {fault, member} = arbiter;
   if (fault !== null) {
-    const detail = `${medium} proves nothing about ${peer.node}: ${fault}`;
+    const detail = `the witness proves nothing about ${peer.node}: ${fault}`;
     return {decision: 'refuse', reason: 'arbiter-unreachable', detail, clauses: ['D13']};
   }
   if (member === null) {
-    const detail = `${peer.node} never had a lease in ${medium}, so a missing lease proves nothing`;
+    const detail = `${peer.node} never had a lease on the witness, so its absence proves nothing`;
     return {decision: 'refuse', reason: 'arbiter-no-member', detail, clauses: ['D14']};
   }
   if (member.keeping) {
-    const detail = `${peer.node} has recorded in ${medium} that it left its services running`;
+    const detail = `${peer.node} has told the witness that it left its services running`;
     return {decision: 'refuse', reason: 'peer-maintenance', detail, clauses: ['D16']};
   }
   const wait = {decision: 'wait', reason: 'arbiter-wait', clauses: ['D12']} as const;
@@ -169,14 +169,13 @@ function judgeArbiter(peer: PeerEvidence): Part | null {
   }
   if (arbiter.markedMs === null) {
     const detail = arbiter.present
-      ? `${peer.node} holds its lease in ${medium}`
-      : `the lease of ${peer.node} in ${medium} has ended, ` +
-        `but this node has not yet marked ${peer.node} as dead in ${medium}`;
+      ? `${peer.node} holds its lease on the witness`
+      : `the lease of ${peer.node} has ended, but the witness has not confirmed that yet`;
     return {...wait, detail};
   }
   const waitMs = (member.extraMs ?? 0) - arbiter.markedMs;
   if (waitMs <= 0) return takeMarked(peer, arbiter.markedMs);
-  const lease = `the long lease of the last node ${peer.node} in ${medium}`;
+  const lease = `the long lease of the last node ${peer.node} on the witness`;
   return {...wait, detail: `${lease} may still be valid for ${formatAge(waitMs)}`, waitMs};
 }
 
@@ -187,10 +186,9 @@ function judgeArbiter(peer: PeerEvidence): Part | null {
  * `resetMs`: by then, a peer that failed to stop has been reset.
  */
 function takeMarked(peer: PeerEvidence, markedMs: number): Part {
-  const {medium, resetMs, member} = peer.arbiter!;
+  const {resetMs, member} = peer.arbiter!;
   const ago = formatAge(markedMs);
-  const noted = `this node marked ${peer.node} as dead in the arbiter ${ago} ago`;
-  const detail = `the lease of ${peer.node} in ${medium} has ended; ${noted}`;
+  const detail = `the lease of ${peer.node} has ended, as the witness confirmed ${ago} ago`;
   const take = {decision: 'take', reason: 'arbiter-granted', detail} as const;
   if (resetMs === 0) return {...take, proof: 'P2', clauses: ['D12', 'D7']};
   // The peer's watchdog may not have fired yet. A service that needs proof of a reset (P3) must

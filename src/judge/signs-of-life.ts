@@ -77,7 +77,7 @@ function ofTwin({node, twinMs}: PeerEvidence): Part | null {
 function inArbiter({node, arbiter, left, confirmedDead, fence}: PeerEvidence): Part | null {
   const isSaidOff = left || confirmedDead !== null || fence === 'confirmed';
   if (arbiter?.lease === undefined || (arbiter.lease === 'held' && !isSaidOff)) return null;
-  return refusal('wait', 'arbiter-wait', `${node} holds its lease in ${arbiter.medium}`, 'D12');
+  return refusal('wait', 'arbiter-wait', `${node} holds its lease on the witness`, 'D12');
 }
 
 function isFresh(link: LinkEvidence): boolean {

@@ -196,8 +196,8 @@ function timesAfterLease(
 function arbiterFault(engine: Engine): string | null {
   const {fault, answeredMs} = engine.arbiter;
   if (fault !== null) return `${fault.kind}: ${fault.detail}`;
-  if (answeredMs === null) return 'the arbiter has not answered this daemon yet';
-  return isHeld(engine) ? null : 'this node itself has no lease in the arbiter';
+  if (answeredMs === null) return 'the witness has not answered this daemon yet';
+  return isHeld(engine) ? null : 'this node itself has no lease on the witness';
 }
 
 function linkEvidence(engine: Engine, peer: PeerRuntime, medium: MediumRuntime): LinkEvidence {

@@ -39,7 +39,7 @@ export function owedProbe({reprobe}: ServiceRuntime): Refusal | null {
   if (reprobe.owed === null) return null;
   const why = cause(
     'waiting-for-probe',
-    'a freeze has ended, so the service must be probed before it can start',
+    'a freeze has ended, so the service must be checked before it can start',
   );
   return {ok: false, cause: why, waitMs: null, exit: exitCodes.noProof};
 }

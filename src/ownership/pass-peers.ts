@@ -150,7 +150,7 @@ function outlivesProof({engine, service, peer}: PeerQuestion, {proof}: Verdict):
   if (proof !== 'P4' && isHeldThere(engine, peer.name, service.config.name)) {
     return no(
       'peer-frozen',
-      `according to the arbiter, the service may still run on ${peer.name}, ` +
+      `according to the witness, the service may still run on ${peer.name}, ` +
         `because it was frozen or unguarded there, or failed to stop; ${wayIfOff(peer)}`,
     );
   }

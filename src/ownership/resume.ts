@@ -87,7 +87,7 @@ function takenBy(engine: Engine, service: ServiceRuntime): string | null {
   if (rival !== undefined) return `${rival.name} has taken the service over`;
   if (!service.owner) return 'another node has started the service later than this one';
   const isClaimed = engine.arbiter.markedUs !== null && !peers.some(isAlive);
-  return isClaimed ? 'etcd has a takeover claim against this node' : null;
+  return isClaimed ? 'the witness has a takeover claim against this node' : null;
 }
 
 /**

@@ -145,7 +145,7 @@ function acknowledged({engine, service, over}: StartRequest): Refusal | null {
   // A node that has only lost its lease reads there what it has missed.
   const isByLease = over.some(({verdict: {proof}}) => proof === 'P2' || proof === 'P3');
   if (isByLease && (!hasClaimed(engine, service) || service.copies.sent?.stored === 'no')) {
-    return no('unacknowledged', 'the disk or the arbiter does not know of this start yet');
+    return no('unacknowledged', 'the disk or the witness does not know of this start yet');
   }
   const late = livingPeers(engine, service).filter(
     (peer) => !hasHeard(engine, peer, service.announcement.sequence),

@@ -179,7 +179,7 @@ async function output(line: string): Promise<string> {
     const tells: Readonly<Record<string, string>> = {
       'run-task': ran,
       'sync': sent,
-      'hint': 'probing web',
+      'hint': 'checking web',
     };
     const told = tells[request.op] ?? '';
     const text = request.op === 'command' ? answerOf(request.command, at) : told;

@@ -83,7 +83,7 @@ describe('the forecasts', () => {
   test('fill the row of a service with one node', async () => {
     const place = await initialised();
     writeFileSync(`${place.env['HA_CONF']!}/solo.conf`, serviceConf.replace(' node2', ''));
-    expect((await place.ha(['timeline'])).stdout).toMatch(/^solo( +n\/a){9}$/m);
+    expect((await place.ha(['timeline'])).stdout).toMatch(/^solo( +n\/a){7}$/m);
   });
 });
 

@@ -13,7 +13,7 @@ import {Place, serve, type Outcome} from './cli.ts';
 describe('ha hook', () => {
   test('hands the words on and returns', async () => {
     const place = new Place();
-    const text = 'probing web';
+    const text = 'checking web';
     const daemon = await serve(place, healthy(), (_request, exchange) =>
       exchange.reply({kind: 'end', exit: 0, text, data: null}),
     );

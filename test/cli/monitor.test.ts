@@ -107,7 +107,7 @@ test('a narrow screen hides no end of a sentence', async () => {
   });
   const drawn = stripVTControlCharacters(stdout).split('\n');
   expect(Math.max(...drawn.map((line) => line.length))).toBeLessThan(50);
-  expect(drawn.join(' ').replaceAll(/ +/g, ' ')).toContain('receive send last beat');
+  expect(drawn.join(' ').replaceAll(/ +/g, ' ')).toContain('receive send last heard');
 });
 
 test('without the daemon it goes on and says so', async () => {

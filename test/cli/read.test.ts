@@ -22,14 +22,14 @@ describe('ha status', () => {
   });
 
   test.each([
-    [['status', 'web'], "'- hb                     up"],
+    [['status', 'web'], 'web: class exclusive\nresource  on node1'],
     [['status', '-c'], 'web node1=STARTED node2=STOPPED'],
     [['st', 'web', '--compact'], 'web node1=STARTED node2=STOPPED'],
     [['status', 'db', '--json'], '"db": {'],
     [['--run', '', 'status'], 'cluster blue: OK'],
     [['hb'], 'hb#1 multicast eth0:239.131.50.10:1234'],
     [['links', '--json'], '"label": "eth1:10.0.0.1:10000"'],
-    [['explain', 'web'], 'a takeover needs fencing'],
+    [['explain', 'web', '--all'], 'a takeover needs fencing'],
     [['metrics'], 'ha_up 1'],
   ])('%j answers', async (line, expected) => {
     const place = new Place();

@@ -287,7 +287,7 @@ describe('the documents', () => {
   });
 
   test('list every state of the tree', () => {
-    const listed = firstColumn(sectionOf('docs/reference/states.md', 'The tree of a service'));
+    const listed = firstColumn(sectionOf('docs/reference/states.md', 'The resources of a service'));
     for (const state of treeStates) expect(listed).toContain(state);
   });
 

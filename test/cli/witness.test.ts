@@ -69,13 +69,13 @@ test('the daemon reads a renewed code, although cluster.conf stays the same', as
   expect(texts[1]![1]).not.toBe(texts[0]![1]);
 });
 
-test('another arbiter is not replaced', async () => {
+test('another witness is not replaced', async () => {
   const {ha, conf} = await pair();
   const text = readFileSync(`${conf}/cluster.conf`, 'utf8');
   const section = '[arbitrator#1]\ntype = etcd\nendpoints = https://192.0.2.1:2379\n';
   writeFileSync(`${conf}/cluster.conf`, `${text}${section}`);
   const {exit, stderr} = await ha(['witness', 'use', codeFor('127.0.0.1')]);
-  expect([exit, stderr]).toEqual([78, expect.stringContaining('another arbiter')]);
+  expect([exit, stderr]).toEqual([78, expect.stringContaining('another witness')]);
 });
 
 test.each<readonly [string, number, string]>([

@@ -71,11 +71,10 @@ describe('a service with a container', () => {
       await untilState(pair, 'node1', 'STARTED');
       await untilState(pair, 'node2', 'STOPPED');
       await pair.untilSeen('node1', 'node2', 'STOPPED', 'box');
-      const tree = await pair.must('node1', 'status', 'box');
-      expect(tree).toContain(
-        "|  '- container#0    .... up       c1\n" +
-          `|  |  |- ip#1        ...E up       ${address}@eth0\n` +
-          "|  |  '- app#1       ...E up       /sbin/app\n",
+      expect(await pair.must('node1', 'status', 'box')).toContain(
+        'container#0  up        c1\n' +
+          `ip#1         up        ${address}@eth0 (in the container)\n` +
+          'app#1        up        /sbin/app (in the container)\n',
       );
       await pair.node('node2').must(ping);
       await pair.must('node1', 'switch', 'box', '--to', 'node2');

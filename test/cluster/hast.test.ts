@@ -221,7 +221,7 @@ describe('a service on HAST with an address by CARP', () => {
     await begin(pair);
     // CARP elects, devd tells, and nothing follows from it.
     const told = await pair.must('node2', 'hook', 'carp', '7@eth0', 'MASTER');
-    expect(told).toContain(`probing ${service}`);
+    expect(told).toContain(`checking ${service}`);
     await pair.must('node2', 'hook', 'devd', 'CARP', '7@eth0', 'MASTER');
     await answersTwice(pair);
     await flaps(pair);

@@ -132,7 +132,7 @@ describe('a daemon', {timeout: 60_000}, () => {
     site.writeCluster('monitr = 5s');
     const {exit, text} = await node1.ask({op: 'reload', node: null, actor: 'test'});
     expect(exit).toBe(0);
-    expect(text).toMatch(/^configuration reloaded: 1 service, digest \w+\n/);
+    expect(text).toMatch(/^configuration reloaded: 1 service, checksum \w+\n/);
     expect(text).toContain('warning: unknown key "monitr". Did you mean "monitor"?');
   });
 

@@ -27,5 +27,5 @@ test('a hint makes the daemon look again at what it concerns', async () => {
     return (await node1.ask(request)).text;
   };
   expect(await hint(['role', 'disk9', 'init', 'primary'])).toMatchSnapshot();
-  expect(await hint(['split-brain', 'disk1'])).toBe('probing disks');
+  expect(await hint(['split-brain', 'disk1'])).toBe('checking disks');
 }, 60_000);

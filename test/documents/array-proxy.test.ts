@@ -139,7 +139,7 @@ async function dmz(pair: Pair): Promise<void> {
       'hp3par1.opensvc.com',
       1,
       'not allowed',
-      'probed up',
+      'found up',
     ),
     naming('INFO    SVC1.OPENSVC.COM', 'rollback', 'sync#1'),
     naming('START_FAILED on node2', 'syncrcopy -w MYRCG', 'not allowed', 'undone: sync#1'),

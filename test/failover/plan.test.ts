@@ -127,8 +127,8 @@ describe('a plan', () => {
     const one = serviceOf([app(1, {startMs: 30_000}), app(2, {optional: true, probeMs: 1_500})]);
     expect(describePlan(planOf(one, start)).join('\n')).toMatchInlineSnapshot(`
       "start web: 2 steps, at most 3m5.375s
-        1. start app#1 within 30s, probed within 10s
-        2. start app#2 within 10s, probed within 1.5s, optional"
+        1. start app#1 within 30s, checked within 10s
+        2. start app#2 within 10s, checked within 1.5s, optional"
     `);
     const two = serviceOf([app(1)]);
     expect(describePlan(planOf(two, stop))[0]).toBe('stop web: 1 step, at most 1m7.5s');

@@ -1,6 +1,6 @@
 /**
  * No message of the program has a word beyond the five ideas, whichever screen, alert or page may
- * show it. Exempt is only what somebody has asked for.
+ * show it, or a second word for one thing. Exempt is only what somebody has asked for.
  */
 
 import {expect, test} from 'vitest';
@@ -29,7 +29,13 @@ const exempt: Readonly<Record<string, readonly RegExp[]>> = {
     /^src\/cli\/ask-daemon\/run-orders.*plainStates/,
     /^src\/engine\/service\/orders.*FROZEN_STOP/,
   ],
+  'the words of other products': [
+    /^src\/operator\/import\/opensvc\/cluster.*OpenSVC arbitrators/,
+    /^src\/drivers\/ip\/address\/conflict.*arp probe/,
+  ],
   'no message': [
+    /^src\/arbitration\/io\/seal.*const purpose/,
+    /^src\/config\/digest.*`arbiter /,
     /^src\/drivers\/app\/postgresql\/.*extract\(epoch/,
     /^src\/engine\/proof\/verdict-log.*clauses\.join/,
     /^src\/heartbeat\/peer-view.*must be higher/,
@@ -48,6 +54,11 @@ test.each([
   ['a.ts', 'say(`held by ${node} in epoch ${number}`);', true],
   ['a.ts', "say('needs a reset (P3)');", true],
   ['a.ts', 'say(`has only ${context.proof}`);', true],
+  ['a.ts', "say('the arbiter does not answer');", true],
+  ['a.ts', 'say(`generation ${number} is in force`);', true],
+  ['a.ts', "say('no probe has found it');", true],
+  ['a.ts', "say('arbitrator#1 takes no writes');", true],
+  ['a.ts', "say('Write [arbitrator#1], probe = none or --arbiter-fail here');", false],
   ['a.tsx', '<dt>Epoch</dt>', true],
   ['a.ts', "if (verdict.proof === 'P3') use(epoch); // The epoch grows.", false],
   ['a.ts', 'say(`${verdict.cause.detail} before the upgrade`);', false],

@@ -57,7 +57,7 @@ const rows: readonly (readonly [string, DaemonView, string, number])[] = [
   [
     'all is well',
     healthy(),
-    'OK - 2/2 nodes, 3/3 links, takeover possible (by disk lease, worst case 19 s)',
+    'OK - 2/2 nodes, 3/3 links, takeover possible (by shared disk, worst case 19 s)',
     0,
   ],
   [
@@ -78,13 +78,13 @@ const rows: readonly (readonly [string, DaemonView, string, number])[] = [
   [
     'one link left',
     jeopardy(),
-    'JEOPARDY - 1 of 3 links left, takeover possible (by disk lease, worst case 19 s)',
+    'JEOPARDY - 1 of 3 links left, takeover possible (by shared disk, worst case 19 s)',
     1,
   ],
   [
     'one link of three down',
     healthy({media: [multicast(), multicast({peers: [deadLink]})]}),
-    'DEGRADED - 2/2 nodes, 1/2 links, takeover possible (by disk lease, worst case 19 s)',
+    'DEGRADED - 2/2 nodes, 1/2 links, takeover possible (by shared disk, worst case 19 s)',
     1,
   ],
   [
@@ -92,8 +92,8 @@ const rows: readonly (readonly [string, DaemonView, string, number])[] = [
     healthy({
       alarms: [{...persistFailed, code: 'FILES_DIFFER', severity: 'warning', text: 'web.conf'}],
     }),
-    'DEGRADED - FILES_DIFFER: web.conf; 2/2 nodes, 3/3 links, takeover possible (by disk ' +
-      'lease, worst case 19 s)',
+    'DEGRADED - FILES_DIFFER: web.conf; 2/2 nodes, 3/3 links, takeover possible (by shared ' +
+      'disk, worst case 19 s)',
     1,
   ],
   [
@@ -116,7 +116,7 @@ const rows: readonly (readonly [string, DaemonView, string, number])[] = [
   [
     'one service lacks the proof of its class',
     healthy({takeover: {...healthy().takeover, except: [service('web').name]}}),
-    'UNPROTECTED - 2/2 nodes, 3/3 links, takeover possible (by disk lease, worst case 19 s), ' +
+    'UNPROTECTED - 2/2 nodes, 3/3 links, takeover possible (by shared disk, worst case 19 s), ' +
       'except for web',
     1,
   ],
@@ -128,7 +128,7 @@ const rows: readonly (readonly [string, DaemonView, string, number])[] = [
         service('db'),
       ],
     }),
-    'DEGRADED - 2/2 nodes, 3/3 links, takeover possible (by disk lease, worst case 19 s), ' +
+    'DEGRADED - 2/2 nodes, 3/3 links, takeover possible (by shared disk, worst case 19 s), ' +
       'except for web',
     1,
   ],
@@ -162,7 +162,7 @@ const rows: readonly (readonly [string, DaemonView, string, number])[] = [
   [
     'a takeover waits for proof',
     takeoverWaiting(),
-    "DOWN - web, which may still run on node2: the other node's disk lease has not expired yet, " +
+    "DOWN - web, which may still run on node2: the other node's lease has not expired yet, " +
       'next check in 6.8 s; 1/2 nodes, 0/3 links',
     2,
   ],
@@ -176,7 +176,7 @@ const rows: readonly (readonly [string, DaemonView, string, number])[] = [
   [
     'a service that is started by command only',
     healthy({services: [downOnPurpose]}),
-    'OK - 2/2 nodes, 3/3 links, takeover possible (by disk lease, worst case 19 s)',
+    'OK - 2/2 nodes, 3/3 links, takeover possible (by shared disk, worst case 19 s)',
     0,
   ],
   [
@@ -241,7 +241,7 @@ describe('the first line', () => {
     const third = peerNode({name: 'node3' as typeof node1, state: 'dead'});
     const both = multicast({peers: [peerLink(), {...deadLink, node: third.name}]});
     expect(headline(healthy({nodes: [node(), peerNode(), third], media: [both]}), null).text).toBe(
-      '2/3 nodes, 1/1 links, takeover possible (by disk lease, worst case 19 s)',
+      '2/3 nodes, 1/1 links, takeover possible (by shared disk, worst case 19 s)',
     );
   });
 });
@@ -249,7 +249,7 @@ describe('the first line', () => {
 describe('the check for monitoring', () => {
   test('is one line with performance data', () => {
     expect(check(healthy(), null).line).toBe(
-      'HA OK - cluster blue: OK - 2/2 nodes, 3/3 links, takeover possible (by disk lease, ' +
+      'HA OK - cluster blue: OK - 2/2 nodes, 3/3 links, takeover possible (by shared disk, ' +
         'worst case 19 s) | nodes=2;;;0;2 links=3;;;0;3 services=2;;;0;2',
     );
   });

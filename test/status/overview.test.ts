@@ -33,17 +33,17 @@ const page = (view: DaemonView): string =>
 describe('the overview', () => {
   test('of a healthy pair fits a glance and has nothing below the links', () => {
     expect(page(healthy())).toMatchInlineSnapshot(`
-      "cluster blue: OK - 2/2 nodes, 3/3 links, takeover possible (by disk lease, worst case 19 s)
+      "cluster blue: OK - 2/2 nodes, 3/3 links, takeover possible (by shared disk, worst case 19 s)
 
       service   node1 (here)   node2
       (node)    alive          alive
       web       STARTED        STOPPED
       db        STARTED        STOPPED
 
-      link                                             peer   receive  send  last beat
-      hb#1  multicast eth0:239.131.50.10:1234          node2  up       up    0.4 s
-      hb#2  unicast eth1:10.0.0.1:10000                node2  up       up    0.4 s
-      hb#3  disk /dev/mapper/14...53243692d4f336a4c:0  node2  up       up    0.9 s
+      link                                            node   receive  send  last heard
+      hb#1  multicast eth0:239.131.50.10:1234         node2  up       up    0.4 s
+      hb#2  unicast eth1:10.0.0.1:10000               node2  up       up    0.4 s
+      hb#3  disk /dev/mapper/1...53243692d4f336a4c:0  node2  up       up    0.9 s
       "
     `);
   });

@@ -161,7 +161,7 @@ describe('the tree', () => {
       |  |- app#1          .D.. n/a      one
       |  |                               # disabled
       |  '- app#2          .... n/a      two
-      |                                  # not probed yet
+      |                                  # not checked yet
       |- sync                   n/a
       '- hb                     n/a
       "

@@ -4,7 +4,21 @@ import {codeOnly, withoutComments} from './code-only.ts';
 import type {TextFile} from './files.ts';
 
 const nouns = '(?:[Gg]rade|[Ee]poch|[Vv]erdict|[Ii]ncarnation)s?';
-const special = String.raw`\b(?:[PDI]\d{1,2}|${nouns}|FROZEN_ST(?:OP|ART))\b`;
+const beyond = String.raw`\b(?:[PDI]\d{1,2}|${nouns}|FROZEN_ST(?:OP|ART))\b`;
+
+/** One word for a thing, and the others that it has had. */
+const otherNames = {
+  'witness': '[Aa]rbiters?|[Aa]rbitrators?|[Tt]ie-?breakers?|etcd leases?|leases? in etcd',
+  'version': '[Gg]enerations?',
+  'checksum': '[Dd]igests?|DIGEST',
+  'check': '[Pp]rob(?:e|es|ed|ing)',
+  'lease ended': 'marked (?:out|as dead)',
+};
+/** Keys, sections, options and codes keep their words: `probe = none`, `arbiter-wait`. */
+const other = String.raw`(?<![\w-])(?:${Object.values(otherNames).join('|')})(?![\w#-]| ?=)`;
+/** Sections whose names mean nothing outside of their brackets. */
+const ofSections = String.raw`(?<!\[)\b(?:sync#i0|arbitrator#1)\b`;
+const special = `(?:${beyond}|${other}|${ofSections})`;
 
 export function specialWords(text: string): readonly string[] {
   return text.match(new RegExp(special, 'g')) ?? [];

@@ -89,6 +89,6 @@ test('a disk that is gone reaches the daemon by the installed rule', async () =>
   await machine.sh('systemctl --job-mode=ignore-dependencies start ha');
   // The hook waits for one second, and on this machine the first probe keeps the daemon busy.
   await machine.sh('until ha status --json | grep -q STOPPED; do sleep 1; done');
-  expect(await lose('vdc')).toContain("'probing web'");
+  expect(await lose('vdc')).toContain("'checking web'");
   await machine.sh('systemctl stop ha');
 });

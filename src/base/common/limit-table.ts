@@ -115,14 +115,14 @@ const files = table({
   },
   generations: {
     most: 50,
-    of: 'generations in `ha config history`',
+    of: 'versions in `ha config history`',
     beyond: 'The oldest is forgotten.',
   },
   historyBytes: {
     most: 32 * mib,
     unit: 'bytes',
-    of: 'total size of the different files in all generations',
-    beyond: 'The oldest generations are forgotten.',
+    of: 'total size of the different files in all versions',
+    beyond: 'The oldest versions are forgotten.',
   },
 });
 

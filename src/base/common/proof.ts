@@ -50,7 +50,13 @@ export function proofRank(proof: ProofClass): number {
 /** The author of the confirmation that a node is off because it has not joined yet. */
 export const byAddition = 'the change that added it';
 
-/** The `source` of a takeover, as people read it. */
-export function sourceWords(source: string): string {
-  return source === 'silence' || source === 'carrier on our links' ? 'missed heartbeats' : source;
+/** The `source` of a takeover, as people read it. `disk` is what its disks are called. */
+export function sourceWords(source: string, disk = 'disk'): string {
+  if (source === 'silence' || source === 'carrier on our links') return 'missed heartbeats';
+  return source.replace('etcd', 'witness').replace('disk', disk);
+}
+
+/** A section of cluster.conf, or what it says of a node in JSON, as people read it. */
+export function evidenceWords(text: string): string {
+  return text === 'marked out' ? 'lease ended' : text.replace(/^arbitrator#1$/, 'witness');
 }

@@ -13,7 +13,7 @@ export const reasons = {
   'handed-over': 'the node that ran the service has stopped it and handed it over to this node',
   'clean-leave': 'the other node shut down cleanly, after its services had stopped',
   'disk-lease-expired':
-    'the disk lease of the other node has expired, so that node must have stopped the service',
+    'the lease of the other node has expired, so that node must have stopped the service',
   'fenced': 'the other node was fenced, and is verified to be off',
   'fencing': 'the other node is being fenced',
   'fence-failed': 'the other node could not be fenced, or is not verified to be off',
@@ -22,20 +22,20 @@ export const reasons = {
     'a node sends heartbeats although its fence device reported it as off, so the device is ' +
     'not trusted',
   'fence-unsure': 'the other node is alive, but its fence device does not report it as on',
-  'arbiter-granted': 'the arbiter ended the lease of the other node and permitted the takeover',
+  'arbiter-granted': 'the witness ended the lease of the other node and permitted the takeover',
   'operator-confirmed-dead': 'an operator confirmed that the other node is dead',
   'outside-sees-us': "the other node is silent, and this node's own links or ping targets work",
   'silence-accepted':
     'the other node is silent, and a service with class = none is taken over without proof',
   'operator-order': 'an operator gave the command',
-  'adopted': 'a probe found the service already running, so it is left running',
-  'found-stopped': 'a probe found the service stopped',
+  'adopted': 'a check found the service already running, so it is left running',
+  'found-stopped': 'a check found the service stopped',
   'unverified-boot':
-    'the service can not be probed, so its state is assumed from its last start or stop since boot',
+    'the service can not be checked, so its last start or stop since the boot counts',
   'never-started':
-    'the service can not be probed and no start is recorded, so it counts as stopped',
+    'the service can not be checked and no start is recorded, so it counts as stopped',
   'unverified-reboot':
-    'the service can not be probed; it counts as stopped, because the machine was rebooted',
+    'the service can not be checked; it counts as stopped, because the machine was rebooted',
   // Reasons to wait or to refuse a start.
   'peer-runs-it': 'another node runs the service or is starting it',
   'claimed-twice': 'another service claims the same thing, such as a disk, and may hold it',
@@ -45,10 +45,10 @@ export const reasons = {
   'listening': 'this daemon has just started, and listens whether another node has newer files',
   'peer-silent-briefly': 'the other node is silent, but its dead time has not passed yet',
   'peer-not-proven-dead': 'the other node is silent, but is not proven to be off',
-  'peer-disk-alive': 'the other node still writes heartbeats to the shared disk',
+  'peer-disk-alive': 'the other node still renews its lease',
   'copy-behind': "this node's copy of the data lacks the last writes of the failed node",
   'copy-unheard': 'another node may have written without this one, and might have newer data',
-  'disk-wait': "the other node's disk lease has not expired yet",
+  'disk-wait': "the other node's lease has not expired yet",
   'disk-unreadable':
     'the shared disk has failed or can not be trusted, so it proves no expired lease',
   'ping-unanswered':
@@ -58,14 +58,14 @@ export const reasons = {
   'quorum-wait':
     'the other node might have lost quorum only moments ago, so its services might still run',
   'no-quorum': 'this node has no majority: it is in contact with too few nodes',
-  'arbiter-wait': 'the other node might still hold its lease in the arbiter',
-  'arbiter-unreachable': 'the arbiter does not answer, so no lease can be checked or renewed',
+  'arbiter-wait': 'the other node might still hold its lease on the witness',
+  'arbiter-unreachable': 'the witness does not answer, so no lease can be checked or renewed',
   'arbiter-no-member':
-    'the other node never had a lease in this arbiter, so its missing lease proves nothing',
-  'arbiter-back': 'this node can reach the arbiter again, and holds a lease there',
+    'the other node never had a lease on this witness, so its missing lease proves nothing',
+  'arbiter-back': 'this node can reach the witness again, and holds a lease there',
   'arbiter-at-risk': 'the witness works, but reports a trouble of its own',
   'last-node': 'the lease of this node is long while all other nodes are shut down',
-  'arbiter-lost': 'this node has no lease in the arbiter',
+  'arbiter-lost': 'this node has no lease on the witness',
   'no-right':
     'to run the service, this node needs either a valid lease or contact with all other nodes',
   'proof-too-weak':
@@ -173,7 +173,7 @@ export const reasons = {
     'a resource is down and has reached its restart limit, so this node resets itself',
   'service-down': 'the service should run, but has been down for some time',
   'resource-broken': 'a resource of a running service is broken',
-  'resource-unknown': 'several probes of a resource gave no clear answer',
+  'resource-unknown': 'several checks of a resource gave no clear answer',
   'resource-impaired': 'a resource of a running service has lost redundancy',
   'commits-waiting': 'the primary confirms no writes, because it waits for a standby',
   'restart-pending': 'a new program or setting takes effect only with a restart',
@@ -201,8 +201,8 @@ export const reasons = {
     'progress report: data is being copied to another node (not saved in the journal)',
   'copy-ended':
     'progress report: a data transfer to another node has ended (not saved in the journal)',
-  'start-done': 'the service was started, and no later probe has found it stopped',
-  'stop-done': 'the service was stopped, and no later probe has found it running',
+  'start-done': 'the service was started, and no later check has found it stopped',
+  'stop-done': 'the service was stopped, and no later check has found it running',
   'start-failed-clean': 'a resource failed to start, and the start was undone',
   'not-possible-now':
     'the service can not start now; nothing was changed, and the start is retried later',
@@ -210,12 +210,12 @@ export const reasons = {
   'start-paused': 'the start failed on this node, which now pauses before it may try again',
   'start-again': 'the pause after a failed start is over, so this node may try again',
   'undo-failed': 'a resource failed to start, and the start could not be undone',
-  'stop-failed': 'a resource could not be stopped, or its probe still reports it as up',
+  'stop-failed': 'a resource could not be stopped, or its check still reports it as up',
   'outcome-unknown': 'an action ended without a clear result',
   'move-waits': 'a planned move waits until the other node is ready',
   'move-refused': 'a planned move was refused, and has stopped nothing',
   'shutdown': 'this daemon was asked to shut down',
-  'waiting-for-probe': "the service's probes have not given a clear result yet",
+  'waiting-for-probe': "the service's checks have not given a clear result yet",
   'left-running': 'a start or stop begun by the previous daemon might still be running',
   'cleared': 'an operator cleared the failure',
   'failure-forgotten': 'the failure is older than failure_memory, so it was cleared automatically',

@@ -18,7 +18,7 @@ export async function generations(invocation: Invocation): Promise<number> {
   if (extra !== undefined) return misuse(world, command, `extra operand "${extra}"`);
   const wrong = words.find((word) => !/^[1-9]\d{0,14}$/.test(word));
   if (wrong !== undefined) {
-    return misuse(world, command, `expected the number of a generation, found "${wrong}"`);
+    return misuse(world, command, `expected the number of a version, found "${wrong}"`);
   }
   const numbers = words.map(Number);
   if (action === 'rollback') {
@@ -42,16 +42,15 @@ export async function generations(invocation: Invocation): Promise<number> {
 
 function historyLines(all: readonly GenerationView[]): readonly string[] {
   if (all.length === 0) {
-    return ['there is no generation yet: the nodes have never had the same files. Type: ha apply'];
+    return ['there is no version yet: the nodes have never had the same files. Type: ha apply'];
   }
-  const rows = all.map(({number, at, digest, author, node, what}) => [
+  const rows = all.map(({number, at, author, node, what}) => [
     String(number),
     at.slice(0, 19).replace('T', ' '),
-    digest.slice(0, 8),
     `${author} on ${node}`,
     what,
   ]);
-  const table = [['N', 'TIME (UTC)', 'DIGEST', 'AUTHOR', 'WHAT'], ...rows];
+  const table = [['VERSION', 'TIME (UTC)', 'AUTHOR', 'WHAT'], ...rows];
   const widths = table[0]!.map((_, at) => Math.max(...table.map((row) => row[at]!.length)));
   return table.map((row) =>
     row

@@ -54,11 +54,11 @@ export function outcomeText(report: ApplyReport): string {
 function resultLine({result, generation, nodes}: ApplyReport): string {
   const ready = nodes.filter(({state}) => state === 'accepts' || state === 'in-force');
   const names = ready.map(({node}) => node).join(', ');
-  const applied = `generation ${generation} of the configuration`;
+  const applied = `version ${generation} of the configuration`;
   const lines: Readonly<Record<ApplyReport['result'], string>> = {
     'applied': `${applied} is in force on ${names}`,
     'unchanged': `nothing to do: ${applied} is in force on ${names}`,
-    'dry-run': `${names} would accept this as generation ${generation}. Nothing was changed`,
+    'dry-run': `${names} would accept this as version ${generation}. Nothing was changed`,
     'unconfirmed': 'the files have changed since you were asked. Nothing was changed',
     'refused': 'nothing was changed on any node',
     'incomplete':

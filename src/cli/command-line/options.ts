@@ -113,7 +113,7 @@ export const options = {
   'arbiter-fail': {
     takes: 'values',
     value: 'NODE',
-    help: 'fault: the node can not reach the arbiter',
+    help: 'fault: the node can not reach the witness',
   },
   'fence-fail': {
     takes: 'values',

@@ -125,7 +125,7 @@ export const story: readonly Step[] = [
   {
     title: 'node1 comes back, and the service stays on node2',
     why:
-      'The daemon of node1 probes the resources, and hears that node2 runs the service. So node1 ' +
+      'The daemon of node1 checks the resources, and hears that node2 runs the service. So node1 ' +
       'stays in STOPPED.',
     act: (world) => world.startDaemon('node1'),
     expected: [

@@ -21,7 +21,7 @@ export const faultOptions = {
   'cut': 'link',
   'deafen': 'node',
   'disk-fail': 'disk',
-  'arbiter-fail': 'node of an arbiter',
+  'arbiter-fail': 'node of a witness',
   'fence-fail': 'node with a fence',
   'ping-fail': 'node with ping targets',
   'stop-fail': 'service',
@@ -125,7 +125,7 @@ function readTarget(
   const {nodes, links, disks, services} = config;
   const names: readonly string[] = {
     'node': nodes,
-    'node of an arbiter': config.arbiter === null ? [] : nodes,
+    'node of a witness': config.arbiter === null ? [] : nodes,
     'node with a fence': config.fences.map(({node}) => node),
     'node with ping targets': [...config.pings.keys()],
     'link': [...links.map(({id}) => id), all],

@@ -4,6 +4,7 @@
  */
 
 import {someOf} from '../../base/common/plural.ts';
+import {sourceWords} from '../../base/common/proof.ts';
 import {inequalityFaults} from '../../config/check/rule-faults.ts';
 import type {Inequality, RuleStatus} from '../../config/times/inequalities.ts';
 import type {AbsentRule} from '../../config/times/rules.ts';
@@ -88,7 +89,7 @@ export function serviceLines(services: readonly ServiceGrade[]): readonly Line[]
     one.grade,
     one.proofNeeded,
     one.proof,
-    one.source,
+    sourceWords(one.source),
     one.worstMs === null ? {text: 'not automatic', tone: 'warn'} : formatDuration(one.worstMs),
   ]);
   return [blank, ...table([header, ...rows], {elastic: 0})];

@@ -5,6 +5,7 @@ import {classMeanings, classNeeds, sourceWords} from '../../base/common/proof.ts
 import type {Takeover} from '../../config/times/takeover.ts';
 import type {ServiceGrade} from '../../config/times/timeline.ts';
 import type {ClusterConfig} from '../../config/types.ts';
+import {diskName} from '../../operator/forecast/faults.ts';
 import {blank, dim, paragraph, strong, type Line} from '../../operator/status/lines.ts';
 import {formatWait} from '../../operator/status/model.ts';
 import {table} from '../../operator/status/table.ts';
@@ -30,7 +31,8 @@ function fateOfClass(config: Config, {serviceClass, source, worstMs, usualMs = 0
     const lacks = serviceClass === 'exclusive' && isLeased;
     return down(lacks ? 'its lease is not enough' : `needs ${classNeeds[serviceClass]}`);
   }
-  const how = `${sourceWords(source)}, usually ${formatWait(usualMs)}`;
+  const by = sourceWords(source, diskName(config).replace('shared ', ''));
+  const how = `${by}, usually ${formatWait(usualMs)}`;
   return {text: `moves within ${formatWait(worstMs)} (${how})`, isDown: false};
 }
 

@@ -8,6 +8,7 @@ import type {Takeover} from '../../config/times/takeover.ts';
 import type {ServiceGrade} from '../../config/times/timeline.ts';
 import type {FaultForecast, Outcome, ServiceForecast, Span} from '../../operator/forecast/types.ts';
 import {formatDuration} from '../../base/common/duration.ts';
+import {sourceWords} from '../../base/common/proof.ts';
 import type {Line, Piece, Tone} from '../../operator/status/lines.ts';
 import {blank, dim, paragraph, strong, textOf} from '../../operator/status/lines.ts';
 import {table} from '../../operator/status/table.ts';
@@ -39,7 +40,7 @@ export function takeoverLines(takeovers: readonly Takeover[]): readonly Line[] {
     strong(takeover.serviceClass),
     takeover.proofNeeded,
     takeover.proof,
-    takeover.source,
+    sourceWords(takeover.source),
     takeover.worstMs === null
       ? {text: 'not automatic', tone: 'warn'}
       : formatDuration(takeover.worstMs),
@@ -57,20 +58,28 @@ export function takeoverLines(takeovers: readonly Takeover[]): readonly Line[] {
   ];
 }
 
-/** One line per service, one column per fault. */
-export function matrixLines(forecasts: readonly ServiceForecast[]): readonly Line[] {
-  const columns = forecasts.find(({faults}) => faults.length > 0)?.faults;
+const canHappen = ({outcome}: FaultForecast): boolean => outcome !== 'absent';
+
+/** One line per service, one column per fault that can happen in this cluster. */
+export function matrixLines(forecasts: readonly ServiceForecast[], disk: string): readonly Line[] {
+  const heads: Readonly<Record<string, string>> = {
+    'arbiter-loss': 'witness-loss',
+    'disk-loss': disk === 'bucket' ? 'bucket-loss' : 'disk-loss',
+  };
+  const every = forecasts.flatMap(({faults}) => faults);
+  const possible = new Set(every.filter(canHappen).map(({fault}) => fault));
+  const columns = [...new Set(every.map(({fault}) => fault))].filter((one) => possible.has(one));
   const hung = hungLines(
     forecasts.flatMap(({service, hung: one}) =>
       one ? `${service}: if ${one.rid} hangs: ${hungText(one)}` : [],
     ),
   );
-  if (columns === undefined) return hung;
-  const header = ['service', ...columns.map(({fault}) => fault)].map(dim);
+  if (columns.length === 0) return hung;
+  const header = ['service', ...columns.map((fault) => heads[fault] ?? fault)].map(dim);
   const rows = forecasts.map(({service, faults}): readonly Piece[] => [
     strong(service),
     // A service with one node has no forecast.
-    ...columns.map((_, at) => wordOf(faults[at]?.outcome ?? 'absent')),
+    ...columns.map((id) => wordOf(faults.find(({fault}) => fault === id)?.outcome ?? 'absent')),
   ]);
   const example = forecasts[0]!.service;
   return [
@@ -96,12 +105,13 @@ export function forecastLines(
   options: {readonly all: boolean; readonly fate: string},
 ): readonly Line[] {
   const {serviceClass, proofNeeded, proof, source} = grade;
-  const {service, owner, contender, faults, flex, notes = []} = forecast;
+  const {service, owner, contender, flex, notes = []} = forecast;
+  const faults = forecast.faults.filter(canHappen);
   const orders = orderLines(forecast);
   const hung = hungLines(
     (forecast.hung?.resources ?? []).map((one) => `If ${one.rid} hangs: ${hungText(one)}`),
   );
-  const by = grade.possible ? ` by ${source}` : ', which is not enough';
+  const by = grade.possible ? ` by ${sourceWords(source)}` : ', which is not enough';
   const has = `class ${serviceClass} needs proof ${proofNeeded}, has ${proof}${by}`;
   const isFree = flex !== undefined && (contender === null || flex.target < flex.max);
   const single = options.all
@@ -129,7 +139,7 @@ export function forecastLines(
     start === null ? '' : spanText(start),
     usualMs === undefined ? '' : formatDuration(Math.round(usualMs / 100) * 100),
   ]);
-  const shown = options.all ? faults.filter(({outcome}) => outcome !== 'absent') : worst(faults);
+  const shown = options.all ? faults : worst(faults);
   const more = options.all ? [] : [blank, [dim(`every fault: ha timeline ${service} --all`)]];
   return [
     head,

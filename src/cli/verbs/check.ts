@@ -86,7 +86,7 @@ export async function check(invocation: Invocation): Promise<number> {
       ...findingLines(paths.conf, findings),
       ...differenceLines(differences),
       ...poolFaultLines(hostIds),
-      ...arbiterLines(config.arbiter?.id, view),
+      ...(config.arbiter === null ? [] : arbiterLines(view)),
       ...failingLines(failing),
       ...bucketLines(buckets),
       blank,
@@ -155,12 +155,12 @@ function differenceLines(
  * Warns if the arbiter does not answer. The forecast assumes a working arbiter, so it
  * would be misleading without this warning.
  */
-function arbiterLines(id: string | undefined, view: DaemonView | null): readonly Line[] {
-  if (id === undefined || view?.arbiter?.state !== 'failed') return [];
+function arbiterLines(view: DaemonView | null): readonly Line[] {
+  if (view?.arbiter?.state !== 'failed') return [];
   const effect =
     'Services keep running, ' +
-    'but takeovers that rely on the arbiter are not possible until it answers.';
-  const text = `${id} does not answer requests from this node: ${view.arbiter.detail}. ${effect}`;
+    'but takeovers that rely on the witness are not possible until it answers.';
+  const text = `The witness does not answer this node: ${view.arbiter.detail}. ${effect}`;
   return [blank, ...labelled('away', 'bad', `${text} Type: ha witness check`)];
 }
 

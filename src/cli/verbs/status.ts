@@ -5,6 +5,7 @@ import {askView} from '../ask-daemon/ask.ts';
 import type {SeenView} from '../terminal/seen-view.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {overview} from '../../operator/status/overview.ts';
+import {ownNames} from '../terminal/own-names.ts';
 import {printJson, printLines} from '../terminal/print.ts';
 import type {World} from '../terminal/process-context.ts';
 
@@ -53,7 +54,8 @@ async function showService(invocation: Invocation, seen: SeenView, name: string)
   } else {
     const {servicePage} = await import('../../operator/status/service-page.ts');
     const processes = await askProcesses(invocation, seen, service);
-    printLines(world, servicePage(view, service, stale, {processes, all: flags['all'] === true}));
+    const [all, asTree] = [flags['all'] === true, !ownNames.has(world.programName)];
+    printLines(world, servicePage(view, service, stale, {processes, all, asTree}));
   }
   return exitCodes.done;
 }

@@ -2,6 +2,7 @@
 
 import {timeline as timelineOf, type ServiceGrade} from '../../config/times/timeline.ts';
 import {forecastClone} from '../../operator/forecast/clone.ts';
+import {diskName} from '../../operator/forecast/faults.ts';
 import {asKnown, caveatsOf} from '../../operator/forecast/guard-known.ts';
 import {forecastHung} from '../../operator/forecast/hung.ts';
 import {forecastService, withUsual} from '../../operator/forecast/play.ts';
@@ -56,7 +57,9 @@ export async function timeline(invocation: Invocation): Promise<number> {
   else if (all) {
     const each = line.services.flatMap((one, at) => [blank, ...stepsOf(at, one)]);
     printLines(world, [...takeoverLines(line.takeovers), ...each]);
-  } else printLines(world, [...failureLines(config, line), ...matrixLines(forecasts)]);
+  } else {
+    printLines(world, [...failureLines(config, line), ...matrixLines(forecasts, diskName(config))]);
+  }
   if (caveats.length > 0) printLines(world, caveatLines(caveats));
   return exitCodes.done;
 }

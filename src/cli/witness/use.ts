@@ -60,7 +60,7 @@ export async function use(invocation: Invocation): Promise<number> {
   const former = findKey(text, {section, key: 'endpoints', scope: null})?.raw ?? url;
   if (former !== url && flags['force'] !== true) {
     const why =
-      `${clusterFile} already has another arbiter, ${former}. To use this witness instead, ` +
+      `${clusterFile} already has another witness, ${former}. To use this one instead, ` +
       'add --force.';
     world.stderr.write(`ha: ${printable(why)}\n`);
     return exitCodes.configuration;
@@ -196,10 +196,10 @@ export async function check(invocation: Invocation): Promise<number> {
   for (const {text} of lines) world.stdout.write(`${printable(text)}\n`);
   const answering = lines.filter((line) => line.isOk).length;
   const isEnough = answering > arbiter.endpoints.length / 2;
-  const effect = 'Services keep running, but takeovers that rely on the arbiter are not possible.';
+  const effect = 'Services keep running, but takeovers that rely on the witness are not possible.';
   if (!isEnough) {
     world.stdout.write(
-      `Too few etcd members take a write: the arbiter needs a majority. ${effect}\n`,
+      `Too few etcd members take a write: more than half of them must. ${effect}\n`,
     );
   }
   return isEnough ? exitCodes.done : exitCodes.unreachable;

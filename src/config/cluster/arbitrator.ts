@@ -73,7 +73,7 @@ export function readArbitrator(
   if (first === undefined) return null;
   if (second !== undefined) {
     const name = quote(`[${second.name}]`);
-    const message = `${name} is a second arbitrator, but only one is allowed`;
+    const message = `${name} is a second witness, but only one is allowed`;
     report(
       'HA_CONF_TOO_MANY',
       second,

@@ -43,13 +43,13 @@ export const safetyCodes = {
     'Increase "dead" or reduce "beat".',
   ),
   HA_CONF_I12_ARBITER: error(
-    'The lease in etcd can expire if two requests in a row time out, ' +
+    'The lease on the witness can expire if two requests in a row time out, ' +
       'so a healthy node might stop its services (timing rule I12).',
     'Increase "ttl" or reduce "timeout" in [arbitrator#1].',
   ),
   HA_CONF_ARBITER_PLAIN: warning(
-    'The connection to the arbiter is not encrypted. An attacker could end the lease of a node.',
-    'Use https:// endpoints with ca_file, cert_file and key_file, or reach the arbiter over a ' +
+    'The connection to the witness is not encrypted. An attacker could end the lease of a node.',
+    'Use https:// endpoints with ca_file, cert_file and key_file, or reach the witness over a ' +
       'separate network.',
   ),
   HA_CONF_ARBITER_FEW: warning(
@@ -58,20 +58,20 @@ export const safetyCodes = {
   ),
   HA_CONF_QUORUM: error(
     'no_quorum needs at least three nodes. The values "stop" and "self-fence" can not ' +
-      'be used with a disk heartbeat or an arbiter.',
-    'Remove no_quorum, or use at least three nodes. With a disk heartbeat or an arbiter, ' +
+      'be used with a disk heartbeat or a witness.',
+    'Remove no_quorum, or use at least three nodes. With a disk heartbeat or a witness, ' +
       'write no_quorum = freeze.',
   ),
   HA_CONF_ARBITER_FILE: error(
-    'This host can not read a certificate, key or password file of the arbiter.',
+    'This host can not read a certificate, key or password file of the witness.',
     'Make sure that the file exists and that the daemon can read it.',
   ),
   HA_CONF_ARBITER_WRITABLE: warning(
-    'Another user can change a key, password or certificate file of the arbiter.',
+    'Another user can change a key, password or certificate file of the witness.',
     'Copy the file to the configuration directory, and configure the path of the copy.',
   ),
   HA_CONF_ARBITER_SECRET: error(
-    'Other users can read a key or password of the arbiter.',
+    'Other users can read a key or password of the witness.',
     'Type "chmod 600" with the path of the file.',
   ),
   HA_CONF_PROOF_MISSING: warning(

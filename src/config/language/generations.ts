@@ -132,7 +132,7 @@ export const leftSections: Readonly<Record<string, string>> = {
   listener: 'No action is needed: the nodes connect to the port set by peer_port in [cluster].',
   network: 'Configure the address in an [ip#N] section of the service.',
   pool: 'Configure the file system in an [fs#N] section of the service.',
-  relay: 'To use a third machine as a tie-breaker, add an [arbitrator#1] section.',
+  relay: 'To use a third machine, set up a witness: ha help witness',
   stonith: 'To configure fencing, add a [fence#NODE] section for each node.',
   switch: 'No action is needed.',
   syslog: 'No action is needed: the log goes to the systemd journal.',

@@ -30,7 +30,7 @@ export const clusterKeys = {
   stop_failed: key.choice(
     'What happens to a living node that can not stop a service of class `exclusive` or `data`. ' +
       '`fence`: another node fences it, with everything that runs there. Without a fence device ' +
-      'the stop is repeated. `latch`: the service stays down until a probe finds it stopped, ' +
+      'the stop is repeated. `latch`: the service stays down until a check finds it stopped, ' +
       'or until `ha clear SVC --confirm-stopped`.',
     {choices: ['fence', 'latch'], default: 'fence', agree: true},
   ),
@@ -43,7 +43,7 @@ export const clusterKeys = {
   no_quorum: key.choice(
     'For three nodes or more: what a node does [without a ' +
       'majority](reference/rules.md#three-nodes-and-more). `stop` and `self-fence` are refused ' +
-      'together with a disk heartbeat or an arbiter.',
+      'together with a disk heartbeat or a witness.',
     {
       choices: ['ignore', 'freeze', 'stop', 'self-fence'],
       default: 'ignore',

@@ -230,7 +230,7 @@ function promotableFault(
   resources: readonly ResourceConfig[],
 ): readonly [string, string] | null {
   if (encap) return ['it can not run inside a container', 'Remove "encap".'];
-  if (neutral) return ['ha must probe and promote it', 'Remove the tags noaction and nostatus.'];
+  if (neutral) return ['ha must check and promote it', 'Remove the tags noaction and nostatus.'];
   if (optional) return ['it can not be optional', 'Write optional = no in its section.'];
   const name = primaryRid(rid);
   const isTaken = resources.some((one) => one.rid === name);

@@ -18,7 +18,7 @@ const usedKeys = {
   start_timeout: key.duration('[Timeout](#timeouts) of its start.', actionTime),
   stop_timeout: key.duration('Timeout of its stop.', actionTime),
   check_timeout: key.duration(
-    'Timeout of a probe. Its result is then unknown, or see `timeout_fails`.',
+    'Timeout of a check. Its result is then unknown, or see `timeout_fails`.',
     {
       ...time,
       range: ['100ms', '1h'],
@@ -36,11 +36,11 @@ const usedKeys = {
     scoped: true,
   }),
   disable: key.boolean(
-    'Yes: the resource is not started or probed. If it is up, its next stop is the last.',
+    'Yes: the resource is not started or checked. If it is up, its next stop is the last.',
     off,
   ),
   tags: key.tags(
-    'Words for `--tags`. `noaction`: never started or stopped. `nostatus`: not probed. ' +
+    'Words for `--tags`. `noaction`: never started or stopped. `nostatus`: not checked. ' +
       '`encap`: see that key. `zone` is refused.',
     {scoped: true},
   ),

@@ -88,7 +88,7 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
     rows: stopRows,
     absent: ({disks, arbiter}) =>
       disks.length === 0 && arbiter === null
-        ? 'no shared disk or arbiter is configured'
+        ? 'no shared disk or witness is configured'
         : 'no service needs a lease',
   },
   I5: {
@@ -119,11 +119,11 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
   I8: {
     formula: 'W (1 - r) >= L (1 + r)',
     protects:
-      'if a node loses its etcd lease or its quorum, it stops its services before another node ' +
+      'if a node loses its lease or its majority, it stops its services before another node ' +
       'starts them',
     duty: 'must',
     rows: turnedDownRows,
-    absent: because('this cluster does not use leases from etcd or from a node majority'),
+    absent: because('this cluster does not use leases from a witness or from a majority'),
   },
   I9: {
     formula: 'T_fence >= sum of delay + timeout x tries',
@@ -156,10 +156,10 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
   },
   I12: {
     formula: 'TTL >= R + 2 x timeout',
-    protects: 'a lease in etcd stays valid even if two requests in a row time out',
+    protects: 'a lease on the witness stays valid even if two requests in a row time out',
     duty: 'must',
     rows: arbiterRows,
-    absent: because('no etcd is configured'),
+    absent: because('no witness is configured'),
   },
   I13: {
     formula: 'dead >= 3h + 2d + S',

@@ -330,11 +330,11 @@ function leaseWaits({config}: Question): readonly (readonly TakeoverPart[])[] {
  * request timeouts are allowed for that query, because it may have to wait for an earlier request.
  */
 function arbiterWaits(config: ClusterConfig, arbiter: ArbiterConfig): readonly TakeoverPart[] {
-  const {id, ttlMs, timeoutMs} = arbiter;
+  const {ttlMs, timeoutMs} = arbiter;
   const watchdogMs = watchdogMsMax(config);
   const lease = [
-    {what: `wait until the silent node's lease in ${id} expires`, durationMs: ttlMs + expiryMs},
-    {what: `query ${id} once more`, durationMs: markEveryMs(ttlMs) + 2 * timeoutMs},
+    {what: 'wait until the lease on the witness expires', durationMs: ttlMs + expiryMs},
+    {what: 'ask the witness once more', durationMs: markEveryMs(ttlMs) + 2 * timeoutMs},
   ];
   if (watchdogMs === 0) return lease;
   const resetMs = watchedWaitMs(0, watchdogMs, config.timing.clockErrorRatio);

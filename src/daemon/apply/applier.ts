@@ -61,7 +61,7 @@ export class Applier {
       if (isFromDisk) await this.#noteLoaded('the daemon');
     };
     this.#opened = settled(
-      'reading the generations',
+      'reading the versions of the files',
       () => member.inTurn(open),
       () => undefined,
     );
@@ -223,6 +223,6 @@ export class Applier {
 }
 
 function noGeneration(number: number): Answer {
-  const what = number === 0 ? 'no earlier generation' : `no generation ${number}`;
+  const what = number === 0 ? 'no earlier version' : `no version ${number}`;
   return failed(exitCodes.noSuch, `this node has ${what}. To list them, type: ha config history`);
 }

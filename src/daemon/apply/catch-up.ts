@@ -101,7 +101,7 @@ async function fetchFrom({ports, files, member}: Parts, node: NodeName): Promise
     const busy = await member.lock({change, node: ports.node, author});
     const staged = await member.stage(change, offer, node);
     const refused = busy ?? (staged.ok ? await member.install(change) : staged.error);
-    return refused && `generation ${number} is not taken from ${node}: ${refused.lines[0]}`;
+    return refused && `version ${number} is not taken from ${node}: ${refused.lines[0]}`;
   } finally {
     await member.release(change);
   }

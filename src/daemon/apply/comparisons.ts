@@ -11,7 +11,7 @@ import type {Heard} from '../files/node-state.ts';
 import {fetchContents} from './source.ts';
 
 const nameOf = (one: Generation | null): string =>
-  one === null ? 'nothing' : `generation ${one.number}`;
+  one === null ? 'nothing' : `version ${one.number}`;
 
 /** Without `from`, shows what the generation `to` has changed. */
 export function betweenGenerations(
@@ -41,7 +41,7 @@ export async function ofNodes(
   const own = {from, to: ports.node, files: fileChanges(before, disk.marks, known)};
   const others = [...heard].map(async ([to, one]): Promise<Comparison> => {
     const failed = (fault: string): Comparison => ({from, to, files: [], fault});
-    if (one === 'old') return failed('its release of ha has no generations');
+    if (one === 'old') return failed('its release of ha keeps no versions of the files');
     if (one === 'silent') return failed('it does not answer');
     if (one.disk === null) return failed('its files can not be read');
     try {

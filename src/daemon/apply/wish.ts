@@ -69,7 +69,7 @@ export function formerFiles({generations, contents}: History, old: Generation): 
   const files = {marks, digest: digestOf(marks), contents, spared, unnamed: []};
   const upTo = generations.slice(0, generations.indexOf(old) + 1);
   const owners = new Map(upTo.findLast((one) => one.owners)?.owners);
-  return {files, owners, overwrites: [], what: `back to generation ${old.number}`};
+  return {files, owners, overwrites: [], what: `back to version ${old.number}`};
 }
 
 /** Returns the nodes that the wished configuration has. Rejects if they can not be read. */

@@ -35,7 +35,7 @@ export async function readHistory(state: string): Promise<Result<History, string
   try {
     const {generations, ...kind} = JSON.parse(first) as Record<string, unknown>;
     if (kind['format'] !== format || kind['version'] !== version) throw new Error('other format');
-    if (!areGenerations(generations)) throw new Error('invalid generation');
+    if (!areGenerations(generations)) throw new Error('invalid version');
     for (const [index, line] of lines.entries()) {
       const bytes = Buffer.from(JSON.parse(line) as string, 'base64');
       contents.set(sumOf(bytes), bytes);

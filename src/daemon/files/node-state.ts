@@ -158,6 +158,6 @@ function filesFinding({ports, files, heard}: Known, answers: readonly Answer[]):
     return paths.length === 0 ? [] : [`${someOf(paths)} on ${node}`];
   });
   if (lines.length === 0) return null;
-  const from = head === null ? `those on ${ports.node}` : `generation ${head.number}`;
+  const from = head === null ? `those on ${ports.node}` : `version ${head.number}`;
   return `files differ from ${from}: ${lines.join('; ')}`;
 }

@@ -105,7 +105,7 @@ export class OwnFiles {
     this.history = history;
     // The first generation only records what was there.
     if (head.id === before?.id || head.number === 1) return;
-    const text = `generation ${head.number} by ${head.author} on ${head.node}: ${head.what}`;
+    const text = `version ${head.number} by ${head.author} on ${head.node}: ${head.what}`;
     this.#ports.note(text, {generation: viewOf(head)});
   }
 

@@ -302,7 +302,7 @@ function probe(effect: Effect & {readonly type: 'probe'}, ports: EffectPorts): v
   const service = ports.service(name);
   assert(service !== undefined, `can not probe ${name}: this service was never configured`);
   const looking = settled(
-    `the probe of ${name}`,
+    `the check of ${name}`,
     () => ports.runner.probe(service, effect),
     () => unseen,
   );

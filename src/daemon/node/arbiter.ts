@@ -55,7 +55,7 @@ export class Arbiter {
     if (client === null) return;
     const issuedMs = performance.now();
     const asking = settled<ArbiterAnswer>(
-      'a request to the arbiter',
+      'a request to the witness',
       () => client.ask(id, question),
       (detail) => ({id, issuedMs, outcome: {ok: false, fault: 'unreachable', detail}}),
     );

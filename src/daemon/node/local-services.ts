@@ -134,7 +134,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     expectStart: (effect) => expect(registry, known.get(effect.service), effect),
     lookAhead(plan) {
       const service = known.get(plan.service);
-      if (service) apart('a probe before a start', () => runner.lookAhead(plan, service));
+      if (service) apart('a check before a start', () => runner.lookAhead(plan, service));
     },
     async endActions() {
       await closeInTurn([announcements.announcer, commands, leftovers, news, wake]);

@@ -2,6 +2,7 @@
 
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {ResourceLabel} from '../../operator/control/daemon-view.ts';
+import {clientAddress} from '../../drivers/traits.ts';
 
 /** The resource labels of each service, keyed by service name. */
 export type ResourceLabels = Readonly<Record<string, readonly ResourceLabel[]>>;
@@ -16,6 +17,7 @@ export function resourceLabels(
     labels[service.name] = service.resources.map((resource) => ({
       rid: resource.rid,
       label: labelOf(resource),
+      ...addressOf(resource),
       optional: resource.optional,
       disabled: resource.disabled,
       ...(resource.encap ? {encap: true} : {}),
@@ -25,4 +27,9 @@ export function resourceLabels(
     }));
   }
   return labels;
+}
+
+function addressOf(resource: ResourceConfig): Pick<ResourceLabel, 'address'> {
+  const address = resource.disabled ? null : clientAddress(resource);
+  return address === null ? {} : {address};
 }

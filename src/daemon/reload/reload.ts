@@ -188,7 +188,7 @@ export class Reload {
     for (const loss of losses) log.warn(loss);
     const warnings = [...warningLines(findings), ...losses.map((loss) => `warning: ${loss}`)];
     const overloaded = {exit: exitCodes.busy, lines: [busy]};
-    const what = `${plural(config.services.length, 'service')}, digest ${config.digest}`;
+    const what = `${plural(config.services.length, 'service')}, checksum ${config.digest}`;
     const isChange = admission.way === 'propose';
     if (isChange) {
       if (!this.#propose(conf.value)) return this.#refuse(actor, overloaded);

@@ -275,8 +275,8 @@ export class Requests {
       return {exit: exitCodes.done, text: 'no service on this node is affected by this event'};
     }
     const left = names.filter((service) => !this.probe(service, actor));
-    if (left.length === 0) return {exit: exitCodes.done, text: `probing ${names.join(' ')}`};
-    const text = `could not probe ${left.join(' ')}: too many commands are running. Try again`;
+    if (left.length === 0) return {exit: exitCodes.done, text: `checking ${names.join(' ')}`};
+    const text = `could not check ${left.join(' ')}: too many commands are running. Try again`;
     return {exit: exitCodes.busy, text};
   }
 

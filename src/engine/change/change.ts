@@ -50,7 +50,7 @@ function onPropose(engine: Engine, config: ClusterConfig, {isFromStart = false} 
   change.askedMs = -Infinity;
   engine.announce = true;
   keepDigest(engine);
-  const why = cause('config-proposed', `configuration proposed, digest ${config.digest}`);
+  const why = cause('config-proposed', `configuration proposed, checksum ${config.digest}`);
   const data = {digest: config.digest, before: engine.config.digest};
   record(engine, {kind: 'config', service: null, cause: why, data});
   notice(engine, 'info', null, why);

@@ -136,7 +136,7 @@ function onServiceCommand(
     case 'probe':
       service.ready.dueMs = 0;
       lookAgain(engine, service);
-      reply(engine, asked.id, answer(exitCodes.done, `probing ${service.config.name}`), {
+      reply(engine, asked.id, answer(exitCodes.done, `checking ${service.config.name}`), {
         unrecorded: 'same',
       });
       return;
@@ -352,8 +352,8 @@ function clear(
     requestProbe(engine, service);
     const again = `ha stop ${name} --node ${engine.node}`;
     const text =
-      `the last probe found ${name} still running on ${engine.node}; ` +
-      'the service stays STOP_FAILED until a probe finds it down';
+      `the last check found ${name} still running on ${engine.node}; ` +
+      'the service stays STOP_FAILED until a check finds it down';
     reply(engine, asked.id, answer(exitCodes.unsafe, `${text}; to stop it: ${again}`));
     return;
   }

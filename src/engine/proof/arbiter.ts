@@ -304,7 +304,7 @@ function apply(engine: Engine, config: ArbiterConfig, answered: Answered): void 
       arbiter.lease.mark(peer, {revision, atMs: nowMs});
       const why = cause(
         'arbiter-granted',
-        `this node has marked ${peer} as dead in the arbiter (etcd revision ${revision})`,
+        `the witness confirms that the lease of ${peer} has ended (revision ${revision})`,
       );
       record(engine, {kind: 'peer', service: null, cause: why, data: {peer, revision}});
     }
@@ -408,9 +408,9 @@ function tellChange(engine: Engine, wasHeld: boolean): void {
   const why = holds
     ? cause(
         'arbiter-back',
-        `${id}: lease ${arbiter.lease.id ?? ''} at revision ${arbiter.revision}`,
+        `the witness: lease ${arbiter.lease.id ?? ''} at revision ${arbiter.revision}`,
       )
-    : cause('arbiter-lost', `${id}: ${detail}`);
+    : cause('arbiter-lost', `the witness: ${detail}`);
   record(engine, {
     kind: 'link',
     service: null,

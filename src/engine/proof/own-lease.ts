@@ -82,7 +82,7 @@ function mediumTrouble(engine: Engine): string | null {
   }
   if (config.arbiter === null) return null;
   if (!isHeld(engine) || (arbiter.fault ?? arbiter.write.fault) !== null)
-    return `${config.arbiter.id} is slow or fails`;
+    return 'the witness is slow or fails';
   const isAsked =
     ownLease.isShort && !isStoredShort(engine) && revisionOf(engine) !== ownLease.revision;
   return isAsked ? 'its guard has asked' : null;

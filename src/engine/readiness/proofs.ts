@@ -212,20 +212,22 @@ export function arbiterChecks(engine: Engine): readonly AgedCheck[] {
   const {id: about, ttlMs} = config.arbiter;
   const found = {about, remedy: 'ha witness check', ageMs: nowMs - (answeredMs ?? bornMs)};
   if (fault !== null && (fault.kind !== 'unreachable' || found.ageMs > ttlMs / 2)) {
-    return [{...found, word: 'not-ready', detail: `etcd can not be used: ${fault.detail}`}];
+    return [{...found, word: 'not-ready', detail: `the witness can not be used: ${fault.detail}`}];
   }
-  if (!isHeld(engine)) return [{...found, word: 'unknown', detail: 'it has no lease in etcd yet'}];
+  if (!isHeld(engine))
+    return [{...found, word: 'unknown', detail: 'it has no lease on the witness yet'}];
   const ageMs = nowMs - write.atMs;
-  if (write.fault === null) return [{about, word: 'ready', detail: 'etcd takes writes', ageMs}];
+  if (write.fault === null)
+    return [{about, word: 'ready', detail: 'the witness takes writes', ageMs}];
   const word = write.fault.isRefused ? 'not-ready' : 'unknown';
-  return [{...found, word, detail: `etcd takes no writes: ${write.fault.detail}`, ageMs}];
+  return [{...found, word, detail: `the witness takes no writes: ${write.fault.detail}`, ageMs}];
 }
 
 /** Empty if the peer is known to etcd. A lease that it never had can not expire. */
 function memberChecks(engine: Engine, {name}: PeerRuntime): readonly AgedCheck[] {
   const {arbiter, config, nowMs} = engine;
   if (config.arbiter === null || arbiter.rows.get(name)?.member !== null) return [];
-  const detail = `${name} has not had a lease in etcd yet`;
+  const detail = `${name} has not had a lease on the witness yet`;
   const ageMs = nowMs - (arbiter.answeredMs ?? nowMs);
   return [{about: config.arbiter.id, word: 'unknown', detail, ageMs}];
 }
@@ -234,7 +236,9 @@ function diskChecks(engine: Engine, peer: PeerRuntime): readonly AgedCheck[] {
   return engine.config.disks.map((disk) => diskCheck(engine, peer, disk));
 }
 
-function diskCheck(engine: Engine, peer: PeerRuntime, {id, deadMs}: DiskConfig): AgedCheck {
+function diskCheck(engine: Engine, peer: PeerRuntime, disk: DiskConfig): AgedCheck {
+  const {id, deadMs} = disk;
+  const it = disk.bucket === undefined ? 'the shared disk' : 'the bucket';
   const {nowMs} = engine;
   const {fault, readMs, writeMs, bornMs} = engine.media.find((medium) => medium.id === id)!;
   const found = {about: id, ageMs: nowMs - Math.min(readMs ?? bornMs, writeMs ?? bornMs)};
@@ -243,16 +247,16 @@ function diskCheck(engine: Engine, peer: PeerRuntime, {id, deadMs}: DiskConfig):
   const doubt = slotDoubt(peer, id);
   const why = fault ?? slot.fault ?? (trust?.isStill === true ? doubt : null);
   if (why !== null) {
-    const detail = `the heartbeat disk proves nothing: ${why}`;
+    const detail = `${it} proves nothing: ${why}`;
     return {...found, word: 'not-ready', detail, remedy: 'ha hb'};
   }
   if (readMs === null || writeMs === null || found.ageMs >= deadMs) {
-    return {...found, word: 'unknown', detail: 'the heartbeat disk has not answered yet'};
+    return {...found, word: 'unknown', detail: `${it} has not answered yet`};
   }
   if (doubt !== null || (trust?.isCarried !== true && slot.watchedMs === 0)) {
-    return {...found, word: 'unknown', detail: `the slot of ${peer.name} has not changed yet`};
+    return {...found, word: 'unknown', detail: `no heartbeat of ${peer.name} has come by it yet`};
   }
-  return {...found, word: 'ready', detail: 'the heartbeat disk carries both slots'};
+  return {...found, word: 'ready', detail: `${it} carries the heartbeats`};
 }
 
 /** Empty while the ping targets answer. Otherwise this node may be the one that is cut off. */

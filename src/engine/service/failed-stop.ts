@@ -28,7 +28,7 @@ export function tendFailedStop(engine: Engine, service: ServiceRuntime, probe: S
     return endFailedStop(
       engine,
       service,
-      cause('found-stopped', 'a probe found the service stopped'),
+      cause('found-stopped', 'a check found the service stopped'),
     );
   }
   const {nowMs} = engine;

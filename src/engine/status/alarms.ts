@@ -170,7 +170,7 @@ function standingAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
 function arbiterAlarm(engine: Engine): Alarm | null {
   const {arbiter, config, nowMs} = engine;
   if (config.arbiter === null) return null;
-  const {id, ttlMs} = config.arbiter;
+  const {ttlMs} = config.arbiter;
   const {fault, answeredMs, bornMs} = arbiter;
   const isLasting = nowMs - (answeredMs ?? bornMs) > ttlMs / 2;
   const isNews = fault === null ? !isHeld(engine) && nowMs - bornMs > ttlMs : isLasting;
@@ -178,18 +178,18 @@ function arbiterAlarm(engine: Engine): Alarm | null {
     alarmOf('ARBITER_FAILED', text, ['ha witness check', 'ha check']);
   if (!isNews && (fault === null || fault.kind === 'unreachable')) {
     if (arbiter.write.fault === null) return null;
-    const text = `${id} takes no writes, so it permits no takeover: ${arbiter.write.fault.detail}`;
-    return failed(text);
+    const text = 'the witness takes no writes, so it permits no takeover';
+    return failed(`${text}: ${arbiter.write.fault.detail}`);
   }
   const dead =
     arbiter.markedUs === null
-      ? 'the lease of this node has ended, and it has no new one yet'
-      : 'another node has marked this node as dead in the arbiter, so this node can not get a ' +
+      ? 'the lease of this node on the witness has ended, and it has no new one yet'
+      : 'another node has told the witness that it takes over, so this node can not get a ' +
         'lease for its services';
   const text =
     fault === null
-      ? `${id}: ${dead}`
-      : `${id} can not be used for leases or takeovers (${fault.kind}): ${fault.detail}`;
+      ? dead
+      : `the witness can not be used for leases or takeovers (${fault.kind}): ${fault.detail}`;
   const alarm = failed(text);
   const isMendable = fault === null || fault.kind === 'unreachable';
   return isMendable ? alarm : {...alarm, severity: 'critical'};

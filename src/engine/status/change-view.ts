@@ -47,7 +47,7 @@ export function waitText(nodes: readonly Awaited[]): string {
     files: 'has not loaded the same files',
     silent: 'is silent and not known to be off',
     links: 'has no contact over the new links',
-    storage: 'can not write to its state directory, or to the shared disk or etcd',
+    storage: 'can not write to its state directory, or to the shared disk or the witness',
     answer: 'has not confirmed it yet',
   };
   const list = nodes.map(({node, why}) => `${node}, which ${lacks[why]}`).join(', and for ');

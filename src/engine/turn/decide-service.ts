@@ -155,7 +155,7 @@ function lookAtUnknown(engine: Engine, service: ServiceRuntime, reading: Reading
     interrupted !== null
       ? `a ${interrupted.kind} action of the previous daemon may still be running`
       : probe === null
-        ? 'its resources have not been probed yet'
+        ? 'its resources have not been checked yet'
         : unclearDetail(probe);
   wait(service, cause('waiting-for-probe', detail), null);
 }

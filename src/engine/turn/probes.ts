@@ -292,7 +292,7 @@ function mayBeMoved(engine: Engine, service: ServiceRuntime): boolean {
 function stopUnseen(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   if (probe.state !== 'down' || !owesStop(engine, service)) return false;
   if (frozenOf(service) === 'stop') return false;
-  const detail = 'the service was started here and not stopped since, but its probe says down';
+  const detail = 'the service was started here and not stopped since, but its check says down';
   if (!isHandsOff(engine, service)) {
     const why = cause('found-stopped', `${detail}; stopping what may be left of it`);
     askWhereItIs(engine, service);
@@ -360,7 +360,7 @@ export function believe(
   }
   if (service.lastAction === null) {
     const detail =
-      'the service can not be probed; it counts as stopped, because it was never started here';
+      'the service can not be checked; it counts as stopped, because it was never started here';
     return {state: 'down', cause: cause('never-started', detail)};
   }
   if (service.bootId !== engine.bootId) {
@@ -368,18 +368,18 @@ export function believe(
       state: 'down',
       cause: cause(
         'unverified-reboot',
-        'the service can not be probed; it counts as stopped, because this node was rebooted ' +
+        'the service can not be checked; it counts as stopped, because this node was rebooted ' +
           'after the service was last started or stopped',
       ),
     };
   }
   if (service.failed === 'stop') {
-    const detail = 'the service can not be probed, and its last stop failed';
+    const detail = 'the service can not be checked, and its last stop failed';
     return {state: 'unknown', cause: cause('stop-failed', detail)};
   }
   const started = service.lastAction === 'started';
   const detail =
-    `the service can not be probed; it counts as ${started ? 'running' : 'stopped'}, because ` +
+    `the service can not be checked; it counts as ${started ? 'running' : 'stopped'}, because ` +
     `the last action was ${started ? 'a start' : 'a stop'} and this node has not rebooted since`;
   return {state: started ? 'up' : 'down', cause: cause('unverified-boot', detail)};
 }

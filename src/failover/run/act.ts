@@ -256,7 +256,7 @@ function tells({resource}: Actor, seen: ProbeOutcome): boolean {
 
 /** Describes a probe's result, to be appended to the action's message. */
 export function lookText(seen: ProbeOutcome): string {
-  const how = seen.verifiable ? `probed ${seen.state}` : 'not verified';
+  const how = seen.verifiable ? `found ${seen.state}` : 'not verified';
   return seen.detail === '' ? how : `${how}: ${seen.detail}`;
 }
 
@@ -265,7 +265,7 @@ function saidAndSeen({resource}: Actor, seen: ProbeOutcome): string {
   const isScript = traitsOf(resource).isScript === true;
   const said = isScript ? 'its script exited 0' : 'its commands succeeded';
   const isClear = seen.state === 'up' || seen.state === 'down';
-  return `${said}, but ${isClear ? `its probe says ${seen.state}` : 'its state is unknown'}`;
+  return `${said}, but ${isClear ? `its check says ${seen.state}` : 'its state is unknown'}`;
 }
 
 function isLingering({lingering, service, resource}: Actor): boolean {
@@ -298,7 +298,7 @@ function* lookUntil(actor: Actor, options: LookOptions): Work<ProbeOutcome> {
     if (isOver || leftMs <= 0 || options.signal.aborted) return seen;
     if (pauseMs === lookMsMax && told !== seen.state) {
       told = seen.state;
-      const until = `probing again for at most ${formatDuration(settleMs)}`;
+      const until = `checking again for at most ${formatDuration(settleMs)}`;
       actor.onSettling?.(`${saidAndSeen(actor, seen)}; ${until}`);
     }
     yield* sleep(actor.runtime, Math.min(pauseMs, leftMs), options.signal);

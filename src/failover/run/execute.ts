@@ -309,7 +309,7 @@ class PlanRun {
    * start. Returns null if the start may continue.
    */
   *#clearBroken(actor: Actor, step: PlanStep): Work<StepOutcome | null> {
-    actor.log('the probe reports this resource as failed; stopping it first');
+    actor.log('the check reports this resource as failed; stopping it first');
     const limits = {...step, deadlineMs: actor.resource.stopMs, wasDown: step.owesStop};
     const outcome = yield* stopTwice(actor, limits, this.#execution.signal);
     if (outcome.kind !== 'done') {

@@ -253,7 +253,7 @@ export class Prober {
       }
       return this.#places.during(inPlace());
     };
-    const what = `the probe of ${resource.rid} of ${service.name}`;
+    const what = `the check of ${resource.rid} of ${service.name}`;
     const seen = known ?? (yield* caught(runtime, what, lookNow, unseen));
     const neutral = resource.neutral ? ({neutral: true} as const) : {};
     return {rid: resource.rid, ...seen, ...neutral};

@@ -224,7 +224,7 @@ export class PlanRunner {
   hold(): () => void {
     const release = this.#gate.shut();
     // Cached probe results may now be outdated. The starts stay blocked even if this throws.
-    this.#apart('discarding old probe results after a stall', () => this.#prober.doubt());
+    this.#apart('discarding old results of checks after a stall', () => this.#prober.doubt());
     return release;
   }
 
@@ -303,7 +303,7 @@ export class PlanRunner {
     while (this.#beginNext());
     const isCrowded = this.#waiting.start.size > 0 || this.#parked.size > 0;
     const givesWay = isCrowded && !this.#hasStartPlace();
-    this.#apart('changing the number of parallel probes', () => this.#prober.giveWay(givesWay));
+    this.#apart('changing the number of parallel checks', () => this.#prober.giveWay(givesWay));
   }
 
   /**
@@ -397,7 +397,7 @@ export class PlanRunner {
     const {plan, service} = job;
     this.#running.delete(plan.id);
     this.#busyServices.delete(service.name);
-    this.#apart('updating the stored probe results', () => {
+    this.#apart('updating the stored results of checks', () => {
       this.#prober.forget(service.name);
       if (outcome.kind === 'done') this.#prober.keep(service, job.up);
     });

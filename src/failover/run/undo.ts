@@ -148,7 +148,7 @@ export class Undo {
     const seen = yield* look(actor, step.probeMs, signal);
     if (seen.verifiable && seen.state === 'down') return '';
     return (
-      'the result of its start is unknown. After the rollback, no probe confirmed that the ' +
+      'the result of its start is unknown. After the rollback, no check confirmed that the ' +
       `resource is down; ${lookText(seen)}`
     );
   }

@@ -54,6 +54,8 @@ export interface ResourceLabel {
   readonly rid: string;
   /** What the driver calls the resource, such as its address or its device. */
   readonly label: string;
+  /** The address or host name at which clients reach the service through this resource. */
+  readonly address?: string;
   readonly optional: boolean;
   readonly disabled: boolean;
   /**

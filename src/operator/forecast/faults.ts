@@ -10,18 +10,31 @@ export interface FaultSpec {
    * Returns the fault's title. `owner` is the text to use for the node that runs the service: its
    * name, or the words `a node`.
    */
-  readonly title: (owner: string) => string;
+  readonly title: (owner: string, config: ClusterConfig) => string;
   readonly signs: Signs;
   readonly owner: OwnerState;
   /** Returns why the fault can not happen with this configuration, or null if it can. */
   readonly absent: (config: ClusterConfig) => string | null;
 }
 
+/** What people call the heartbeat disks of this cluster. */
+export function diskName({disks}: Pick<ClusterConfig, 'disks'>): 'bucket' | 'shared disk' {
+  return disks.length > 0 && disks.every(({bucket}) => bucket) ? 'bucket' : 'shared disk';
+}
+
+/** Where a node renews its lease. It must stop its services if it loses that and its links. */
+export function leasePlaces(config: ClusterConfig): string {
+  const disk = config.disks.length > 0 ? [`the ${diskName(config)}`] : [];
+  return (
+    [...disk, ...(config.arbiter === null ? [] : ['the witness'])].join(' and ') || 'its lease'
+  );
+}
+
 const always = (): null => null;
 const needsDisk = ({disks}: ClusterConfig): string | null =>
   disks.length > 0 ? null : 'no shared disk is configured';
 const needsArbiter = ({arbiter}: ClusterConfig): string | null =>
-  arbiter === null ? 'no arbiter is configured' : null;
+  arbiter === null ? 'no witness is configured' : null;
 const needsLease = (config: ClusterConfig): string | null =>
   config.arbiter === null ? needsDisk(config) : null;
 const nothingLeft = {links: false, disk: false, arbiter: false} as const;
@@ -55,28 +68,28 @@ export const faultSpecs: readonly FaultSpec[] = [
   },
   {
     id: 'network-cut',
-    title: () => 'every link is cut, but both nodes stay up',
+    title: () => 'every link is cut, but the nodes stay up',
     signs: {links: false, disk: true, arbiter: true},
     owner: 'alive',
     absent: ({links}) => (links.length > 0 ? null : 'no network link is configured'),
   },
   {
     id: 'disk-loss',
-    title: (owner) => `${owner} loses the shared disk`,
+    title: (owner, config) => `${owner} loses the ${diskName(config)}`,
     signs: {links: true, disk: false, arbiter: true},
     owner: 'alive',
     absent: needsDisk,
   },
   {
     id: 'isolation',
-    title: (owner) => `every link is cut and ${owner} loses the disk`,
+    title: (owner, config) => `every link is cut and ${owner} loses ${leasePlaces(config)}`,
     signs: nothingLeft,
     owner: 'alive',
     absent: needsLease,
   },
   {
     id: 'arbiter-loss',
-    title: () => 'no node can reach the arbiter',
+    title: () => 'no node can reach the witness',
     signs: {links: true, disk: true, arbiter: false},
     owner: 'alive',
     absent: needsArbiter,

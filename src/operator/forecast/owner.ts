@@ -167,7 +167,7 @@ function forecastAlive(ground: Ground, signs: Signs): OwnerForecast {
     const why = !isBound
       ? `keeps running: ${service.name} does not need a lease`
       : signs.links
-        ? 'keeps running: the other node confirms that it will not take over'
+        ? 'keeps running: its heartbeats are answered, so no node takes over'
         : 'keeps running: it renews its lease';
     return {...idle, moments: [moment(ground, [0, 0], why)], runsOn: true};
   }

@@ -70,7 +70,7 @@ export function forecastFaults(ground: Ground): readonly FaultForecast[] {
 
 function play(ground: Ground, spec: FaultSpec): FaultForecast {
   const {id: fault} = spec;
-  const title = spec.title(ground.owner);
+  const title = spec.title(ground.owner, ground.config);
   const absent = spec.absent(ground.config);
   if (absent !== null) {
     const nothing = {start: null, proof: null, moments: [], condition: null};

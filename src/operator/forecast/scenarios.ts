@@ -11,7 +11,7 @@ import {takeoverOf} from '../../config/times/takeover.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {mainNodes} from '../../config/times/sites.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
-import {faultSpecs} from './faults.ts';
+import {faultSpecs, leasePlaces} from './faults.ts';
 import {closedBy, forecastFaults} from './play.ts';
 
 export interface Scenario {
@@ -105,7 +105,9 @@ function daysOf(question: Question): readonly Day[] {
     // At worst a loss of power ends like a panic, because the fence device may be dead too.
     if (id === 'panic') return [];
     const both = [here[at]!, there[at]!];
-    const base = {title: title('a node') + (id === 'power-loss' ? ', or its kernel dies' : '')};
+    const base = {
+      title: title('a node', config) + (id === 'power-loss' ? ', or its kernel dies' : ''),
+    };
     const split = both.find(({outcome}) => outcome === 'split');
     if (split !== undefined) {
       const {condition} = split;
@@ -135,19 +137,10 @@ function safeguardDays({config, service, weak}: Question): readonly Day[] {
   const failing = isFenced
     ? 'its watchdog fails and fencing fails too'
     : 'its watchdog fails (because it is broken or the node is a paused VM)';
-  const lost = `the other nodes and from ${mainstay(config)}`;
+  const lost = `the other nodes and from ${leasePlaces(config)}`;
   const title = `a node is cut off from ${lost}; at the same time, ${failing}`;
   const remedy = isFenced ? '' : 'Fencing prevents this.';
   return [{kind: 'split', title, condition: null, remedy}];
-}
-
-/**
- * Names the places where a node renews its lease, for use in a message: `its disk`, `etcd`, or
- * both. A node must stop its services if it loses these as well as its network links.
- */
-function mainstay({disks, arbiter}: ClusterConfig): string {
-  const names = [disks.length > 0 ? 'its disk' : '', arbiter === null ? '' : 'etcd'];
-  return names.filter((name) => name !== '').join(' and ');
 }
 
 /** Maximum number of services that are named. The rest is only counted. */

@@ -30,7 +30,7 @@ function trialOf(subject: Subject, isFreebsd: boolean): Trial {
       const replica = askReplica(subject, calls);
       if (replica !== null) return replica;
       if (isProbed && !resource.encap) return probe(subject);
-      return ['not-tried', `the probe of this ${resource.type} may do more than read`];
+      return ['not-tried', `the check of this ${resource.type} may do more than read`];
     },
   };
 }

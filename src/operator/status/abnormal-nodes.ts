@@ -9,6 +9,7 @@ import {deviceSentences} from './fencing.ts';
 import {freezeSentence, nodeSentences} from './freeze.ts';
 import {unguardedInstance} from './guard.ts';
 import type {Item} from './item.ts';
+import {mediumText} from './medium-words.ts';
 import {peerStateNotes} from './links.ts';
 import {isPresent, isRunning, movesByItself} from './model.ts';
 import {unreadyNodes} from './readiness.ts';
@@ -288,7 +289,7 @@ function mediumItems(
         variant: 'fault',
         node,
         title: `${medium.id} has failed on ${node}: ${medium.fault}`,
-        sentences: [`${medium.kind} ${medium.label}`],
+        sentences: [mediumText(medium)],
         commands: ['ha hb'],
       },
     ];
@@ -300,7 +301,7 @@ function mediumItems(
       variant: 'down',
       node: peer.node,
       title: `${medium.id} to ${peer.node} is ${linkTrouble(peer)}`,
-      sentences: [`${medium.kind} ${medium.label}`],
+      sentences: [mediumText(medium)],
       commands: ['ha hb'],
     }));
 }

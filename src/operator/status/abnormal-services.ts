@@ -424,7 +424,7 @@ function unclearItem({name, instances}: ServiceView): readonly Item[] {
       code: 'NO_ANSWER',
       node: own.node,
       subject: name,
-      title: `${name} on ${own.node}: the last probe ${found}`,
+      title: `${name} on ${own.node}: the last check ${found}`,
       ageMs: Math.max(...unclear.map(({ageMs}) => ageMs)),
       sentences: [
         ...unclear.map(({rid, detail}) => `${rid}: ${detail}`),

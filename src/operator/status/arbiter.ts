@@ -1,21 +1,35 @@
-/**
- * Formats the state of the arbiter and its leases, as this node sees them. Returns null if the
- * cluster has no arbiter.
- */
+/** The witness and the leases, as this node sees them. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import {formatSpan} from './model.ts';
+import {formatSpan, peerWorks} from './model.ts';
 
 const leaseWords = {
   'held': 'holds its lease',
   'none': 'holds no lease',
-  'marked-out': 'was declared dead',
+  'marked-out': 'has lost its lease',
   'never-seen': 'never had a lease',
 } as const;
 
-export function arbiterText({arbiter}: DaemonView): string | null {
-  if (arbiter === undefined) return null;
-  const {state, detail, leftMs, nodes, writeFault} = arbiter;
+function isWitnessWell({arbiter}: DaemonView): boolean {
+  return (
+    arbiter === undefined ||
+    (arbiter.state === 'held' &&
+      arbiter.writeFault === undefined &&
+      arbiter.nodes.every(({lease}) => lease === 'held'))
+  );
+}
+
+/** False while all nodes, links and the witness work. No screen then speaks of leases unasked. */
+export function leasesMatter(view: DaemonView): boolean {
+  const areLinksWell = view.media.every(({fault, peers}) => !fault && peers.every(peerWorks));
+  return !(areLinksWell && isWitnessWell(view) && view.nodes.every(({state}) => state === 'alive'));
+}
+
+/** What follows the word "witness". Null if the cluster has none. */
+export function arbiterText(view: DaemonView, all = false): string | null {
+  if (view.arbiter === undefined) return null;
+  if (!all && !leasesMatter(view)) return 'answers';
+  const {state, detail, leftMs, nodes, writeFault} = view.arbiter;
   const lease =
     leftMs === null
       ? 'this node holds no lease'
@@ -23,5 +37,5 @@ export function arbiterText({arbiter}: DaemonView): string | null {
   const others = nodes.map(({node, lease: word}) => `${node} ${leaseWords[word]}`).join(', ');
   const answers = writeFault === undefined ? 'answers' : `takes no writes (${writeFault})`;
   const said = state === 'failed' ? `gives no valid answer (${detail})` : answers;
-  return `${said}; ${lease}; the arbiter last reported: ${others}`;
+  return `${said}; ${lease}; it last reported: ${others}`;
 }

@@ -3,6 +3,7 @@
 import type {InstanceView, ReadinessView} from '../../state/view.ts';
 import {lackText} from '../../base/common/copy-readiness.ts';
 import {formatAge} from '../../base/common/duration.ts';
+import {evidenceWords} from '../../base/common/proof.ts';
 import {weakestOf, type AgedCheck, type CopyOrigin} from '../../base/common/readiness.ts';
 import {blank, dim, pageWidth, paragraph, type Line, type Piece, type Tone} from './lines.ts';
 import {checkText} from './readiness.ts';
@@ -20,7 +21,7 @@ const tones: Readonly<Record<AgedCheck['word'], Tone>> = {
 const wordCell = (word: AgedCheck['word']): Piece => ({text: word, tone: tones[word]});
 
 /** The indent, the word, the age and the gaps between the columns. */
-const fixedWidth = 2 + 'not-ready'.length + '120 min'.length + 3 * 2;
+const fixedWidth = 2 + 'not-ready'.length + '120 min ago'.length + 3 * 2;
 const foundWidthMin = 30;
 
 /** A table for each node that could be asked to take the service. */
@@ -33,9 +34,10 @@ export function checkLines(instances: readonly InstanceView[]): readonly Line[] 
       const untold = `${node} has not told its checks. This command shows them on that node.`;
       return [blank, title, ...(word === 'ready' ? [] : paragraph(untold, 2, 'dim'))];
     }
-    const aboutWidth = Math.max(...checks.map(({about}) => displayWidth(about)), 'check'.length);
+    const abouts = ['check', ...checks.map(({about}) => evidenceWords(about))];
+    const aboutWidth = Math.max(...abouts.map((text) => displayWidth(text)));
     const width = Math.max(foundWidthMin, pageWidth - fixedWidth - aboutWidth);
-    const header = ['check', 'word', 'age', 'found'].map(dim);
+    const header = ['check', 'result', 'checked', 'found'].map(dim);
     const rows = checks.flatMap((check) => rowsOf(check, width));
     return [blank, title, ...table([header, ...rows], {indent: 2})];
   });
@@ -46,7 +48,7 @@ function rowsOf(check: AgedCheck, width: number): readonly (readonly Piece[])[] 
   const texts = [detail, ...(copy === undefined ? [] : originTexts(copy))];
   const [first = '', ...rest] = texts.flatMap((text) => wrap(text, width));
   return [
-    [about, wordCell(word), formatAge(ageMs), first],
+    [evidenceWords(about), wordCell(word), `${formatAge(ageMs)} ago`, first],
     ...rest.map((one) => ['', '', '', one]),
   ];
 }

@@ -6,7 +6,8 @@
 
 import {repairSentences} from './repairs.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
-import {arbiterText} from './arbiter.ts';
+import {evidenceWords} from '../../base/common/proof.ts';
+import {arbiterText, leasesMatter} from './arbiter.ts';
 import type {InstanceView, LocalInstanceView, ServiceView, VerdictView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {weakestOf} from '../../base/common/readiness.ts';
@@ -92,10 +93,13 @@ export function explain(explanation: Explanation): readonly Line[] {
   const {view, service, stale, all} = explanation;
   const epoch = all === true ? `, epoch ${service.epoch}` : '';
   const instances = instancesText(service);
+  const isFree = (service.flex?.max ?? 0) >= service.nodes.length;
+  const isNeedShown =
+    all === true || isFree || service.noTakeover === 'manual' || leasesMatter(explanation.view);
   const head: readonly Line[] = [
     [strong(service.name), ` ${whereItRuns(explanation)}; class ${service.serviceClass}${epoch}`],
     ...(instances === null ? [] : paragraph(instances, 0)),
-    ...paragraph(needsText(service), 0, 'dim'),
+    ...(isNeedShown ? paragraph(needsText(service), 0, 'dim') : []),
     ...(service.placement === undefined ? [] : paragraph(service.placement, 0)),
     ...orderLines(explanation),
     ...workItems({...view, services: [service]}).flatMap(({title}) => paragraph(`${title}.`, 0)),
@@ -219,7 +223,7 @@ function localLines(
   const progress = progressText(instance);
   const watchdog = service.serviceClass === 'data' ? watchdogText(view) : null;
   const isLeased = service.serviceClass === 'data' || service.serviceClass === 'exclusive';
-  const third = isLeased ? arbiterText(view) : null;
+  const third = isLeased ? arbiterText(view, all) : null;
   const alarms = view.alarms.filter(
     (one) =>
       one.service === service.name &&
@@ -235,15 +239,15 @@ function localLines(
     ...field('why', whyTexts(instance, local)),
     ...(local.freeze === null ? [] : field('freeze', [freezeSentence(local.freeze)])),
     ...(progress === null ? [] : field('step', [progress])),
-    ...field('probe', [probeText(instance, local)]),
+    ...field('found', [probeText(instance, local)]),
     ...field('failed', repairSentences(local)),
     ...field('role', instance.role === undefined ? [] : roleTexts(local)),
     ...field('differs', pending),
     ...field('guard', [
-      ...holdSentences(view, service),
+      ...holdSentences(view, service, all),
       ...(watchdog === null ? [] : [`watchdog ${watchdog}`]),
     ]),
-    ...(third === null ? [] : field('arbiter', [third])),
+    ...(third === null ? [] : field('witness', [third])),
     ...waitingLines(view, service, instance, local),
     ...failbackLines(seat, service, instance),
     ...skewLines(view, local),
@@ -256,7 +260,7 @@ function localLines(
 }
 
 function whyTexts(instance: InstanceView, {cause}: LocalInstanceView): readonly string[] {
-  if (isStandby(instance)) return ['the last probe found a standby'];
+  if (isStandby(instance)) return ['the last check found a standby'];
   const general = `${cause.reason}: ${reasons[cause.reason]}`;
   return cause.detail === '' ? [general] : [general, cause.detail];
 }
@@ -329,11 +333,11 @@ function roleTexts({probe}: LocalInstanceView): readonly string[] {
 }
 
 function probeText(instance: InstanceView, local: LocalInstanceView): string {
-  if (local.probe === null) return 'not probed yet';
+  if (local.probe === null) return 'not checked yet';
   const age = local.probeAgeMs === null ? '' : `, ${formatAge(local.probeAgeMs)} ago`;
   if (!local.verified)
     return (
-      'the service can not be probed, so its state is assumed from its last completed start or ' +
+      'the service can not be checked, so its state is assumed from its last completed start or ' +
       `stop${local.probeAgeMs === null ? '' : `; last attempt ${formatAge(local.probeAgeMs)} ago`}`
     );
   const parts = local.probe.resources.map(({rid, state}) => {
@@ -365,12 +369,12 @@ function verdictLines(entry: VerdictView, all: boolean): readonly Line[] {
   const numbers = `${verdict.decision}, proof ${verdict.proof}${clauses}`;
   const summary = `${entry.node}: ${all ? numbers : decisions[verdict.decision]}${until}`;
   const rows = verdict.evidence.map((evidence): readonly Piece[] => [
-    evidence.medium,
-    evidence.says,
+    evidenceWords(evidence.medium),
+    evidenceWords(evidence.says),
     evidence.ageMs === null ? '' : formatAge(evidence.ageMs),
   ]);
   return [
-    ...field(all ? 'verdict' : 'peer', [`${summary} (${verdict.cause.reason})`]),
+    ...field(all ? 'verdict' : 'about', [`${summary} (${verdict.cause.reason})`]),
     ...table(rows, {indent: labelWidth + 2}),
   ];
 }

@@ -5,6 +5,7 @@ import type {GuardView, HoldView, InstanceView, ServiceView} from '../../state/v
 import {formatAge} from '../../base/common/duration.ts';
 import {plural} from '../../base/common/plural.ts';
 import {reasons} from '../../base/common/reasons.ts';
+import {leasesMatter} from './arbiter.ts';
 import type {Item} from './item.ts';
 import {formatWait} from './model.ts';
 
@@ -33,13 +34,15 @@ function lastText({kind, remains, ageMs}: NonNullable<GuardView['last']>): strin
   return `${formatAge(ageMs)} ago: ${reasons[`guard-${kind}`]}${left}`;
 }
 
-/** How the guard of the view's node holds the service, and what it last did to it. */
-export function holdSentences({guard}: DaemonView, service: ServiceView): readonly string[] {
+/** How the guard of the view's node holds the service, if that matters, and what it last did. */
+export function holdSentences(view: DaemonView, service: ServiceView, all = false): string[] {
+  const {guard} = view;
   if (guard === undefined) return [];
   const hold = service.instances.find(({local}) => local !== null)?.local?.hold;
+  const isShown = all || leasesMatter(view) || guard.state === 'failed' || hold?.suspended === true;
   const {last} = guard;
   return [
-    ...(hold === undefined ? [] : [holdText({...guard, ...hold}, service.serviceClass)]),
+    ...(hold && isShown ? [holdText({...guard, ...hold}, service.serviceClass)] : []),
     ...(last?.service === service.name ? [`${lastText(last)}.`] : []),
   ];
 }
@@ -76,8 +79,8 @@ export function suspensionText(
     ageMs: stateAgeMs,
     sentences: [
       `It waits, because ${local?.waiting?.detail ?? 'its lease has ended'}.`,
-      'It goes on by itself when the network, the disk or etcd is back. It is killed if another ' +
-        `node has taken it over${rest}.`,
+      'It goes on by itself when the network, the disk or the witness is back. It is killed if ' +
+        `another node has taken it over${rest}.`,
     ],
     commands: ['ha hb'],
   };

@@ -9,6 +9,7 @@ import type {DaemonView} from '../control/daemon-view.ts';
 import type {ServiceView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {sourceWords} from '../../base/common/proof.ts';
+import {diskWord} from './medium-words.ts';
 import {overdueText} from './abnormal-nodes.ts';
 import {fencingText, waitText, withoutRepeatedTries} from './fencing.ts';
 import {countText} from './instances.ts';
@@ -126,7 +127,7 @@ function takeoverText(view: DaemonView): string {
   const worst =
     takeover.worstMs === null ? '' : `${usual}, worst case ${formatWait(takeover.worstMs)}`;
   const except = names.length === 0 ? '' : `, except for ${someOf(names)}`;
-  const by = sourceWords(takeover.source);
+  const by = sourceWords(takeover.source, diskWord(view.media)).replace(' lease', '');
   return `takeover possible (by ${by}${worst})${except}${dampingText(view)}`;
 }
 

@@ -7,6 +7,7 @@ import type {DaemonView} from '../control/daemon-view.ts';
 import type {Direction, MediumPeerView, MediumView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {bad, blank, dim, strong, warn, type Line, type Piece, type Tone} from './lines.ts';
+import {mediumText} from './medium-words.ts';
 import {formatSpan} from './model.ts';
 import {table} from './table.ts';
 
@@ -35,11 +36,11 @@ export const peerStateNotes: Readonly<Partial<Record<MediumPeerView['state'], st
 
 /** The links in the overview, with one line per medium and peer. */
 export function linkTable(view: DaemonView): readonly Line[] {
-  const header = ['link', '', 'peer', 'receive', 'send', 'last beat'].map(dim);
+  const header = ['link', '', 'node', 'receive', 'send', 'last heard'].map(dim);
   const rows = view.media.flatMap((medium) =>
     medium.peers.map((peer): readonly Piece[] => [
       medium.id as string,
-      `${medium.kind} ${medium.label}`,
+      mediumText(medium),
       peer.node as string,
       directionCell(peer.rx),
       directionCell(peer.tx),
@@ -98,7 +99,7 @@ function mediumLines(medium: MediumView, node: string): readonly Line[] {
     return note === undefined ? [] : [[`  ${peer.node}: ${note}`]];
   });
   return [
-    [strong(medium.id), ` ${medium.kind} ${medium.label}`],
+    [strong(medium.id), ` ${mediumText(medium)}`],
     ...table([here, ...rows], {indent: 2}),
     ...fault,
     ...notes,

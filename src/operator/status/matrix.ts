@@ -1,6 +1,6 @@
-/** The table in the middle of `ha status`. It shows the state of each service on each node. */
+/** The table in the middle of `ha status`. It shows each service on each node, and its address. */
 
-import type {DaemonView} from '../control/daemon-view.ts';
+import type {DaemonView, ResourceLabel} from '../control/daemon-view.ts';
 import type {InstanceView, NodeState, NodeView, ServiceView} from '../../state/view.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 import type {Line, Piece, Tone} from './lines.ts';
@@ -48,12 +48,13 @@ export function matrix(view: DaemonView, options: {readonly all: boolean}): read
   const lines: Line[] = [];
   for (let first = 0; first < view.nodes.length; first += perBlock) {
     if (first > 0) lines.push(blank);
-    lines.push(...block(view.nodes.slice(first, first + perBlock), shown));
+    const nodes = view.nodes.slice(first, first + perBlock);
+    lines.push(...block(nodes, shown, first + perBlock < view.nodes.length ? {} : view.resources));
   }
   const rest = view.services.length - shown.length;
   if (rest > 0)
     lines.push([dim(`and ${rest} more without problems; to list them: ha status --all`)]);
-  const summaries = [...shown.flatMap(instanceLines), ...leaseLines(view)];
+  const summaries = [...shown.flatMap(instanceLines), ...(options.all ? leaseLines(view) : [])];
   return summaries.length === 0 ? lines : [...lines, blank, ...summaries];
 }
 
@@ -85,7 +86,20 @@ function isUnusual(service: ServiceView): boolean {
   return uneasy || isShort || isDown(service) || service.frozen || runsTwice(service);
 }
 
-function block(nodes: readonly NodeView[], services: readonly ServiceView[]): readonly Line[] {
+/** The first addresses of a service. `ha status SVC` shows all. */
+function addressText(labels: readonly ResourceLabel[] = []): string {
+  const [first = '', ...more] = new Set(labels.flatMap(({address}) => address ?? []));
+  return more.length > 1 ? `${first} and ${more.length} more` : [first, ...more].join(' ');
+}
+
+function block(
+  nodes: readonly NodeView[],
+  services: readonly ServiceView[],
+  resources: DaemonView['resources'] = {},
+): readonly Line[] {
+  const addresses = services.map(({name}) =>
+    addressText(Object.hasOwn(resources, name) ? resources[name] : []),
+  );
   const header: Piece[] = [dim('service'), ...nodes.map((node) => strong(nodeTitle(node)))];
   const states: Piece[] = [dim('(node)'), ...nodes.map(nodeCell)];
   const rows = services.map((service) => [
@@ -98,7 +112,11 @@ function block(nodes: readonly NodeView[], services: readonly ServiceView[]): re
       ),
     ),
   ]);
-  return table([header, states, ...rows], {elastic: 0, gap: 3});
+  const lines = table([header, states, ...rows], {elastic: 0, gap: 3});
+  if (addresses.every((text) => text === '')) return lines;
+  // Beside the table, so that no name is shortened for the sake of an address.
+  const column = [dim('address'), '', ...addresses];
+  return lines.map((line, at) => [...line, '   ', column[at]!]);
 }
 
 function nodeTitle(node: NodeView): string {

@@ -415,7 +415,7 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_arbiter_lease_held',
     type: 'gauge',
-    help: '1 if this node holds its lease in the arbiter; absent if no arbiter is configured.',
+    help: '1 if this node holds its lease on the witness; absent if no witness is configured.',
     samples: ({arbiter}) =>
       arbiter === undefined
         ? []
@@ -424,14 +424,14 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_arbiter_lease_seconds',
     type: 'gauge',
-    help: 'Remaining time of the lease in the arbiter; absent if this node holds no lease.',
+    help: 'Remaining time of the lease on the witness; absent if this node holds no lease.',
     samples: ({arbiter}) =>
       typeof arbiter?.leftMs === 'number' ? one(seconds(arbiter.leftMs)) : [],
   },
   {
     name: 'ha_arbiter_answer_age_seconds',
     type: 'gauge',
-    help: 'Time since the arbiter last answered; absent if it has not answered yet.',
+    help: 'Time since the witness last answered; absent if it has not answered yet.',
     samples: ({arbiter}) =>
       typeof arbiter?.answeredAgeMs === 'number' ? one(seconds(arbiter.answeredAgeMs)) : [],
   },

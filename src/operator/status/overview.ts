@@ -1,5 +1,5 @@
 /**
- * `ha status` prints the summary, the services on each node, the links, and the arbiter, the guard
+ * `ha status` prints the summary, the services on each node, the links, and the witness, the guard
  * and the watchdog if they are used. All problems follow at the end. The output for a healthy
  * cluster fits on one screen.
  */
@@ -34,7 +34,7 @@ const levelTones: Readonly<Record<Level, Tone>> = {
 export interface OverviewOptions {
   /** Set if the daemon did not respond and a cached view is shown instead. Otherwise null. */
   readonly stale: Stale | null;
-  /** Shows all services, however many there are, and the guard even if it has nothing to tell. */
+  /** Shows all services, and the leases and the guard even if they have nothing to tell. */
   readonly all: boolean;
 }
 
@@ -57,16 +57,16 @@ export function overview(view: DaemonView, options: OverviewOptions): readonly L
     ...matrix(view, {all: options.all}),
     blank,
     ...linkTable(view),
-    ...arbiterLines(view),
+    ...arbiterLines(view, options.all),
     ...(options.all || !isQuiet(view) ? guardLines(view) : []),
     ...watchdogLines(view),
     ...abnormalLines(view),
   ];
 }
 
-function arbiterLines(view: DaemonView): readonly Line[] {
-  const text = arbiterText(view);
-  return text === null ? [] : [blank, ...paragraph(`${view.arbiter?.id ?? ''} ${text}`, 0)];
+function arbiterLines(view: DaemonView, all: boolean): readonly Line[] {
+  const text = arbiterText(view, all);
+  return text === null ? [] : [blank, ...paragraph(`the witness ${text}`, 0)];
 }
 
 /** A guard that runs and has never had to act is no news. */

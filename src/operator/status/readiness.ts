@@ -6,6 +6,7 @@
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {InstanceView, ServiceView} from '../../state/view.ts';
 import {plural} from '../../base/common/plural.ts';
+import {evidenceWords} from '../../base/common/proof.ts';
 import {
   holdsMove,
   notChecked,
@@ -158,7 +159,8 @@ function textWithin({service, instance: {node}, word, checks}: Unready, widthMax
 
 /** What a check has found, with the resource or section that it is about. */
 export function checkText({about, detail}: AgedCheck): string {
-  return about.includes('#') && !detail.includes(about) ? `${detail} (${about})` : detail;
+  const name = evidenceWords(about);
+  return about.includes('#') && !detail.includes(name) ? `${detail} (${name})` : detail;
 }
 
 /** The checks besides the weakest one, without those that add nothing to it. */

@@ -29,24 +29,27 @@ import {
 import {instanceCell, instanceLines} from './matrix.ts';
 import {isStandby, type Stale} from './model.ts';
 import {staleLines} from './overview.ts';
+import {resourceTable} from './resource-table.ts';
 import {table} from './table.ts';
 import {displayWidth, wrap} from './text.ts';
 import {tree} from './tree.ts';
 
 interface PageOptions {
   readonly processes?: ServiceProcesses | null;
-  /** Adds the epochs. */
+  /** Adds the epochs, the reason of the state, and the guard. */
   readonly all?: boolean;
+  /** Shows the resources as OpenSVC does. */
+  readonly asTree?: boolean;
 }
 
 export function servicePage(
   view: DaemonView,
   service: ServiceView,
   stale: Stale | null,
-  {processes = null, all = false}: PageOptions = {},
+  {processes = null, all = false, asTree = false}: PageOptions = {},
 ): readonly Line[] {
   // The deadline in a saved status has long moved or passed.
-  const sentences = stale === null ? holdSentences(view, service) : [];
+  const sentences = stale === null ? holdSentences(view, service, all) : [];
   const held = sentences.flatMap((sentence) => paragraph(sentence, 0));
   const guard = held.length === 0 ? [] : [blank, ...held];
   const failed = service.instances.flatMap(({node, local}) =>
@@ -61,7 +64,8 @@ export function servicePage(
     ...processLines(processes),
     ...guard,
   ];
-  const body = [...tree(view, service), blank, ...instances(view, service, all), ...below];
+  const resources = (asTree ? tree : resourceTable)(view, service);
+  const body = [...resources, blank, ...instances(view, service, all), ...below];
   if (stale !== null) return [...staleLines(stale), blank, ...faded(body)];
   const alarms = view.alarms.filter((alarm) => alarm.service === service.name);
   const narrowed = {...view, services: [service]};
@@ -80,19 +84,12 @@ export function servicePage(
 }
 
 function instances(view: DaemonView, service: ServiceView, all: boolean): readonly Line[] {
-  const header = [
-    'node',
-    'state',
-    'for',
-    ...(all ? ['epoch'] : []),
-    `class ${service.serviceClass}`,
-  ];
+  const header = ['node', 'state', 'for', ...(all ? ['epoch'] : [])];
   const rows = service.instances.map((instance): readonly Piece[] => [
     instance.local === null ? instance.node : `${instance.node} (here)`,
     instanceCell(view, service, instance),
     formatAge(instance.stateAgeMs),
-    ...(all ? [String(instance.epoch)] : []),
-    noteOn(instance),
+    ...(all ? [String(instance.epoch), noteOn(instance)] : []),
   ]);
   return [...instanceLines(service), ...table([header.map(dim), ...rows])];
 }

@@ -177,7 +177,7 @@ interface Said {
 function stateOf(label: ResourceLabel, seen: Seen): Said {
   if (label.disabled) return {state: 'n/a', logs: ['disabled']};
   const probe = seen.local.probe?.resources.find(({rid}) => rid === label.rid);
-  if (probe === undefined) return {state: 'n/a', logs: ['not probed yet']};
+  if (probe === undefined) return {state: 'n/a', logs: ['not checked yet']};
   if (probe.state === 'n/a') {
     return {state: 'n/a', logs: probe.impaired === true ? [probe.detail] : []};
   }
@@ -205,7 +205,7 @@ function unverified(detail: string, {local, running}: Seen): Said {
   const others = probes.some(({verifiable, state}) => verifiable && state !== 'n/a');
   const [why] = detail.split('; ', 1);
   if (others && why !== undefined && why !== '') return {state: 'n/a', logs: [why]};
-  return {state: running ? 'up' : 'down', logs: ['no probe; state assumed from last start/stop']};
+  return {state: running ? 'up' : 'down', logs: ['no check; state assumed from last start/stop']};
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Prints the resource tree for `ha status SVC` and `SVC print status`, with exactly the columns of
- * OpenSVC: resource id, four flags (Monitored, Disabled, Optional, Encapsulated), state and label.
+ * Prints the resource tree for OpenSVC's commands, such as `SVC print status`, with exactly its
+ * columns: resource id, four flags (Monitored, Disabled, Optional, Encapsulated), state and label.
  * Log lines start with `#` and appear under the label. The additional flags S (standby) and X
  * (stopped by an operator) are shown only if some resource has one of them.
  */
@@ -12,7 +12,7 @@ import type {TreeState} from './merge.ts';
 import {padTo, printable, wrap} from './text.ts';
 import {treeOf, type Leaf, type ServiceTree} from './tree-model.ts';
 
-const treeTones: Readonly<Record<TreeState, Tone>> = {
+export const treeTones: Readonly<Record<TreeState, Tone>> = {
   'up': 'good',
   'down': 'bad',
   'warn': 'warn',

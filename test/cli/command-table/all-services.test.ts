@@ -31,16 +31,14 @@ describe('a name for several services', () => {
     expect(asked).toEqual(services);
   });
 
-  test('prints one tree after the other, also as the name of the program', async () => {
+  test('prints one after the other, and as trees under the name of a program', async () => {
     const place = new Place();
     await serve(place, view);
     const called = await place.ha(['print', 'status'], {programName: 'allupservices'});
     const {exit, stdout} = await place.ha(['status', 'allupservices']);
-    expect([exit, called.stdout]).toEqual([0, stdout]);
-    expect(stdout.split('\n').filter((line) => /^(?:web|mail|db)$/.test(line))).toEqual([
-      'web',
-      'mail',
-    ]);
+    expect([exit, called.exit]).toEqual([0, 0]);
+    expect(stdout.match(/^\w+(?=: class )/gm)).toEqual(['web', 'mail']);
+    expect(called.stdout.match(/^\w+(?=\noverall )/gm)).toEqual(['web', 'mail']);
   });
 
   test('goes on past what fails, and ends with its code', async () => {

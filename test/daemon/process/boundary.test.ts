@@ -255,7 +255,7 @@ describe('a daemon at whose ports everything throws', {timeout: 240_000}, () => 
     expect(partial.exit).toBe(1);
     const lines = partial.text.split('\n');
     expect(lines.slice(0, 5)).toMatchSnapshot();
-    expect(lines[5]).toEqual(naming('reloaded', '5 services', 'digest'));
+    expect(lines[5]).toEqual(naming('reloaded', '5 services', 'checksum'));
     await eventually(async () => {
       const reasons = (await node1.records()).map(({cause}) => cause.reason);
       expect(reasons).toContain('config-partial');

@@ -67,14 +67,14 @@ describe('an agent', () => {
     await write('liar', 'case "$1" in monitor) exit 7;; esac; exit 0');
     const outcome = await rig.run(serviceOf([agent('liar', {}, {startMs: 500})]));
     expect(outcome).toMatchObject({kind: 'failed', clean: true});
-    expect(outcome.detail).toContain('probed down');
+    expect(outcome.detail).toContain('found down');
   });
 
   test('that says it has stopped, and has not, fails the stop', async () => {
     await write('liar', 'exit 0');
     const outcome = await rig.run(serviceOf([agent('liar', {}, {stopMs: 500})]), 'stop');
     expect(outcome).toMatchObject({kind: 'failed', clean: false});
-    expect(outcome.detail).toContain('probed up');
+    expect(outcome.detail).toContain('found up');
   });
 
   test('whose monitor never says anything clear is neither up nor down', async () => {
@@ -121,7 +121,7 @@ esac`,
     const diary = (await folder.read('resource.d/own/sick.diary')).trim().split('\n');
     expect(diary.filter((line) => line === 'start' || line === 'stop')).toEqual(['stop', 'start']);
     expect(rig.lines.map(({line}) => line)).toContainEqual(
-      naming('probe', 'failed', 'stopping it first'),
+      naming('check', 'failed', 'stopping it first'),
     );
   });
 

@@ -100,7 +100,7 @@ describe('a start', () => {
     await how('r2', 'start', 'half');
     const outcome = await rig.run(await service(3));
     expect(outcome).toMatchObject({kind: 'failed', clean: true});
-    expect(outcome.detail).toEqual(naming(/^r2 .*r2: exit code 1 .*"half-way"; probed up/));
+    expect(outcome.detail).toEqual(naming(/^r2 .*r2: exit code 1 .*"half-way"; found up/));
     expect(outcome.detail).toMatch(/; undone: r2, r1$/);
     expect(rig.story().slice(2)).toEqual([
       'start r2 begin',
@@ -129,7 +129,7 @@ describe('a start', () => {
     const outcome = await rig.run(await service(1, {r1: {startMs: 600_000, settleMs: 3_000}}));
     expect(outcome).toMatchObject({kind: 'failed', clean: true});
     expect(outcome.detail).toEqual(
-      naming(/r1 .*started: .*exited 0.*probe .*down: .*; probed down: /),
+      naming(/r1 .*started: .*exited 0.*check .*down: .*; found down: /),
     );
     expect(rig.story()).toEqual([
       'start r1 begin',
@@ -161,7 +161,7 @@ describe('a start', () => {
     await how('r1', 'start', 'hang');
     const outcome = await rig.run(await service(1, {r1: {startMs: 2_000}}));
     expect(outcome).toMatchObject({kind: 'failed', clean: true});
-    expect(outcome.detail).toEqual(naming('2s', 'killed; probed up'));
+    expect(outcome.detail).toEqual(naming('2s', 'killed; found up'));
     expect(await isUp('r1')).toBe(false);
   });
 
@@ -202,7 +202,7 @@ describe('a start', () => {
     const outcome = await rig.run(await service(2, {r1: {stopMs: 1_500}}));
     expect(outcome).toMatchObject({kind: 'failed', clean: false});
     expect(outcome.detail).toEqual(
-      naming('may still run', /r1: tried twice: .*exit code 0.*probed up/),
+      naming('may still run', /r1: tried twice: .*exit code 0.*found up/),
     );
   });
 
@@ -266,9 +266,9 @@ describe('a stop', () => {
   });
 
   test.each([
-    ['fail', /tried twice: .*exit code 1 after .*, last output "no stop"; probed up/],
-    ['hang', /tried twice: .*not finished within 1\.5s.*; probed up/],
-    ['lie', /tried twice: its script exited 0, but its probe says up: .*; probed up/],
+    ['fail', /tried twice: .*exit code 1 after .*, last output "no stop"; found up/],
+    ['hang', /tried twice: .*not finished within 1\.5s.*; found up/],
+    ['lie', /tried twice: its script exited 0, but its check says up: .*; found up/],
   ])(
     'of a resource whose stop does "%s" is tried twice, and the rest is stopped',
     async (what, detail) => {
@@ -296,7 +296,7 @@ describe('a stop', () => {
     await up('killall');
     const outcome = await rig.run(serviceOf([killall]), 'stop');
     expect(outcome).toMatchObject({kind: 'done', clean: true});
-    expect(rig.progress.at(-1)!.detail).toMatch(/exit code 1 after .*; probed down/);
+    expect(rig.progress.at(-1)!.detail).toMatch(/exit code 1 after .*; found down/);
   });
 
   test('of an optional resource that can not be stopped fails: it still runs here', async () => {

@@ -50,7 +50,7 @@ describe('a copy that follows nobody', () => {
     [seen, after] = [{adrift: true}, {adrift: true}];
     const outcome = await stop({within: true});
     expect(outcome).toMatchObject({kind: 'failed'});
-    expect(outcome.detail).toContain('told to follow; probed down: no role');
+    expect(outcome.detail).toContain('told to follow; found down: no role');
   });
 
   test('does not hold up a stop of the service, of which nothing runs', async () => {

@@ -79,7 +79,7 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
     ],
     probe: (act) => probePart(serverOf(act)),
     async ready(act) {
-      if (act.resource.part === 'primary') return unmeasured('its instance answers for it');
+      if (act.resource.part === 'primary') return unmeasured('the check of the standby covers it');
       const server = serverOf(act);
       const found = await readiness(server).catch(asTrouble);
       if (!(found instanceof Trouble)) return withRefusal(server, found);

@@ -38,7 +38,7 @@ const keys = {
       '`stop_timeout`.',
     {otherwise: 'a signal', scoped: true},
   ),
-  check: key.verb('Additional probe, for example for a program that can hang.', {
+  check: key.verb('Additional check, for example for a program that can hang.', {
     otherwise: 'its processes',
     scoped: true,
   }),

@@ -41,7 +41,7 @@ export async function readPacemaker(options: SourceOptions): Promise<Result<Impo
   if (device !== undefined)
     notes.missing(
       device,
-      'the quorum device is not imported: set up an arbiter instead, with "ha witness"',
+      'the quorum device is not imported: set up a witness instead, with "ha witness"',
     );
   const named = below(cib.root, 'node').map((one) => attribute(one, 'uname'));
   const nodes = options.nodes ?? [...new Set([...named, ...members.map(({name}) => name)])];

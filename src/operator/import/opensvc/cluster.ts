@@ -63,7 +63,7 @@ function quorumOf(cluster: IniView, {nodes}: Surroundings): Part {
   if (nodes.length > 2 && !hasDisk) return {lines: ['no_quorum = self-fence'], notes: []};
   const instead = hasDisk
     ? 'ha uses the lease on the shared disk instead'
-    : 'with two nodes, the survivor never has a majority; add a shared disk, fencing or etcd';
+    : 'with two nodes, the survivor never has a majority; add a shared disk, fencing or a witness';
   return {lines: [], notes: [changed(`quorum = true is not used: ${instead}`)]};
 }
 
@@ -117,7 +117,7 @@ function fencesOf(cluster: IniView): readonly Part[] {
 
 const others: Readonly<Record<string, string>> = {
   arbitrator:
-    'OpenSVC arbitrators are not imported; use etcd ([arbitrator#1]), a shared disk or fencing',
+    'OpenSVC arbitrators are not imported; use a witness ("ha witness"), a shared disk or fencing',
   pool: 'ha does not create storage',
   network: 'ha does not create networks; define them in your container engine',
   relay: 'ha does not support relays; send heartbeats over a network or a shared disk',

@@ -1,6 +1,7 @@
 /** Lists what happened to the services and nodes, each event with its reason and proof. */
 
 import {formatAge} from '../../../base/common/duration.ts';
+import {evidenceWords} from '../../../base/common/proof.ts';
 import {reasons} from '../../../base/common/reasons.ts';
 import {isDaemonStart, servicesText, word, type EventRecord} from '../events.ts';
 import {formatWait} from '../model.ts';
@@ -70,7 +71,8 @@ export function actorOf({data}: EventRecord): string {
 
 function evidenceText(one: unknown): readonly string[] {
   const {medium, says} = (one ?? {}) as Readonly<Record<string, unknown>>;
-  return typeof medium === 'string' && typeof says === 'string' ? [`${medium}: ${says}`] : [];
+  if (typeof medium !== 'string' || typeof says !== 'string') return [];
+  return [`${evidenceWords(medium)}: ${evidenceWords(says)}`];
 }
 
 function reasonText({cause: {reason, detail}}: EventRecord): string {

@@ -4,6 +4,7 @@ import type {JSX} from 'preact';
 import {formatAge} from '../../../base/common/duration.ts';
 import {BeatStrip, type Beats} from './beats.tsx';
 import {State} from './marks.tsx';
+import {mediumText} from '../../status/medium-words.ts';
 import type {LinkStatus, PeerLink, Status} from './status.ts';
 
 interface LinksProps {
@@ -56,10 +57,7 @@ function LinkRow({
   return (
     <tr>
       <th scope="row" class="name">
-        {id}{' '}
-        <small>
-          {kind} {label}
-        </small>
+        {id} <small>{mediumText({kind, label})}</small>
         {fault !== null && <p class="bad">{fault}</p>}
       </th>
       {others.map((name) => {

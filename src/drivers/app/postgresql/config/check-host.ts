@@ -110,7 +110,7 @@ const judges: Readonly<Record<string, Judge>> = {
   max_replication_slots: enough(0),
   fsync: unsafe,
   unix_socket_directories: (value, {carried}) =>
-    carried && value === '' ? unfit('locks out the probe of ha', 'Remove the line.') : null,
+    carried && value === '' ? unfit('locks out the check of ha', 'Remove the line.') : null,
   synchronous_commit: (value, {addresses}) =>
     addresses.size === 1 || isOn(value) || /^remote_apply$/i.test(value)
       ? null
