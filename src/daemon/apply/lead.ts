@@ -340,7 +340,9 @@ function described(
   const files = [...fileChanges(before, wish.files.marks, history.contents), ...key];
   const after = staging.own?.config;
   const paths = files.map(({path}) => path);
-  const own = after === undefined ? [] : serviceChanges(ports, after, paths);
+  const isUp = (node: NodeName, resource: string): boolean =>
+    staging.accepted.has(node) && staging.accepted.get(node)!.older?.includes(resource) !== false;
+  const own = after === undefined ? [] : serviceChanges({...ports, isUp}, after, paths);
   const answers = [...staging.accepted.values()];
   const failing = answers.flatMap((one) => one.failing ?? []);
   // Another node may have services that this one has never had.

@@ -21,7 +21,7 @@ type Effect = readonly [change: ServiceChange['change'], text: string, isDangero
 
 /** `paths` has the files that change. */
 export function serviceChanges(
-  ports: Pick<ApplyPorts, 'config' | 'running' | 'frozen'>,
+  ports: Pick<ApplyPorts, 'config' | 'running' | 'frozen'> & Pick<Edit, 'isUp'>,
   after: ClusterConfig,
   paths: readonly string[],
 ): ServiceChange[] {
@@ -39,7 +39,7 @@ export function serviceChanges(
       hasFile: roots.has(service.place.file),
       hasScripts: roots.has(`${name}.d`),
     };
-    return changeOf({was, now: service, before, after}, running.get(name), files);
+    return changeOf({...ports, was, now: service, before, after}, running.get(name), files);
   };
   const alike = alikeBetween(before, after).filter(({next}) => !renamed.has(next.name));
   const endOf = (name: ServiceName): Effect => {
@@ -107,6 +107,8 @@ interface Edit {
   readonly now: ServiceConfig;
   readonly before: ClusterConfig;
   readonly after: ClusterConfig;
+  /** Whether a changed resource, `SERVICE/RID`, is up on the node. Absent if it was not asked. */
+  readonly isUp?: (node: NodeName, resource: string) => boolean;
 }
 
 function changeOf(
@@ -129,7 +131,9 @@ function changeOf(
   if (node === undefined) return ['changed', ['changed; it does not run', ...fates].join('. ')];
   if (fates.length > 0) return ['needs-restart', fates.join('. ')];
   const scripts = hasScripts ? ', and its next action uses the new scripts' : '';
-  if (rids.length === 0) return ['changed', `keeps running on ${node}${scripts}`];
+  // What was changed may only have failed to start.
+  const isIdle = olderOn({...edit, isUp: () => true}, node, true).length > 0;
+  if (rids.length === 0 || isIdle) return ['changed', `keeps running on ${node}${scripts}`];
   const text = `${rids.join(', ')} changed; it keeps running on ${node}${scripts}`;
   return ['needs-restart', `${text}. What only a start sets needs: ha restart ${name}`];
 }
@@ -139,13 +143,14 @@ const resourcesOn = (service: ServiceConfig, node: NodeName): readonly ResourceC
 
 /** What will run on the node with other settings than the new file has. */
 function olderOn(
-  {was, now, before, after}: Edit,
+  {was, now, before, after, isUp}: Edit,
   node: NodeName,
   runs: boolean,
 ): readonly Started[] {
   const written = resourcesOn(now, node);
   return startedOf(resourcesOn(was, node), before)
     .filter(({resource}) => runs || resource.standby)
+    .filter(({resource}) => isUp?.(node, `${now.name}/${resource.rid}`) !== false)
     .map((one): Started => {
       const today = asStarted(one, written, after);
       const isStranded = !runs && !today.standby;

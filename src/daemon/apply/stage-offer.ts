@@ -46,6 +46,7 @@ export interface Accepted extends Checked {
   /** Those that run here, and would fail their new checks. */
   readonly failing: readonly ServiceChange[];
   readonly reloads: readonly ServiceChange[];
+  readonly older: readonly string[];
 }
 
 export interface StageRefusal extends Refusal {
@@ -105,7 +106,13 @@ export async function stageOffer(
     ({change}) => change === 'removed' || change === 'renamed',
   );
   const failing = await tryNewChecks(ports, checked.value.config);
-  return ok({staged, accepted: {...checked.value, isDone, gone, failing, reloads: reloads.value}});
+  const said = {
+    gone,
+    failing,
+    reloads: reloads.value,
+    older: ports.olderUnder(checked.value.config),
+  };
+  return ok({staged, accepted: {...checked.value, isDone, ...said}});
 }
 
 /** A file that only gets another owner is installed anew too. A link to one stays as it is. */

@@ -28,6 +28,8 @@ export interface StepValues {
     readonly failing?: readonly ServiceChange[];
     /** What the databases that run there do with their new files. */
     readonly reloads?: readonly ServiceChange[];
+    /** What would run there with its old settings. Absent from a node of release 0.4. */
+    readonly older?: readonly string[];
     readonly isDone: boolean;
     readonly gone: readonly ServiceChange[];
   };
@@ -69,9 +71,19 @@ async function stepHere(
         if (typeof offer === 'string') return err(refusal('HA_APPLY_SILENT', offer));
         const staged = await member.stage(change, offer, node);
         if (!staged.ok) return staged;
-        const {config, warnings, losses, isDone, gone, failing, reloads} = staged.value;
+        const {config, warnings, losses, isDone, gone, failing, reloads, older} = staged.value;
         const {digest} = config;
-        return ok({digest, warnings, losses, isDone, gone, failing, reloads, takesOwners: true});
+        return ok({
+          digest,
+          warnings,
+          losses,
+          isDone,
+          gone,
+          failing,
+          reloads,
+          older,
+          takesOwners: true,
+        });
       }
       case 'install':
         return resultOf(await member.install(change));

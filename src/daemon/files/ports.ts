@@ -32,6 +32,8 @@ export interface ApplyPorts {
   readonly peers: () => ReadonlyMap<NodeName, NodeState>;
   /** The services that run, or may run, each with its node. */
   readonly running: () => ReadonlyMap<ServiceName, NodeName>;
+  /** What would run here with its old settings under these files, each as `SERVICE/RID`. */
+  readonly olderUnder: (config: ClusterConfig) => readonly string[];
   /** The services with a standing freeze or stop. That outlasts their removal. */
   readonly frozen: () => ReadonlySet<ServiceName>;
   /** Whether this configuration may come into force now. */

@@ -1,11 +1,13 @@
 /** Compares what runs here with what is wanted, and asks for the commands that end a difference. */
 
 import type {ResourceId} from '../../base/common/ids.ts';
-import {startedOf} from '../../config/service/as-started.ts';
+import {asStarted, startedOf} from '../../config/service/as-started.ts';
+import type {ClusterConfig} from '../../config/types.ts';
 import {restartPlan} from '../../failover/restart-plan.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {itemOf} from './items.ts';
+import type {Item} from '../../state/inventory.ts';
+import {failedStarts, itemOf} from './items.ts';
 
 /** The resources that were started with other settings, or whose probe asks for a restart. */
 export function differingRids({inventory, config, probe}: ServiceRuntime): readonly ResourceId[] {
@@ -17,6 +19,22 @@ export function differingRids({inventory, config, probe}: ServiceRuntime): reado
     pendingRestart === undefined ? [] : rid,
   );
   return [...new Set([...edited, ...outdated])];
+}
+
+/** What would run here with its old settings under these files, each as `SERVICE/RID`. */
+export function olderUnder({byName}: Engine, next: ClusterConfig): readonly string[] {
+  return next.services.flatMap(({name, resources}) => {
+    const service = byName.get(name);
+    if (service === undefined) return [];
+    const failed = failedStarts(service, service.probe);
+    const differs = (item: Item): boolean => {
+      const today = asStarted(item, resources, next);
+      return today.older !== undefined || (item.resource.standby && !today.standby);
+    };
+    return service.inventory.items
+      .filter((item) => !failed.includes(item.resource.rid) && differs(item))
+      .map(({resource}) => `${name}/${resource.rid}`);
+  });
 }
 
 /** The smallest commands that end these resources here, and start what is wanted instead. */

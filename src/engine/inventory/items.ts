@@ -240,18 +240,25 @@ export function noteProbe(engine: Engine, service: ServiceRuntime, probe: Servic
 function followStarts(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
   const {begun} = service.inventory;
   if (begun.length === 0) return;
-  const seen = probe.resources.filter(
-    ({rid}) => begun.includes(rid) && !probe.pending?.includes(rid),
-  );
-  const corrected = seen
-    .filter(({state, verifiable, unproven}) => state === 'down' && verifiable && unproven !== true)
-    .map(({rid}) => rid)
-    .filter((rid) => itemOf(service, rid)?.resource.older !== undefined);
-  const over = [...corrected, ...seen.flatMap(({rid, state}) => (state === 'up' ? rid : []))];
+  const isOlder = (rid: ResourceId): boolean => itemOf(service, rid)?.resource.older !== undefined;
+  const corrected = failedStarts(service, probe).filter(isOlder);
+  const up = probe.resources.flatMap(({rid, state}) => (state === 'up' ? rid : []));
+  const over = begun.filter((rid) => corrected.includes(rid) || up.includes(rid));
   if (over.length === 0) return;
   setInventory(engine, service, {begun: begun.filter((rid) => !over.includes(rid))});
   for (const rid of corrected) service.restarts.delete(rid);
   release(engine, service, ({resource}) => corrected.includes(resource.rid));
+}
+
+/** The items whose start has begun, and which the probe has found surely down. */
+export function failedStarts(
+  {inventory}: ServiceRuntime,
+  probe: ServiceProbe | null,
+): readonly ResourceId[] {
+  return (probe?.resources ?? [])
+    .filter(({rid}) => inventory.begun.includes(rid) && !probe!.pending?.includes(rid))
+    .filter(({state, verifiable, unproven}) => state === 'down' && verifiable && unproven !== true)
+    .map(({rid}) => rid);
 }
 
 /**

@@ -60,7 +60,8 @@ export function interruptionBy(view: DaemonView, command: string): string | null
   const {service, nodes} = act;
   const hit = nodes.filter((node) => runningNodes(service).includes(node));
   const where = runningNodes(service).length > 1 ? ` on ${hit.join(' and ')}` : '';
-  return hit.length === 0 ? null : `This interrupts the clients of ${service.name}${where}.`;
+  const does = command.includes(' --rid ') ? 'It may interrupt' : 'This interrupts';
+  return hit.length === 0 ? null : `${does} the clients of ${service.name}${where}.`;
 }
 
 /** One note for each service with an order at work. Its steps are in the other items. */
@@ -72,7 +73,8 @@ export function workItems({work = [], services}: DaemonView): readonly Item[] {
     const order = oldest.get(name);
     if (order === undefined) return [];
     const {verb, by, node, ageMs} = order;
-    const title = `${by} has ordered the ${verb} of ${name}, and ${node} is at work on it`;
+    const who = by.replace(/^peer (\S+) \((.*)\)$/, '$2 on $1');
+    const title = `${node} is at work on the ${verb} of ${name}, ordered by ${who}`;
     const sentences = ['Wait for its end.'];
     return [{code: 'AT_WORK', node, subject: name, title, ageMs, sentences, commands: []}];
   });

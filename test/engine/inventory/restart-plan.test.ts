@@ -3,6 +3,8 @@
 import {describe, expect, it} from 'vitest';
 import {serviceName} from '../../../src/base/common/ids.ts';
 import {serviceChanges} from '../../../src/daemon/apply/service-changes.ts';
+import type {ClusterConfig} from '../../../src/config/types.ts';
+import {olderUnder} from '../../../src/engine/inventory/differences.ts';
 import {view} from '../../../src/engine/index.ts';
 import {naming} from '../../naming.ts';
 import {part} from '../resources/bench.ts';
@@ -19,6 +21,15 @@ function offered({desk}: Host): readonly string[] {
 function typeOn(host: Host, line: string): void {
   const [, verb, service, rids] = /^ha (\w+) (\w+)(?: --rid (\S+))?/.exec(line)!;
   host.type({verb, ...(rids !== undefined && {select: part(rids)})}, service!);
+}
+
+/** What `ha apply` says, after it has asked both nodes. */
+function applied({one, two}: Pair, old: ClusterConfig, next: ClusterConfig): string {
+  const isUp = (node: string, resource: string): boolean =>
+    olderUnder((node === node1 ? one : two).desk.engine, next).includes(resource);
+  const running = () => new Map([[serviceName('shop'), node1]]);
+  const ports = {config: () => old, running, frozen: () => new Set<never>(), isUp};
+  return serviceChanges(ports, next, ['shop.conf'])[0]!.text;
 }
 
 const edits = [
@@ -81,9 +92,7 @@ describe.each(edits)('after an edit of $name', ({before, after, commands, done})
   });
 
   it('ha apply has named the same commands', () => {
-    const running = () => new Map([[serviceName('shop'), node1]]);
-    const ports = {config: () => old, running, frozen: () => new Set<never>()};
-    const [{text} = {text: ''}] = serviceChanges(ports, next, ['shop.conf']);
+    const text = applied(new Pair(old), old, next);
     expect(text.match(/ha (?:restart|stop) .*?(?=, then|$)/g)).toEqual(commands);
   });
 });
@@ -115,6 +124,7 @@ describe.each([standby, 'optional = yes'])('a resource with %s that never starte
 
   it('is started by its corrected path, and needs no restart', () => {
     const pair = new Pair(wrong!, (host) => host.failing.add('/opt/typo start')).run(120_000);
+    expect(applied(pair, wrong!, right!)).not.toContain('ha restart');
     expect(pair.apply(right!).one.alarms).not.toContainEqual(naming('RESTART_PENDING'));
     // Nothing starts an optional resource by itself.
     if (line !== standby) typeOn(pair.one, offered(pair.one).at(-1)!);
