@@ -8,6 +8,7 @@ import {mediaMax} from '../base/common/limits.ts';
 import {readArrays} from '../drivers/array/config/array.ts';
 import {readArbitrator} from './cluster/arbitrator.ts';
 import {readClusterFile, type ClusterSections} from './cluster/cluster-file.ts';
+import {namingTheSection} from './cluster/misplaced-keys.ts';
 import type {ConfigFiles} from './config-files.ts';
 import {clusterDigest} from './digest.ts';
 import type {MediaDraft} from './cluster/drafts.ts';
@@ -79,7 +80,8 @@ function valuesForReferences({cluster}: ClusterSections): Readonly<Record<string
   );
 }
 
-export function draftCluster(files: ConfigFiles, report: Report): ClusterDraft {
+export function draftCluster(files: ConfigFiles, told: Report): ClusterDraft {
+  const report = namingTheSection(clusterFile, told);
   const head = readHead(files, report);
   const {sections, cluster, nodes, media, links, linkDeadMs, timing, list} = head;
   const names = nodes.map(nodeName);

@@ -59,7 +59,7 @@ describe('a witness', () => {
       const away = await pair.ha('node1', 'witness');
       expect(away.code).toBe(3);
       expect(away.stdout).toContain('Services keep running');
-      expect(await pair.must('node1', 'check')).toContain('The witness does not answer');
+      expect(await pair.must('node1', 'check')).toMatch(/^away .*witness/m);
       witness.startEtcd();
       ageCertificate(witness, 390);
       await witness.startPort();

@@ -88,6 +88,15 @@ describe('readiness', () => {
     expect(readiness(desks[0])).toMatchObject({word: 'ready', why: null, checks: []});
   });
 
+  it('names the other node where its check speaks of "this node"', () => {
+    const desks = pair({readyMs: 3_000});
+    desks[1].ready = missing;
+    run(desks, 3_500);
+    const checks = [{...missing, detail: 'renew them on this node', about: 'script', ageMs: 0}];
+    desks[0].give({type: 'peer-checks', node: node2, service: web, checks});
+    expect(readiness(desks[0])?.why?.detail).toBe('renew them on node2');
+  });
+
   it('is not ready for a takeover on a late copy, but for a planned move', () => {
     const desks = pair({readyMs: 3_000});
     desks[1].ready = {...missing, isMendedByMove: true};

@@ -151,7 +151,7 @@ cloudTest(
   async (pair, cloud) => {
     const causes = [
       ['outage', /status page.*maintenance/],
-      ['refuse', /renew.*unauthorized/],
+      ['refuse', /renew them on node\d.*unauthorized/],
       ['throttle', /throttles/],
       ['silent', /does not answer/],
     ] as const;

@@ -57,7 +57,7 @@ async function typed(view: DaemonView, line: string, programName = 'ha'): Promis
 describe.each(['status', 'status web', 'explain web'])('ha %s', (line) => {
   test('says nothing of leases while all is well, and needs no other word', async () => {
     const text = await typed(withWitness(), line);
-    expect(text).not.toMatch(/lease|etcd|\.\.\.\.|stdby/i);
+    expect(text).not.toMatch(/lease|etcd|\.\.\.\./i);
     expect(specialWords(text)).toEqual([]);
     expect(text).toMatchSnapshot();
   });
@@ -109,4 +109,11 @@ describe('ha timeline', () => {
     expect(text).toMatch(has);
     expect(text).not.toMatch(lacks);
   });
+});
+
+test('an alarm that does not know its beginning shows no age', async () => {
+  const alarm = {code: 'HOST_ID', severity: 'critical', text: 'no id', remedies: []} as const;
+  const status = (ageMs: number) => typed(healthy({alarms: [{...alarm, ageMs}]}), 'status');
+  expect(await status(0)).toMatch(/^!! HOST_ID: no id$/m);
+  expect(await status(2_000)).toMatch(/^!! HOST_ID: no id \(2\.0 s\)$/m);
 });

@@ -10,6 +10,7 @@ const beyond = String.raw`\b(?:[PDI]\d{1,2}|${nouns}|FROZEN_ST(?:OP|ART))\b`;
 const otherNames = {
   'witness': '[Aa]rbiters?|[Aa]rbitrators?|[Tt]ie-?breakers?|etcd leases?|leases? in etcd',
   'version': '[Gg]enerations?',
+  'settings': '[Dd]efinitions?',
   'checksum': '[Dd]igests?|DIGEST',
   'check': '[Pp]rob(?:e|es|ed|ing)',
   'lease ended': 'marked (?:out|as dead)',

@@ -85,6 +85,7 @@ export function matrixLines(forecasts: readonly ServiceForecast[], disk: string)
   return [
     blank,
     ...table([header, ...rows], {elastic: 0}),
+    ...(every.some(({outcome}) => outcome === 'split') ? [[dim('SPLIT: it may run twice')]] : []),
     ...hung,
     blank,
     [dim(`step by step: ha timeline ${example}`)],

@@ -21,6 +21,7 @@ import {
 import {digestText} from '../../base/common/hash.ts';
 import {readHostId, type HostId} from '../../base/common/host-id.ts';
 import {serviceName, type NodeName} from '../../base/common/ids.ts';
+import {saidBy} from '../../base/common/said-by.ts';
 import {Deadline} from '../../base/os/deadline.ts';
 import {hostIdHere} from '../../base/host/host-id.ts';
 import type {ClusterConfig} from '../../config/types.ts';
@@ -160,7 +161,8 @@ export class PeerNews {
         })),
       );
     const work = [...this.#ports.work(), ...aged((told) => told.work)];
-    return {alarms: aged(({alarms}) => alarms), work};
+    const alarms = aged((told) => told.alarms);
+    return {alarms: alarms.map((one) => ({...one, text: saidBy(one.node, one.text)})), work};
   }
 
   close(): Promise<void> {

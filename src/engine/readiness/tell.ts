@@ -2,6 +2,7 @@
 
 import {plainPlacement} from '../../config/options/placement.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import {saidBy} from '../../base/common/said-by.ts';
 import {holdsMove, readyBitsOf, readyClaimOf, weakestOf} from '../../base/common/readiness.ts';
 import type {AgedCheck, Check, ReadyClaim} from '../../base/common/readiness.ts';
 import {announceService} from '../../state/claims.ts';
@@ -81,6 +82,7 @@ export function onPeerChecks(
   const service = engine.byName.get(report.service);
   const known = service?.ready.heard.get(report.node);
   if (service === undefined || known === undefined) return;
-  service.ready.heard.set(report.node, {...known, checks: report.checks, atMs: engine.nowMs});
+  const checks = report.checks.map((one) => ({...one, detail: saidBy(report.node, one.detail)}));
+  service.ready.heard.set(report.node, {...known, checks, atMs: engine.nowMs});
   markDirty(engine, service);
 }

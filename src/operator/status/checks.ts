@@ -6,7 +6,7 @@ import {formatAge} from '../../base/common/duration.ts';
 import {evidenceWords} from '../../base/common/proof.ts';
 import {weakestOf, type AgedCheck, type CopyOrigin} from '../../base/common/readiness.ts';
 import {blank, dim, pageWidth, paragraph, type Line, type Piece, type Tone} from './lines.ts';
-import {checkText} from './readiness.ts';
+import {asOfNow, checkText} from './readiness.ts';
 import {table} from './table.ts';
 import {displayWidth, wrap} from './text.ts';
 
@@ -38,7 +38,7 @@ export function checkLines(instances: readonly InstanceView[]): readonly Line[] 
     const aboutWidth = Math.max(...abouts.map((text) => displayWidth(text)));
     const width = Math.max(foundWidthMin, pageWidth - fixedWidth - aboutWidth);
     const header = ['check', 'result', 'checked', 'found'].map(dim);
-    const rows = checks.flatMap((check) => rowsOf(check, width));
+    const rows = checks.flatMap((check) => rowsOf(asOfNow(check), width));
     return [blank, title, ...table([header, ...rows], {indent: 2})];
   });
 }
@@ -64,7 +64,8 @@ function originTexts({writer, isWhole, lacks, isDiverged}: CopyOrigin): readonly
 const ago = (ageMs: number): string => (ageMs === 0 ? '' : `, ${formatAge(ageMs)} ago`);
 
 /** The word, the checks that have not passed, and the origin of each copy. */
-export function readinessTexts({word, checks}: Pick<ReadinessView, 'word' | 'checks'>): string[] {
+export function readinessTexts(readiness: Pick<ReadinessView, 'word' | 'checks'>): string[] {
+  const [word, checks] = [readiness.word, readiness.checks.map(asOfNow)];
   const open = checks.filter((check) => weakestOf([check]) !== null);
   return [
     ...(open.length === 0 ? [word] : []),

@@ -94,7 +94,8 @@ export function withoutRepeats<One extends Graded>(items: readonly One[]): reado
  * two lines.
  */
 function titleLines(item: Graded): readonly Line[] {
-  if (item.ageMs === null) return wrap(item.title, pageWidth - 3).map((line) => [strong(line)]);
+  // What is derived anew for each status has no beginning, and tells the age 0.
+  if (!item.ageMs) return wrap(item.title, pageWidth - 3).map((line) => [strong(line)]);
   const age = `(${formatAge(item.ageMs)})`;
   const lines = wrap(`${item.title} ${age.replaceAll(' ', noBreak)}`, pageWidth - 3);
   return lines.map((line, at): Line => {

@@ -5,6 +5,7 @@
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {InstanceView, ServiceView} from '../../state/view.ts';
+import {formatAge} from '../../base/common/duration.ts';
 import {plural} from '../../base/common/plural.ts';
 import {evidenceWords} from '../../base/common/proof.ts';
 import {
@@ -70,11 +71,24 @@ function unreadyFor(service: ServiceView, able: ReadonlySet<string>): readonly U
     const isReplaced = (one: AgedCheck) => one.isProof === true && byWord(one, {word}) < 0;
     const checks = (instance.readiness?.checks ?? [])
       .filter((one) => weakestOf([one]) !== null && (isHeir ? !isReplaced(one) : holdsMove(one)))
+      .map(asOfNow)
       .sort(byWord);
     // The word may be newer than the texts.
     const told = checks[0]?.word === word ? causeFirst(instance, checks) : [];
     return [{service, instance, word, checks: told, isDecisive: isHeir && !hasHeir}];
   });
+}
+
+/**
+ * A scheduled copy has grown older since its check. Alarms and the table of copies tell its age of
+ * now, and one screen must not show two.
+ */
+export function asOfNow<T extends AgedCheck>(check: T): T {
+  const {copy, reach, detail, ageMs} = check;
+  if (!copy?.lacks?.ms || copy.lacks.bytes !== undefined || reach !== undefined) return check;
+  const [then, now] = [copy.lacks.ms, copy.lacks.ms + ageMs];
+  const said = detail.replace(` ${formatAge(then)} `, ` ${formatAge(now)} `);
+  return {...check, detail: said, copy: {...copy, lacks: {ms: now}}};
 }
 
 /** That a standby lacks writes follows from what is wrong with its instance. */

@@ -137,3 +137,11 @@ test('a node of 0.3 gets and gives the news with the checksums of the files', as
   const sums = await compare.own();
   expect(digestOf(sums)).not.toBe(digestOf({...sums, alarms: []}));
 });
+
+test('an alarm of the other node names it where it speaks of "this node"', async () => {
+  const [one, two] = pair({alarms: () => [{...broken, text: "renew this node's key"}]});
+  one.poll();
+  await eventually(() =>
+    expect(two.reported().alarms).toMatchObject([{text: "renew node1's key"}]),
+  );
+});

@@ -34,7 +34,7 @@ function Article({problem}: {readonly problem: Problem}): JSX.Element {
   return (
     <article class={severity}>
       <h3>
-        {title} <small>{ageMs === null ? severity : `${severity}, ${formatAge(ageMs)}`}</small>
+        {title} <small>{ageMs ? `${severity}, ${formatAge(ageMs)}` : severity}</small>
       </h3>
       {sentences.map((sentence) => (
         <p key={sentence}>{sentence}</p>

@@ -1,6 +1,7 @@
 /** Runs the two commands of a claimed address, and says why one has failed and what helps. */
 
 import {fileURLToPath} from 'node:url';
+import {saidBy} from '../../../../base/common/said-by.ts';
 import {lastLine} from '../../../../base/host/output.ts';
 import type {Act} from '../../../kit/act.ts';
 import {call} from '../../../kit/call.ts';
@@ -46,7 +47,7 @@ export async function ask(act: Act<Claimed>, question: Question, address: string
     return {said: lastLine(result.stdout, machineCharsMax)};
   }
   const name = question === 'claim' ? question : 'holder';
-  return {fault: `${adviceFor(result)} (${sentence(name, result)})`};
+  return {fault: `${saidBy(act.host.node, adviceFor(result))} (${sentence(name, result)})`};
 }
 
 /** The first that fits counts. Some APIs throttle, or refuse a clock, with the code 403. */
