@@ -125,6 +125,10 @@ export interface InstanceView {
   readonly owner: boolean;
   /** Set if the node has said that the service may outlive its lease there. */
   readonly unguarded?: true;
+  /** Set if the node is silent, but is known not to run the service. */
+  readonly isOut?: true;
+  /** Set if it is suspended there, or a needed resource is down or has not passed its check. */
+  readonly isUnwell?: true;
   /**
    * Whether the node could take the service over. Absent if it runs the service, is not heard, or
    * has not told.
@@ -253,10 +257,7 @@ export interface ResourceFaultView {
   readonly rid: ResourceId;
   readonly kind: FaultKind;
   readonly detail: string;
-  /**
-   * `warning` and `critical` cause an alarm. `note` does not, because the fault may disappear by
-   * itself.
-   */
+  /** A `note` causes no alarm, because the fault may disappear by itself. */
   readonly severity: 'note' | 'warning' | 'critical';
   readonly ageMs: number;
 }
@@ -295,6 +296,8 @@ export interface ServiceView {
    * if all of these have their defaults.
    */
   readonly placement?: string;
+  /** The services without which it does not start. Absent if there are none. */
+  readonly needs?: readonly ServiceName[];
   /** The meaning of `parents_down` that holds. Absent if the service has no parents. */
   readonly parentsDown?: 'stop' | 'keep';
   /** Absent unless the service has `failback = auto`, and runs, but prefers another node. */
@@ -306,10 +309,7 @@ export interface ServiceView {
     readonly leftMs: number | null;
   };
   readonly nodes: readonly NodeName[];
-  /**
-   * The nodes that start the service only if an operator orders it. Absent if there is no disaster
-   * site.
-   */
+  /** The nodes that start the service only by order. Absent if there is no disaster site. */
   readonly drpnodes?: readonly NodeName[];
   /** Absent unless the service is a clone. */
   readonly flex?: FlexView;

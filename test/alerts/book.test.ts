@@ -31,7 +31,7 @@ class Node {
 
   look(causes: readonly Cause[], nowMs: number): readonly What[] {
     const newId = (): string => `${this.name}-${(this.#ids += 1)}`;
-    this.book = observe(this.book, {causes, nowMs, newId});
+    this.book = observe(this.book, {causes, nowMs, newId, pauseMs: stepMs});
     const living = this.#all.filter(({lives}) => lives);
     for (const other of living.filter((one) => one !== this)) {
       const {notes} = reportIn(linesOf(notesOf(other.book, nowMs)));
@@ -94,6 +94,25 @@ test('a short fault is not told', () => {
   expect(new Play(2).see(down, 15_000).see([], 5 * minuteMs).told).toEqual([]);
 });
 
+test('of a fault that comes and goes, only the time in which it is there counts', () => {
+  const play = new Play(2).see(down, 12_000).see([], 12_000).see(down, 12_000).see([], 12_000);
+  expect(play.told).toEqual([]);
+  expect(play.see(down, 12_000).told).toEqual(['node1 problem']);
+});
+
+test('short faults that nobody was told of neither add up nor delay an all-clear', () => {
+  const play = new Play(2);
+  for (let round = 0; round < 10; round += 1) play.see(down, 15_000).see([], 30_000);
+  expect(play.told).toEqual([]);
+  expect(play.see(down, minuteMs).see([], 18_000).told).toEqual(['node1 problem', 'node1 clear']);
+});
+
+test('the node that stands in tells nothing of a fault that is gone before its turn', () => {
+  const play = new Play(2);
+  play.nodes[0]!.works = false;
+  expect(play.see(down, minuteMs).see([], 5 * minuteMs).told).toEqual([]);
+});
+
 test('the time that a takeover may take is added', () => {
   const play = new Play(2).see([causeOf({graceMs: minuteMs})], minuteMs).see([], 5 * minuteMs);
   expect(play.told).toEqual([]);
@@ -131,7 +150,7 @@ test('a lasting fault is told again', () => {
   expect(play.told).toEqual(['node1 problem', 'node1 reminder', 'node1 reminder']);
 });
 
-test('no receiver answers for hours: it is told once, when one answers again', () => {
+test('no receiver answers for hours: only the end is told, when one answers again', () => {
   const play = new Play(1);
   const [node] = play.nodes as [Node];
   node.works = false;
@@ -144,7 +163,7 @@ test('no receiver answers for hours: it is told once, when one answers again', (
   expect(node.book[0]!.tellings['alert#1']!.tries).toBeLessThan(10);
   play.see([], 120 * minuteMs);
   node.works = true;
-  expect(play.see([], 30 * minuteMs).told).toEqual(['node1 problem', 'node1 clear']);
+  expect(play.see([], 30 * minuteMs).told).toEqual(['node1 clear']);
 });
 
 test('a fault that comes and goes is told ever more seldom', () => {

@@ -30,7 +30,7 @@ test('a service that waits for its takeover gets the time of a takeover', () => 
 test('a service that no living node may take gets no such time', () => {
   const view = takeoverWaiting();
   const nodes = view.nodes.map((one) => ({...one, drained: one.local}));
-  expect(causesOf({...view, nodes})![0]).toMatchObject({kind: 'DOWN', graceMs: 0});
+  expect(causesOf({...view, nodes})![0]).toMatchObject({kind: 'NOT_KNOWN', graceMs: 0});
 });
 
 test('both nodes give a fault the same key', () => {

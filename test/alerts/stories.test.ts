@@ -26,7 +26,8 @@ class Story {
   readonly messages: Message[] = [];
   readonly #watches = new Map<string, Watch>();
   readonly #notes = new Map<string, readonly string[]>();
-  /** Alarms that only the daemon of node1 has. */
+  /** Alarms that only the daemon of this node has. */
+  alarmed = 'node1';
   alarms: readonly AlarmView[] = [];
   /** Time that has passed only for the alerts. */
   aheadMs = 0;
@@ -35,9 +36,10 @@ class Story {
   constructor(...more: readonly string[]) {
     onTestFinished(() => rmSync(this.folder, {recursive: true}));
     for (const node of nodes) mkdirSync(`${this.folder}/${node}`);
-    const services = ['web', ...more].map(
-      (name) => `service ${name} restarts=0 start=8s memory=1h`,
-    );
+    const services = ['web', ...more].map((words) => {
+      const [name, ...keys] = words.split(' ');
+      return `service ${name} restarts=0 start=8s memory=1h ${keys.join(' ')}`;
+    });
     const lines = ['cluster links=2 disks=1', ...services, 'boot node1', 'boot node2', 'run 90s'];
     this.stage = new Stage(lines.join('\n'));
   }
@@ -73,7 +75,7 @@ class Story {
       daemon: {
         view: async () => {
           const view = stage.view(node) as DaemonView;
-          return {...view, alarms: [...view.alarms, ...(node === 'node1' ? this.alarms : [])]};
+          return {...view, alarms: [...view.alarms, ...(node === this.alarmed ? this.alarms : [])]};
         },
         eventsSince: async () => [],
         leave: async (lines) => void this.#notes.set(node, lines),
@@ -83,6 +85,7 @@ class Story {
         movesIn([node, ...peers].map((name) => stage.events.filter((one) => one.node === name))),
       say: () => undefined,
       nowMs: () => stage.wallMs + this.aheadMs,
+      steadyMs: () => stage.wallMs,
       deliver: async (_, message) => {
         this.messages.push(message);
         return this.answer();
@@ -176,7 +179,7 @@ test.each([
   ['FROZEN', ['ha node2 freeze-stop web']],
 ])('an outage is told although %s is open for the service', async (kind, actions) => {
   const story = new Story();
-  expect(await story.play(1, ...actions)).toContain(`problem ${kind} web`);
+  expect(await story.play(16, ...actions)).toContain(`problem ${kind} web`);
   expect(await story.play(2, 'crash node1')).toContain('problem DOWN web');
 });
 
@@ -193,20 +196,82 @@ test('outages that follow each other closely are each told', async () => {
 test('a service that a new daemon has not probed yet is not told as down', async () => {
   const story = new Story();
   const told = await story.play(0.75, 'probe-answers node1 web unknown', ...restart('node1'));
-  expect(told).not.toContain('problem DOWN web');
-  expect(await story.play(1)).toContain('problem DOWN web');
+  expect(told.filter((line) => /DOWN|NOT_KNOWN/.test(line))).toEqual([]);
+  expect(await story.play(1)).toEqual(['problem NOT_KNOWN web']);
 });
 
-test('an alert that comes late says that its fault is gone', async () => {
+test('of a fault that has ended before its alert got through, only the end is told', async () => {
   const story = new Story();
   story.answer = () => ({ok: false, text: '503'});
-  await story.play(0.5, 'ha node2 freeze --node');
-  await story.play(0.1, 'ha node2 unfreeze --node');
+  expect(await story.play(0.5, 'cut hb#1 *>*')).toEqual(['problem LINK hb#1']);
   story.answer = () => fine;
-  await story.play(2);
-  const texts = story.messages.filter(({what}) => what === 'problem').map(textOf);
-  expect(texts[0]).toContain('so far');
-  expect(texts.at(-1)).not.toContain('so far');
+  expect(await story.play(2, 'heal hb#1 *>*')).toEqual(['clear LINK hb#1']);
+});
+
+test('an all-clear names what its alert has named, whichever node sends it', async () => {
+  for (const last of [[], ['crash node1']]) {
+    const story = new Story();
+    story.alarms = [{...noWatchdog, code: 'CONFIG_PENDING'}];
+    await story.play(1);
+    story.alarms = [{...noWatchdog, code: 'CONFIG_PENDING', text: 'other', severity: 'critical'}];
+    await story.play(0.5);
+    story.alarms = [];
+    await story.play(4, ...last);
+    await story.play(3, 'repair-all');
+    const [problem, clear] = story.messages.filter(({cause}) => cause.kind === 'CONFIG_PENDING');
+    expect(titleOf(clear!)).toBe(titleOf(problem!).replace('] ', '] over: '));
+    expect(clear!.cause.severity).toBe('warning');
+  }
+});
+
+test('a fault that only the second node sees is told without waiting for the first', async () => {
+  const story = new Story();
+  story.alarmed = 'node2';
+  story.alarms = [noWatchdog];
+  expect(await story.play(0.5)).toEqual(['problem WATCHDOG_FAILED node2']);
+});
+
+test('a step of the clock does not make a short fault a long one', async () => {
+  const story = new Story();
+  story.alarms = [noWatchdog];
+  await story.play(0.1);
+  story.aheadMs = 3_600_000;
+  expect(await story.play(0.1)).toEqual([]);
+  expect(await story.play(0.1)).toEqual(['problem WATCHDOG_FAILED node1']);
+});
+
+test('a new daemon that has seen a fault end does not hold back its all-clear', async () => {
+  const story = new Story();
+  await story.play(0.5, ...restart('node2'), 'cut hb#1 *>*');
+  expect(await story.play(0.4, 'heal hb#1 *>*')).toEqual(['clear LINK hb#1']);
+});
+
+test.each([
+  ['a switch', 'ha node1 switch db'],
+  ['a restart', 'ha node1 restart db'],
+  ['a drain', 'ha node1 drain'],
+  ['a shutdown', 'ha node1 shutdown'],
+  ['a daemon that leaves its services running', 'ha node1 shutdown --keep'],
+  ['a stop', 'ha-all node1 stop web'],
+  ['a freeze', 'ha node2 freeze --node'],
+])('%s is not told and counts as planned, beside a slow parent', async (_, order) => {
+  const slow = 'resources=2 promotable=yes start=40s startlimit=60s';
+  const story = new Story(`db ${slow}`, 'api parents=db');
+  await story.play(1);
+  const {events} = story.stage;
+  const before = events.length;
+  expect(await story.play(3, order)).toEqual([]);
+  expect(events.length).toBeGreaterThan(before);
+  expect(incidentsOf(events).filter(({isPlanned}) => !isPlanned)).toEqual([]);
+});
+
+test('a freeze by the daemon itself is told at once, and a forgotten one in the end', async () => {
+  const story = new Story();
+  expect(await story.play(15, 'ha node1 freeze web')).toEqual([]);
+  expect(await story.play(1)).toEqual(['problem FROZEN web']);
+  const damaged = new Story();
+  const told = await damaged.play(2, 'kill-daemon node2', 'state-tear node2', 'start-daemon node2');
+  expect(told.filter((line) => line.includes('FROZEN'))).not.toEqual([]);
 });
 
 test('the survivor ends the alert of a dead node, which never repeats that', async () => {
@@ -248,29 +313,30 @@ test('the faults of a dead node stay open, and end even if it has lost its list'
 });
 
 test('notes that are some seconds old do not put the reminder off', async () => {
-  expect(await new Story().play(12, 'ha node2 freeze --node')).toEqual([
-    'problem NODE_FROZEN node2',
-    'reminder NODE_FROZEN node2',
+  expect(await new Story().play(12, 'cut hb#1 *>*')).toEqual([
+    'problem LINK hb#1',
+    'reminder LINK hb#1',
   ]);
 });
 
 test('after Retry-After no node sends anything, not even after a restart', async () => {
   const story = new Story();
   story.answer = () => ({ok: false, text: '429', retryAfterMs: 1_000_000});
-  expect(await story.play(1, 'ha node2 freeze --node')).toHaveLength(1);
+  expect(await story.play(1, 'cut hb#1 *>*')).toHaveLength(1);
   story.answer = () => fine;
-  expect(await story.play(15, ...restart('node1'), 'cut hb#1 *>*')).toEqual([]);
-  expect(await story.play(3)).toEqual(['problem LINK hb#1', 'problem NODE_FROZEN node2']);
+  story.alarms = [noWatchdog];
+  expect(await story.play(15, ...restart('node1'))).toEqual([]);
+  expect(await story.play(3)).toEqual(['problem LINK hb#1', 'problem WATCHDOG_FAILED node1']);
 });
 
 test('each node offers a refused alert once, and again when the section has changed', async () => {
   const story = new Story();
   story.answer = () => ({ok: false, text: '400', isPermanent: true});
-  await story.play(5, 'ha node2 freeze --node');
+  await story.play(5, 'cut hb#1 *>*');
   expect(story.messages.map(({teller}) => teller)).toEqual(nodes);
   story.answer = () => ({ok: true, text: '550', refused: ['gone@example.com']});
   story.watch('node1').apply([alert]);
-  expect(await story.play(2)).toEqual(['problem NODE_FROZEN node2']);
+  expect(await story.play(2)).toEqual(['problem LINK hb#1']);
   const tellings = {'alert#1': expect.objectContaining({said: 'problem', tries: 0, fault: '550'})};
   expect(await readBook(`${story.folder}/node1`)).toMatchObject({value: [{tellings}]});
 });

@@ -186,7 +186,7 @@ describe('ha status --check', () => {
   test.each([
     ['a healthy cluster', healthy(), 0, 'HA OK - cluster blue: OK'],
     ['one link left', jeopardy(), 1, 'HA WARNING - cluster blue: JEOPARDY'],
-    ['a service that is down', takeoverWaiting(), 2, 'HA CRITICAL - cluster blue: DOWN'],
+    ['a service that may be down', takeoverWaiting(), 2, 'HA CRITICAL - cluster blue: ALARM'],
     ['a freeze', frozen(), 1, 'HA WARNING - cluster blue: FROZEN'],
   ])('%s', async (_title, view, code, expected) => {
     const place = new Place();

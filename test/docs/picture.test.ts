@@ -50,7 +50,7 @@ test('the picture of a takeover shows what ha prints', async () => {
   const picture = terminalPicture(text, 'ha status on node2 before and after a takeover');
   if (process.env['UPDATE'] === '1') writeFileSync(file, picture);
   else expect(readFileSync(file, 'utf8')).toBe(picture);
-  expect(waiting).toContain('DOWN');
+  expect(waiting).toContain('not known');
   expect(services).toMatch(/^.*web.*UNKNOWN.*STARTED/m);
 });
 

@@ -2,6 +2,9 @@
 
 import {expect, test} from 'vitest';
 import {incidentsOf} from '../../src/operator/status/history/incidents.ts';
+import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
+import {headline} from '../../src/operator/status/headline.ts';
+import {servingOf} from '../../src/operator/status/serving.ts';
 import {naming} from '../naming.ts';
 import {Stage} from '../sim/stage.ts';
 import {specialWords} from '../tidy/special-words.ts';
@@ -120,4 +123,93 @@ test('the journal names no level of a lone fence device', async () => {
   stage.run(10_000);
   const {stdout} = await (await Console.open(stage, 'node2')).ha(['events']);
   expect(stdout).toContain('power: status');
+});
+
+const cutOff = ['cut * *>*', 'disk node1 * eio'];
+const slowProbe = ['probe-answers node1 web hang', 'start-daemon node1', 15];
+/** A number is a pause in seconds. */
+const events: Readonly<Record<string, readonly (string | number)[]>> = {
+  'an upgrade': ['ha node1 shutdown --keep', 8, ...slowProbe, 'probe-answers node1 web ok'],
+  'a killed daemon': ['kill-daemon node1', 30, 'start-daemon node1'],
+  'a power cut': ['crash node1', 30, 'boot node1'],
+  'a boot without a network': ['crash node2', 'cut * *>*', 'boot node2', 30, 'repair-all'],
+  'a node that is cut off': [...cutOff, 30, 'repair-all'],
+  'a pause': ['pause node1', 12, 'resume node1'],
+  'a crash of the application': ['die node1 web'],
+  'a stop that fails': ['script node1 web stop fail', 'ha node1 switch web', 30],
+  'a start that fails': ['ha node2 drain', 'script node1 web start fail', 'die node1 web', 30],
+  'a switch': ['ha node1 switch web'],
+  'a restart': ['ha node1 restart web'],
+};
+
+/** What the first lines say against the clients, each with its longest run in seconds. */
+function contradictions(stage: Stage, steps: readonly (string | number)[]): Map<string, number> {
+  const longest = new Map<string, number>();
+  let runs = new Map<string, number>();
+  const look = (): void => {
+    stage.run(1_000);
+    const isServed = stage.serves('web');
+    const wrong = ['node1', 'node2'].flatMap((node) => {
+      const view = stage.view(node) as DaemonView | null;
+      if (view === null || !stage.isAwake(node)) return [];
+      const {level} = headline(view, null);
+      const {word} = servingOf(view, view.services[0]!);
+      if (isServed) return level === 'DOWN' ? `${node} says DOWN` : [];
+      return level === 'OK' || word === 'yes' ? `${node} says that it serves` : [];
+    });
+    runs = new Map(wrong.map((one) => [one, (runs.get(one) ?? 0) + 1]));
+    for (const [one, count] of runs) longest.set(one, Math.max(count, longest.get(one) ?? 0));
+  };
+  for (const step of [...steps, 20]) {
+    if (typeof step === 'string') stage.do(step);
+    else for (let count = 0; count < step; count += 1) look();
+  }
+  return longest;
+}
+
+test.each(Object.keys(pairs).flatMap((pair) => Object.keys(events).map((event) => [event, pair])))(
+  'the first line agrees with the clients during %s: %s',
+  (event, pair) => {
+    const found = contradictions(started(pairs[pair as keyof typeof pairs]), events[event]!);
+    // An outage is found only by the next check or heartbeat. Nothing excuses a false DOWN.
+    const tooLong = [...found].filter(([one, seconds]) => seconds > (/DOWN/.test(one) ? 1 : 10));
+    expect(tooLong).toEqual([]);
+  },
+);
+
+const firstLines = (stage: Stage, ...nodes: readonly string[]): readonly string[] =>
+  nodes.map((node) => {
+    const view = stage.view(node) as DaemonView;
+    return `${headline(view, null).level} ${servingOf(view, view.services[0]!).word}`;
+  });
+
+test('a service is DOWN from the moment that its silent node is proved out', () => {
+  const stage = started(pairs.disk);
+  stage.do('ha node2 drain');
+  stage.do('crash node1');
+  const seen = new Set<string>();
+  for (let count = 0; count < 120; count += 1) {
+    stage.run(500);
+    seen.add(firstLines(stage, 'node2')[0]!);
+  }
+  expect([...seen].slice(-2)).toEqual(['ALARM unknown', 'DOWN no']);
+});
+
+test('neither node says OK while a needed resource is stopped, or its check is unclear', () => {
+  for (const fault of ['ha node1 stop web --rid script#2', 'probe-answers node1 web unknown']) {
+    const stage = started(`${pairs.disk} resources=2`);
+    stage.do(fault);
+    stage.run(12_000);
+    expect(firstLines(stage, 'node1', 'node2')).toEqual(['DEGRADED unknown', 'DEGRADED unknown']);
+  }
+});
+
+test.each(['ha node1 restart web', 'ha node1 switch web'])('%s reads as a change', (order) => {
+  const stage = started(`${pairs.replicated} start=4s\nservice api parents=web`);
+  stage.do(order);
+  const levels = Array.from({length: 100}, () => {
+    stage.run(250);
+    return firstLines(stage, 'node1', 'node2').map((line) => line.replace(/ \w+$/, ''));
+  });
+  expect(new Set(levels.flat())).toEqual(new Set(['CHANGING', 'OK']));
 });

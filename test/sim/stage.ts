@@ -107,6 +107,19 @@ export class Stage {
     this.#world.apply(action);
   }
 
+  isAwake(node: string): boolean {
+    return this.#world.daemon(nodeName(node))?.paused === false;
+  }
+
+  /** True if all resources of the service really run on some machine. */
+  serves(service: string): boolean {
+    return this.#world.nodes.some((node) => {
+      const machine = this.#world.machine(node);
+      const resources = machine.resourcesOf(service as ServiceName);
+      return machine.powered && resources.every(({up, isFrozen}) => up && !isFrozen);
+    });
+  }
+
   /** How many writes the copy of that node has confirmed. */
   confirmedBy(node: string): number {
     return this.#world.replication!.copies.find((one) => one.node === node)!.confirmed;

@@ -162,7 +162,7 @@ const rows: readonly (readonly [string, DaemonView, string, number])[] = [
   [
     'a takeover waits for proof',
     takeoverWaiting(),
-    "DOWN - web, which may still run on node2: the other node's lease has not expired yet, " +
+    "ALARM - not known whether web runs on node2: the other node's lease has not expired yet, " +
       'next check in 6.8 s; 1/2 nodes, 0/3 links',
     2,
   ],

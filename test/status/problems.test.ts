@@ -22,7 +22,7 @@ test('the first line, the JSON and the metrics have the same problems', () => {
 });
 
 test('an id has neither the reason nor the nodes that a text names', () => {
-  expect(idsOf(takeoverWaiting())).toEqual(['DOWN web', 'NODE_LOST node2']);
+  expect(idsOf(takeoverWaiting())).toEqual(['NOT_KNOWN web', 'NODE_LOST node2']);
   const alarms = [
     {code: 'GUARD_FAILED'},
     {code: 'FILES_DIFFER'},

@@ -1,5 +1,11 @@
-/** When a service that is STARTED serves no client. The history and the metrics go by this. */
+/** The codes that say that a service may serve no client. The status and the history go by them. */
 
+/** No node is heard to run it: it is known not to serve, or that is not known. */
+export const absences = ['DOWN', 'NOT_KNOWN'] as const;
+
+export const isOfAbsence = (code: unknown): boolean => absences.some((one) => one === code);
+
+/** These are about a service that is STARTED. */
 const codes: ReadonlySet<unknown> = new Set([
   'CLIENTS_CUT_OFF',
   'COMMITS_WAITING',

@@ -29,7 +29,7 @@ interface Meaning {
   readonly ends?: 'seen' | 'run' | 'arbiter' | 'peer';
 }
 
-/** What a daemon raises. How bad DOWN and STOP_FAILED are now follows from the service's states. */
+/** What a daemon raises. The level of DOWN, NOT_KNOWN and STOP_FAILED follows from the states. */
 export const alarms = {
   ARBITER_FAILED: {severity: 'warning', reason: 'arbiter-lost', about: 'cluster', ends: 'arbiter'},
   CLAIMED_TWICE: {severity: 'critical', reason: 'claimed-twice', about: 'cluster'},
@@ -55,6 +55,7 @@ export const alarms = {
   IMPAIRED: {severity: 'warning', reason: 'resource-impaired', ends: 'run'},
   JEOPARDY: {severity: 'critical', reason: 'links-degraded', level: 'JEOPARDY', about: 'pair'},
   NOT_CONFIGURED: {severity: 'warning', reason: 'service-removed', ends: 'run'},
+  NOT_KNOWN: {severity: 'critical', reason: 'peer-not-proven-dead', level: 'DEGRADED'},
   NO_QUORUM: {severity: 'critical', reason: 'no-quorum'},
   PATCH_STOPPED: {severity: 'warning', about: 'cluster', ends: 'seen'},
   PEER_CHANNEL: {severity: 'warning'},

@@ -115,6 +115,8 @@ export interface ReadyClaim {
   readonly loses?: boolean;
   /** Set with `hasFailed` if more has failed than the check of a program that ran. */
   readonly hasEnded?: boolean;
+  /** Set without `hasFailed` if the service is suspended there, or lacks a resource. */
+  readonly isUnwell?: boolean;
 }
 
 const claims: readonly ReadyClaim[] = Array.from({length: 256}, (_, bits) =>
@@ -125,7 +127,7 @@ const claims: readonly ReadyClaim[] = Array.from({length: 256}, (_, bits) =>
     isFresh: (bits & 16) !== 0,
     hasFailed: (bits & 32) !== 0,
     ...((bits & 64) !== 0 && {loses: true}),
-    ...((bits & 128) !== 0 && {hasEnded: true}),
+    ...((bits & 128) !== 0 && ((bits & 32) === 0 ? {isUnwell: true} : {hasEnded: true})),
   }),
 );
 
@@ -134,8 +136,8 @@ export function readyClaimOf(bits: number): ReadyClaim {
 }
 
 export function readyBitsOf(claim: ReadyClaim): number {
-  const {word, isUnproved, asks, isFresh, hasFailed, loses, hasEnded} = claim;
+  const {word, isUnproved, asks, isFresh, hasFailed, loses, hasEnded, isUnwell} = claim;
   const flags = (isUnproved ? 4 : 0) | (asks ? 8 : 0) | (isFresh ? 16 : 0) | (hasFailed ? 32 : 0);
-  const rare = (loses === true ? 64 : 0) | (hasEnded === true ? 128 : 0);
+  const rare = (loses === true ? 64 : 0) | ((hasFailed ? hasEnded : isUnwell) === true ? 128 : 0);
   return readyWords.indexOf(word) | flags | rare;
 }

@@ -8,7 +8,7 @@ import {hostname} from 'node:os';
 import {bookPath, readBook} from '../../operator/alerts/io/book-file.ts';
 import {deliver} from '../../operator/alerts/io/deliver.ts';
 import {askForTest} from '../../operator/alerts/io/test-socket.ts';
-import type {Entry, Telling} from '../../operator/alerts/book.ts';
+import {lastedMs, type Entry, type Telling} from '../../operator/alerts/book.ts';
 import type {Message} from '../../operator/alerts/message.ts';
 import type {AlertConfig} from '../../config/options/alert.ts';
 import {formatAge} from '../../base/common/duration.ts';
@@ -147,11 +147,9 @@ function jsonOf({id, cause, sinceMs, goneMs, overMs, tellings}: Entry): unknown 
   return {id, severity, kind, service, node, sentence, since: time(sinceMs), over, alerts};
 }
 
-function linesOf(
-  {cause, sinceMs, goneMs, overMs, tellings}: Entry,
-  nowMs: number,
-): readonly string[] {
-  const end = overMs === null ? 'ongoing' : `over after ${formatAge((goneMs ?? overMs) - sinceMs)}`;
+function linesOf(entry: Entry, nowMs: number): readonly string[] {
+  const {cause, sinceMs, overMs, tellings} = entry;
+  const end = overMs === null ? 'ongoing' : `over after ${formatAge(lastedMs(entry, overMs))}`;
   const told = Object.entries(tellings).map(([name, telling]) =>
     tellingLine(name, telling, nowMs, cause.kind === 'MOVED'),
   );

@@ -67,6 +67,7 @@ export class Alerts {
       say,
       daemon: new DaemonQuestions(call),
       nowMs: () => Date.now(),
+      steadyMs: () => performance.now(),
       deliver: retryingDeferred(deliver, say),
       findMoves: async (peers, limit) => {
         const found = await this.#errands.run<FoundMoves>({run, peers, limit}, journalsMs);

@@ -71,7 +71,7 @@ const alarmsMax = 50;
 const textCharsMax = 1_000;
 const remediesMax = 4;
 /** Each node derives these alarms on its own, from the files and the states of the services. */
-const derived = ['CLAIMED_TWICE', 'DOWN', 'DUAL_ACTIVE', 'STOP_FAILED'];
+const derived = ['CLAIMED_TWICE', 'DOWN', 'DUAL_ACTIVE', 'NOT_KNOWN', 'STOP_FAILED'];
 
 const cutText = mapped(anyText, (text) => text.slice(0, textCharsMax));
 const alarm = object({

@@ -335,3 +335,8 @@ function rankedName(engine: Engine, policy: PlacementPolicy, node: NodeName): st
   if (load === undefined) return `${node} (not reported)`;
   return `${node} (${policy === 'score' ? load.score : averageOf(load)})`;
 }
+
+/** The services without which this one does not start. */
+export function needsOf({placement}: ServiceConfig): readonly ServiceName[] {
+  return [...placement.parents.map((one) => parentOf(one).service), ...placement.hardAffinity];
+}

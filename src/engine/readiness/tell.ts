@@ -9,6 +9,7 @@ import {announceService} from '../../state/claims.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {asksOthers, failsSinceStart} from '../service/ailing.ts';
+import {isUnwell} from '../service/failing.ts';
 import {askResources, expireMark} from './ask.ts';
 import {startChecks} from './checks.ts';
 import {tendExpectation} from './expect.ts';
@@ -47,7 +48,7 @@ export function tendReadiness(engine: Engine, service: ServiceRuntime): void {
   const hasEnded = isAsked && service.retry.mark?.hasEnded === true;
   const asks = ready.asks || asksOthers(engine, service);
   const claim = {word, isUnproved, asks, isFresh, hasFailed, loses, hasEnded};
-  const sent = readyClaimOf(readyBitsOf(claim));
+  const sent = readyClaimOf(readyBitsOf({...claim, isUnwell: isUnwell(service)}));
   if (sent === ready.sent) return;
   // The word counts for placement, which this turn has already decided.
   if (sent.word !== ready.sent.word && service.state === 'STOPPED') markDirty(engine, service);

@@ -1,7 +1,24 @@
-/** For how long the checks of a service have failed. The history dates an outage back by that. */
+/** Whether the checks of a service fail, and for how long. The history dates an outage back. */
 
+import {countsAtAll} from '../../failover/merge-probes.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
+
+/**
+ * True if the service may be active here, but is suspended, or a resource that it needs is down.
+ * While it is STARTED, a check without a clear result counts too.
+ */
+export function isUnwell({state, lease, probe, faults, held, config}: ServiceRuntime): boolean {
+  const isNeeded = (rid: string): boolean =>
+    config.resources.some((one) => one.rid === rid && !one.optional && !one.disabled);
+  if (state === 'STARTED' || state === 'FROZEN_START') {
+    const failed = faults.some(({rid, kind}) => kind !== 'impaired' && isNeeded(rid));
+    return failed || (held.size > 0 && [...held].some(isNeeded));
+  }
+  if (state !== 'UNKNOWN' && state !== 'STOP_FAILED') return false;
+  const down = probe?.resources.filter((one) => one.state === 'down' && one.verifiable) ?? [];
+  return lease.suspension !== null || down.some((one) => countsAtAll(one) && isNeeded(one.rid));
+}
 
 /** For a record. A check that has timed out has failed since it began. */
 export function failingOf(

@@ -23,11 +23,12 @@ import type {AlarmView} from '../../state/view.ts';
 import {pingReachable} from '../../state/ping.ts';
 import {slotDoubt} from '../../ownership/slot-trust.ts';
 import {agreesOnFiles} from './change-view.ts';
-import {isUpState} from '../placement/relations.ts';
+import {isUpState, needsOf} from '../placement/relations.ts';
 import {tooOldText} from '../../base/common/too-old.ts';
 import {ordersAbout} from '../../state/order-record.ts';
-import {isOutage} from '../../base/common/outage.ts';
+import {absences, isOfAbsence, isOutage} from '../../base/common/outage.ts';
 import {failingOf} from '../service/failing.ts';
+import {unheardRunners} from './unheard.ts';
 import {standsBy} from '../service/removed.ts';
 import {heirsOf, restartAlarm} from './inventory-view.ts';
 
@@ -58,9 +59,9 @@ export function standingViews(engine: Engine): readonly AlarmView[] {
  * nodes and services beside them, or a command that has just answered.
  */
 function isOver(engine: Engine, key: string, {code, service}: Alarm): boolean {
-  if (code === 'DOWN') {
+  if (isOfAbsence(code)) {
     const about = service === undefined ? undefined : engine.byName.get(service);
-    return about !== undefined && !isMissed(engine, about);
+    return about !== undefined && (!isMissed(engine, about) || absenceOf(engine, about) !== code);
   }
   if (code !== 'CONFIG_SKEW' && code !== 'FENCE_FAILED' && code !== 'PEER_SILENT') return false;
   const standing = new Map<string, Alarm>();
@@ -87,7 +88,8 @@ function tell(
   {why, raised}: {readonly why: Cause; readonly raised: boolean},
 ): void {
   const about = name === undefined ? null : (engine.byName.get(name) ?? null);
-  const down = raised && code === 'DOWN' && about !== null ? {because: whyDown(about).reason} : {};
+  const down =
+    raised && isOfAbsence(code) && about !== null ? {because: whyDown(about).reason} : {};
   const isOfChecks = code === 'RESOURCE_BROKEN' || code === 'RESOURCE_UNKNOWN';
   const away = raised && isOfChecks && about !== null && {severity, ...failingOf(engine, about)};
   const data = {code, raised, ...down, ...away};
@@ -133,7 +135,7 @@ function standingAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
   }
   for (const service of engine.services) {
     const down = downAlarm(engine, service);
-    if (down !== null) standing.set(downKey(service), down);
+    if (down !== null) standing.set(downKey(service, down.code), down);
     addOfService(standing, engine, service);
     addOfRivals(standing, engine, service);
     for (const alarmsOf of ofResources) {
@@ -375,22 +377,49 @@ function downAlarm(engine: Engine, service: ServiceRuntime): Alarm | null {
     return null;
   }
   service.downSinceMs ??= engine.nowMs;
-  const isOld = engine.nowMs - service.downSinceMs >= patienceDeads * engine.config.timing.deadMs;
-  // While the service is being started, no new alarm begins. An alarm that already exists
+  // While it or a service that it needs is being started, no new alarm begins. One that exists
   // continues.
-  const starts = isStarting(service.state) || isElsewhere(engine, service, isStarting);
-  if (!isOld || (starts && !engine.alarms.has(downKey(service)))) return null;
+  if (!absences.some((code) => engine.alarms.has(downKey(service, code)))) {
+    if (neededBy(engine, service).some((one) => isComing(engine, one)))
+      service.downSinceMs = engine.nowMs;
+    const isOld = engine.nowMs - service.downSinceMs >= patienceDeads * engine.config.timing.deadMs;
+    if (!isOld || isComing(engine, service)) return null;
+  }
   const {name} = service.config;
   const {detail} = whyDown(service);
   const text = `${name} is not running on any reachable node: ${detail}`;
-  return {...alarmOf('DOWN', text, [`ha explain ${name}`]), service: name};
+  return {...alarmOf(absenceOf(engine, service), text, [`ha explain ${name}`]), service: name};
+}
+
+/** Before a promotion, an instance may have to be started as a standby. */
+function isComing(engine: Engine, service: ServiceRuntime): boolean {
+  const {state, ready, waiting} = service;
+  if (ready.election !== undefined && waiting?.reason === 'waiting-for-probe') return true;
+  return isStarting(state) || isElsewhere(engine, service, isStarting);
+}
+
+/** Its parents and partners, and theirs. */
+function neededBy({byName}: Engine, service: ServiceRuntime): readonly ServiceRuntime[] {
+  const all = new Set([service]);
+  for (const {config} of all) {
+    for (const one of needsOf(config).flatMap((name) => byName.get(name) ?? [])) all.add(one);
+  }
+  return [...all].slice(1);
 }
 
 function isMissed(engine: Engine, service: ServiceRuntime): boolean {
-  return !runs(service.state) && isMeant(engine, service) && !isElsewhere(engine, service, runs);
+  if (runs(service.state) || !isMeant(engine, service) || isElsewhere(engine, service, runs))
+    return false;
+  // During the announced maintenance of its node it runs there without a daemon.
+  const unheard = unheardRunners(engine, service);
+  return !unheard.some(({keepingUntilMs}) => engine.nowMs < (keepingUntilMs ?? -Infinity));
 }
 
-const downKey = ({config}: ServiceRuntime): string => `down/${config.name}`;
+function absenceOf(engine: Engine, service: ServiceRuntime): (typeof absences)[number] {
+  return unheardRunners(engine, service).length > 0 ? 'NOT_KNOWN' : 'DOWN';
+}
+
+const downKey = ({config}: ServiceRuntime, code: string): string => `${code}/${config.name}`;
 
 /** Why the service does not start. */
 function whyDown(service: ServiceRuntime): Cause {
@@ -399,12 +428,11 @@ function whyDown(service: ServiceRuntime): Cause {
 
 /**
  * True if the service is expected to run, so that an outage deserves an alarm. False if an operator
- * has stopped or frozen the service, or has yet to start it. It is also false while the service's
- * node is in maintenance, because the service then runs there without a daemon.
+ * has stopped or frozen the service, or has yet to start it.
  */
-function isMeant({standing}: Engine, {freeze, waiting, config, epoch}: ServiceRuntime): boolean {
+function isMeant({standing}: Engine, {freeze, config, epoch}: ServiceRuntime): boolean {
   if (config.flex?.target === 0 || config.removed === true) return false;
-  if (freeze !== null || waiting?.reason === 'peer-maintenance') return false;
+  if (freeze !== null) return false;
   if (config.orchestrate === 'ha') return true;
   return epoch > 0 && ordersAbout(standing.record, config.name).length === 0;
 }

@@ -1,7 +1,7 @@
 /** Creates the status data of the engine (view.ts). */
 
 import {repairViews} from './repair-view.ts';
-import {isUpState, placementSummary} from '../placement/relations.ts';
+import {isUpState, needsOf, placementSummary} from '../placement/relations.ts';
 import {standingViews} from './alarms.ts';
 import {pingView} from '../proof/ping.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
@@ -52,6 +52,8 @@ import type {ArbiterView} from '../../state/view.ts';
 import {parentsDownOf} from '../placement/parents-down.ts';
 import {preferredTo} from '../placement/preferred.ts';
 import {workOf} from './work-view.ts';
+import {isUnwell} from '../service/failing.ts';
+import {isOut} from './unheard.ts';
 import {olderViews} from './inventory-view.ts';
 
 export function buildView(engine: Engine, about?: ServiceName): EngineView {
@@ -250,10 +252,12 @@ export function serviceView(engine: Engine, service: ServiceRuntime, inFull = fa
   });
   const placement = placementSummary(engine, service);
   const orders = orderViews(engine, service.config.name);
+  const needs = needsOf(service.config);
   return {
     name: service.config.name,
     ...(placement === null ? {} : {placement}),
     ...(service.config.placement.parents.length > 0 && {parentsDown: parentsDownOf(service)}),
+    ...(needs.length > 0 && {needs}),
     ...failbackView(engine, service, running?.node),
     ...(orders.length > 0 && {orders}),
     serviceClass: service.config.serviceClass,
@@ -299,10 +303,14 @@ function instanceView(engine: Engine, service: ServiceRuntime, node: NodeName): 
       epoch: service.epoch,
       owner: lastOwner(engine, service) === engine.node,
       ...(engine.guard.unguarded.has(service.config.name) && {unguarded: true}),
+      ...(isUnwell(service) && {isUnwell: true}),
       local: node === engine.node ? localView(engine, service) : null,
     };
   }
   const claim = claimOf(service, peer);
+  const told = service.ready.heard.get(node)?.claim;
+  const saysUnwell =
+    told?.isUnwell ?? (told?.hasFailed === true && isUpState(claim?.state ?? 'UNKNOWN'));
   // If a node is silent, its last report may be outdated. So the state is shown as unknown.
   const current = peer.state === 'alive' || peer.state === 'degraded' || peer.state === 'left';
   return {
@@ -313,6 +321,8 @@ function instanceView(engine: Engine, service: ServiceRuntime, node: NodeName): 
     epoch: claim?.epoch ?? 0,
     owner: lastOwner(engine, service) === node,
     ...(unguardedOn(peer, service.config.name) === 'service' && {unguarded: true}),
+    ...(isOut(engine, service, peer) && {isOut: true}),
+    ...(current && saysUnwell && {isUnwell: true}),
     local: null,
   };
 }

@@ -7,6 +7,7 @@
 
 import {backoff} from '../../base/common/backoff.ts';
 import {limits} from '../../base/common/limit-table.ts';
+import {absences, isOfAbsence} from '../../base/common/outage.ts';
 import type {Cause} from './causes.ts';
 import {currentCause, isHeir} from './former-keys.ts';
 
@@ -39,7 +40,11 @@ export interface Entry {
    */
   readonly id: string;
   readonly cause: Cause;
+  /** What the first alert said. Its all-clear names the same, however the reason has changed. */
+  readonly toldAs?: Cause | undefined;
   readonly sinceMs: number;
+  /** The time since then that does not count: the fault was gone, or the clock has stepped. */
+  readonly absentMs?: number;
   /** Since when this node does not see the fault, although it may last. Absent in release 0.2. */
   readonly hiddenMs?: number | null;
   /** The node that has told of the fault, if this node has never seen it. */
@@ -53,7 +58,7 @@ export interface Entry {
    * over only after it has been absent for a while (`awayMs`).
    */
   readonly overMs: number | null;
-  /** How often the fault has returned. */
+  /** How often the fault has returned after an alert. */
   readonly returns: number;
   /**
    * The delivery state of this fault for each alert section. The key is the section's name, such as
@@ -73,8 +78,8 @@ export const untold: Telling = {
 
 /**
  * A fault counts as over only after it has been absent for some time. These are the minimum and the
- * maximum of that time, in ms. The time doubles whenever the fault returns, so that a flapping
- * fault does not cause a flood of alerts.
+ * maximum of that time, in ms. The time doubles whenever the fault returns after an alert, so that
+ * a flapping fault does not cause a flood of alerts.
  */
 const awayMs = [15_000, 900_000] as const;
 /** So many outages in a row end without that delay, so that the next one gets its own alert. */
@@ -91,6 +96,9 @@ const entriesMax = limits.running.alertFaults.most;
 export interface Sight {
   readonly causes: readonly Cause[];
   readonly nowMs: number;
+  /** The time since the last look, by the clock, and the part of it by which the clock stepped. */
+  readonly pauseMs?: number;
+  readonly stepMs?: number;
   readonly newId: () => string;
   /** True if a fault that is not among the causes is not known to be over. */
   readonly mayLast?: (entry: Entry) => boolean;
@@ -128,6 +136,11 @@ export const hasSaid = ({tellings}: Entry, word: Telling['said']): boolean =>
 const isTried = ({tellings}: Entry): boolean =>
   Object.values(tellings).some(({said, tries}) => said !== 'nothing' || tries > 0);
 
+/** For how long the fault was really there. */
+export function lastedMs({sinceMs, absentMs = 0, goneMs}: Entry, nowMs: number): number {
+  return Math.max(0, (goneMs ?? nowMs) - sinceMs - absentMs);
+}
+
 /** What is already over when it is found, such as a move. */
 export interface Happening {
   readonly cause: Cause;
@@ -164,7 +177,7 @@ export function observe(book: readonly Entry[], sight: Sight): readonly Entry[] 
   for (const {cause, overMs} of kept) if (overMs === null) seen.delete(cause.key);
   const fresh = [...seen.values()].map((cause): Entry => {
     const former = kept.findLast((entry) => entry.cause.key === cause.key);
-    const returns = former === undefined ? 0 : former.returns + 1;
+    const returns = former === undefined ? 0 : former.returns + Number(isTried(former));
     const times = {sinceMs: nowMs, hiddenMs: null, goneMs: null, overMs: null};
     return {id: newId(), cause, ...times, returns, tellings: {}};
   });
@@ -180,32 +193,36 @@ function withinLimit(book: readonly Entry[]): readonly Entry[] {
 }
 
 /** The time of these faults counts on through the tries to start the service. */
-const ofStarts = new Set(['DOWN', 'START_FAILED']);
+const ofStarts = new Set([...absences, 'START_FAILED']);
 
-function updated(entry: Entry, cause: Cause | undefined, {nowMs, mayLast}: Sight): Entry {
+function updated(entry: Entry, cause: Cause | undefined, sight: Sight): Entry {
+  const {nowMs, stepMs = 0, mayLast} = sight;
   // An alert stays the one of its fault until its all-clear has gone out.
   const isOpen = hasSaid(entry, 'problem') && !hasSaid(entry, 'clear');
   if (entry.overMs !== null && !isOpen) return entry;
-  const returns = entry.returns + (entry.goneMs === null ? 0 : 1);
-  const lasting = {...entry, goneMs: null, overMs: null, returns};
+  const {goneMs} = entry;
+  const returns = entry.returns + Number(goneMs !== null && isTried(entry));
+  const absentMs = (entry.absentMs ?? 0) + (goneMs === null ? stepMs : nowMs - goneMs);
+  const lasting = {...entry, goneMs: null, overMs: null, returns, absentMs};
   if (cause !== undefined) {
     // The time in which it was planned does not count, for example while a copy catches up.
     const isAnew = entry.cause.isPlanned && !cause.isPlanned && !isTried(entry);
-    const sinceMs = isAnew ? nowMs : entry.sinceMs;
-    return {...lasting, cause, sinceMs, hiddenMs: null, seenBy: undefined, isInherited: undefined};
+    const seen = {cause, hiddenMs: null, seenBy: undefined, isInherited: undefined};
+    return {...lasting, ...seen, ...(isAnew && {sinceMs: nowMs, absentMs: 0})};
   }
   const isHidden = (isTried(entry) || ofStarts.has(entry.cause.kind)) && mayLast?.(entry) === true;
-  if (!isHidden) return absent(entry, nowMs);
-  return {...lasting, hiddenMs: entry.hiddenMs ?? entry.goneMs ?? nowMs};
+  return isHidden ? {...lasting, hiddenMs: entry.hiddenMs ?? nowMs} : absent(entry, sight);
 }
 
-function absent(entry: Entry, nowMs: number): Entry {
+function absent(entry: Entry, {nowMs, pauseMs = 0}: Sight): Entry {
   const goneMs = Math.min(entry.goneMs ?? nowMs, nowMs);
-  const isNews = entry.cause.kind === 'DOWN' && entry.returns < promptOutages;
-  const returns = isNews ? 0 : entry.returns;
-  const enough = backoff(awayMs[0], returns, awayMs[1]);
-  const isOver = nowMs - goneMs >= enough;
-  return {...entry, goneMs, overMs: entry.overMs ?? (isOver ? nowMs : null)};
+  // It counts until the last look that has seen it.
+  const uncountedMs = entry.goneMs === null ? pauseMs : goneMs - entry.goneMs;
+  const absentMs = (entry.absentMs ?? 0) + uncountedMs;
+  const isNews = isOfAbsence(entry.cause.kind) && entry.returns < promptOutages;
+  const returns = isNews || !isTried(entry) ? 0 : entry.returns;
+  const isOver = nowMs - goneMs >= backoff(awayMs[0], returns, awayMs[1]);
+  return {...entry, goneMs, absentMs, overMs: entry.overMs ?? (isOver ? nowMs : null)};
 }
 
 function isPast(entry: Entry, {nowMs, isAwaited}: Sight): boolean {

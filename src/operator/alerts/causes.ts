@@ -1,14 +1,14 @@
 /** The problems of the status, as alerts tell them. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {NodeView} from '../../state/view.ts';
-import {settleMs} from '../status/hidden.ts';
+import type {FreezeInfo} from '../../state/saved-state.ts';
 import {isHeard} from '../status/history/signs.ts';
 import type {Severity} from '../../base/common/problem-codes.ts';
 import {bySeverity} from '../status/item.ts';
-import {isFailed, isFrozenInstance, isPresent, isRunning} from '../status/model.ts';
+import {isFailed, isFrozenInstance, isLost, isPresent, isRunning} from '../status/model.ts';
 import {problemsOf, type Problem} from '../status/problems.ts';
 import {ableNodes} from '../status/readiness.ts';
+import {planOf, settleMs} from '../status/serving.ts';
 
 export interface Cause {
   /** The id of the problem, which is the same on all nodes. */
@@ -28,18 +28,19 @@ export interface Cause {
   readonly commands: readonly string[];
   /** The alert is delayed by this many ms, to give the cluster time to correct the fault. */
   readonly graceMs: number;
-  /** Set if it only follows from a node that was drained or shut down on purpose. */
+  /** Set if it only follows from an order, such as a drain, a shutdown, a stop or a freeze. */
   readonly isPlanned?: true | undefined;
 }
 
 /** The worst-case takeover time in ms that is assumed if the daemon reports none. */
 const takeoverMsDefault = 60_000;
 
-/** A node that was drained or shut down on purpose is expected back within so many ms. */
+/** Planned work is expected to be over within so many ms. */
 export const plannedMs = 900_000;
 
 /** After a boot or a move a node needs time to check itself, and its copy to catch up. */
-const readyGraceMs: Readonly<Record<string, number>> = {
+const graceMs: Readonly<Record<string, number>> = {
+  'NOT_KNOWN unprobed': settleMs,
   'NOT_READY not-ready': 30_000,
   'NO_STANDBY': 30_000,
   'NOT_READY behind': 120_000,
@@ -57,11 +58,9 @@ export function causesOf(view: DaemonView): readonly Cause[] | null {
   const undampedMs = (worstMs ?? takeoverMsDefault) - (damping?.leftMs ?? 0);
   const takeover = view.nodes.some(isLost) ? undampedMs : 0;
   const takeable = takeableServices(view);
-  const unprobed = unprobedServices(view);
   const causes = new Map<string, Cause>();
   for (const problem of problemsOf(view)) {
-    const waitMs = takeable.has(problem.service) ? takeover : 0;
-    const found = causeOf(problem, Math.max(waitMs, unprobed.has(problem.service) ? settleMs : 0));
+    const found = causeOf(problem, takeable.has(problem.service) ? takeover : 0);
     const cause: Cause = isPlanned(view, problem)
       ? {...found, graceMs: plannedMs, isPlanned: true}
       : found;
@@ -101,23 +100,36 @@ function takeableServices(view: DaemonView): ReadonlySet<string | null> {
   return new Set(takeable.map(({name}) => name));
 }
 
-/** These may well run: the new daemon of their last node has not probed them yet. */
-function unprobedServices({nodes, services}: DaemonView): ReadonlySet<string | null> {
-  const living = new Set(nodes.filter(isPresent).map(({name}) => name));
-  const unprobed = services.filter(({instances}) =>
-    instances.some(({node, state, owner}) => owner && state === 'UNKNOWN' && living.has(node)),
+/** The daemon also freezes by itself, after a fault. */
+function isByPerson(freezes: readonly (FreezeInfo | null | undefined)[]): boolean {
+  const authors = freezes.flatMap((one) => one?.by ?? []);
+  return (
+    authors.length > 0 && authors.every((by) => by !== 'understudy' && by !== 'monitor_action')
   );
-  return new Set(unprobed.map(({name}) => name));
 }
 
-/** True for a node that is away on purpose, and for the redundancy that is missing without it. */
-function isPlanned({nodes, services}: DaemonView, problem: Problem): boolean {
+function isOrdered(view: DaemonView, {code, node, service: name}: Problem): boolean {
+  const service = view.services.find((one) => one.name === name);
+  if (code === 'CLUSTER_FROZEN') return isByPerson([view.clusterFrozen]);
+  if (code === 'NODE_FROZEN') {
+    const orders = (view.orders ?? []).filter((one) => one.kind === 'freeze' && one.node === node);
+    return isByPerson([...orders, node === view.node ? view.nodeFrozen : null]);
+  }
+  if (service === undefined) return code === 'NODE_DRAINED';
+  if (code === 'DOWN') return planOf(view, service) !== null;
+  const own = service.instances.map(({local}) => local?.freeze);
+  return code === 'FROZEN' && isByPerson([...(service.orders ?? []), ...own]);
+}
+
+/** True for what an operator has ordered, and for the redundancy that is missing because of it. */
+function isPlanned(view: DaemonView, problem: Problem): boolean {
+  const {nodes, services} = view;
   const {code, node, alarm} = problem;
   const away = nodes.filter(
     ({state, drained, leaving, keeping}) =>
       state === 'left' || (isHeard(state) && (drained || leaving || keeping)),
   );
-  if (code === 'NODE_DRAINED') return true;
+  if (isOrdered(view, problem)) return true;
   // The alarm comes when the announced time of a maintenance is over.
   const isKept = alarm === undefined && nodes.some(({name, keeping}) => name === node && keeping);
   if (code === 'NODE_LOST')
@@ -132,8 +144,6 @@ function isPlanned({nodes, services}: DaemonView, problem: Problem): boolean {
   return code === 'IMPAIRED' && missing.some((one) => one.copy !== undefined && isDown(one.node));
 }
 
-const isLost = ({state}: NodeView): boolean => state === 'silent' || state === 'dead';
-
 function causeOf(problem: Problem, takeoverMs: number): Cause {
   const {id, code, variant, severity, node, service, title, sentences, commands} = problem;
   return {
@@ -147,9 +157,9 @@ function causeOf(problem: Problem, takeoverMs: number): Cause {
     commands,
     // When a node is lost, its services are down until the takeover. The node has an alert of its
     // own, so the alert for a service is sent only if the takeover does not happen in time.
-    graceMs: /^(?:DOWN$|BELOW_)/.test(code)
-      ? takeoverMs
-      : (readyGraceMs[`${code} ${variant}`.trimEnd()] ?? 0),
+    graceMs:
+      graceMs[`${code} ${variant}`.trimEnd()] ??
+      (/^(?:DOWN$|NOT_KNOWN$|BELOW_)/.test(code) ? takeoverMs : 0),
   };
 }
 

@@ -3,7 +3,7 @@
 import {backoff} from '../../base/common/backoff.ts';
 import type {AlertConfig} from '../../config/options/alert.ts';
 import type {Answer} from './answer.ts';
-import {isEvent, untold, type Entry, type Telling} from './book.ts';
+import {isEvent, lastedMs, untold, type Entry, type Telling} from './book.ts';
 import {isAtLeast} from './causes.ts';
 
 /** An `event`, such as a move, is told once and has no all-clear. */
@@ -18,6 +18,8 @@ export interface Turn {
    */
   readonly rank: number;
   readonly living: readonly string[];
+  /** How many of the nodes before this one have said that they do not see the fault. */
+  readonly blindTo?: (key: string) => number;
 }
 
 export interface Due {
@@ -79,9 +81,10 @@ export function dueNow(entry: Entry, alert: AlertConfig, turn: Turn): What | nul
   return isLate && entry.overMs === null ? what : null;
 }
 
-function owed(entry: Entry, alert: AlertConfig, {node, nowMs, rank, living}: Turn): What | null {
-  const {cause, sinceMs, hiddenMs, goneMs, overMs, seenBy} = entry;
-  const {said, by, atMs} = entry.tellings[alert.name] ?? untold;
+function owed(entry: Entry, alert: AlertConfig, turn: Turn): What | null {
+  const {node, nowMs, rank, living, blindTo} = turn;
+  const {cause, hiddenMs, goneMs, overMs, seenBy} = entry;
+  const {said, by, atMs, tries} = entry.tellings[alert.name] ?? untold;
   // The number of nodes whose turn to send comes before ours. The node that sent the last alert
   // about this fault goes first, so it also sends the reminders and the message that the fault is
   // over. The other nodes wait for their turn, and send only if that node has not done so.
@@ -97,9 +100,14 @@ function owed(entry: Entry, alert: AlertConfig, {node, nowMs, rank, living}: Tur
   }
   if (!isWanted(entry, alert) || seenBy !== undefined) return null;
   if (isEvent(entry)) return isTurnToEnd ? 'event' : null;
+  // No alert is sent for a fault that is gone. If one was tried, the all-clear tells what was.
+  if (goneMs !== null) return tries > 0 && isTurnToEnd ? 'clear' : null;
   const neededMs = alert.afterMs + cause.graceMs;
-  if ((unseenMs ?? nowMs) - sinceMs < neededMs) return null;
-  return nowMs - sinceMs >= neededMs + turnMs ? 'problem' : null;
+  if (lastedMs(entry, hiddenMs ?? nowMs) < neededMs) return null;
+  // Nobody waits for a node that does not see the fault, once that node had the time to find it.
+  const forMs = lastedMs(entry, nowMs);
+  const skippedMs = forMs < standInMs ? 0 : (blindTo?.(cause.key) ?? 0) * turnMsOf(alert);
+  return forMs >= neededMs + turnMs - skippedMs ? 'problem' : null;
 }
 
 function isWanted({cause}: Entry, {severity, services, nodes}: AlertConfig): boolean {

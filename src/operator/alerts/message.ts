@@ -21,8 +21,8 @@ export interface Message {
   readonly others: readonly string[];
   readonly sinceMs: number;
   readonly nowMs: number;
-  /** Since when the fault is gone, if its first alert comes only after that. */
-  readonly goneMs?: number | undefined;
+  /** For how long the fault was there, if not all the time since it began. */
+  readonly lastedMs?: number;
   /**
    * The events around the beginning of the fault, or around its end if the fault is over. Each
    * event is a line of `ha events`.
@@ -42,10 +42,9 @@ export function titleOf({what, cluster, cause, others}: Message): string {
 }
 
 export function textOf(message: Message): string {
-  const {what, cause, others, sinceMs, nowMs, goneMs, teller, events} = message;
+  const {what, cause, others, sinceMs, nowMs, teller, events} = message;
   const began = new Date(sinceMs).toISOString();
-  const lasted = formatAge(Math.max(0, (goneMs ?? nowMs) - sinceMs));
-  const span = goneMs === undefined ? `${lasted} so far` : `for ${lasted}, and gone for now`;
+  const lasted = formatAge(message.lastedMs ?? Math.max(0, nowMs - sinceMs));
   const isOver = what === 'clear';
   const shown = someOf(others, namesMax);
   const blocks = [
@@ -59,7 +58,7 @@ export function textOf(message: Message): string {
         ? `The fault is over. It lasted ${lasted}.`
         : what === 'event'
           ? `It began at ${began}. Sent by ${teller}.`
-          : `Since ${began} (${span}). Sent by ${teller}.`,
+          : `Since ${began} (${lasted} so far). Sent by ${teller}.`,
     ],
     isOver || cause.commands.length === 0
       ? []

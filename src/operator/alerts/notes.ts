@@ -5,6 +5,7 @@
  *     problem|clear AGE ID ALERT KEY                    a sent alert
  *     fault AGE ID BY SEVERITY NODE SERVICE SENTENCE    what an open alert is about
  *     sees KEY|KEY                                      faults that are not over for this node
+ *     counts KEY|KEY.                                   all faults that this node has not told
  *     quiet LEFT ALERT                                  a receiver has asked for a pause
  *     stamp TIME                                        changes while the process works
  */
@@ -31,16 +32,18 @@ export interface Note {
 export interface Report {
   readonly notes: readonly Note[];
   readonly sees: readonly string[];
+  /** The lasting faults without an alert. Null if the node has not told them all. */
+  readonly counts: readonly string[] | null;
   readonly quiet: readonly {readonly alert: string; readonly leftMs: number}[];
   /** Null from a node whose daemon has not looked yet. */
   readonly stamp: number | null;
 }
 
 export function notesOf(book: readonly Entry[], nowMs: number): readonly Note[] {
-  return book.flatMap(({id, cause, sinceMs, tellings}) =>
+  return book.flatMap(({id, cause, toldAs, sinceMs, tellings}) =>
     Object.entries(tellings).flatMap(([alert, {said, by, atMs}]) => {
       if (said === 'nothing') return [];
-      const fault = {cause, ageMs: nowMs - sinceMs};
+      const fault = {cause: toldAs ?? cause, ageMs: nowMs - sinceMs};
       return [{id, key: cause.key, alert, said, by, ageMs: nowMs - atMs, fault}];
     }),
   );
@@ -50,7 +53,7 @@ const whole = (ms: number): number => Math.max(0, Math.round(ms));
 
 /** If there are too many lines, old all-clears are left out first, then the details of faults. */
 export function linesOf(notes: readonly Note[], more: Partial<Report> = {}): readonly string[] {
-  const {sees = [], quiet = [], stamp = null} = more;
+  const {sees = [], counts = null, quiet = [], stamp = null} = more;
   const sorted = notes.toSorted((left, right) => left.ageMs - right.ageMs);
   const isOld = ({said, ageMs}: Note): boolean => said === 'clear' && ageMs > keptMs;
   const open = new Map(sorted.filter(({said}) => said === 'problem').map((one) => [one.id, one]));
@@ -61,6 +64,7 @@ export function linesOf(notes: readonly Note[], more: Partial<Report> = {}): rea
     ...sorted.filter((one) => !isOld(one)).map(noteLine),
     ...[...open.values()].flatMap(faultLine),
     ...sorted.filter(isOld).map(noteLine),
+    ...(counts === null ? [] : [`counts ${counts.join('|')}.`]),
   ]);
 }
 
@@ -113,6 +117,8 @@ export function reportIn(lines: readonly string[]): Report {
       ...detailsIn(faults.get(id), key),
     })),
     sees: all(/^sees (.+)$/).flatMap(([, keys = '']) => keys.split('|')),
+    // A line that was cut short lacks its full stop.
+    counts: all(/^counts (.*)\.$/)[0]?.[1]?.split('|') ?? null,
     quiet: all(/^quiet (\d{1,7}) (\S+)$/).map(([, ms, alert = '']) => ({
       alert,
       leftMs: Number(ms),

@@ -5,9 +5,10 @@
 
 import type {AlertConfig} from '../../config/options/alert.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
-import {isHidden, settleMs} from '../status/hidden.ts';
+import {isHidden} from '../status/hidden.ts';
 import {isPresent} from '../status/model.ts';
 import {problemsOf} from '../status/problems.ts';
+import {settleMs} from '../status/serving.ts';
 import type {Answer} from './answer.ts';
 import {
   hasSaid,
@@ -31,6 +32,8 @@ export interface Look {
   readonly heard: ReadonlyMap<string, readonly string[]>;
   readonly moves: readonly Happening[];
   readonly nowMs: number;
+  /** By how much the clock has stepped since the last look. */
+  readonly stepMs?: number;
 }
 
 /** Notes that stay the same for so many ms were left by a process that hangs or has ended. */
@@ -47,6 +50,11 @@ export class Teller {
   #lasts = ({goneMs}: Entry): boolean => goneMs === null;
   #living: readonly string[] = [];
   #isUninformed = true;
+  /** The keys of the faults that this daemon has seen, while they have an entry. */
+  #found: ReadonlySet<string> = new Set();
+  #lookedMs: number | null = null;
+  /** The faults that each node before this one sees, if it has told them. */
+  #seenBefore: readonly ReadonlySet<string>[] = [];
 
   constructor(node: string, saved: readonly Entry[], newId: () => string) {
     this.#node = node;
@@ -59,7 +67,7 @@ export class Teller {
   }
 
   /** Returns false while the daemon does not know yet which nodes live. Nothing is due then. */
-  look({view, heard, moves, nowMs}: Look): boolean {
+  look({view, heard, moves, nowMs, stepMs = 0}: Look): boolean {
     const causes = causesOf(view);
     if (causes === null) return false;
     this.#book = withEvents(this.#book, moves, {nowMs, newId: this.#newId});
@@ -69,18 +77,28 @@ export class Teller {
     this.#isUninformed =
       mute.length > 0 && view.nodes.some(({local, stateAgeMs}) => local && stateAgeMs < settleMs);
     const listed = new Set(problemsOf(view).map(({id}) => id));
+    const former = this.#book.map(({cause}) => cause.key).filter((key) => this.#found.has(key));
+    this.#found = new Set([...former, ...listed]);
     this.#lasts = ({cause: {key, kind, service, node}, seenBy}) =>
-      listed.has(key) || isHidden(view, {code: kind, service, node, seenBy}, mute);
+      listed.has(key) ||
+      isHidden(view, {code: kind, service, node, seenBy, isFound: this.#found.has(key)}, mute);
     const elsewhere = new Set(reports.flatMap(({sees}) => sees));
     const open = reports.flatMap(({notes}) => notes.filter(({said}) => said === 'problem'));
     const isWhole = heard.size === view.nodes.length - 1;
     this.#book = observe(this.#book, {
       causes,
       nowMs,
+      stepMs,
+      pauseMs: nowMs - (this.#lookedMs ?? nowMs),
       newId: this.#newId,
       mayLast: (entry) => elsewhere.has(entry.cause.key) || this.#lasts(entry),
       isAwaited: ({id}) => !isWhole || open.some((note) => note.id === id),
     });
+    this.#lookedMs = nowMs;
+    const before = this.#living.slice(0, this.#living.indexOf(this.#node));
+    this.#seenBefore = reports.flatMap(({node, counts, sees}) =>
+      counts !== null && before.includes(node) ? [new Set([...counts, ...sees])] : [],
+    );
     // A fault that this node has only just seen may be one of those that were sent.
     for (const one of reports) this.#book = heed(this.#book, {...one, nowMs});
     return true;
@@ -114,7 +132,14 @@ export class Teller {
     if (atMs <= nowMs && nowMs < atMs + leftMs + (rank + 1) * turnMsOf(alert)) return [];
     // A new daemon first learns what the others have sent meanwhile.
     if (this.#isUninformed) return [];
-    return allDue(this.#book, alert, {node: this.#node, nowMs, rank, living: this.#living});
+    const blindTo = (key: string): number => this.#seenBefore.filter((one) => !one.has(key)).length;
+    return allDue(this.#book, alert, {
+      node: this.#node,
+      nowMs,
+      rank,
+      living: this.#living,
+      blindTo,
+    });
   }
 
   /** Records the receiver's answer. */
@@ -123,7 +148,9 @@ export class Teller {
       // While we were sending, the entry may have adopted another node's id. If our alert was
       // delivered, go back to the id that we sent: the all-clear must carry it.
       if (!isSameEntry(entry, sent) || (sent.id !== entry.id && !answer.ok)) return entry;
-      return afterTry({...entry, id: sent.id}, alert.name, {what, node: this.#node, answer, nowMs});
+      const toldAs = entry.toldAs ?? (what === 'problem' && answer.ok ? sent.cause : undefined);
+      const outcome = {what, node: this.#node, answer, nowMs};
+      return afterTry({...entry, id: sent.id, toldAs}, alert.name, outcome);
     });
   }
 
@@ -142,7 +169,9 @@ export class Teller {
     const quiet = [...new Set(book.flatMap(({tellings}) => Object.keys(tellings)))]
       .map((alert) => ({alert, leftMs: quietLeftMs(book, alert, nowMs)}))
       .filter(({leftMs}) => leftMs > 0);
-    return linesOf(notesOf(book, nowMs), {sees, quiet, stamp: nowMs});
+    const waiting = book.filter((one) => one.goneMs === null && !hasSaid(one, 'problem'));
+    const counts = this.#lookedMs === null ? null : waiting.map(({cause}) => cause.key);
+    return linesOf(notesOf(book, nowMs), {sees, counts, quiet, stamp: nowMs});
   }
 }
 
@@ -182,6 +211,7 @@ export function heed(book: readonly Entry[], {notes, node, nowMs}: Heard): reado
       ...entry,
       ...(note.said === 'clear' && end),
       id: note.id,
+      toldAs: entry.toldAs ?? (note.said === 'problem' ? note.fault?.cause : undefined),
       tellings: {...entry.tellings, [note.alert]: {...telling, quietMs: own.quietMs}},
     };
   }

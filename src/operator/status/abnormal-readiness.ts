@@ -3,7 +3,7 @@
 import type {DaemonView} from '../control/daemon-view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import type {Item} from './item.ts';
-import {isFailed, runningNodes} from './model.ts';
+import {isFailed, isRunning, runningNodes} from './model.ts';
 import {progressText} from './progress.ts';
 import {
   briefOf,
@@ -17,7 +17,7 @@ import {
 
 /** An item lists so many checks besides the weakest one. */
 const othersMax = 3;
-/** The age of a finding is worth a line from then on. */
+/** For so long a finding or a state is new. */
 const freshMs = 10_000;
 
 /** A failed start or stop has an item of its own. */
@@ -42,6 +42,7 @@ function itemOf(unready: Unready, here: string): Item {
     where: node,
     node,
     level: unready.isDecisive ? 'NOT READY' : 'DEGRADED',
+    ...(isSettling(unready) && {level: 'CHANGING', severity: 'note'}),
     title: unreadyText(unready),
     ageMs: null,
     sentences: [
@@ -57,6 +58,13 @@ function itemOf(unready: Unready, here: string): Item {
     ],
     commands: [...remedies.slice(0, 1), look],
   };
+}
+
+/** After a start or a stop a node checks itself anew, and a standby has to connect and catch up. */
+function isSettling({service, instance, word, checks, isDecisive}: Unready): boolean {
+  const isFound = word === 'not-ready' && checks.length > 0;
+  const changed = [instance, ...service.instances.filter(isRunning)];
+  return isDecisive && !isFound && changed.some(({stateAgeMs}) => stateAgeMs < freshMs);
 }
 
 /** A standby that needs a new copy fetches it as a part of its start, which may take hours. */

@@ -20,19 +20,20 @@ import {suspensionText, unguardedInstance} from './guard.ts';
 import type {Item} from './item.ts';
 import type {Level} from '../../base/common/levels.ts';
 import {formatWait, isFrozenInstance, isMoving, isSuspended, runningNodes} from './model.ts';
-import {hasOrder, isDown, isPresent, isRunning, movesByItself, runsTwice} from './model.ts';
+import {hasOrder, isMissing, isPresent, isRunning, movesByItself, runsTwice} from './model.ts';
 import {isStoppedEverywhere} from './model.ts';
 import {copySentences, lacksCompleteCopy} from './copy-states.ts';
 import {progressText} from './progress.ts';
 import {unreadyNodes} from './readiness.ts';
 import {remediesFor} from './remedies.ts';
-import {whereaboutsText} from './whereabouts.ts';
+import {unwellItems, asKnown, whereaboutsText} from './serving.ts';
+import {isOfAbsence} from '../../base/common/outage.ts';
 
 export function serviceItems(view: DaemonView): readonly Item[] {
   return view.services.flatMap((service) => [
     ...dualItem(service),
     ...failedItems(view, service),
-    ...downItem(view, service),
+    ...downItem(view, service).flatMap((item) => asKnown(view, service, item)),
     ...countItems(view, service),
     ...standbyItems(service),
     ...service.instances.filter(isMoving).map((instance) => movingItem(service, instance)),
@@ -41,6 +42,7 @@ export function serviceItems(view: DaemonView): readonly Item[] {
     ...heldItem(service),
     ...unprobedItem(view, service),
     ...unclearItem(service),
+    ...unwellItems(view, service),
     ...impairedItem(service),
     ...unguardedItem(view, service),
     ...failbackItems(service).filter(({code}) => code !== 'FAILBACK'),
@@ -140,12 +142,13 @@ function againCommands(service: string, local: LocalInstanceView | null): readon
 
 /** Reports a service that runs without some of its resources, because an operator stopped them. */
 function heldItem(service: ServiceView): readonly Item[] {
-  return service.instances.flatMap(({node, state, local}) => {
+  return service.instances.flatMap(({node, state, local, isUnwell}) => {
     const held = local?.held ?? [];
     if (held.length === 0 || (state !== 'STARTED' && state !== 'FROZEN_START')) return [];
     return [
       {
         code: 'PART_STOPPED',
+        level: isUnwell ? 'DEGRADED' : 'OK',
         node,
         subject: service.name,
         title: `${service.name} runs on ${node} without ${held.join(', ')}`,
@@ -162,7 +165,7 @@ function heldItem(service: ServiceView): readonly Item[] {
  * something before starting the service, the item names the reason.
  */
 function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
-  if (view.joining || !(isDown(service) || isOverdue(view, service))) return [];
+  if (view.joining || !(isMissing(service) || isOverdue(view, service))) return [];
   const own = service.instances.find((instance) => instance.local !== null);
   const waiting = own?.local?.waiting ?? null;
   // What is left of it has the alarm NOT_CONFIGURED.
@@ -231,7 +234,7 @@ function isOverdue({alarms}: DaemonView, {name, instances}: ServiceView): boolea
   const waits = instances.every(
     (one) => one.state === 'START_READY' || !(isMoving(one) || isRunning(one)),
   );
-  return waits && alarms.some(({code, service}) => code === 'DOWN' && service === name);
+  return waits && alarms.some(({code, service}) => isOfAbsence(code) && service === name);
 }
 
 /**
@@ -422,6 +425,7 @@ function unclearItem({name, instances}: ServiceView): readonly Item[] {
   return [
     {
       code: 'NO_ANSWER',
+      level: own.isUnwell ? 'DEGRADED' : 'OK',
       node: own.node,
       subject: name,
       title: `${name} on ${own.node}: the last check ${found}`,

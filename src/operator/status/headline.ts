@@ -27,8 +27,8 @@ import {
 import type {Stale} from './model.ts';
 import {problemsOf, type Problem} from './problems.ts';
 import {firstClauses, unreadyNodes, weakestText} from './readiness.ts';
+import {servingOf} from './serving.ts';
 import {isProtected, needsNoTakeover, unguarded} from './unguarded.ts';
-import {mayStillRunOn} from './whereabouts.ts';
 
 export {levels, type Level} from '../../base/common/levels.ts';
 
@@ -69,7 +69,8 @@ export function headline(view: DaemonView, stale: Stale | null): Headline {
 /** The line never says OK beside counts in which a node, a link or the takeover is missing. */
 function levelOfCounts(view: DaemonView): Level {
   const {up, total} = countLinks(view);
-  if (up < total || view.nodes.some(({state}) => state !== 'alive')) return 'DEGRADED';
+  if (up < total || view.nodes.some(({state, leaving}) => state !== 'alive' || leaving))
+    return 'DEGRADED';
   return isProtected(view) ? 'OK' : 'UNPROTECTED';
 }
 
@@ -152,32 +153,47 @@ function down(view: DaemonView, problems: readonly Problem[]): string | null {
   const names = someOf(services.map((service) => service.name));
   const which =
     services.length === 1
-      ? `${names}${downReason(view, first)}`
+      ? `${names}${whyAbsent(view, first, ',')}`
       : `${services.length} services: ${names}`;
   return `${which}; ${presence(view)}`;
 }
 
 /**
- * Says why the service is down and how much longer the daemon will wait, so that the on-call
- * operator can decide whether to act.
+ * Says why the service does not start and how much longer the daemon will wait, so that the on-call
+ * operator can decide whether to act. Empty if this node can not tell.
  */
-function downReason(view: DaemonView, service: ServiceView): string {
+function whyAbsent(view: DaemonView, service: ServiceView, joint: string): string {
   const suspended = service.instances.find(isSuspended);
-  if (suspended !== undefined) return `, suspended on ${suspended.node} until it has a lease`;
+  if (suspended !== undefined)
+    return `${joint} suspended on ${suspended.node} until it has a lease`;
   const failed = service.instances.find(isFailed);
-  const nodes = mayStillRunOn(view, service);
-  const doubt = nodes.length === 0 ? '' : `, which may still run on ${nodes.join(' or ')}`;
-  if (failed !== undefined) return `${doubt}, ${failed.state} on ${failed.node}`;
+  if (failed !== undefined) return `${joint} ${failed.state} on ${failed.node}`;
   const own = service.instances.find((instance) => instance.local !== null)?.local ?? null;
-  if (own === null || own.waiting === null) return doubt;
+  if (own === null || own.waiting === null) return '';
   const damped = own.waiting.reason === 'fenced-recently' ? dampingText(view) : '';
   const until = own.waitMs === null ? '' : `, next check in ${formatWait(own.waitMs)}`;
-  const why = waitText(view, own, own.waiting);
-  return `${doubt}${doubt === '' ? ',' : ':'} ${why}${damped || until}`;
+  return `${joint} ${waitText(view, own, own.waiting)}${damped || until}`;
 }
 
-/** A second copy that may still run is named before any alarm. */
+function notKnown(view: DaemonView, services: readonly ServiceView[]): string {
+  const where = services.flatMap((one) => {
+    const serving = servingOf(view, one);
+    return serving.word === 'unknown' ? serving.where.map(({node}) => node) : [];
+  });
+  const names = someOf(services.map(({name}) => name));
+  const nodes = [...new Set(where)].join(' or ');
+  return `not known whether ${names} ${services.length === 1 ? 'runs' : 'run'} on ${nodes}`;
+}
+
+const isNotKnown = ({code}: Problem): boolean => code === 'NOT_KNOWN';
+
+/** A service that may be down, or may run twice, is named before any alarm. */
 function criticalAlarm(view: DaemonView, problems: readonly Problem[]): string {
+  const doubted = servicesOf(view, problems.filter(isNotKnown));
+  if (doubted.length > 0) {
+    const why = doubted.length === 1 ? whyAbsent(view, doubted[0]!, ':') : '';
+    return `${notKnown(view, doubted)}${why}; ${presence(view)}`;
+  }
   const twice = problems.find(({code}) => code === 'STOP_FAILED');
   const {alarm, title} = problems[0]!;
   const first = alarm === undefined ? title : `${alarm.code}: ${withoutRepeatedTries(alarm.text)}`;
@@ -195,7 +211,12 @@ function changing(view: DaemonView, problems: readonly Problem[]): string {
     instances.filter(isMoving).map(({state, node}) => `${name} ${state} on ${node}`),
   );
   const restarts = problems.filter(({code}) => code === 'RESTARTING').map(({title}) => title);
-  return `${someOf([...moving, ...restarts])}; ${presence(view)}`;
+  const doubted = servicesOf(view, problems.filter(isNotKnown));
+  const all = [...moving, ...restarts, ...(doubted.length > 0 ? [notKnown(view, doubted)] : [])];
+  const rest = problems.map(({code, node, service, title}) =>
+    code === 'NOT_READY' ? `${node} gets ready for ${service}` : title,
+  );
+  return `${someOf(all.length > 0 ? all : rest)}; ${presence(view)}`;
 }
 
 function frozen(view: DaemonView, problems: readonly Problem[]): string {
@@ -229,6 +250,8 @@ function degraded(view: DaemonView, problems: readonly Problem[]): string | null
   if (first !== undefined) {
     return `${first.code}: ${firstClauses(first.text) || first.text}; ${presence(view)}`;
   }
+  const unwell = problems.find(({code}) => code === 'NO_ANSWER' || code === 'PART_STOPPED');
+  if (unwell !== undefined) return `${unwell.title}; ${presence(view)}`;
   const count = problems.find(({code}) => ofInstances.includes(code));
   if (count !== undefined) {
     return `${count.title}; ${needsNoTakeover(view) ? presence(view) : counts(view)}`;

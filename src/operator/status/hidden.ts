@@ -3,11 +3,13 @@
  * under way, or a new daemon has not looked yet. Unknown is no all-clear.
  */
 
+import {isOfAbsence} from '../../base/common/outage.ts';
 import {meaningOf} from '../../base/common/problem-codes.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {FlexView, ServiceView} from '../../state/view.ts';
 import {isMoving, isPresent, isRestingOnPurpose, isRunning} from './model.ts';
 import {wordFor} from './readiness.ts';
+import {settleMs} from './serving.ts';
 import {isProtected} from './unguarded.ts';
 
 export interface Former {
@@ -16,23 +18,23 @@ export interface Former {
   readonly node: string | null;
   /** The node that has seen the problem, if this node has not. */
   readonly seenBy?: string | undefined;
+  /** True if this very daemon has seen it. */
+  readonly isFound?: boolean;
 }
-
-/** A new daemon has found the problems of its node after so many ms. */
-export const settleMs = 60_000;
 
 /**
  * True if the view can not show that a problem, which it no longer lists, is over. `mute` are the
  * living nodes that answer no questions.
  */
 export function isHidden(view: DaemonView, former: Former, mute: readonly string[]): boolean {
-  const {code, node, seenBy} = former;
+  const {code, node, seenBy, isFound} = former;
   const {ends} = meaningOf(code);
   if (ends === 'seen') return false;
   const involved = view.nodes.filter(({name, local}) => local || name === node || name === seenBy);
   const isBlind =
-    involved.some((one) => !isPresent(one) || (one.local && one.stateAgeMs < settleMs)) ||
-    mute.some((name) => name === seenBy || (name === node && ends === 'run'));
+    involved.some(
+      (one) => !isPresent(one) || (one.local && !isFound && one.stateAgeMs < settleMs),
+    ) || mute.some((name) => name === seenBy || (name === node && ends === 'run'));
   if (former.service === null) return isBlind || lastsInCluster(view, code);
   const service = view.services.find(({name}) => name === former.service);
   return service !== undefined && lastsInService(service, former, isBlind);
@@ -50,7 +52,7 @@ function lastsInCluster(view: DaemonView, code: string): boolean {
 function lastsInService(service: ServiceView, {code, node}: Former, isBlind: boolean): boolean {
   const {instances, flex} = service;
   const isAway = !instances.some(isRunning) && !isRestingOnPurpose(service);
-  if (code === 'DOWN') return isAway;
+  if (isOfAbsence(code)) return isAway;
   if (/^(?:BELOW|ABOVE)_/.test(code)) return isAway || (flex !== undefined && mayMiss(flex, code));
   if (code === 'FROZEN') return service.frozen;
   if (code === 'DUAL_ACTIVE') return instances.some(({state}) => state === 'UNKNOWN');

@@ -12,6 +12,7 @@ import {nextTryAt} from './failed-start.ts';
 import {headline} from './headline.ts';
 import {withoutRepeats} from './item.ts';
 import {instantBefore, isRunning, type Stale} from './model.ts';
+import {servingOf} from './serving.ts';
 import {treeJson} from './tree-model.ts';
 import {measuredTakeover} from './unguarded.ts';
 
@@ -110,6 +111,7 @@ function serviceJson(view: DaemonView, service: ServiceView) {
     owner: service.owner,
     frozen: service.frozen,
     avail: service.avail,
+    serves: servingOf(view, service).word,
     epoch: service.epoch,
     orchestrate: service.orchestrate,
     nodes: service.nodes,

@@ -5,7 +5,15 @@ import type {InstanceView, NodeState, NodeView, ServiceView} from '../../state/v
 import type {ServiceState} from '../../base/common/words.ts';
 import type {Line, Piece, Tone} from './lines.ts';
 import {blank, dim, pageWidth, paragraph, strong} from './lines.ts';
-import {isDown, isMoving, isOff, isPresent, isSuspended, runningNodes, runsTwice} from './model.ts';
+import {
+  isMissing,
+  isMoving,
+  isOff,
+  isPresent,
+  isSuspended,
+  runningNodes,
+  runsTwice,
+} from './model.ts';
 import {isReadyThere} from './readiness.ts';
 import {table} from './table.ts';
 import {instancesText, roleWord, stateWords} from './instances.ts';
@@ -83,7 +91,7 @@ function servicesToShow(services: readonly ServiceView[], all: boolean): readonl
 function isUnusual(service: ServiceView): boolean {
   const uneasy = service.instances.some((one) => !isReadyThere(one) || isMoving(one));
   const isShort = service.flex !== undefined && service.avail === 'warn';
-  return uneasy || isShort || isDown(service) || service.frozen || runsTwice(service);
+  return uneasy || isShort || isMissing(service) || service.frozen || runsTwice(service);
 }
 
 /** The first addresses of a service. `ha status SVC` shows all. */

@@ -10,7 +10,7 @@ import {unguardedInstance} from './guard.ts';
 import {backupMetrics} from './backup-metrics.ts';
 import {flag, one, seconds, type Labels, type Metric, type Sample} from './metric.ts';
 import {isRunning} from './model.ts';
-import {isAvailable} from './available.ts';
+import {isAvailable, servingOf} from './serving.ts';
 import {problemsOf} from './problems.ts';
 import {measuredTakeover, needsNoTakeover} from './unguarded.ts';
 
@@ -111,6 +111,16 @@ export const metrics: readonly Metric[] = [
     help: '1 if the service runs on a node without an alarm that counts as an outage.',
     samples: (view) =>
       view.services.flatMap((own) => one(flag(isAvailable(view, own)), {service: own.name})),
+  },
+  {
+    name: 'ha_service_serves',
+    type: 'gauge',
+    help: '1 if the service serves its clients, 0 if it does not; absent if that is not known.',
+    samples: (view) =>
+      view.services.flatMap((own) => {
+        const {word} = servingOf(view, own);
+        return word === 'unknown' ? [] : one(flag(word === 'yes'), {service: own.name});
+      }),
   },
   {
     name: 'ha_clone_instances',

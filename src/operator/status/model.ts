@@ -10,6 +10,7 @@ import type {
   InstanceView,
   MediumPeerView,
   MediumView,
+  NodeView,
   ServiceView,
 } from '../../state/view.ts';
 import {formatDuration} from '../../base/common/duration.ts';
@@ -116,20 +117,18 @@ export function isStoppedEverywhere({instances, orders = []}: ServiceView): bool
   );
 }
 
+export function isLost({state}: NodeView): boolean {
+  return state === 'silent' || state === 'dead';
+}
+
 export function isOff({nodes}: Pick<EngineView, 'nodes'>, node: string): boolean {
   return nodes.some(({name, state}) => name === node && state === 'dead');
 }
 
-/**
- * True if the service should run, but no node runs it or is about to start it. A service does not
- * count as down if its node is in maintenance: that node's daemon has exited, but has left the
- * service running.
- */
-export function isDown(service: ServiceView): boolean {
+/** True if the service should run, but no node is heard to run it, or to be about to start it. */
+export function isMissing(service: ServiceView): boolean {
   if (runningNodes(service).length > 0) return false;
   if (service.instances.some((one) => isFailed(one) || isSuspended(one))) return true;
-  const kept = service.instances.some(({local}) => local?.waiting?.reason === 'peer-maintenance');
-  if (kept) return false;
   return !isRestingOnPurpose(service) && !service.instances.some(isMoving);
 }
 

@@ -14,7 +14,8 @@ import {confirmCommands, repairSentence, withoutRepeatedTries} from './fencing.t
 import {nodeSentences} from './freeze.ts';
 import {bySeverity, type Graded, type Item} from './item.ts';
 import {worstLevel, type Level} from '../../base/common/levels.ts';
-import {isChosen} from './whereabouts.ts';
+import {isOfAbsence} from '../../base/common/outage.ts';
+import {runningNodes} from './model.ts';
 
 export interface Problem extends Graded {
   /**
@@ -55,6 +56,19 @@ function findProblems(view: DaemonView): Problem[] {
   return [...alarms, ...found].map((one) => ({...one, commands: advised(view, one.commands)}));
 }
 
+/**
+ * True if a `DUAL_ACTIVE` (split brain) alarm is obsolete, because an operator has stopped one of
+ * the two instances. This is assumed if the service's state is known on all nodes and at most one
+ * node runs it. The service is still frozen after the split brain, but the status has a separate
+ * entry for that freeze.
+ */
+function isChosen(view: DaemonView, {code, text}: AlarmView): boolean {
+  if (code !== 'DUAL_ACTIVE') return false;
+  const service = view.services.find(({name}) => text.startsWith(`${name} `));
+  if (service === undefined || runningNodes(service).length > 1) return false;
+  return service.instances.every(({state}) => state !== 'UNKNOWN');
+}
+
 /** A node that an operator has confirmed dead needs no fencing, but its device needs repair. */
 function fenceAdvice(
   view: DaemonView,
@@ -87,6 +101,8 @@ function saysMore({code, variant, service, node}: Problem, alarm: AlarmView): bo
   const [other, only = variant] = meaningOf(alarm.code).toldBy ?? [alarm.code];
   // Each instance of a clone can be impaired in its own way.
   if (code === 'IMPAIRED' && (alarm.node ?? node) !== node) return false;
+  // The daemon knows less than the status, such as that a stop has failed on a node that has left.
+  if (isOfAbsence(code) && isOfAbsence(other)) return service === alarm.service;
   return code === other && variant === only && service === (alarm.service ?? null);
 }
 
@@ -100,7 +116,7 @@ function ofAlarm(alarm: AlarmView, here: string): Problem {
   const {code, service = null, node = here} = alarm;
   const {about} = meaningOf(code);
   const item = alarmItem(alarm);
-  if (about === 'cluster' || code === 'DOWN') return problemOf(item, service);
+  if (about === 'cluster' || isOfAbsence(code)) return problemOf(item, service);
   if (service !== null) return problemOf({...item, node}, service);
   const names = about === 'pair' ? [here, node].sort() : [node, alarm.part ?? ''];
   return {...problemOf({...item, node}, null), id: [code, ...names].join(' ').trimEnd()};

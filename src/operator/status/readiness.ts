@@ -35,9 +35,11 @@ export interface Unready {
   readonly isDecisive: boolean;
 }
 
-/** The nodes that accept services. The others are reported as absent, drained or frozen. */
+/** The nodes that accept services. The others are absent, drained, frozen or shutting down. */
 export function ableNodes({nodes}: DaemonView): ReadonlySet<string> {
-  const able = nodes.filter((node) => isPresent(node) && !node.drained && !node.frozen);
+  const able = nodes.filter(
+    (node) => isPresent(node) && !node.drained && !node.frozen && !node.leaving,
+  );
   return new Set(able.map(({name}) => name));
 }
 
@@ -157,8 +159,9 @@ export function unreadyText(unready: Unready): string {
 function textWithin({service, instance: {node}, word, checks}: Unready, widthMax: number): string {
   const {name, flex} = service;
   const arrive = flex === undefined ? 'move to' : 'start on';
+  // Of a past failure nothing has measured whether its cause is still there.
   const what =
-    word === 'unknown'
+    word === 'unknown' || checks[0]?.about === 'failure'
       ? `it is not known whether ${name} can ${arrive} ${node}`
       : `${name} can not ${arrive} ${node}`;
   const [check] = checks;

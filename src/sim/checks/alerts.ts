@@ -12,6 +12,7 @@ import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {view, type Engine} from '../../engine/index.ts';
 import type {ServiceView} from '../../state/view.ts';
 import type {NodeName} from '../../base/common/ids.ts';
+import {isOfAbsence} from '../../base/common/outage.ts';
 import {aged, isPresent, runsTwice} from '../../operator/status/model.ts';
 import {isProtected} from '../../operator/status/unguarded.ts';
 import type {Observer, Turn} from '../observer.ts';
@@ -165,7 +166,7 @@ export class Alerts implements Observer {
     this.#open.delete(id);
     const service = seen.services.find(({name}) => name === cause.service);
     const isAway = runsNowhere(service) && !service.frozen && service.orchestrate !== 'no';
-    if ((cause.kind === 'DOWN' && isAway) || causesOf(seen)!.some(({key}) => key === cause.key)) {
+    if ((isOfAbsence(cause.kind) && isAway) || causesOf(seen)!.some(({key}) => key === cause.key)) {
       this.#broken(seen.node, `the all-clear for ${cause.key} came while it lasts`);
     }
   }

@@ -7,7 +7,8 @@ import {randomUUID} from 'node:crypto';
 import type {AlertConfig} from '../../../config/options/alert.ts';
 import type {DaemonView} from '../../control/daemon-view.ts';
 import {isPresent} from '../../status/model.ts';
-import {isEvent, type Entry, type Happening} from '../book.ts';
+import {isEvent, lastedMs, type Entry, type Happening} from '../book.ts';
+import type {Cause} from '../causes.ts';
 import type {Due, What} from '../due.ts';
 import type {Message} from '../message.ts';
 import {Moves, type FoundMoves} from '../moves.ts';
@@ -22,6 +23,8 @@ export interface WatchPorts {
   readonly daemon: Pick<DaemonQuestions, 'view' | 'eventsSince' | 'leave' | 'notesOf'>;
   readonly say: (line: string) => void;
   readonly nowMs: () => number;
+  /** A clock that nobody sets. */
+  readonly steadyMs?: () => number;
   readonly deliver: typeof deliver;
   /** Searches the newest `limit` records of this node and of each peer. */
   readonly findMoves: (peers: readonly string[], limit: number) => Promise<FoundMoves>;
@@ -34,6 +37,8 @@ export interface WatchPorts {
 const singlyMax = 3;
 /** An alert lists the events from this many ms before the fault began or ended. */
 const beforeMs = 60_000;
+/** A smaller difference between the two clocks is no step, ms. */
+const stepMsMin = 1_000;
 /** So many records of each journal are searched for moves. */
 const recordsRead = {least: 1_000, perService: 20, most: 5_000};
 
@@ -52,6 +57,8 @@ export class Watch {
   #saved = '';
   #keeping: Promise<void> = Promise.resolve();
   #sequence = 0;
+  /** How far the clock was ahead of the steady one at the last look. */
+  #offsetMs: number | null = null;
 
   constructor(ports: WatchPorts) {
     this.#ports = ports;
@@ -79,7 +86,7 @@ export class Watch {
     const peers = view.nodes.filter((one) => !one.local && isPresent(one)).map(({name}) => name);
     const moves = view.joining ? [] : await this.#findMoves(view, peers);
     const heard = await this.#hear(peers);
-    if (teller.look({view, heard, moves, nowMs: nowMs()})) {
+    if (teller.look({view, heard, moves, nowMs: nowMs(), stepMs: this.#stepMs()})) {
       for (const alert of this.#alerts) this.#tell(teller, alert, view);
     }
     await this.#keep(teller);
@@ -88,6 +95,14 @@ export class Watch {
   /** Waits for the deliveries that are running. */
   async settled(): Promise<void> {
     await Promise.all(this.#busy.values());
+  }
+
+  #stepMs(): number {
+    const {nowMs, steadyMs = nowMs} = this.#ports;
+    const offsetMs = nowMs() - steadyMs();
+    const stepMs = Math.round(offsetMs - (this.#offsetMs ?? offsetMs));
+    this.#offsetMs = offsetMs;
+    return Math.abs(stepMs) < stepMsMin ? 0 : stepMs;
   }
 
   async #begin(): Promise<Teller> {
@@ -147,7 +162,9 @@ export class Watch {
   async #messageOf(view: DaemonView, what: What, entries: readonly Entry[]): Promise<Message> {
     const [first, ...others] = entries as [Entry, ...Entry[]];
     const {node, daemon, nowMs} = this.#ports;
-    const {id, cause, sinceMs, goneMs} = first;
+    const {id, sinceMs, goneMs} = first;
+    const causeOf = (one: Entry): Cause => (what === 'clear' && one.toldAs) || one.cause;
+    const cause = causeOf(first);
     const fromMs = what === 'problem' || what === 'event' ? sinceMs : (goneMs ?? nowMs());
     return {
       what,
@@ -157,10 +174,10 @@ export class Watch {
       nodeId: 1 + view.nodes.findIndex(({name}) => name === (cause.node ?? node)),
       teller: node,
       cause,
-      others: others.map((other) => other.cause.service ?? other.cause.node ?? other.cause.kind),
+      others: others.map(causeOf).map((other) => other.service ?? other.node ?? other.kind),
       sinceMs,
       nowMs: what === 'clear' ? (goneMs ?? nowMs()) : nowMs(),
-      ...(what === 'problem' && entries.every((one) => one.goneMs !== null) && {goneMs: goneMs!}),
+      lastedMs: lastedMs(first, nowMs()),
       events: what === 'reminder' ? [] : await daemon.eventsSince(fromMs - beforeMs),
     };
   }

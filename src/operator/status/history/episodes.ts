@@ -3,7 +3,7 @@
  * The journal of any node may be missing. Then a time is unknown, and is never guessed.
  */
 
-import {isOutage, mayBeOutage} from '../../../base/common/outage.ts';
+import {isOfAbsence, isOutage, mayBeOutage} from '../../../base/common/outage.ts';
 import {isDaemonStart, word, type EventRecord} from '../events.ts';
 import {Clones} from './clones.ts';
 import {isHeard, isRunning, lastHeardMs, renameIn} from './signs.ts';
@@ -225,8 +225,8 @@ class Reader {
       track.displaced.delete(node);
     } else if (kind === 'alarm' && mayBeOutage(data['code'])) this.#ofAlarm(record, track);
     else if (kind === 'daemon' && cause.reason === 'guard-suspended') this.#ofGuard(record, track);
-    else if (data['code'] === 'DOWN' && data['raised'] === true && before !== undefined) {
-      this.#fail(record, track);
+    else if (isOfAbsence(data['code']) && data['raised'] === true && before !== undefined) {
+      if (!waitsForParent(before, record)) this.#fail(record, track);
     }
     if (track.absences.at(-1)?.bound === 'least') dateBack(track, record, data['failingMs']);
     const absence = track.absences.at(-1) ?? before;
@@ -413,6 +413,14 @@ class Reader {
 
 function isTroubled({troubles}: Track, node: string): boolean {
   return [...troubles].some((one) => one.startsWith(`${node} `));
+}
+
+/** The absence of a child stays planned for as long as that of its parent is. */
+function waitsForParent({episode, service, isChild}: Absence, {data}: EventRecord): boolean {
+  const isWaiting = isChild === true || data['because'] === 'parent-down';
+  return (
+    isWaiting && episode.absences.some((one) => one.service !== service && one.state === 'open')
+  );
 }
 
 function isInPlace(absence: Absence | undefined, node: string): absence is Absence {

@@ -7,6 +7,7 @@ import type {FlexView} from '../../../state/view.ts';
 import type {StatusJson} from '../../status/json.ts';
 import {treeStates} from '../../status/merge.ts';
 import {count, flag, keys, ms, of, onlyTrue, text, texts, withKeysOf} from '../schema-of.ts';
+import {servingWords} from '../../status/serving.ts';
 import {avail, cause, instance, rid} from './instance.ts';
 
 const treeState = z.enum(treeStates);
@@ -40,6 +41,7 @@ export const service = withKeysOf<StatusJson['services'][string]>()(
     owner: [text.nullable(), 'The node that runs it. Null if none does, and for a clone.'],
     frozen: [flag, 'The service is frozen.'],
     avail: [avail, 'Whether it is up in the cluster.'],
+    serves: [z.enum(servingWords), 'Whether it serves its clients. Only `no` can be `DOWN`.'],
     epoch: [count, 'Grows with each new owner.'],
     orchestrate: [z.enum(['ha', 'start', 'no']), 'As configured.'],
     nodes: [texts, 'The nodes that may run it.'],
