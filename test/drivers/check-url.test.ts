@@ -63,10 +63,11 @@ describe('TCP', () => {
 });
 
 describe('HTTP', () => {
+  const sized = 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n';
   const pages: RequestListener = ({url = '', headers}, answer) => {
     answer.writeHead(Number(/\d{3}/.exec(url)?.[0] ?? 200), {location: '/500'});
     if (url === '/endless') answer.write('x'.repeat(100_000));
-    else if (url === '/stuck') answer.write('x');
+    else if (url === '/stream') answer.write('x');
     else answer.end(`${headers.host} ${atob(headers.authorization?.slice(6) ?? '')}`);
   };
 
@@ -81,11 +82,34 @@ describe('HTTP', () => {
     ['/', {checkSend: 'Host: shop.example', checkExpect: 'shop.example'}, 'good'],
     ['/endless', {}, 'good'],
     ['/endless', {checkExpect: 'y'}, 'bad'],
-    ['/stuck', {}, 'timed-out'],
+    ['/stream', {}, 'good'],
+    ['/stream', {checkExpect: 'y'}, 'timed-out'],
   ])('%s with %j is %s', async (path, keys, kind) => {
     const checkUrl = `http://${await listen(httpServer(pages))}${path}`;
     const reply = await ask({checkUrl, ...keys}, kind === 'timed-out' ? 200 : undefined);
     expect(reply.kind).toBe(kind);
+  });
+
+  test.each<[string, string, string, (socket: Socket) => void]>([
+    ['a shell script', 'HTTP/1.0 200\n\nok\n', 'good', (socket) => socket.end()],
+    ['a status line alone', 'HTTP/1.1 200 OK', 'good', (socket) => socket.end()],
+    ['a connection that stays', `${sized}ok`, 'good', () => undefined],
+    ['a page that stops', `${sized}o`, 'timed-out', () => undefined],
+    ['a page that is cut off', `${sized}o`, 'bad', (socket) => socket.end()],
+    ['headers without an end', 'HTTP/1.1 200 OK\r\n', 'timed-out', () => undefined],
+    ['a reset after the page', 'HTTP/1.0 200\n\nok', 'good', (socket) => socket.resetAndDestroy()],
+    ['a reset without one', '', 'bad', (socket) => socket.resetAndDestroy()],
+  ])('%s: %j is %s', async (_name, text, kind, then) => {
+    let request = '';
+    const server = createServer((socket) =>
+      socket.once('data', (data) => {
+        request = String(data);
+        socket.write(text, () => then(socket));
+      }),
+    );
+    const checkUrl = `http://${await listen(server)}/a?b`;
+    expect((await ask({checkUrl}, kind === 'timed-out' ? 1_500 : undefined)).kind).toBe(kind);
+    expect(request).toMatch(/^GET \/a\?b HTTP\/1\.1\r\nHost: .*\r\nAccept: .*\r\n\r\n$/s);
   });
 
   test('it logs in at a server with its own certificate, and shows no secret', async () => {

@@ -1,15 +1,14 @@
 /** Asks the server at a `check_url` once, without a program and without blocking the daemon. */
 
 import {lookup} from 'node:dns/promises';
-import {request, type IncomingMessage} from 'node:http';
 import {connect, isIP, type Socket} from 'node:net';
-import type {Readable} from 'node:stream';
 import {connect as connectTls} from 'node:tls';
 import {bytesOf, headersOf, parseCheckUrl} from '../../base/common/check-url.ts';
 import type {Target, UrlCheck} from '../../base/common/check-url.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import {printable} from '../../base/host/output.ts';
 import type {Deadline} from '../../base/os/deadline.ts';
+import {bodyBytesMax, HttpAnswer} from './http-answer.ts';
 
 export interface Reply {
   /** `unasked`: the cause lies with this node, and says nothing about the server. */
@@ -22,9 +21,10 @@ interface Question extends Target {
   readonly expect: string;
 }
 
-/** So much of an answer is read. A page of any size then costs the daemon the same. */
-const answerBytesMax = 64 * 1_024;
+/** A body that need not end is read for so long, so that a server seldom finds its client gone. */
+const openEndMs = 500;
 const ownErrors = new Set(['EMFILE', 'ENFILE', 'ENOBUFS', 'ENOMEM']);
+const lacking = 'its answer lacks check_expect';
 const good = (detail: string): Reply => ({kind: 'good', detail});
 const bad = (detail: string): Reply => ({kind: 'bad', detail});
 
@@ -44,9 +44,10 @@ export async function askUrl(
     const socket = connect({host: address, port: question.port});
     let isConnected = false;
     const asked = new Promise<Reply>((resolve, reject) => {
-      socket.on('error', reject).once('connect', () => {
+      socket.on('error', (error) => isConnected || reject(error));
+      socket.once('connect', () => {
         isConnected = true;
-        (question.scheme === 'tcp' ? talk : get)(socket, question).then(resolve, reject);
+        (question.scheme === 'tcp' ? talk : get)(socket, question, deadline).then(resolve, reject);
       });
     });
     reply = await deadline.race(asked, {kind: 'timed-out', detail: late}, signal).catch(failed);
@@ -62,7 +63,7 @@ export async function askUrl(
 function failed({code = 'an unknown error'}: NodeJS.ErrnoException): Reply {
   if (ownErrors.has(code)) return {kind: 'unasked', detail: `no socket can be opened (${code})`};
   if (code === 'ECONNREFUSED') return bad('the connection is refused');
-  return bad(code.startsWith('HPE_') ? 'the answer is not HTTP' : `the connection fails (${code})`);
+  return bad(`the connection fails (${code})`);
 }
 
 /** By name: its last addresses, and the search that is under way. */
@@ -87,16 +88,21 @@ async function addressesOf(host: string, deadline: Deadline, signal: AbortSignal
 async function talk(socket: Socket, {send, expect}: Question): Promise<Reply> {
   if (send === '' && expect === '') return good('it accepts a connection');
   socket.write(send, 'latin1');
-  const text = await read(socket, (some) => some.includes(expect));
+  let text = '';
+  for await (const piece of socket) {
+    text = (text + (piece as Buffer).toString('latin1')).slice(0, bodyBytesMax);
+    if (text.length === bodyBytesMax || text.includes(expect)) break;
+  }
   if (text === '') return bad('it closes the connection without an answer');
-  return text.includes(expect) ? good('it answers') : bad('its answer lacks check_expect');
+  return text.includes(expect) ? good('it answers') : bad(lacking);
 }
 
-async function get(socket: Socket, question: Question): Promise<Reply> {
+async function get(socket: Socket, question: Question, deadline: Deadline): Promise<Reply> {
   const {scheme, authority, path, login, send, expect} = question;
   const headers = {
     'host': authority,
     'user-agent': 'understudy',
+    'accept': '*/*',
     'connection': 'close',
     ...(login !== null && {authorization: `Basic ${btoa(unescaped(login))}`}),
     ...headersOf(send),
@@ -106,37 +112,50 @@ async function get(socket: Socket, question: Question): Promise<Reply> {
   // No restart mends a certificate, and that of a local server is seldom made for its address.
   const channel =
     scheme === 'https' ? connectTls({socket, ...servername, rejectUnauthorized: false}) : socket;
-  try {
-    const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-      channel.on('error', reject);
-      // With a connection of our own there is no agent, and so no proxy.
-      request({path, headers, createConnection: () => channel}, resolve)
-        .on('error', reject)
-        .end();
+  // Small servers know the names only in their usual spelling.
+  const lines = Object.entries(headers).map(
+    ([key, value]) => `${key.replaceAll(/\b[a-z]/g, (first) => first.toUpperCase())}: ${value}\r\n`,
+  );
+  channel.write(`GET ${path} HTTP/1.1\r\n${lines.join('')}\r\n`, 'latin1');
+  return judge(channel, expect, deadline).finally(() => channel.destroy());
+}
+
+function judge(channel: Socket, expect: string, deadline: Deadline): Promise<Reply> {
+  const answer = new HttpAnswer();
+  const isCode = /^[2-5]\d\d$/.test(expect);
+  const wanted = isCode ? '' : expect;
+  let timer: NodeJS.Timeout | undefined;
+  return new Promise<Reply>((resolve, reject) => {
+    const look = (): void => {
+      const {status, body, fault, isOver, isOpenEnded} = answer;
+      if (status === null) return fault === null ? undefined : resolve(bad(fault));
+      const said = `status ${status}`;
+      const isRight = isCode ? status === Number(expect) : status >= 200 && status <= 399;
+      const isFound = body.includes(wanted);
+      if (!isRight) resolve(bad(said));
+      else if (wanted !== '' && isFound) resolve(good(said));
+      else if (fault !== null) resolve(bad(`${said}, but ${fault}`));
+      else if (isOver) resolve(isFound ? good(said) : bad(`${said}, but ${lacking}`));
+      else if (isFound && isOpenEnded) {
+        timer ??= setTimeout(resolve, Math.min(openEndMs, deadline.leftMs / 2), good(said));
+      }
+    };
+    const end = (error?: Error): void => {
+      answer.end();
+      // A server that closes with a part of the request unread resets the connection.
+      if (error !== undefined && answer.status === null) reject(error);
+      else look();
+    };
+    channel.on('error', end).on('close', () => end());
+    channel.on('data', (piece: Buffer) => {
+      answer.take(piece.toString('latin1'));
+      look();
     });
-    const code = answer.statusCode ?? 0;
-    const isCode = /^[2-5]\d\d$/.test(expect);
-    if (isCode ? code !== Number(expect) : code < 200 || code > 399) return bad(`status ${code}`);
-    const wanted = isCode ? '' : expect;
-    const body = await read(answer, (some) => wanted !== '' && some.includes(wanted));
-    if (body.includes(wanted)) return good(`status ${code}`);
-    return bad(`status ${code}, but its answer lacks check_expect`);
-  } finally {
-    channel.destroy();
-  }
+  }).finally(() => clearTimeout(timer));
 }
 
 function unescaped(text: string): string {
   return text.replaceAll(/%(..)/g, (_, hex: string) =>
     String.fromCharCode(Number.parseInt(hex, 16)),
   );
-}
-
-async function read(stream: Readable, isEnough: (text: string) => boolean): Promise<string> {
-  let text = '';
-  for await (const piece of stream) {
-    text = (text + (piece as Buffer).toString('latin1')).slice(0, answerBytesMax);
-    if (text.length === answerBytesMax || isEnough(text)) break;
-  }
-  return text;
 }
