@@ -6,13 +6,18 @@
 
 import {run} from './run.ts';
 import type {Output, World} from './terminal/process-context.ts';
+import {asComplaint} from '../base/host/journal-stream.ts';
+import {nameProcess} from '../base/os/process-name.ts';
 import {platform} from '../base/os/platform.ts';
 
 function output(stream: NodeJS.WriteStream): Output {
   // Ignore write errors. They are normal if the reader closes the pipe, as in `ha events | head`.
   if (stream.listenerCount('error') === 0) stream.on('error', () => undefined);
+  const isComplaint = (text: string): boolean =>
+    stream !== process.stdout && text.startsWith('ha: ');
   return {
-    write: (text) => void stream.write(text),
+    // In a unit, such as that of the witness, an error gets its priority.
+    write: (text) => void stream.write(isComplaint(text) ? asComplaint(text) : text),
     isTerminal: stream.isTTY,
     // This is a getter so that the width is still correct after the terminal is resized. Some
     // terminals report a width of 0. Then 80 is used.
@@ -25,6 +30,7 @@ function output(stream: NodeJS.WriteStream): Output {
   };
 }
 
+nameProcess('ha');
 const [, script = 'ha', ...args] = process.argv;
 
 const world: World = {

@@ -8,6 +8,8 @@ import {program} from './command-table/run-command.ts';
 import type {Output, World} from './terminal/process-context.ts';
 import {answererIn} from './verbs/web.ts';
 
+process.title = 'ha-web-orders';
+
 /** Each command gets outputs of its own. */
 const output: Output = {write: () => undefined, isTerminal: false, columns: 100, rows: 0};
 

@@ -5,6 +5,7 @@ import {performance} from 'node:perf_hooks';
 import {isatty} from 'node:tty';
 import type {ClusterConfig} from '../config/types.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
+import {asComplaint, isJournal} from '../base/host/journal-stream.ts';
 import {Boundary} from './process/boundary.ts';
 import {Daemon} from './daemon.ts';
 import {readVersion} from './requests/daemon-view.ts';
@@ -12,10 +13,11 @@ import type {BothClocks} from './saved-state/facts-format.ts';
 import {formerLines} from './files/former-files.ts';
 import type {Reader} from './files/reader.ts';
 import {LogWriter} from './log/log-writer.ts';
-import {createLog, stepLevel, type Log} from './log/log.ts';
+import {createLog, droppedLine, stepLevel, type Log, type LogForm} from './log/log.ts';
 import {endProcess} from './process/end-process.ts';
 import {lossesOf} from './process/optional-code.ts';
-import {parseOptions} from './process/options.ts';
+import {parseOptions, type DaemonOptions} from './process/options.ts';
+import {unblockSignal} from '../base/os/unblock-signal.ts';
 import {urgency} from '../base/os/urgency.ts';
 import {loadSavedPatch} from './patch/on-demand.ts';
 import {prepare} from './start/prepare.ts';
@@ -44,20 +46,16 @@ export async function boot(reader: Reader): Promise<void> {
     return;
   }
   const options = parsed.value;
-  const log = createLog({
-    level: options.logLevel,
-    node: options.nodeName,
-    out: new LogWriter(1),
-    pretty: isatty(1),
-  });
+  const {log, formatLog} = openLog(options);
   endOnDefects(log);
-  if (urgency.takePrecedence())
-    log.debug("raised the CPU priority of this daemon's scheduler autogroup");
+  const isRaised = urgency.takePrecedence();
   const prepared = await prepare(options, clocks, reader);
   if (!prepared.ok) {
     fail(prepared.error);
     return;
   }
+  formatLog(prepared.value.config);
+  if (isRaised) log.debug("raised the CPU priority of this daemon's scheduler autogroup");
   const noPatch = await loadSavedPatch(options.state);
   if (noPatch !== null) {
     fail({exit: exitCodes.failed, lines: noPatch.split('\n')});
@@ -84,6 +82,7 @@ export async function boot(reader: Reader): Promise<void> {
     options,
     prepared: prepared.value,
     log,
+    formatLog,
     manager: await openServiceManager(process.env),
     life: {version, pid: process.pid, startedAt, configDirectory: options.conf},
     clocks,
@@ -92,12 +91,22 @@ export async function boot(reader: Reader): Promise<void> {
   });
   boundary.take();
   onSignals(daemon, log);
+  void unblockSignal('SIGUSR1');
   // `start` rejects only if the engine could not be created. The process then exits, because
   // without an engine it can neither send heartbeats nor answer commands.
   const started = await daemon.start().catch((error: unknown) => boundary.end(error));
   if (started === undefined) return;
   if (!started.ok) fail(started.error);
   else await warnOfShutdown(prepared.value.config, log);
+}
+
+function openLog({nodeName: node, logLevel: level}: DaemonOptions) {
+  let format: ClusterConfig['logFormat'] = null;
+  const elsewhere = isJournal(1) ? 'journal' : 'file';
+  const form: LogForm = {node, place: isatty(1) ? 'terminal' : elsewhere, format: () => format};
+  const out = new LogWriter(1, (count) => droppedLine(count, form));
+  const formatLog = ({logFormat}: ClusterConfig): void => void (format = logFormat);
+  return {log: createLog({...form, level, out}), formatLog};
 }
 
 async function warnOfShutdown({services}: ClusterConfig, log: Log): Promise<void> {
@@ -142,6 +151,8 @@ function endOnDefects(log: Log): void {
 }
 
 function fail(failure: StartFailure): void {
-  for (const line of failure.lines) if (line !== '') process.stderr.write(`ha daemon: ${line}\n`);
+  for (const line of failure.lines) {
+    if (line !== '') process.stderr.write(asComplaint(`ha daemon: ${line}\n`));
+  }
   process.exit(failure.exit);
 }

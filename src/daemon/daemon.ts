@@ -178,9 +178,8 @@ export class Daemon {
       'watching the configuration files': () => this.#files.begin(),
       'reading the history of the files': () => this.#applier.begin(prepared.former === null),
       'configuring the ping targets and the load report': () => this.#senses.apply(this.#config),
-      'opening the status file': () => {
-        this.#viewFile = new ViewFile(options.state, () => this.#view());
-      },
+      'opening the status file': () =>
+        void (this.#viewFile = new ViewFile(options.state, () => this.#view())),
       'notifying the service manager': () =>
         manager.ready(`${this.#node} of cluster ${this.#config.name}`),
     });
@@ -214,6 +213,7 @@ export class Daemon {
     this.#saved = promise;
     const renames = new Map(renamesBetween(this.#config, config).map(({from, to}) => [from, to]));
     this.#config = config;
+    this.#setup.formatLog(config);
     const failed = atOnce({
       'loading the cluster keys': () => this.#useKeys(keys),
       'carrying the records of renamed services': () => this.#carryRecords(renames),

@@ -5,6 +5,7 @@
 
 for (const signal of ['SIGUSR1', 'SIGUSR2'] as const) process.on(signal, () => undefined);
 
+(await import('../base/os/process-name.ts')).nameProcess('ha-daemon');
 const {urgency} = await import('../base/os/urgency.ts');
 const {boot, reader} = await urgency.hurryDaemon(async () => {
   const {parseOptions} = await import('./process/options.ts');

@@ -1,5 +1,6 @@
 /** What a daemon is given at its start. */
 
+import type {ClusterConfig} from '../config/types.ts';
 import type {Log} from './log/log.ts';
 import type {Boundary} from './process/boundary.ts';
 import type {DaemonOptions} from './process/options.ts';
@@ -12,6 +13,8 @@ export interface DaemonSetup {
   readonly options: DaemonOptions;
   readonly prepared: Prepared;
   readonly log: Log;
+  /** Gives the log the format of this configuration. */
+  readonly formatLog: (config: ClusterConfig) => void;
   readonly manager: ServiceManager;
   readonly life: LifeFacts;
   readonly clocks: () => BothClocks;

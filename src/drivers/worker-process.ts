@@ -24,6 +24,8 @@ import {
 } from './worker/wire.ts';
 import {Deadline} from '../base/os/deadline.ts';
 
+process.title = 'ha-worker';
+
 const works = {command: callOnce, container: runContainer, rsync, zfs, btrfs};
 const daemon = Number(process.argv[2]);
 const running = new Map<number, AbortController>();

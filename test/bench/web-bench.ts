@@ -27,8 +27,8 @@ export async function webBench(): Promise<readonly Row[]> {
     await delay(windowMs);
     const quietMs = await lagMs(base);
     const daemon = daemons.pids[0]!;
-    const others = childrenOf(daemon).filter((pid) =>
-      readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('front-main'),
+    const others = childrenOf(daemon).filter(
+      (pid) => readFileSync(`/proc/${pid}/comm`, 'utf8') === 'ha-web\n',
     );
     const cpuMs = (): readonly number[] => [[daemon], others].map((pids) => usageOf(pids).cpuMs);
     const before = cpuMs();

@@ -191,6 +191,15 @@ describe('ha check', () => {
 });
 
 describe('ha config print', () => {
+  test('hides the value of a secret option in a command', async () => {
+    const place = await initialised();
+    const app = '[app#1]\ntype = simple\nstart = /bin/sleep --password hunter2 --port 80\n';
+    writeFileSync(`${place.env['HA_CONF']!}/web.conf`, `[DEFAULT]\nnodes = node1\n${app}`);
+    const {stdout} = await place.ha(['config', 'print']);
+    expect(stdout).toMatch(/--password .* --port 80/);
+    expect(stdout).not.toContain('hunter2');
+  });
+
   test('prints every value with its default filled in', async () => {
     const place = await initialised();
     const {exit, stdout} = await place.ha(['config', 'print']);
@@ -215,6 +224,7 @@ describe('ha config print', () => {
       lease = short
       peer_port@node1 = 7717
       peer_port@node2 = 7717
+      log_format = text
       freeze_secondary_on_start = false
       quorum = none
       digest = DIGEST

@@ -52,7 +52,7 @@ describe('the process that reads and writes the shared disk', () => {
     await pair.start();
     await pair.untilRuns('node1', 'node2');
     const helpers = async (): Promise<string> =>
-      (await pair.node('node1').must(['pgrep', '-f', 'disk-helper'])).trim();
+      (await pair.node('node1').must(['pgrep', '-x', 'ha-disk'])).trim();
     const first = await helpers();
     await pair.node('node1').must(['kill', '-9', ...first.split('\n')]);
     await waitFor('another one serves the disk', async () => (await helpers()) !== first);

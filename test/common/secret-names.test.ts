@@ -24,8 +24,29 @@ test.each([
   'client --token SECRET get',
   '> Authorization: Bearer SECRET',
   '  db_password: SECRET',
+  'java -password SECRET -jar x',
+  'run --exec "server --token SECRET -v"',
+  'redis-server --masterauth SECRET',
+  'mysql -u root -pSECRET db',
+  'sshpass -p SECRET ssh -p 22 host',
+  'ipmitool -U admin -P SECRET power off',
+  'redis-cli -p 6379 -a SECRET ping',
+  'curl -s -u app:SECRET http://db/',
+  "curl --user 'app:SECRET' http://db/",
+  "curl -H 'X-Api-Key: SECRET' http://db/",
+  "curl -H 'Cookie: SECRET' http://db/",
+  'http://db/?auth=SECRET&a=b',
 ])('a line of output loses only its secret: %s', (line) => {
   expect(hideInOutput(line)).toBe(line.replace('SECRET', '***'));
+});
+
+test.each([
+  [String.raw`x --password 'it'\''s a' -v`, 'x --password *** -v'],
+  [String.raw`x --password "a\" b" -v`, 'x --password *** -v'],
+  ["alter role a password 'b''c d' login", 'alter role a password *** login'],
+  ['git clone https://app:abcdefgh...', 'git clone https://app:***'],
+])('a secret is masked to its end: %s', (line, shown) => {
+  expect([hideInOutput(line), hideInOutput(shown)]).toEqual([shown, shown]);
 });
 
 test('a password in JSON, and one with an @ in a URL, are masked whole', () => {
@@ -37,6 +58,9 @@ test.each([
   "mount: can't find UUID=0a1b-2c3d",
   'systemctl --no-ask-password start -- web.service',
   'keylocation=prompt',
+  'mysql -p db',
+  'ssh -p 22 host mkdir -p /var/lib/mysql',
+  'curl http://db:8080/a...',
   'wrong password: access denied',
 ])('a line of output keeps what explains a fault: %s', (line) => {
   expect(hideInOutput(line)).toBe(line);

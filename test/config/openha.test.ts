@@ -115,6 +115,7 @@ describe("OpenHA's own files", () => {
             "ttl": 6,
           },
         ],
+        "logFormat": null,
         "name": "ha",
         "nodes": [
           "node1",

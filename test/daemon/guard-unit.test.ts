@@ -83,7 +83,7 @@ describe.skipIf(!hasNspawn)('the guard of the shipped unit', {timeout: 2 * deadl
   test('leaves the HTTP port open after --keep, and the next start replaces it', async () => {
     const ask = 'curl --noproxy "*" -s -m 9 -w "%{http_code}" 127.0.0.1:7780/service/web || true';
     const healthy = async (): Promise<void> => expect(await inside(ask)).toBe('STARTED\n200');
-    const ports = 'pgrep -f "[f]ront-main"';
+    const ports = 'pgrep -x ha-web';
     const other = await inside('systemctl show --property=MainPID --value other');
     // No port is left that has outlived its daemon.
     const replaced = async (): Promise<void> => {

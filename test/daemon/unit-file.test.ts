@@ -194,6 +194,25 @@ describe.skipIf(!hasNspawn)('the shipped unit', () => {
     await order();
   });
 
+  test('has priorities in the journal, and names in ps', {timeout: deadlineMs}, async () => {
+    const logged = (priority: string, line: RegExp): Promise<void> =>
+      eventually(async () => {
+        expect(await inside(`journalctl -u ha -o cat -p ${priority}..${priority}`)).toMatch(line);
+      });
+    await inside('systemctl start ha');
+    await isStarted();
+    await logged('info', /^\{"level":"info",.*"msg":"understudy /m);
+    const pid = await mainPid();
+    expect(await inside(`ps -o comm= -p ${pid}`)).toBe('ha-daemon');
+    expect(await inside(`ps -o args= -p ${pid}`)).toBe('/usr/lib/understudy/bin/ha daemon');
+    await inside('echo "log_format = text" >>/etc/ha/cluster.conf');
+    await ha('daemon reload');
+    await inside(`kill -USR1 ${pid}`);
+    await logged('err', /^error: SIGUSR1: the log level is now debug$/m);
+    await inside('sed -i /^log_format/d /etc/ha/cluster.conf; systemctl stop ha');
+    await order();
+  });
+
   test('pauses between daemons that can not start', {timeout: deadlineMs}, async () => {
     const broken = '/etc/systemd/system/ha.service.d/broken.conf';
     await inside(`printf "[Service]\\nExecStart=\\nExecStart=/opt/broken\\n" >${broken}`);

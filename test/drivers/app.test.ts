@@ -17,6 +17,7 @@ import {
   type Folder,
 } from './scripts.ts';
 import {naming} from '../naming.ts';
+import {maskedText} from '../../src/daemon/log/log.ts';
 
 const {driverFor} = createRegistry({node: nodeName('node1')});
 let folder: Folder;
@@ -57,11 +58,11 @@ describe('commands', () => {
   test('leave no password in the result or the log, even where the line is cut in it', async () => {
     const line = `${'x'.repeat(130)} postgres://app:${'geheim'.repeat(60)}@db`;
     const script = await folder.script('app', `echo ${line} >&2; exit 1`);
-    const resource = appResource({start: [script, '--token', 'geheim']});
+    const resource = appResource({start: [script, '--token', 'sehr geheim']});
     const lines: string[] = [];
     const context = {...contextFor(resource), log: (text: string) => void lines.push(text)};
     const outcome = await driverFor(resource).start(resource, context);
-    for (const text of [JSON.stringify(outcome), lines.join('\n')]) {
+    for (const text of [JSON.stringify(outcome), maskedText(lines.join('\n'))]) {
       expect(text).toContain('postgres://app:***@db');
       expect(text).not.toContain('geheim');
     }

@@ -54,7 +54,7 @@ function pids(): readonly number[] {
   return readdirSync(node1.place.run).flatMap((name) => {
     const pid = Number(/^web\.(\d+)/.exec(name)?.[1]);
     try {
-      return readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('front-main') ? [pid] : [];
+      return readFileSync(`/proc/${pid}/comm`, 'utf8') === 'ha-web\n' ? [pid] : [];
     } catch {
       return [];
     }

@@ -31,9 +31,7 @@ test(
     const beside = (): readonly string[] =>
       of(node1.pid, `task/${node1.pid}/children`)
         .split(' ')
-        .filter(
-          (pid) => pid !== '' && /web|alerts/.test(of(pid, 'cmdline').split('/src/')[1] ?? ''),
-        );
+        .filter((pid) => pid !== '' && /^ha-(?:web|alerts)/.test(of(pid, 'comm')));
     await eventually(async () => {
       for (const path of ['/', '/metrics', '/v1/status']) await (await web.get(path)).text();
       expect(beside()).toHaveLength(1);

@@ -19,7 +19,7 @@ export function isSecretName(name: string): boolean {
  * array's proxy uses it as a password, and `webhook` because anyone who knows the URL can post to
  * the channel. `check_send` may log in.
  */
-const alsoHidden = /pwd|credential|uuid|webhook|check_?send/;
+const alsoHidden = /pwd|credential|uuid|webhook|check_?send|masterauth/;
 /** Names that contain the word `key`, but whose values are public. */
 const isPublic = /^(?:host_?key|pr_?key|key_?id)$/;
 
@@ -38,9 +38,34 @@ export function isHiddenName(name: string): boolean {
  */
 export const isPath = (value: string): boolean => value.startsWith('/');
 
+/** A word of a command line, also in the quotes of a shell. */
+const argument = String.raw`("(?:[^"\\]|\\.)*"|'[^']*'(?:\\''[^']*')*|[^\s"'-]\S*)`;
+const option = new RegExp(String.raw`((?:--|(?<!\S)-)[\w-]{1,100})( +)${argument}`, 'g');
+
+const after = (program: string, flag: string): RegExp =>
+  new RegExp(String.raw`(\b(?:${program}) (?:[^\n|;&]{0,300}? )??${flag})${argument}`, 'g');
+
+/** Secrets without a telling name. Each pattern has what stands before one, and then the secret. */
+const unnamed = [
+  after('mysql(?:admin|dump)?|mariadb(?:-admin|-dump)?', '-p'),
+  after(String.raw`sshpass(?= -p)|fence_\w{1,30}|mongo(?:sh|dump)?`, '-p ?'),
+  after('ipmitool', '-P ?'),
+  after('(?:redis|valkey)-cli', '-a '),
+  after('ldap[a-z]{1,10}', '-w ?'),
+  after('curl', String.raw`(?:-u ?|--user )[^\s:"']{0,100}:`),
+  /(\bcurl [^\n]{0,300}?(?:-u|--user) ["'][^:"']{0,100}:)([^"']+)/g,
+  /(authorization: *(?:basic|bearer|token) +)([\w+/=.~-]+)/gi,
+  /(\b(?:x-[\w-]{0,40}(?:key|token|secret)|private-token): *)([^\s"']+)/gi,
+  /(\bcookie: *)([^\n"']+)/gi,
+  /([?&](?:auth|sig|(?:x-amz-)?signature)=)([^\s"'&]+)/gi,
+  /((?<![\w-])(?:password|identified by) )('(?:[^']|'')*')/gi,
+  // A URL that was shortened before its `@`.
+  /(:\/\/[^\s:/@]{0,500}:)([^\s@/]{6,5000}\.\.\.)/g,
+];
+
 /**
  * Masks the secrets in a text with the placeholder `instead`. It recognizes assignments
- * (`PGPASSWORD=...`), options (`--token ...`), HTTP credentials and passwords in URLs.
+ * (`PGPASSWORD=...`), options (`--token ...`), HTTP credentials, and passwords in URLs and SQL.
  * `isHidden` says which names hold secrets.
  */
 export function hideSecretWords(text: string, instead: string, isHidden = isHiddenName): string {
@@ -60,11 +85,17 @@ export function hideSecretWords(text: string, instead: string, isHidden = isHidd
   const inner = /(?<![\w.-])([\w.-]+)(=)([^\s"'&=][^\s"'&]*)/g;
   const hideNested = (word: string, name: string, between: string, value: string): string =>
     isHidden(name) ? hide(word, name, between, value) : `${name}=${value.replaceAll(inner, hide)}`;
-  return text
+  const hideOption = (word: string, name: string, between: string, value: string): string =>
+    isHidden(name)
+      ? hide(word, name, between, value)
+      : `${name}${between}${value.replaceAll(option, hide)}`;
+  const hideUnnamed = (word: string, before: string, value: string): string =>
+    value.startsWith(masked!) ? word : `${before}${instead}`;
+  return unnamed
+    .reduce((rest, form) => rest.replaceAll(form, hideUnnamed), text)
     .replaceAll(pair, hideNested)
-    .replaceAll(/(--[\w-]{1,100})( +)("[^"]*"|'[^']*'|[^\s"'-]\S*)/g, hide)
+    .replaceAll(option, hideOption)
     .replaceAll(/(:\/\/[^\s:/@]{0,500}:)[^\s@]{1,5000}@(?:[^\s/,"']{0,200}@)?/g, `$1${instead}@`)
-    .replaceAll(/(authorization: *(?:basic|bearer|token) +)[\w+/=.~-]+/gi, `$1${instead}`)
     .replaceAll(/(["'])([\w.-]{1,100})=(?:(?!\1).)*\1/g, hideWhole);
 }
 

@@ -10,6 +10,7 @@ import {asOrdinary} from '../os/niceness.ts';
 
 /** It starts as root, because the user may have no access to the program of Node. */
 const script = `
+process.title = 'ha-connect';
 const [user, path] = process.argv.slice(1);
 const net = require('node:net');
 const tell = (message, socket) => process.send(message, socket, () => process.disconnect());

@@ -13,6 +13,8 @@ import {fixedPath} from './fixed-path.ts';
 import type {LastingEnd, LastingOrder} from './lasting-command.ts';
 import {Deadline} from '../os/deadline.ts';
 
+process.title = 'ha-patch';
+
 /** The output begins anew above this size, so that it can not fill the disk of the state. */
 const outputBytesMax = 16 * 1_024 * 1_024;
 const sizeLookMs = 100;

@@ -42,7 +42,7 @@ function withoutSecrets<Value>(value: Value, name = ''): Value {
     const entries = [...(value as ReadonlyMap<string, unknown>)];
     return new Map(entries.map(([key, item]) => [key, withoutSecrets(item, key)])) as Value;
   }
-  if (Array.isArray(value)) return value.map((item) => withoutSecrets(item, name)) as Value;
+  if (Array.isArray(value)) return value.map((_, at) => itemOf(value, at, name)) as Value;
   if (typeof value !== 'object' || value === null) return value;
   const entries = Object.entries(value).map(([key, item]) => [key, withoutSecrets(item, key)]);
   return Object.fromEntries(entries) as Value;
@@ -236,4 +236,11 @@ function isCondition(
 
 function isEndpoint(value: unknown): value is {readonly address: string; readonly port: number} {
   return typeof value === 'object' && value !== null && 'address' in value && 'port' in value;
+}
+
+/** In a command, the word before a secret is its name. */
+function itemOf(list: readonly unknown[], at: number, name: string): unknown {
+  const [before, item] = [list[at - 1], list[at]];
+  const isValue = typeof before === 'string' && typeof item === 'string' && !item.startsWith('-');
+  return withoutSecrets(item, isValue && /^-[\w-]+$/.test(before) ? `${name} ${before}` : name);
 }

@@ -24,6 +24,7 @@ import type {Invocation} from '../command-line/invocation.ts';
 import {printLines} from '../terminal/print.ts';
 import {misuse} from '../command-line/usage.ts';
 import {Deadline} from '../../base/os/deadline.ts';
+import {nameProcess} from '../../base/os/process-name.ts';
 
 const readMs = 5_000;
 
@@ -88,6 +89,7 @@ async function convert({world}: Invocation, file: string): Promise<number> {
 async function serve(invocation: Invocation): Promise<number> {
   const {world} = invocation;
   const {runProxy} = await import('../../drivers/array/io/proxy-process.ts');
+  nameProcess('ha-proxy');
   return runProxy({
     async load() {
       const outcome = await load(invocation);

@@ -20,6 +20,8 @@ import {usableConfig} from '../config/usable-config.ts';
 import type {Paths} from '../terminal/paths.ts';
 import {printJson} from '../terminal/print.ts';
 import type {Output, World} from '../terminal/process-context.ts';
+import {isJournal, withPriority} from '../../base/host/journal-stream.ts';
+import {nameProcess} from '../../base/os/process-name.ts';
 
 export function webBy(program: Program): Verb {
   return async (invocation) => {
@@ -61,11 +63,15 @@ async function runWeb(
   {cluster, ...web}: WebSettings,
   program: Program,
 ): Promise<number> {
-  const say = (text: string): void => world.stdout.write(`${printable(text)}\n`);
+  nameProcess('ha-web-gate');
+  const say = (text: string, level: 'info' | 'warn' | 'error' = 'warn'): void => {
+    const line = `${printable(text)}\n`;
+    world.stdout.write(isJournal(1) ? withPriority(level, line) : line);
+  };
   const place = {conf: paths.conf, cluster, web, run: null};
   const tls = await tlsTexts(place);
   if (!tls.ok) {
-    say(tls.error);
+    say(tls.error, 'error');
     return exitCodes.configuration;
   }
   const answerer = answererIn(world, paths, program);

@@ -5,6 +5,7 @@ import {readFileSync} from 'node:fs';
 import {setTimeout as delay} from 'node:timers/promises';
 import {becomeUser} from '../../base/host/become-user.ts';
 import {groupsOf} from '../../base/host/user-numbers.ts';
+import {nameProcess} from '../../base/os/process-name.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {Gate} from '../../witness/io/gate.ts';
 import {listen} from '../../witness/io/port.ts';
@@ -38,6 +39,7 @@ function filesIn(folder: string) {
 }
 
 export async function runPort(invocation: Invocation): Promise<number> {
+  nameProcess('ha-witness');
   const files = filesIn(folderOf(invocation.paths));
   if (typeof files === 'string') {
     return fail(invocation, `${files}. Type: ha witness create`, exitCodes.configuration);

@@ -45,6 +45,8 @@ ${timeLines(choice)}
 # A node that loses its lease (see below) and can not end a service resets itself. With no it never
 # does, and such a service does not fail over on a lease.
 # guard_reset = yes
+# text for people, or json for a log collector.
+log_format = text
 
 ${heartbeats(choice)}
 # Without a shared disk, a third machine can give the lease. It is called a witness: type

@@ -127,6 +127,10 @@ export const clusterKeys = {
     default: 7717,
     scoped: true,
   }),
+  log_format: key.choice('The form of [the log](reference/unit-file.md#the-log).', {
+    choices: ['json', 'text'],
+    otherwise: '`json`, on a terminal `text`; `ha init` writes `text`',
+  }),
   freeze_secondary_on_start: key.boolean(
     'A node that is not first in `nodes` of a service freezes it when its daemon starts. As in ' +
       'OpenHA.',

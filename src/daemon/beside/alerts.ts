@@ -20,7 +20,8 @@ interface Ports {
   readonly node: string;
   readonly options: {readonly state: string; readonly run: string};
   readonly call: Caller;
-  readonly say: (line: string) => void;
+  /** Without a level the line is a warning. */
+  readonly say: (line: string, level?: 'info') => void;
 }
 
 /** The variables of the daemon that say how to reach and to trust a receiver. */

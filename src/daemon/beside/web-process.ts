@@ -23,7 +23,8 @@ export interface WebProcessPorts {
   readonly node: NodeName;
   readonly options: Folders;
   readonly call: Caller;
-  readonly say: (line: string) => void;
+  /** Without a level the line is a warning. */
+  readonly say: (line: string, level?: 'info') => void;
 }
 
 export type WebJob =

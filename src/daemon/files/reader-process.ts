@@ -11,6 +11,8 @@ import {deserialize, serialize} from 'node:v8';
 import type {Piece} from './reader.ts';
 import {readSource, type Source} from './reading.ts';
 
+process.title = 'ha-config';
+
 if (process.argv[2] === 'background') setPriority(10);
 
 const say = (piece: Piece) => process.stdout.write(`${serialize(piece).toString('base64')}\n`);

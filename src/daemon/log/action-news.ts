@@ -13,7 +13,7 @@ import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {EventRecord} from '../../operator/status/events.ts';
 import type {LogRecord} from '../../operator/status/log-line.ts';
 import {CopyFeed} from './copy-news.ts';
-import type {Log} from './log.ts';
+import {maskedText, type Log} from './log.ts';
 
 /**
  * The delay before the first "still running" message for a slow step, ms. It doubles after each
@@ -71,11 +71,11 @@ export class ActionNews {
     return () => this.#followers.delete(listener);
   }
 
-  line({service, rid, level, line: text}: ServiceLine): void {
+  line({service, rid, level, line}: ServiceLine): void {
     const {log, node} = this.#ports;
-    log[level](rid === null ? {service} : {service, rid}, text);
+    log[level](rid === null ? {service} : {service, rid}, line);
     const at = this.#now();
-    const record = {kind: 'log', at, node, service, rid, level, text} as const;
+    const record = {kind: 'log', at, node, service, rid, level, text: maskedText(line)} as const;
     this.recent.add(record);
     for (const tell of this.#readers) apart(telling, () => tell(record));
   }

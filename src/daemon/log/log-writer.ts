@@ -25,6 +25,7 @@ const lastWordsMs = 1_000;
 
 export class LogWriter {
   readonly #fd: number;
+  readonly #droppedLine: (count: number) => string;
   /** Null if the log goes to a file or terminal. */
   readonly #pipe: Socket | null;
   /** The bytes that did not fit into the pipe. Their write is retried soon. */
@@ -34,15 +35,11 @@ export class LogWriter {
   #gathering = false;
   #droppedCount = 0;
 
-  constructor(fd: number) {
+  constructor(fd: number, droppedLine: (count: number) => string) {
     this.#fd = fd;
+    this.#droppedLine = droppedLine;
     this.#pipe = openPipe(fd);
     process.on('exit', () => this.#lastWords());
-  }
-
-  /** The number of dropped lines that have not yet been reported in the log. */
-  get droppedCount(): number {
-    return this.#droppedCount;
   }
 
   /** Implements the output interface of the library pino. Takes one line with its line feed. */
@@ -110,7 +107,7 @@ export class LogWriter {
 
   #sayDropped(): void {
     if (this.#droppedCount === 0) return;
-    this.#waiting += `${JSON.stringify({level: 'warn', droppedLines: this.#droppedCount})}\n`;
+    this.#waiting += this.#droppedLine(this.#droppedCount);
     this.#droppedCount = 0;
   }
 

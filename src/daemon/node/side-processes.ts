@@ -44,14 +44,15 @@ export class SideProcesses {
     const ports = {node, options, call: callerOf((...given) => requests().fromClient(...given))};
     const {alerts = [], web} = config;
     if (alerts.length > 0) {
-      this.#alerts ??= new (alertCode.get().Alerts)({...ports, say: (line) => log.info(line)});
+      const say = (line: string, level?: 'info'): void => log[level ?? 'warn'](line);
+      this.#alerts ??= new (alertCode.get().Alerts)({...ports, say});
       this.#alerts.apply(alerts);
     } else {
       this.#alerts?.close();
       this.#alerts = null;
     }
     if (web?.has(node) === true) {
-      const say = (line: string): void => log.info(`ha web: ${line}`);
+      const say = (line: string, level?: 'info'): void => log[level ?? 'warn'](`ha web: ${line}`);
       this.#web ??= new (webCode.get().WebProcess)({...ports, say});
       this.#web.apply(config);
     } else {

@@ -7,6 +7,8 @@ import {createInterface} from 'node:readline';
 import {readJournal, type TailQuery} from '../../journal/io/read-journal.ts';
 import type {JournalRecord} from '../../journal/types.ts';
 
+process.title = 'ha-history';
+
 /** `query` begins a read, `next` asks for its next piece, and `drop` ends it without an answer. */
 export interface ReaderOrder {
   readonly id: number;

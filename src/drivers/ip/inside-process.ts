@@ -10,6 +10,8 @@ import {insideCodes, taskVariable, type InsideTask} from './inside.ts';
 import {createIpDriver} from './address/driver.ts';
 import {readInterfaces} from '../kit/network/read-interfaces.ts';
 
+process.title = 'ha-address';
+
 /** A process is too dear for a whole series: it ends after the first five announcements. */
 const announcedMs = 6_000;
 

@@ -4,7 +4,7 @@
  * OpenSVC.
  */
 
-import {hideInOutput} from '../../base/common/secret-names.ts';
+import {shellWord} from '../../base/common/shell-word.ts';
 import type {ArrayConfig} from '../array/config/array.ts';
 import type {RsyncResource} from '../copy/rsync/type.ts';
 import type {SearchTimes} from '../../config/times/address-search.ts';
@@ -194,9 +194,16 @@ export function prepareCall(program: string | undefined): void {
   if (program !== undefined) void recentChecks.check(program);
 }
 
+/** The value of an option or a variable keeps its quotes, so that the log sees where it ends. */
+function loggedWord(word: string, at: number, argv: readonly string[]): string {
+  const shown = printable(word, loggedCharsMax);
+  const isValue = /^-(?!-$|[a-z]?c$)/.test(argv[at - 1] ?? '') || /^[\w.-]+=/.test(word);
+  return isValue && /[\s"']/.test(word) ? shellWord(shown) : shown;
+}
+
 async function callHere(order: Call): Promise<RunResult> {
   const isLogged = order.action !== 'status';
-  const program = hideInOutput(order.argv.map((part) => printable(part, loggedCharsMax)).join(' '));
+  const program = order.argv.map(loggedWord).join(' ');
   if (isLogged) order.context.log(isLauncher(order) ? `spawn: ${program}` : program);
   const sinceMs = performance.now();
   const record = isLogged ? await enter(order) : null;
@@ -286,7 +293,7 @@ function pick<From extends object, Key extends keyof From>(
 
 function unwritten(program: string, durationMs: number): RunResult {
   const why = 'the action can not be recorded in the state directory';
-  const fault = `${program}: not run, because ${why}`;
+  const fault = `${quotedOutput(program, 1_000)}: not run, because ${why}`;
   return {
     kind: 'spawn-failed',
     code: null,

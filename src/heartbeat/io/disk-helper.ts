@@ -15,6 +15,8 @@ import {system} from '../../base/os/system.ts';
 import type {DiskAction, DiskCommand, DiskReport, DiskTask, SlotRange} from './disk-messages.ts';
 import {monotonicMs, packSlot, unpackSlot} from './disk-messages.ts';
 
+process.title = 'ha-disk';
+
 /** The types for WebAssembly. The type library has them only for browsers. */
 declare const WebAssembly: {
   readonly Memory: new (pages: {initial: number; maximum: number}) => {

@@ -31,7 +31,7 @@ describe('what is heard of an action', () => {
     const node = nodeName('node1');
     const news = new ActionNews({
       node,
-      log: createLog({level: 'info', node, out, pretty: false}),
+      log: createLog({level: 'info', node, out, place: 'file', format: () => null}),
       wallMs: () => Date.now(),
       service: (name) => (name === service.name ? service : undefined),
     });
@@ -108,5 +108,14 @@ describe('what is heard of an action', () => {
       {level: 'info', service: 'web', rid: 'script', msg: 'spawn: /x start'},
       {level: 'error', service: 'web', msg: 'spawn: /x start'},
     ]);
+  });
+
+  test('has no secret, for the log and for clients', () => {
+    const {news, logged} = makeNews();
+    const read: string[] = [];
+    news.read(({text}) => void read.push(text));
+    news.line({service: service.name, rid: null, level: 'info', line: 'exec x --password hunter2'});
+    expect(read).toEqual(['exec x --password ***']);
+    expect(logged.join('')).toContain('"exec x --password ***"');
   });
 });

@@ -1,12 +1,14 @@
 import {spawn} from 'node:child_process';
 import {createSocket} from 'node:dgram';
 import {once} from 'node:events';
-import {closeSync, mkdtempSync, openSync, readFileSync, rmSync} from 'node:fs';
+import {closeSync, fstatSync, mkdtempSync, openSync, readFileSync, rmSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {fileURLToPath} from 'node:url';
 import {stripVTControlCharacters} from 'node:util';
 import {describe, expect, onTestFinished, test} from 'vitest';
-import {createLog, pretty, stepLevel} from '../../../src/daemon/log/log.ts';
+import {isJournal} from '../../../src/base/host/journal-stream.ts';
+import {createLog, droppedLine, stepLevel} from '../../../src/daemon/log/log.ts';
+import type {Log, LogForm} from '../../../src/daemon/log/log.ts';
 import {eventually} from '../../eventually.ts';
 
 const writer = fileURLToPath(new URL('../../../src/daemon/log/log-writer.ts', import.meta.url));
@@ -15,7 +17,7 @@ const ender = new URL('../../../src/daemon/process/end-process.ts', import.meta.
 
 const program = (body: string): readonly string[] => {
   const text = `import {LogWriter} from ${JSON.stringify(writer)};
-    const log = new LogWriter(1); ${body}`;
+    const log = new LogWriter(1, (count) => 'dropped ' + count + '\\n'); ${body}`;
   return [process.execPath, '--input-type=module', '-e', text];
 };
 
@@ -36,28 +38,65 @@ function logging(body: string) {
   });
 }
 
+/** What is written for `say`. */
+function written(place: LogForm['place'], format: ReturnType<LogForm['format']>, say: Say): string {
+  let text = '';
+  const out = {write: (line: string) => void (text += line)};
+  say(createLog({level: 'info', node: 'node1', out, place, format: () => format}));
+  return stripVTControlCharacters(text);
+}
+
+type Say = (log: Log) => void;
+
 describe('the log', () => {
+  const fields = {service: 'web', reason: 'start-failed-clean'};
+  const failure: Say = (log) => {
+    log.warn(fields, 'exit code 1');
+    log.debug('too much');
+  };
+
   test('is JSON for machines and one short line for people', () => {
-    const lines: string[] = [];
-    const out = {write: (line: string) => void lines.push(line)};
-    const json = createLog({level: 'info', node: 'node1', out, pretty: false});
-    json.warn({service: 'web', reason: 'start-failed-clean'}, 'exit code 1');
-    json.debug('too much');
-    expect(lines).toHaveLength(1);
-    expect(JSON.parse(lines[0]!)).toMatchObject({
-      level: 'warn',
-      node: 'node1',
-      service: 'web',
-      reason: 'start-failed-clean',
-      msg: 'exit code 1',
-    });
-    expect(stripVTControlCharacters(pretty(lines[0]!))).toMatch(
+    const entry = {level: 'warn', node: 'node1', ...fields, msg: 'exit code 1'};
+    expect(JSON.parse(written('file', null, failure))).toMatchObject(entry);
+    expect(JSON.parse(written('terminal', 'json', failure))).toMatchObject(entry);
+    expect(written('terminal', null, failure)).toMatch(
       /^\d\d:\d\d:\d\d WARNING WEB {9}start-failed-clean: exit code 1\n$/,
+    );
+    expect(written('file', 'text', failure)).toMatch(
+      /^\d{4}-\S+Z node1 warning: web: start-failed-clean: exit code 1\n$/,
     );
   });
 
+  test('gives each line of the journal its priority', () => {
+    expect(written('journal', null, failure)).toMatch(/^<4>\{"level":"warn".*\}\n$/);
+    const text = written('journal', 'text', (log) => {
+      log.info({service: 'web', rid: 'app#1', count: 2}, 'started');
+      log.error('defect\n<7>at \u001B[2Jplace');
+    });
+    expect(text).toMatch(/^<6>web app#1: started count=2\n<3>error: defect\n<3><7>at .+2Jplace\n$/);
+    const form = {node: 'node1', place: 'journal', format: () => null} as const;
+    expect(droppedLine(3, form)).toMatch(/^<4>\{.*"droppedLines":3,/);
+  });
+
+  test.each(['json', 'text'] as const)('has no secret in any field, as %s', (format) => {
+    const text = written('journal', format, (log) => {
+      log.info({token: 'hunter2', more: [{url: 'pg://a:hunter2@db'}]}, 'x --password "a hunter2"');
+      log.error(new Error('failed\npassword: hunter2\nPGPASSWORD=hunter2'));
+    });
+    expect(text).toContain('x --password ***');
+    expect(text).not.toContain('hunter2');
+  });
+
+  test('takes only the stream that the variable names for the journal', () => {
+    const [fd, other] = [openSync(writer, 'r'), openSync('/dev/null', 'r')];
+    onTestFinished(() => [fd, other].forEach((one) => closeSync(one)));
+    const {dev, ino} = fstatSync(fd, {bigint: true});
+    expect([fd, other].map((one) => isJournal(one, `${dev}:${ino}`))).toEqual([true, false]);
+  });
+
   test('talks more and less in steps, between its ends', () => {
-    const log = createLog({level: 'info', node: 'n', out: {write: () => undefined}, pretty: true});
+    const out = {write: () => undefined};
+    const log = createLog({level: 'info', node: 'n', out, place: 'file', format: () => null});
     expect([1, 1, -1, -1, -1, -1].map((step) => stepLevel(log, step as 1 | -1))).toEqual([
       'debug',
       'debug',
@@ -98,7 +137,7 @@ describe('the writer of the log', () => {
     });
     child.stdout.resume();
     await once(child, 'close');
-    expect(text).toMatch(/"droppedLines":1\d\d/);
+    expect(text).toMatch(/dropped 1\d\d/);
   });
 
   test('lets the process end while its reader hangs', async () => {

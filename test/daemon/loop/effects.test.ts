@@ -40,7 +40,8 @@ beforeEach(() => {
       level: 'info',
       node: 'n',
       out: {write: (line) => void done.push(`log ${String(JSON.parse(line).level)}`)},
-      pretty: false,
+      place: 'file',
+      format: () => null,
     }),
     orders,
     runner: {

@@ -8,7 +8,13 @@ import {linkId} from '../../../src/base/common/ids.ts';
 import {clusterConfig, node1, node2} from '../../engine/rig.ts';
 
 const told: Input[] = [];
-const log = createLog({level: 'error', node: 'node1', out: process.stdout, pretty: false});
+const log = createLog({
+  level: 'error',
+  node: 'node1',
+  out: process.stdout,
+  place: 'file',
+  format: () => null,
+});
 const media = new Media({node: node1, give: (input) => told.push(input), log});
 afterEach(() => media.close());
 

@@ -17,7 +17,13 @@ test('a port that could not be had is given up once there is another one', async
   const blocker = createServer().listen(0);
   await once(blocker, 'listening');
   const {port: taken} = blocker.address() as AddressInfo;
-  const log = createLog({level: 'error', node: 'node1', out: process.stdout, pretty: false});
+  const log = createLog({
+    level: 'error',
+    node: 'node1',
+    out: process.stdout,
+    place: 'file',
+    format: () => null,
+  });
   const warn = vi.spyOn(log, 'warn').mockReturnValue(undefined);
   const withPort = (port: number) =>
     clusterConfig({change: {nodes: [node1], peerPort: new Map([[node1, port]])}});
@@ -53,7 +59,13 @@ test('a node that is heard but accepts no connection is an alarm, until it does'
       new Peers({
         config: clusterConfig({change: {links: [], peerPort: new Map([[node2, port]])}}),
         identity: {cluster: 'desk', node, keys},
-        log: createLog({level: 'error', node, out: process.stdout, pretty: false}),
+        log: createLog({
+          level: 'error',
+          node,
+          out: process.stdout,
+          place: 'file',
+          format: () => null,
+        }),
         heard: () => heard as unknown as PeerRuntime,
         handle: () => undefined,
         reached: () => undefined,

@@ -10,6 +10,8 @@ import {packSlot, unpackSlot} from '../disk-messages.ts';
 import {Slots} from './slots.ts';
 import {Store} from './store.ts';
 
+process.title = 'ha-bucket';
+
 const {device, own, peers, bucket} = JSON.parse(process.argv[2] ?? '') as DiskTask;
 const seat = {node: own.node, slotBytes: own.lengthBytes, ioMs: bucket!.ioMs};
 const store = new Store(device, bucket!);

@@ -21,7 +21,7 @@ const keyOf = ({name}: AlertConfig, {id}: Message): string => `${name} ${id}`;
 
 export function retryingDeferred(
   send: typeof deliver,
-  say: (line: string) => void,
+  say: (line: string, level?: 'info') => void,
 ): typeof deliver {
   const timers = new Map<string, NodeJS.Timeout>();
 
@@ -36,7 +36,10 @@ export function retryingDeferred(
     timers.set(key, timer);
     const again = async (): Promise<void> => {
       const answer = await send({...alert, way: {...way, to}}, message, 0);
-      say(`${subject} ${answer.ok ? 'was sent' : 'could not be sent'} (${answer.text})`);
+      say(
+        `${subject} ${answer.ok ? 'was sent' : 'could not be sent'} (${answer.text})`,
+        answer.ok ? 'info' : undefined,
+      );
       if (timers.get(key) !== timer) return;
       timers.delete(key);
       const left = answer.ok || answer.isPermanent ? (answer.deferred ?? []) : to;

@@ -8,6 +8,8 @@ import {movesIn} from '../find-moves.ts';
 import type {Message} from '../message.ts';
 import {DaemonQuestions} from './daemon-questions.ts';
 
+process.title = 'ha-alerts';
+
 export type AlertJob =
   | {readonly alert: AlertConfig; readonly message: Message; readonly sequence: number}
   | {readonly run: string; readonly peers: readonly string[]; readonly limit: number};

@@ -21,7 +21,8 @@ export interface WatchPorts {
   readonly node: string;
   readonly state: string;
   readonly daemon: Pick<DaemonQuestions, 'view' | 'eventsSince' | 'leave' | 'notesOf'>;
-  readonly say: (line: string) => void;
+  /** Without a level the line is a warning. */
+  readonly say: (line: string, level?: 'info') => void;
   readonly nowMs: () => number;
   /** A clock that nobody sets. */
   readonly steadyMs?: () => number;
@@ -151,7 +152,10 @@ export class Watch {
       const answer = await this.#ports.deliver(alert, message, this.#sequence);
       for (const entry of entries) teller.sent(alert, {entry, what}, answer, nowMs());
       const end = answer.ok ? 'was sent' : 'could not be sent';
-      say(`${alert.name}: ${what} "${message.cause.key}" ${end} (${answer.text})`);
+      say(
+        `${alert.name}: ${what} "${message.cause.key}" ${end} (${answer.text})`,
+        answer.ok ? 'info' : undefined,
+      );
       await this.#keep(teller);
       // After a failure, the remaining alerts for this receiver would probably time out too. They
       // are left for the next check of the cluster.

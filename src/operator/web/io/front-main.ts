@@ -10,6 +10,8 @@ import {GateClient} from './gate-client.ts';
 import {readPage} from './page-files.ts';
 import {linger, retireSignal} from './succession.ts';
 
+process.title = 'ha-web';
+
 /** A daemon that hangs reads nothing. Questions beyond so many bytes are left unanswered. */
 const unsentBytesMax = 1_024 * 1_024;
 

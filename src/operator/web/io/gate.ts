@@ -31,7 +31,8 @@ export interface GatePorts {
   readonly call: Caller;
   readonly perform: (command: Command) => Promise<Answer>;
   readonly makeTls: TlsPorts['make'];
-  readonly say: (text: string) => void;
+  /** Without a level the line is a warning. */
+  readonly say: (text: string, level?: 'info') => void;
   /** Called with the reason when the port has closed, and with null when it has opened. */
   readonly report?: (fault: string | null) => void;
 }
@@ -129,10 +130,10 @@ export class Gate {
     else if ('follow' in message) this.#follower.follow(message.follow);
     else if ('log' in message) {
       const isWelcome = this.#logLines.admit('', performance.now()) === 'welcome';
-      if (isWelcome) this.#ports.say(printable(message.log));
+      if (isWelcome) this.#ports.say(printable(message.log), 'info');
     } else if (!this.#isOpen) {
       this.#isOpen = true;
-      this.#ports.say(printable(`listens on ${message.open.join(', ')}`));
+      this.#ports.say(printable(`listens on ${message.open.join(', ')}`), 'info');
       this.#ports.report?.(null);
     }
   }

@@ -19,7 +19,8 @@ export interface TlsPlace {
 export interface TlsPorts {
   readonly make: () => Promise<Result<TlsTexts | null, string>>;
   readonly renew: (tls: TlsTexts) => void;
-  readonly say: (text: string) => void;
+  /** Without a level the line is a warning. */
+  readonly say: (text: string, level?: 'info') => void;
 }
 
 /** How often the sources of the certificate are compared. A service's address is one of them. */
@@ -49,7 +50,7 @@ export function watchTls(
     if (next.value !== null && next.value.cert !== used.cert) {
       used = next.value;
       renew(used);
-      if (usedSources !== null) say('the certificate was renewed');
+      if (usedSources !== null) say('the certificate was renewed', 'info');
     }
     usedSources = sources;
   };

@@ -15,7 +15,6 @@ import {meta, type Variables} from '../variables.ts';
 import {exitReason} from '../codes.ts';
 import {stepOf} from '../../../kit/context.ts';
 import {quotedOutput} from '../../../../base/host/output.ts';
-import {hideInOutput} from '../../../../base/common/secret-names.ts';
 import {Board, type Role} from '../board.ts';
 import {AgentFiles, type Ask} from './files.ts';
 import {Deadline} from '../../../../base/os/deadline.ts';
@@ -205,7 +204,7 @@ export class Agent {
     if (role !== undefined) this.board.set(`reboot ${this.#ports.host.node} #role`, role);
     await this.#save(act);
     if (unsupported === undefined) return result;
-    const text = `ha does not support the call: ${quotedOutput(hideInOutput(unsupported), 120)}`;
+    const text = `ha does not support the call: ${quotedOutput(unsupported, 120)}`;
     if (text !== this.unsupported) act.context.log(text);
     this.unsupported = text;
     const reason = [text, exitReason(result.stderr)].filter((one) => one !== '').join('; ');
