@@ -11,6 +11,18 @@ import {diskPath, projectRoot, type ClusterNode} from './harness/node.ts';
 import {joinNodes} from './kit/dialogue.ts';
 import {block, play, takeoverMs, untilAnswer, untilStatus} from './kit/tutorial.ts';
 
+/** These nodes have no systemd. test/packages/debian13-tutorial.test.ts has the real unit. */
+const systemctl = `#!/bin/sh
+case "$*" in
+*" start -- nginx.service") exec nginx ;;
+*" stop -- nginx.service") exec start-stop-daemon --stop -o --retry QUIT/30 -p /run/nginx.pid ;;
+show*nginx.service)
+  printf '%s\\n' LoadState=loaded UnitFileState=disabled Type=forking Result=success
+  [ -s /run/nginx.pid ] || exec printf '%s\\n' ActiveState=inactive SubState=dead
+  printf '%s\\n' ActiveState=active SubState=running MainPID=$(cat /run/nginx.pid) ;;
+*) exit 1 ;;
+esac`;
+
 /** What the tutorial expects of a machine: the shared disk, the names of all nodes, and nginx. */
 async function prepare(node: ClusterNode, {nodes}: Cluster): Promise<void> {
   const hosts = nodes.map(({name, number}) => `10.50.0.${number} ${name}`).join('\n');
@@ -19,7 +31,10 @@ mkdir -p /dev/disk/by-id /var/lib/nginx
 ln -s ${diskPath} /dev/disk/by-id/wwn-0x5000c500a1b2c3d4
 mount -t tmpfs none /var/log/nginx
 mount -t tmpfs none /var/www/html
-touch /var/www/html/index.html`;
+touch /var/www/html/index.html
+cat >/run/systemctl <<'END'\n${systemctl}\nEND
+chmod 755 /run/systemctl
+mount --bind /run/systemctl /usr/bin/systemctl`;
   await node.must(['sh', '-ec', script], {input: `${hosts}\n`});
   cpSync('/etc/nginx', node.path('/etc/nginx'), {recursive: true, verbatimSymlinks: true});
 }

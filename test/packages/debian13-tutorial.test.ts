@@ -28,11 +28,22 @@ debian13Test('the tutorial leads to a failover of nginx', {}, async (machines) =
   expect(await one.type(block('ha hb'))).toContain('hb#3');
   await untilAnswer(two.node, 'node1');
 
+  const mainPid = () => one.type('systemctl show --value -p MainPID nginx');
+  const before = await mainPid();
+  await one.type('systemctl reload nginx');
+  await onBoth('apt install --reinstall nginx');
+  expect(await mainPid()).not.toBe(before);
+  expect((await two.node.exec(['systemctl', 'is-active', 'nginx'])).stdout).toBe('inactive\n');
+  await untilStatus(one.node, well, takeoverMs);
+  await untilAnswer(two.node, 'node1');
+
   await one.node.powerOff();
   await untilAnswer(two.node, 'node2', takeoverMs);
   await one.node.powerOn();
   await untilStatus(two.node, well, takeoverMs);
   await untilAnswer(one.node, 'node2');
+  expect(await two.type('journalctl -u ha -o cat -p warning')).toMatch(/^warning: .*silent/m);
+  expect(await two.type('cat /proc/[0-9]*/comm || :')).not.toContain('MainThread');
   await two.type('ha switch web');
   await untilAnswer(two.node, 'node1');
 });
