@@ -87,7 +87,9 @@ function textOf(entry: Entry, place: LogForm['place']): string {
     const line = logLine({kind: 'log', at: time, node, service, rid, level, text});
     return toText([line], {colour: wantsColour(terminal)});
   }
-  const line = joined([levelWords[level], joined([service, rid], ' '), text], ': ');
+  // A finding in a file has the word after its position.
+  const word = text.includes(`: ${levelWords[level]}: `) ? '' : levelWords[level];
+  const line = joined([word, joined([service, rid], ' '), text], ': ');
   return place === 'journal' ? `${line}\n` : `${time} ${node} ${line}\n`;
 }
 

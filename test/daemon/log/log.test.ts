@@ -74,6 +74,8 @@ describe('the log', () => {
       log.error('defect\n<7>at \u001B[2Jplace');
     });
     expect(text).toMatch(/^<6>web app#1: started count=2\n<3>error: defect\n<3><7>at .+2Jplace\n$/);
+    const finding = 'web.conf:4: warning: no ping';
+    expect(written('journal', 'text', (log) => log.warn(finding))).toBe(`<4>${finding}\n`);
     const form = {node: 'node1', place: 'journal', format: () => null} as const;
     expect(droppedLine(3, form)).toMatch(/^<4>\{.*"droppedLines":3,/);
   });
