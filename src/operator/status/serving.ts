@@ -134,7 +134,7 @@ export function asKnown(view: DaemonView, service: ServiceView, down: Item): rea
   const ageMs = Math.max(...where.map(({stateAgeMs}) => stateAgeMs));
   const unprobed = {...item, variant: doubt, ageMs};
   if (ageMs >= settleMs) return [unprobed];
-  const sentences = ['The daemon there has no clear result of a probe yet.'];
+  const sentences = ['The daemon there has no clear result of a check yet.'];
   const commands = [`ha explain ${service.name}`];
   return [{...unprobed, level: 'CHANGING', severity: 'note', sentences, commands}];
 }
