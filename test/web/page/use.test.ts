@@ -8,6 +8,7 @@ import {
   frozen,
   healthy,
   holding,
+  jeopardy,
   local,
   node,
   other,
@@ -159,10 +160,10 @@ describe.skipIf(findChromium() === null)('in Chromium', () => {
     await page.close();
   });
 
-  test('the dialogs show the guard and its deadline', pageTest, async () => {
+  test('the dialogs show the guard, and its deadline during a fault', pageTest, async () => {
     const held = own('STARTED', {local: local({hold: {leftMs: 6_500, loose: ['fs#7']}})});
     const services = [service('web', {instances: [held, other('STOPPED')]})];
-    const stage = await PageStage.open(browser, healthy({guard: holding, services}));
+    const stage = await PageStage.open(browser, {...jeopardy(), guard: holding, services});
     const page = await stage.visit();
     await pressOn(page, 'web');
     await page

@@ -96,7 +96,8 @@ export function ServiceText({
         const own = nodes[node]?.services[name]?.instances[node];
         const state = own ?? service.instances[node] ?? {state: 'UNKNOWN'};
         const {guard} = nodes[node] ?? status;
-        const held = guard && state.hold && holdText({...guard, ...state.hold}, service.class);
+        const hold = status.level === 'OK' ? undefined : state.hold;
+        const held = guard && hold && holdText({...guard, ...hold}, service.class);
         const shown = shownState(status, {service: name, node}, state);
         return <Instance key={node} {...{node, state, shown}} held={held ?? null} />;
       })}
