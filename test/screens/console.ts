@@ -22,13 +22,17 @@ export class Console {
   /** Orders that a person who has looked would not give. */
   readonly refused: Command[] = [];
 
-  private constructor(stage: Stage, seat: string) {
+  /** True if requests to other nodes need a link that works. */
+  readonly #needsLinks: boolean;
+
+  private constructor(stage: Stage, seat: string, needsLinks: boolean) {
+    this.#needsLinks = needsLinks;
     this.#stage = stage;
     this.#seat = seat;
   }
 
-  static async open(stage: Stage, seat: string): Promise<Console> {
-    const made = new Console(stage, seat);
+  static async open(stage: Stage, seat: string, needsLinks = false): Promise<Console> {
+    const made = new Console(stage, seat, needsLinks);
     await serve(made.#place, made.#own, (request, exchange) => made.#answer(request, exchange));
     return made;
   }
@@ -63,6 +67,10 @@ export class Console {
 
   /** As in the daemon, only an order that names no node is passed on. */
   #order(node: string | null, command: Command, exchange: Exchange): void {
+    if (!this.#reaches(this.#seat, node ?? this.#seat)) {
+      const text = `${node} is not reachable`;
+      return exchange.reply({kind: 'end', exit: exitCodes.unreachable, text, data: null});
+    }
     if (!this.#stage.isHonest(command)) {
       this.refused.push(command);
       exchange.reply({kind: 'end', exit: exitCodes.unsafe, text: 'not typed', data: null});
@@ -87,11 +95,15 @@ export class Console {
       });
   }
 
+  #reaches(from: string, to: string): boolean {
+    return this.#needsLinks ? this.#stage.reaches(from, to) : this.#stage.view(to) !== null;
+  }
+
   /** What the daemons tell each other over TCP. */
   #fetchChecks(here: string): void {
     const engine = this.#stage.engine(here);
     for (const node of engine.peers.keys()) {
-      if (this.#stage.view(node) === null) continue;
+      if (!this.#reaches(here, node)) continue;
       const there = this.#stage.engine(node);
       for (const service of engine.byName.keys()) {
         onPeerChecks(engine, {node, service, checks: ownChecks(there, there.nowMs, service)});
@@ -101,7 +113,7 @@ export class Console {
 
   /** With what only the shell of a daemon knows; null where its daemon does not run. */
   #viewOf(node: string): DaemonView | null {
-    if (this.#stage.view(node) === null) return null;
+    if (!this.#reaches(this.#seat, node)) return null;
     this.#fetchChecks(node);
     const view = this.#stage.view(node)!;
     return {

@@ -12,6 +12,7 @@ import type {
   RecordEntry,
 } from '../../src/engine/index.ts';
 import {view} from '../../src/engine/index.ts';
+import {isRunning} from '../../src/engine/service/check-times.ts';
 import {nodeName, type ServiceName} from '../../src/base/common/ids.ts';
 import {createChecks, type Checks} from '../../src/sim/checks/index.ts';
 import {isHonest, parseCommand} from '../../src/sim/operator.ts';
@@ -95,6 +96,30 @@ export class Stage {
   view(node: string): EngineView | null {
     const daemon = this.#world.daemon(nodeName(node));
     return daemon === null ? null : view(daemon.engine, daemon.nowMs());
+  }
+
+  /** The nodes whose daemons run, and are not paused. */
+  get awake(): readonly string[] {
+    return this.#world.nodes.filter((node) => this.#world.daemon(node)?.paused === false);
+  }
+
+  /** True if a connection from the one node gets an answer of the other. */
+  reaches(from: string, to: string): boolean {
+    const isJoined = from === to || this.#world.connects(nodeName(from), nodeName(to));
+    return isJoined && this.awake.includes(to);
+  }
+
+  /** The services that are up and well, each with its nodes. */
+  get serving(): ReadonlyMap<string, readonly string[]> {
+    const found = new Map<string, string[]>();
+    for (const node of this.awake) {
+      for (const {config, state, probe} of this.engine(node).services) {
+        if (!isRunning({state}) || probe?.state !== 'up') continue;
+        if (!this.#world.machine(nodeName(node)).isActive(config.name)) continue;
+        found.set(config.name, [...(found.get(config.name) ?? []), node]);
+      }
+    }
+    return found;
   }
 
   run(ms: number): void {

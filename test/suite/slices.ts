@@ -86,7 +86,11 @@ export const slices: readonly Slice[] = [
   simulated('short-edits', 14_300_000, 300),
   simulated('short-copies', 15_300_000, 500),
   simulated('short-meddling', 16_300_000, 500),
-  ...byFiles('search', {models: 'model', proofs: 'etcd fence quorum', promises: 'power-cut seeds'}),
+  ...byFiles('search', {
+    models: 'model',
+    proofs: 'etcd fence quorum',
+    promises: 'power-cut seeds operator',
+  }),
   ...numbered('planted/', 4, (number) => `sim:planted --shard ${number}/4`),
   {name: 'mutants/machine', steps: ['mutants fsm/']},
   {name: 'mutants/judge', steps: ['mutants judge/ arbitration/']},

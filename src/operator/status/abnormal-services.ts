@@ -208,6 +208,11 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
   const context = {service: service.name, node: own.node, peer};
   const why = waitText(view, own.local, waiting);
   const broken = view.nodes.filter((one) => one.name === peer && isFenceBroken(one));
+  // These reasons hide that a start also needs a proof.
+  const hidden = elsewhere !== null && /^(?:not-orchestrated|config-skew)$/.test(waiting.reason);
+  const unproved = view.nodes.filter(
+    ({name, state}) => hidden && state === 'silent' && service.nodes.includes(name),
+  );
   const isOfCopy = /^copy-|^not-promotable$/.test(waiting.reason);
   const reason = isOfCopy && lacksCompleteCopy(view, service) ? 'copy-behind' : waiting.reason;
   return [
@@ -222,9 +227,10 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
         ...(isOfCopy ? copySentences(view, service) : []),
         ...waitSentence(own.local.waitMs),
       ],
-      commands:
-        relativeCommands(view, service, waiting) ??
-        (reason === 'fencing' ? confirmCommands(broken) : remediesFor(reason, context)),
+      commands: relativeCommands(view, service, waiting) ?? [
+        ...(reason === 'fencing' ? confirmCommands(broken) : remediesFor(reason, context)),
+        ...confirmCommands(unproved),
+      ],
     },
   ];
 }

@@ -55,6 +55,7 @@ function sparesStandbys({alarms, node: here}: DaemonView, service: ServiceView):
 
 /** What must be said before the command, if it stops something that serves. */
 export function interruptionBy(view: DaemonView, command: string): string | null {
+  if (/^ha unfreeze --(?:node|all)/.test(command)) return repairsAfter(view);
   const act = actOf(view, command);
   if (act === null || !/stop|restart|switch/.test(act.verb)) return null;
   const {service, nodes} = act;
@@ -62,6 +63,13 @@ export function interruptionBy(view: DaemonView, command: string): string | null
   const where = runningNodes(service).length > 1 ? ` on ${hit.join(' and ')}` : '';
   const does = command.includes(' --rid ') ? 'It may interrupt' : 'This interrupts';
   return hit.length === 0 ? null : `${does} the clients of ${service.name}${where}.`;
+}
+
+/** The repair that a freeze has held back may move a service, and those that are tied to it. */
+function repairsAfter({alarms}: DaemonView): string | null {
+  const broken = alarms.flatMap(({code, service}) => (code === 'RESOURCE_BROKEN' && service) || []);
+  const names = [...new Set(broken)].join(' and ');
+  return names === '' ? null : `This lets ${names} be repaired, which may interrupt clients.`;
 }
 
 /** One note for each service with an order at work. Its steps are in the other items. */
