@@ -48,6 +48,10 @@ describe('a standby resource whose check fails', () => {
     const stage = play(nodes, standby, failing(nodes));
     expect([homes(stage), restarts(stage)]).toEqual([['node1'], 1]);
     expect(condition(stage, 'node1')).toBe('fails');
+    const ofStandby = stage.records.filter(
+      ({kind, node, atMs}) => kind === 'plan' && node === 'node2' && atMs > 90_000,
+    );
+    expect(ofStandby).toHaveLength(1);
     go(stage, checks(names(nodes), 'ok'), 3_000);
     expect([homes(stage), condition(stage, 'node1')]).toEqual([['node1'], 'well']);
     stage.run(10_000);

@@ -8,6 +8,8 @@
 
 import type {PlanOutcome} from '../../failover/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
+import {hasRoles} from '../../base/common/roles.ts';
+import {retryDefaults} from '../../config/declare/deadlines.ts';
 import type {ResourceId} from '../../base/common/ids.ts';
 import {answer, cause, notice} from '../../state/emit.ts';
 import {runnerOf} from '../service/orders.ts';
@@ -57,6 +59,11 @@ function isIgnored(service: ServiceRuntime, rid: ResourceId): boolean {
 function nextTryMs(engine: Engine, service: ServiceRuntime, rid: ResourceId): number {
   const {left, dueMs} = restartsOf(engine, service, rid);
   const known = service.restarts.get(rid);
+  // Its last start has left it running with a check that fails, so the next one would too.
+  const isVain = service.checks.get(rid)?.isAiling === true && !wasUp(service, rid);
+  if (isVain && known !== undefined && !hasRoles(service.config)) {
+    return known.atMs + (service.config.retry ?? retryDefaults).retryDelayMaxMs;
+  }
   if (left > 0 || known === undefined) return dueMs;
   return Math.max(
     dueMs,
