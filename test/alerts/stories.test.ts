@@ -224,6 +224,17 @@ test('an all-clear names what its alert has named, whichever node sends it', asy
   }
 });
 
+test('the time in which a link works again, but is held down, does not count', async () => {
+  const story = new Story();
+  const flap = async (): Promise<readonly string[]> => [
+    ...(await story.play(0.15, 'cut hb#1 *>*')),
+    ...(await story.play(0.15, 'heal hb#1 *>*')),
+  ];
+  expect([...(await flap()), ...(await flap()), ...(await flap())]).toEqual([]);
+  const told = [...(await flap()), ...(await flap()), ...(await flap())];
+  expect(told).toEqual(['problem LINK hb#1']);
+});
+
 test('a fault that only the second node sees is told without waiting for the first', async () => {
   const story = new Story();
   story.alarmed = 'node2';

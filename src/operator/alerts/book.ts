@@ -102,6 +102,8 @@ export interface Sight {
   readonly newId: () => string;
   /** True if a fault that is not among the causes is not known to be over. */
   readonly mayLast?: (entry: Entry) => boolean;
+  /** True if it is gone, but the status does not trust that yet. Its next return adds up. */
+  readonly isOnTrial?: (entry: Entry) => boolean;
   /** True if some node may not know yet that the all-clear was sent. */
   readonly isAwaited?: (entry: Entry) => boolean;
 }
@@ -214,14 +216,14 @@ function updated(entry: Entry, cause: Cause | undefined, sight: Sight): Entry {
   return isHidden ? {...lasting, hiddenMs: entry.hiddenMs ?? nowMs} : absent(entry, sight);
 }
 
-function absent(entry: Entry, {nowMs, pauseMs = 0}: Sight): Entry {
+function absent(entry: Entry, {nowMs, pauseMs = 0, isOnTrial}: Sight): Entry {
   const goneMs = Math.min(entry.goneMs ?? nowMs, nowMs);
   // It counts until the last look that has seen it.
   const uncountedMs = entry.goneMs === null ? pauseMs : goneMs - entry.goneMs;
   const absentMs = (entry.absentMs ?? 0) + uncountedMs;
   const isNews = isOfAbsence(entry.cause.kind) && entry.returns < promptOutages;
   const returns = isNews || !isTried(entry) ? 0 : entry.returns;
-  const isOver = nowMs - goneMs >= backoff(awayMs[0], returns, awayMs[1]);
+  const isOver = !isOnTrial?.(entry) && nowMs - goneMs >= backoff(awayMs[0], returns, awayMs[1]);
   return {...entry, goneMs, absentMs, overMs: entry.overMs ?? (isOver ? nowMs : null)};
 }
 

@@ -59,7 +59,8 @@ export function causesOf(view: DaemonView): readonly Cause[] | null {
   const takeover = view.nodes.some(isLost) ? undampedMs : 0;
   const takeable = takeableServices(view);
   const causes = new Map<string, Cause>();
-  for (const problem of problemsOf(view)) {
+  // A link that is held down works again.
+  for (const problem of problemsOf(view).filter(({variant}) => variant !== 'held-down')) {
     const found = causeOf(problem, takeable.has(problem.service) ? takeover : 0);
     const cause: Cause = isPlanned(view, problem)
       ? {...found, graceMs: plannedMs, isPlanned: true}

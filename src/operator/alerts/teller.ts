@@ -92,6 +92,7 @@ export class Teller {
       pauseMs: nowMs - (this.#lookedMs ?? nowMs),
       newId: this.#newId,
       mayLast: (entry) => elsewhere.has(entry.cause.key) || this.#lasts(entry),
+      isOnTrial: ({cause}) => listed.has(cause.key),
       isAwaited: ({id}) => !isWhole || open.some((note) => note.id === id),
     });
     this.#lookedMs = nowMs;

@@ -298,7 +298,7 @@ function mediumItems(
     .filter((peer) => living.has(peer.node) && peer.state !== 'up')
     .map((peer) => ({
       ...base('LINK', medium.id),
-      variant: 'down',
+      variant: peer.state === 'held-down' ? peer.state : 'down',
       node: peer.node,
       title: `${medium.id} to ${peer.node} is ${linkTrouble(peer)}`,
       sentences: [mediumText(medium)],

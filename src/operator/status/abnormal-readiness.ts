@@ -62,9 +62,11 @@ function itemOf(unready: Unready, here: string): Item {
 
 /** After a start or a stop a node checks itself anew, and a standby has to connect and catch up. */
 function isSettling({service, instance, word, checks, isDecisive}: Unready): boolean {
-  const isFound = word === 'not-ready' && checks.length > 0;
   const changed = [instance, ...service.instances.filter(isRunning)];
-  return isDecisive && !isFound && changed.some(({stateAgeMs}) => stateAgeMs < freshMs);
+  const changedMs = Math.min(...changed.map(({stateAgeMs}) => stateAgeMs));
+  // A check from before the change is about the past, but a failure stays until it is cleared.
+  const isFound = checks.some((one) => one.ageMs <= changedMs || one.isMendedByMove || one.isProof);
+  return isDecisive && changedMs < freshMs && !(word === 'not-ready' && isFound);
 }
 
 /** A standby that needs a new copy fetches it as a part of its start, which may take hours. */

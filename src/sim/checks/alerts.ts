@@ -14,6 +14,7 @@ import type {ServiceView} from '../../state/view.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {isOfAbsence} from '../../base/common/outage.ts';
 import {aged, isPresent, runsTwice} from '../../operator/status/model.ts';
+import {problemsOf} from '../../operator/status/problems.ts';
 import {isProtected} from '../../operator/status/unguarded.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {World} from '../world.ts';
@@ -182,8 +183,9 @@ function runsNowhere(service: ServiceView | undefined): service is ServiceView {
 }
 
 /** True if the fault is still there, and the status only names a worse one in its place. */
-function isCovered({kind, service, node}: Cause, views: readonly DaemonView[]): boolean {
+function isCovered({key, kind, service, node}: Cause, views: readonly DaemonView[]): boolean {
   return views.some((seen) => {
+    if (kind === 'LINK') return problemsOf(seen).some(({id}) => id === key);
     if (kind === 'UNPROTECTED') return !isProtected(seen);
     const found = seen.services.find(({name}) => name === service);
     if (kind === 'FROZEN' && found?.frozen === true && runsTwice(found)) return true;
