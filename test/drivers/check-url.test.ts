@@ -67,7 +67,7 @@ describe('HTTP', () => {
   const pages: RequestListener = ({url = '', headers}, answer) => {
     answer.writeHead(Number(/\d{3}/.exec(url)?.[0] ?? 200), {location: '/500'});
     if (url === '/endless') answer.write('x'.repeat(100_000));
-    else if (url === '/stream') answer.write('x');
+    else if (url === '/stuck') answer.write('x');
     else answer.end(`${headers.host} ${atob(headers.authorization?.slice(6) ?? '')}`);
   };
 
@@ -82,8 +82,8 @@ describe('HTTP', () => {
     ['/', {checkSend: 'Host: shop.example', checkExpect: 'shop.example'}, 'good'],
     ['/endless', {}, 'good'],
     ['/endless', {checkExpect: 'y'}, 'bad'],
-    ['/stream', {}, 'good'],
-    ['/stream', {checkExpect: 'y'}, 'timed-out'],
+    ['/stuck', {}, 'timed-out'],
+    ['/stuck', {checkExpect: 'x'}, 'good'],
   ])('%s with %j is %s', async (path, keys, kind) => {
     const checkUrl = `http://${await listen(httpServer(pages))}${path}`;
     const reply = await ask({checkUrl, ...keys}, kind === 'timed-out' ? 200 : undefined);

@@ -21,8 +21,6 @@ interface Question extends Target {
   readonly expect: string;
 }
 
-/** A body that need not end is read for so long, so that a server seldom finds its client gone. */
-const openEndMs = 500;
 const ownErrors = new Set(['EMFILE', 'ENFILE', 'ENOBUFS', 'ENOMEM']);
 const lacking = 'its answer lacks check_expect';
 const good = (detail: string): Reply => ({kind: 'good', detail});
@@ -47,7 +45,7 @@ export async function askUrl(
       socket.on('error', (error) => isConnected || reject(error));
       socket.once('connect', () => {
         isConnected = true;
-        (question.scheme === 'tcp' ? talk : get)(socket, question, deadline).then(resolve, reject);
+        (question.scheme === 'tcp' ? talk : get)(socket, question).then(resolve, reject);
       });
     });
     reply = await deadline.race(asked, {kind: 'timed-out', detail: late}, signal).catch(failed);
@@ -97,7 +95,7 @@ async function talk(socket: Socket, {send, expect}: Question): Promise<Reply> {
   return text.includes(expect) ? good('it answers') : bad(lacking);
 }
 
-async function get(socket: Socket, question: Question, deadline: Deadline): Promise<Reply> {
+async function get(socket: Socket, question: Question): Promise<Reply> {
   const {scheme, authority, path, login, send, expect} = question;
   const headers = {
     'host': authority,
@@ -117,17 +115,16 @@ async function get(socket: Socket, question: Question, deadline: Deadline): Prom
     ([key, value]) => `${key.replaceAll(/\b[a-z]/g, (first) => first.toUpperCase())}: ${value}\r\n`,
   );
   channel.write(`GET ${path} HTTP/1.1\r\n${lines.join('')}\r\n`, 'latin1');
-  return judge(channel, expect, deadline).finally(() => channel.destroy());
+  return judge(channel, expect).finally(() => channel.destroy());
 }
 
-function judge(channel: Socket, expect: string, deadline: Deadline): Promise<Reply> {
+function judge(channel: Socket, expect: string): Promise<Reply> {
   const answer = new HttpAnswer();
   const isCode = /^[2-5]\d\d$/.test(expect);
   const wanted = isCode ? '' : expect;
-  let timer: NodeJS.Timeout | undefined;
   return new Promise<Reply>((resolve, reject) => {
     const look = (): void => {
-      const {status, body, fault, isOver, isOpenEnded} = answer;
+      const {status, body, fault, isOver} = answer;
       if (status === null) return fault === null ? undefined : resolve(bad(fault));
       const said = `status ${status}`;
       const isRight = isCode ? status === Number(expect) : status >= 200 && status <= 399;
@@ -136,9 +133,6 @@ function judge(channel: Socket, expect: string, deadline: Deadline): Promise<Rep
       else if (wanted !== '' && isFound) resolve(good(said));
       else if (fault !== null) resolve(bad(`${said}, but ${fault}`));
       else if (isOver) resolve(isFound ? good(said) : bad(`${said}, but ${lacking}`));
-      else if (isFound && isOpenEnded) {
-        timer ??= setTimeout(resolve, Math.min(openEndMs, deadline.leftMs / 2), good(said));
-      }
     };
     const end = (error?: Error): void => {
       answer.end();
@@ -151,7 +145,7 @@ function judge(channel: Socket, expect: string, deadline: Deadline): Promise<Rep
       answer.take(piece.toString('latin1'));
       look();
     });
-  }).finally(() => clearTimeout(timer));
+  });
 }
 
 function unescaped(text: string): string {

@@ -29,11 +29,6 @@ export class HttpAnswer {
     return this.#next === 'nothing' || this.fault !== null;
   }
 
-  /** True if the body need not end soon, as a stream of events or a large download. */
-  get isOpenEnded(): boolean {
-    return this.status !== null && (this.#isChunked || this.#leftBytes > bodyBytesMax);
-  }
-
   take(text: string): void {
     for (let at = 0; at < text.length && !this.isOver;) {
       at = this.#next === 'data' ? this.#takeData(text, at) : this.#takeLine(text, at);
