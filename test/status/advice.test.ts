@@ -46,6 +46,13 @@ describe('a command that changes a service', () => {
     expect(advised(seen(stage), offers)).toEqual(offers.toSpliced(1, 1));
   });
 
+  it('is no ha clear while the node can not save that', () => {
+    const view = seen(pair());
+    const alarms = [{...alarmOf('PERSIST_FAILED', '', []), ageMs: 0}];
+    expect(advised(view, ['ha clear web'])).toEqual(['ha clear web']);
+    expect(advised({...view, alarms}, ['ha clear web'])).toEqual([]);
+  });
+
   it.each([
     ['ha restart web', true],
     ['ha switch web', true],

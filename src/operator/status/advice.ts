@@ -31,6 +31,8 @@ export function advised(view: DaemonView, commands: readonly string[]): readonly
     if (act === null) return command;
     const {verb, service, nodes} = act;
     if (isAtWork(view, service)) return [];
+    // Its answer would be that nothing could be saved.
+    if (verb === 'clear' && view.alarms.some(({code}) => code === 'PERSIST_FAILED')) return [];
     const there = service.instances.filter(({node}) => nodes.includes(node));
     if (verb === 'restart' && there.some(isFrozenInstance)) return [];
     const isAll = command === `ha restart ${service.name}` && nodes.length === 1;
