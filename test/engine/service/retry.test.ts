@@ -179,7 +179,8 @@ describe('a start that was refused before anything was touched', () => {
       lines.push(...told);
       inTheWay(desk, 'eth0 has no carrier');
     }
-    expect(lines).toEqual(['record alarm service-down']);
+    // The other node was never heard, so the alarm is NOT_KNOWN.
+    expect(lines).toEqual(['record alarm peer-not-proven-dead']);
     desk.runUntil(desk.nowMs + 5_000);
     desk.take();
     inTheWay(desk, null);
