@@ -83,6 +83,8 @@ describe('a standby resource whose check fails', () => {
     const stage = play(3, standby, failing(3));
     go(stage, checks(['node3'], 'ok'), 10_000);
     expect([homes(stage), condition(stage, 'node3')]).toEqual([['node1', 'node3'], 'well']);
+    go(stage, checks(names(3), 'ok'), 15_000);
+    expect(problems(stage, 'node3').map(({code}) => code)).not.toContain('NOT_READY');
   });
 });
 

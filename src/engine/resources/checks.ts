@@ -12,10 +12,12 @@ import {traitsOf} from '../../drivers/traits.ts';
 import {mergeProbes} from '../../failover/merge-probes.ts';
 import {mayLiveUnseen} from '../../failover/plan.ts';
 import type {ResourceProbe, ServiceProbe} from '../../failover/types.ts';
+import {persistChanged} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {itemOf} from '../inventory/items.ts';
 import {dueMsOf, isRunning} from '../service/check-times.ts';
+import {setMark} from '../service/failed-start.ts';
 import {ranHere} from '../service/machine.ts';
 import {requestProbe} from '../service/plans.ts';
 import {isDead, isUnfit} from './dead-resources.ts';
@@ -108,8 +110,7 @@ function count(
 ): {readonly failures: number; readonly hangs: boolean} {
   const isActedOn = service.plan !== null || service.side?.rids.includes(seen.rid) === true;
   if (isActedOn) return {failures: before, hangs: false};
-  if (seen.state === 'up' || (isDead(seen) && seen.ailing !== true))
-    service.ailing.delete(seen.rid);
+  endAiling(engine, service, resource, seen);
   if (seen.state === 'up' && seen.broken !== true) {
     forgetRestarts(engine, service, resource);
     return {failures: 0, hangs: false};
@@ -123,6 +124,20 @@ function count(
   if (intervalOf(service.config, resource) === 0) forgetRestarts(engine, service, resource);
   if (hasFailed) endWell(service, seen.rid);
   return {failures: before + 1, hangs: isLate && hasFailed};
+}
+
+/** A standby resource shows by itself that the failure which it has caused is over. */
+function endAiling(
+  engine: Engine,
+  service: ServiceRuntime,
+  {standby}: ResourceConfig,
+  seen: ResourceProbe,
+): void {
+  const isUp = seen.state === 'up';
+  if (!isUp && (!isDead(seen) || seen.ailing === true)) return;
+  if (!service.ailing.delete(seen.rid) || !isUp || !standby || service.ailing.size > 0) return;
+  setMark(service, null);
+  persistChanged(engine, service);
 }
 
 /** A daemon that does not know the state yet only goes by what this node has started. */
