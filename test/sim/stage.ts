@@ -109,12 +109,12 @@ export class Stage {
     return isJoined && this.awake.includes(to);
   }
 
-  /** The services that are up and well, each with its nodes. */
+  /** The services that are up and that clients reach, each with its nodes. */
   get serving(): ReadonlyMap<string, readonly string[]> {
     const found = new Map<string, string[]>();
     for (const node of this.awake) {
-      for (const {config, state, probe} of this.engine(node).services) {
-        if (!isRunning({state}) || probe?.state !== 'up') continue;
+      for (const {config, state, probe, reach} of this.engine(node).services) {
+        if (!isRunning({state}) || probe?.state !== 'up' || reach.isOut) continue;
         if (!this.#world.machine(nodeName(node)).isActive(config.name)) continue;
         found.set(config.name, [...(found.get(config.name) ?? []), node]);
       }
