@@ -3,6 +3,7 @@
  * and whether clients will notice. The status and `ha explain` both ask here.
  */
 
+import {someOf} from '../../base/common/plural.ts';
 import type {ServiceView} from '../../state/view.ts';
 import type {Work} from '../../state/work.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
@@ -57,7 +58,8 @@ function sparesStandbys({alarms, node: here}: DaemonView, service: ServiceView):
 
 /** What must be said before the command, if it stops something that serves. */
 export function interruptionBy(view: DaemonView, command: string): string | null {
-  if (/^ha unfreeze --(?:node|all)/.test(command)) return repairsAfter(view);
+  const [, thawed] = /^ha unfreeze (\S+)/.exec(command) ?? [];
+  if (thawed !== undefined) return afterUnfreeze(view, thawed);
   const act = actOf(view, command);
   if (act === null || !/stop|restart|switch/.test(act.verb)) return null;
   const {service, nodes} = act;
@@ -67,11 +69,21 @@ export function interruptionBy(view: DaemonView, command: string): string | null
   return hit.length === 0 ? null : `${does} the clients of ${service.name}${where}.`;
 }
 
-/** The repair that a freeze has held back may move a service, and those that are tied to it. */
-function repairsAfter({alarms}: DaemonView): string | null {
-  const broken = alarms.flatMap(({code, service}) => (code === 'RESOURCE_BROKEN' && service) || []);
-  const names = [...new Set(broken)].join(' and ');
-  return names === '' ? null : `This lets ${names} be repaired, which may interrupt clients.`;
+/** A freeze holds back repairs, and the stop of a service that has lost its lease. */
+function afterUnfreeze(view: DaemonView, thawed: string): string | null {
+  const running = view.services
+    .filter(
+      (one) => (thawed.startsWith('--') || one.name === thawed) && runningNodes(one).length > 0,
+    )
+    .map(({name}) => name);
+  const broken = running.filter((name) =>
+    view.alarms.some(({code, service}) => code === 'RESOURCE_BROKEN' && service === name),
+  );
+  if (broken.length > 0)
+    return `This lets ${someOf(broken)} be repaired, which may interrupt clients.`;
+  const isAlone = view.nodes.some(({state}) => state === 'silent');
+  if (running.length === 0 || !isAlone) return null;
+  return `A node is silent, so ${someOf(running)} may have to stop then, which would interrupt clients.`;
 }
 
 /** One note for each service with an order at work. Its steps are in the other items. */
