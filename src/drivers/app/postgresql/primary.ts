@@ -158,6 +158,8 @@ async function steer(
     const pace = run.paces?.get(node);
     if (pace !== undefined) run.paces!.set(node, withLoss(pace, performance.now()));
   }
+  // A node that was shut down, or is off, comes back by a boot. That is no flapping.
+  for (const node of context.roles?.out ?? []) run.paces?.delete(node);
   // The mark is on disk BEFORE a commit is confirmed that no other copy has.
   if (awaited.acks === 0 || !isHeeded) await changeMark(server, first, {isAlone: true});
   if (writeSettings(server, {awaited}) || first.names !== namesOf(awaited)) reload(here);
