@@ -38,6 +38,8 @@ export const announceCopies = 3;
 export interface Order {
   readonly id: number;
   readonly verb: string;
+  /** For the verb `part`: what was typed. */
+  readonly typed?: string;
   readonly service: ServiceName;
   readonly actor: string;
   readonly startedMs: number;

@@ -204,6 +204,16 @@ test('neither node says OK while a needed resource is stopped, or its check is u
   }
 });
 
+test('the passive node does not say OK during a slow repair', () => {
+  const stage = started(`${pairs.disk} resources=2 weak=2 restarts=1 start=8s`);
+  stage.do('die node1 web');
+  const isRepaired = () => stage.engine('node1').services[0]!.plan?.repair === true;
+  for (let ms = 0; ms < 30_000 && !isRepaired(); ms += 250) stage.run(250);
+  stage.run(3_000);
+  expect(isRepaired()).toBe(true);
+  expect(firstLines(stage, 'node2')).toEqual(['DEGRADED unknown']);
+});
+
 test.each(['ha node1 restart web', 'ha node1 switch web'])('%s reads as a change', (order) => {
   const stage = started(`${pairs.replicated} start=4s\nservice api parents=web`);
   stage.do(order);

@@ -78,3 +78,32 @@ it.each([
   }));
   expect(advised({...view, alarms}, ['ha restart web'])).toEqual([command]);
 });
+
+describe('the restart for new settings on the active node', () => {
+  const on = (node: string) => `ha restart web --rid app#1 --node ${node}`;
+  const base = seen(pair());
+  const [web] = base.services;
+  const pending = (node: string) => ({
+    ...alarmOf('RESTART_PENDING', 'app#1 runs with its old settings', [on(node)]),
+    service: web!.name,
+    node,
+    ageMs: 0,
+  });
+  const offered = (view: DaemonView) => abnormal(view).flatMap(({commands}) => commands);
+
+  it('is offered after that on the passive node', () => {
+    expect(offered({...base, alarms: ['node1', 'node2'].map(pending)})).toEqual([on('node2')]);
+    expect(offered({...base, alarms: [pending('node1')]})).toEqual([on('node1')]);
+  });
+
+  it('is not offered while the passive node can not start that resource', () => {
+    const check = {about: 'app#1', word: 'not-ready', detail: 'no such file', ageMs: 0} as const;
+    const readiness = {word: check.word, startWord: check.word, why: check, checks: [check]};
+    const instances = web!.instances.map((one) => (one.local ? one : {...one, readiness}));
+    const view = {...base, services: [{...web!, instances}], alarms: [pending('node1')]};
+    expect(offered(view)).not.toContain(on('node1'));
+    expect(abnormal(view).find(({code}) => code === 'RESTART_PENDING')?.sentences).toEqual([
+      naming('node2'),
+    ]);
+  });
+});

@@ -21,12 +21,17 @@ const waitersMax = 2 * ordersMax;
 export class Orders {
   readonly #waiters = new Map<number, Waiter>();
   #nextId = 1;
+  /** Called when an order or a round has ended, whether a client waits or not. */
+  onEnd = (): void => undefined;
   readonly #rounds = new Map<Omit<Work, 'ageMs'>, number>();
 
   /** Notes a command that goes from node to node. The engines see only its steps. */
   async during<Result>(round: Omit<Work, 'ageMs'>, work: () => Promise<Result>): Promise<Result> {
     this.#rounds.set(round, performance.now());
-    return work().finally(() => this.#rounds.delete(round));
+    return work().finally(() => {
+      this.#rounds.delete(round);
+      this.onEnd();
+    });
   }
 
   rounds(): readonly Work[] {
@@ -65,5 +70,6 @@ export class Orders {
     const waiter = this.#waiters.get(id);
     this.#waiters.delete(id);
     waiter?.end(answer);
+    this.onEnd();
   }
 }

@@ -74,7 +74,6 @@ export class CommandRequests {
     const outcome = await orders.during(work, () =>
       isClone ? leadRound(command, round) : restartStandbysFirst(round, stored),
     );
-    this.#ports.copies.heard();
     client.reply({kind: 'end', ...outcome, data: null});
   }
 

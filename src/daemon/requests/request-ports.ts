@@ -59,7 +59,7 @@ export interface RequestPorts {
   peer(node: NodeName): PeerClient | null;
   readonly tasks: NodeTasks;
   readonly wake: Pick<Wake, 'serve'>;
-  readonly copies: Pick<Copies, 'serve' | 'heard'>;
+  readonly copies: Pick<Copies, 'serve'>;
   readonly applier: Pick<Applier, 'answer'>;
   patch(): {answer(request: PatchRequest, origin: Origin): Promise<Omit<End, 'kind'>>};
   rehearse(order: RehearsedOrder): Rehearsal;

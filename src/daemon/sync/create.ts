@@ -47,7 +47,7 @@ export interface CopiesSetup extends Pick<
   readonly recheck: (service: ServiceName) => void;
   readonly engine: () => Engine;
   readonly taskAlarms: CopiesPorts['alarms'];
-  readonly orders: {readonly rounds: CopiesPorts['work']};
+  readonly orders: {readonly rounds: CopiesPorts['work']; onEnd: () => void};
   readonly keys: () => readonly ClusterKey[];
   readonly registry: Pick<DriverRegistry, 'runCopy' | 'copierOf' | 'between'>;
 }
@@ -106,5 +106,7 @@ export function createCopies(setup: CopiesSetup): Copies {
     alarms: () => [...standingViews(engine()), ...setup.taskAlarms()],
     work: () => [...setup.orders.rounds(), ...workOf(engine())],
   };
-  return new Copies(copies, arrays);
+  const made = new Copies(copies, arrays);
+  setup.orders.onEnd = () => made.heard();
+  return made;
 }

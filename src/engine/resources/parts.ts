@@ -133,7 +133,7 @@ function begin(
 ): void {
   const {verb, asked, ...side} = order;
   const {kind, rids} = side;
-  openOrder(engine, service, {...asked, verb: 'part', target: engine.node});
+  openOrder(engine, service, {...asked, verb: 'part', typed: verb, target: engine.node});
   if (!engine.orders.has(asked.id)) return;
   abortSide(engine, service);
   // Nobody wants a standby to stay down because its restart has ended half way.
@@ -179,7 +179,9 @@ export function partEnded(
 ): void {
   const {rids, kind, order} = side;
   const isDone = outcome.kind === 'done';
-  if (isDone && kind === 'start') for (const rid of rids) service.held.delete(rid);
+  // Nobody wants what a restart could not start to stay down, so the repairs take it from here.
+  const isRestart = order !== null && engine.orders.get(order.id)?.typed === 'restart';
+  if ((isDone || isRestart) && kind === 'start') for (const rid of rids) service.held.delete(rid);
   const why = cause(isDone ? 'part-ordered' : 'part-failed', outcome.detail);
   endSide(engine, service, {side, outcome, why});
   service.waiting = heldCause(service) ?? service.waiting;

@@ -8,12 +8,14 @@ import type {Engine} from '../../state/state.ts';
  * True if the service may be active here, but is suspended, or a resource that it needs is down.
  * While it is STARTED, a check without a clear result counts too.
  */
-export function isUnwell({state, lease, probe, faults, held, config}: ServiceRuntime): boolean {
+export function isUnwell(service: ServiceRuntime): boolean {
+  const {state, lease, probe, faults, held, config, plan, progress} = service;
   const isNeeded = (rid: string): boolean =>
     config.resources.some((one) => one.rid === rid && !one.optional && !one.disabled);
   if (state === 'STARTED' || state === 'FROZEN_START') {
     const failed = faults.some(({rid, kind}) => kind !== 'impaired' && isNeeded(rid));
-    return failed || (held.size > 0 && [...held].some(isNeeded));
+    const isRepaired = plan?.repair === true && (progress === null || isNeeded(progress.rid));
+    return failed || isRepaired || (held.size > 0 && [...held].some(isNeeded));
   }
   if (state !== 'UNKNOWN' && state !== 'STOP_FAILED') return false;
   const down = probe?.resources.filter((one) => one.state === 'down' && one.verifiable) ?? [];

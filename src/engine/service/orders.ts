@@ -59,6 +59,7 @@ export function openOrder(
   order: {
     readonly id: number;
     readonly verb: string;
+    readonly typed?: string;
     readonly actor: string;
     readonly target: NodeName | null;
     readonly along?: readonly ServiceName[];

@@ -3,13 +3,14 @@
 import type {Engine} from '../../state/state.ts';
 import type {Work} from '../../state/work.ts';
 
-export function workOf({orders, preparing, byName, node, nowMs}: Engine): readonly Work[] {
-  const running = [...orders.values()].map(({service, verb, actor, startedMs}) => {
-    const side = byName.get(service)?.side;
-    const typed =
-      verb === 'part' ? (side?.kind === 'stop' && side.next ? 'restart' : side?.kind) : verb;
-    return {service, verb: typed ?? 'restart', by: actor, node, ageMs: nowMs - startedMs};
-  });
+export function workOf({orders, preparing, node, nowMs}: Engine): readonly Work[] {
+  const running = [...orders.values()].map(({service, verb, typed = verb, actor, startedMs}) => ({
+    service,
+    verb: typed,
+    by: actor,
+    node,
+    ageMs: nowMs - startedMs,
+  }));
   const waiting = (preparing ?? []).flatMap(({id, command, actor, sinceMs}) =>
     id !== null && 'service' in command
       ? {service: command.service, verb: command.verb, by: actor, node, ageMs: nowMs - sinceMs}

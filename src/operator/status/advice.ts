@@ -4,7 +4,7 @@
  */
 
 import {someOf} from '../../base/common/plural.ts';
-import type {ServiceView} from '../../state/view.ts';
+import type {InstanceView, ServiceView} from '../../state/view.ts';
 import type {Work} from '../../state/work.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {Item} from './item.ts';
@@ -26,6 +26,9 @@ function actOf({services}: DaemonView, command: string): Act | null {
   return {verb: verb!, service, nodes: node === undefined ? runningNodes(service) : [node]};
 }
 
+const ridsIn = (command: string): readonly string[] =>
+  / --rid (\S+)/.exec(command)?.[1]?.split(',') ?? [];
+
 export function advised(view: DaemonView, commands: readonly string[]): readonly string[] {
   return commands.flatMap((command) => {
     const act = actOf(view, command);
@@ -36,9 +39,43 @@ export function advised(view: DaemonView, commands: readonly string[]): readonly
     if (verb === 'clear' && view.alarms.some(({code}) => code === 'PERSIST_FAILED')) return [];
     const there = service.instances.filter(({node}) => nodes.includes(node));
     if (verb === 'restart' && there.some(isFrozenInstance)) return [];
+    if (verb === 'restart' && trialElsewhere(view, act, command) !== null) return [];
     const isAll = command === `ha restart ${service.name}` && nodes.length === 1;
     return isAll && sparesStandbys(view, service) ? `${command} --node ${nodes[0]}` : command;
   });
+}
+
+/**
+ * New settings are first tried where no client is served. Returns the node on which that is still
+ * to do, or where they have failed.
+ */
+function trialElsewhere(view: DaemonView, {service, nodes}: Act, command: string): string | null {
+  const running = runningNodes(service);
+  const pending = view.alarms.filter(
+    ({code, service: name}) => code === 'RESTART_PENDING' && name === service.name,
+  );
+  const isForSettings = pending.some(({remedies}) => remedies.includes(command));
+  if (!isForSettings || !nodes.some((node) => running.includes(node))) return null;
+  const rids = ridsIn(command);
+  const isMeant = (rid: string): boolean =>
+    rids.includes(rid) || (rids.length === 0 && rid.includes('#'));
+  const toDo = (there: string): readonly string[] =>
+    pending.flatMap(({node = view.node, remedies}) =>
+      node === there ? remedies.flatMap(ridsIn) : [],
+    );
+  const isFirst = ({node, readiness}: InstanceView): boolean =>
+    toDo(node).some((rid) => rids.includes(rid)) ||
+    readiness?.checks.some(({word, about}) => word === 'not-ready' && isMeant(about)) === true;
+  return service.instances.find((one) => !running.includes(one.node) && isFirst(one))?.node ?? null;
+}
+
+/** Says why a restart is not offered yet. */
+export function waitSentences(view: DaemonView, commands: readonly string[]): readonly string[] {
+  const nodes = commands.flatMap((command) => {
+    const act = actOf(view, command);
+    return (act?.verb === 'restart' && trialElsewhere(view, act, command)) || [];
+  });
+  return nodes.slice(0, 1).map((node) => `First see to it that the change works on ${node}.`);
 }
 
 /** A start that waits for its turn may wait for ever, so START_READY is no work. */

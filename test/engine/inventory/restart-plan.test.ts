@@ -110,6 +110,14 @@ it('a restart of the service says which standby resource it has left as it was',
   expect(pair.run().one.answers.at(-1)).toEqual(naming('ha restart shop --rid app#1 --node node1'));
 });
 
+it('a restart that fails leaves its resource to the repairs, and holds nothing down', () => {
+  const withProgram = (name: string) => files({shop: ip(1, 1) + app(1, name, standby)});
+  const pair = new Pair(withProgram('web'), (host) => host.failing.add('/opt/typo start'));
+  typeOn(pair.apply(withProgram('typo')).two, 'ha restart shop --rid app#1');
+  expect(pair.run().things).toBe('.1 web |');
+  expect(pair.apply(withProgram('web')).things).toBe('.1 web | web');
+});
+
 it('a standby resource that is wanted is still not stopped without --force', () => {
   const pair = new Pair(files({shop: ip(1, 1) + app(1, 'web', standby)}));
   typeOn(pair.two, 'ha stop shop --rid app#1');
