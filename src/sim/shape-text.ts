@@ -114,6 +114,7 @@ export function parseCluster(text: string, faults: string[]): ClusterShape {
     'ping',
     'stopfailed',
     'reset',
+    'old', // Without effect: see `olderNodes`.
   ]);
   const {fence, lease = 'long'} = given;
   if (lease !== 'short' && lease !== 'long')
