@@ -191,7 +191,7 @@ function put(
   return {request_put: {key: context.toBase64(key), value, ...lease}};
 }
 
-// peer 0.3: it would not wait for `extraMs`, so it is told that the services keep running.
+// peer 0.4: it may be 0.3, which ignores `extraMs`. That is told that the services keep running.
 function putMember(context: WireContext, member: MemberEntry): Json {
   const {extraMs, ...rest} = member;
   const entry = member.keeping || extraMs === undefined ? rest : {...member, keeping: true};

@@ -286,6 +286,7 @@ export function addPeer(engine: Engine, name: NodeName): void {
     configReport: null,
     greeting: null,
     isSkewed: engine.facts.skewed?.includes(name) ?? false,
+    tooOldLife: 0,
     leaseMs: 0,
     watchdogMs: 0,
     guard: null,

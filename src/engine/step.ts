@@ -136,6 +136,8 @@ function handle(engine: Engine, input: Input): void {
     case 'local-time':
     case 'patching':
       return onHostNews(engine, input);
+    case 'too-old':
+      return onTooOld(engine, input);
     case 'arbiter-answer':
       return onArbiterAnswer(engine, input.answer);
     case 'storage-state':
@@ -158,6 +160,12 @@ function handle(engine: Engine, input: Input): void {
 function takeResult(engine: Engine, input: Input & {readonly type: 'plan-result'}): void {
   if (isReviewing(engine)) engine.deferred.push(input);
   else onPlanResult(engine, input);
+}
+
+/** It counts from the next heartbeat of that peer. */
+function onTooOld({peers}: Engine, {node, life}: Input & {readonly type: 'too-old'}): void {
+  const peer = peers.get(node);
+  if (peer !== undefined) peer.tooOldLife = life;
 }
 
 function onHostNews(

@@ -94,7 +94,7 @@ function reachTold({reach, handTo}: ServiceRuntime): Reach {
  */
 function isUnable({nowMs, config}: Engine, service: ServiceRuntime): boolean {
   const {state, unableSinceMs} = service;
-  // peer 0.3: it learns in this way that its copy is behind.
+  // peer 0.4: it may be 0.3, which learns in this way that its copy is behind.
   if (state === 'STARTED' || state === 'FROZEN_START') return service.copies.isAhead;
   if (state !== 'STOPPED') return false;
   if (trackFault(service, 'required') !== null) return true;

@@ -61,7 +61,7 @@ export interface CopiesRuntime {
     /** Whether the disks and the arbiter have it. `never`: there are none, or they lack room. */
     stored: 'yes' | 'no' | 'never';
   } | null;
-  /** What the flag `unable` of a running service tells a peer of 0.3: that its copy is behind. */
+  /** What the flag `unable` of a running service tells release 0.3: that its copy is behind. */
   isAhead: boolean;
   /** True if the instance of an agent on this node has turned to the writer. */
   follows: boolean;

@@ -5,6 +5,7 @@ import type {FenceConfig, ServiceClass} from '../config/types.ts';
 import type {LinkId, NodeName, ServiceName, DiskId} from '../base/common/ids.ts';
 import type {NodeLoad} from '../base/common/node-load.ts';
 import type {ServiceState} from '../base/common/words.ts';
+import type {Frame} from '../heartbeat/types.ts';
 import type {NodeState} from './view.ts';
 import type {Confirmation} from './saved-state.ts';
 import type {ConfigReport} from './change.ts';
@@ -72,6 +73,8 @@ export interface PeerRuntime {
   greeting: 'same' | 'other' | 'turned-away' | null;
   /** True if the peer may use another configuration than this node (ownership/skew.ts). */
   isSkewed: boolean;
+  /** The incarnation that has answered like release 0.3. 0 if none has. */
+  tooOldLife: number;
   leaseMs: number;
   watchdogMs: number;
   /** What its last heartbeat said about its guard. Null if nothing. */
@@ -347,15 +350,20 @@ export function isOff({confirmedDead, fence}: PeerRuntime): boolean {
 const tooOldMark = 'too old: ';
 
 /**
- * The digest that counts for the sender of a heartbeat. Releases before 0.3 keep no orders and have
- * no guard. Such a node gets a digest that no configuration has. So it is alive while it is heard,
- * nothing starts beside it, and neither its silence nor its lease proves anything.
+ * The digest that counts for the sender of a heartbeat. A node that is too old gets a digest that
+ * no configuration has. So it is alive while it is heard, nothing starts beside it, and neither its
+ * silence nor its lease proves anything.
+ *
+ * peer 0.4: no heartbeat tells it from 0.3. So 0.3 is refused only once it has answered on the peer
+ * channel, and what keeps its data safe until then has this mark too. `storesClaims` tells both
+ * from later releases.
  */
-export function digestOf(frame: {
-  readonly configDigest: string;
-  readonly orders?: unknown;
-}): string {
-  return frame.orders === undefined ? tooOldMark + frame.configDigest : frame.configDigest;
+export function digestOf(
+  {tooOldLife}: PeerRuntime,
+  frame: Pick<Frame, 'configDigest' | 'incarnation' | 'orders'>,
+): string {
+  const isOld = frame.orders === undefined || frame.incarnation === tooOldLife;
+  return isOld ? tooOldMark + frame.configDigest : frame.configDigest;
 }
 
 export function isTooOld({configDigest}: PeerRuntime): boolean {

@@ -246,10 +246,7 @@ type News =
       readonly answers: readonly {readonly target: string; readonly askedMs: number}[];
       readonly fault: string | null;
     }
-  /**
-   * The state of the network interfaces through which clients reach the services. `fault` is null
-   * if the interface works. An interface whose state is unknown is not listed.
-   */
+  /** The interfaces for clients whose state is known. `fault` is null if one works. */
   | {
       readonly type: 'interfaces';
       readonly words: readonly {readonly device: string; readonly fault: string | null}[];
@@ -260,6 +257,8 @@ type News =
   | {readonly type: 'local-time'; readonly localMs: number}
   /** `ha patch` has begun or ended. */
   | {readonly type: 'patching'; readonly isOpen: boolean}
+  /** That incarnation of a peer has shown on the peer channel that it is no neighbour. */
+  | {readonly type: 'too-old'; readonly node: NodeName; readonly life: number}
   /** The response to `ask-arbiter`. Every request gets one, even if the arbiter did not answer. */
   | {readonly type: 'arbiter-answer'; readonly answer: ArbiterAnswer}
   /** True if a record could not be written to disk, false if writing works again. */

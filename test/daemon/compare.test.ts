@@ -32,36 +32,28 @@ const config = accept({
   'web.conf': '[DEFAULT]\nnodes = node1 node2\n[app#1]\nstart = /bin/true\n',
 });
 
-const noNews = {
-  own: () => Promise.resolve({sum: '', hostId: undefined, alarms: [], runs: {}}),
-  poll: () => undefined,
-};
-
 function compareWith(ports: Partial<ComparePorts>): Compare {
   const unused = (): never => {
     throw new Error('not asked for here');
   };
-  const made = new Compare(
-    {
-      node: nodeName('node1'),
-      directory,
-      state: directory,
-      wallMs: () => 0,
-      config: () => config,
-      mayRun: unused,
-      isUp: unused,
-      ownerOf: unused,
-      peer: () => null,
-      reload: unused,
-      log: unused,
-      tree: () => watch.tree,
-      hide: (value) => value,
-      skewed: () => [],
-      changed: () => undefined,
-      ...ports,
-    },
-    noNews,
-  );
+  const made = new Compare({
+    node: nodeName('node1'),
+    directory,
+    state: directory,
+    wallMs: () => 0,
+    config: () => config,
+    mayRun: unused,
+    isUp: unused,
+    ownerOf: unused,
+    peer: () => null,
+    reload: unused,
+    log: unused,
+    tree: () => watch.tree,
+    hide: (value) => value,
+    skewed: () => [],
+    changed: () => undefined,
+    ...ports,
+  });
   made.look();
   return made;
 }
@@ -69,7 +61,7 @@ function compareWith(ports: Partial<ComparePorts>): Compare {
 test('nothing is asked before the first look, when the engine may not exist yet', async () => {
   vi.useFakeTimers();
   const asked = vi.fn<ComparePorts['config']>();
-  compare = new Compare({config: asked} as unknown as ComparePorts, noNews);
+  compare = new Compare({config: asked} as unknown as ComparePorts);
   await vi.advanceTimersByTimeAsync(120_000);
   vi.useRealTimers();
   expect(asked).not.toHaveBeenCalled();

@@ -101,7 +101,7 @@ function pair(
       heardNodes: () => [],
       startedEpoch: () => 3,
       tree: () => new Map(),
-      runs: new LastRuns({state: stateOf(node), config: () => config, runOf: () => null}),
+      runs: new LastRuns({state: stateOf(node), runOf: () => null}),
       recheck,
       saysReady: () => true,
       give: () => undefined,
@@ -114,6 +114,8 @@ function pair(
       look: async () => seen,
       hide: (text) => text,
       skewed: () => [],
+      work: () => [],
+      lifeOf: () => 1,
       changed: () => undefined,
       alarms: () => [],
     };

@@ -14,33 +14,36 @@ import {hasOtherConfig} from '../../src/ownership/skew.ts';
 const config = clusterConfig({serviceClass: 'none'});
 
 /** node1 has heard node2 for two dead times. The service is frozen there, and runs nowhere. */
-function besideTooOld(): readonly [Desk, Desk] {
+function besideTooOld(release: string): readonly [Desk, Desk] {
   const [one, two] = [new Desk(config), new Desk(config, {node: node2})];
   two.command({verb: 'freeze', scope: {kind: 'service', service: web}, freeze});
   for (const desk of [one, two]) desk.probe('down');
+  // Its heartbeats are like those of 0.4, but the daemon has asked it.
+  if (release === '0.3') one.give({type: 'too-old', node: node2, life: two.engine.incarnation});
   while (one.nowMs < 2 * config.timing.deadMs) {
     for (const desk of [one, two]) desk.runUntil(desk.nowMs + 50);
     exchange(one, two);
     for (const {link, bytes} of takeSends(two)) {
-      one.give({type: 'packet', link, bytes: asTooOld(bytes, one.engine.auth), from: '::1'});
+      const sent = release === '0.2' ? asTooOld(bytes, one.engine.auth) : bytes;
+      one.give({type: 'packet', link, bytes: sent, from: '::1'});
     }
   }
   return [one, two];
 }
 
-describe('a node that is too old', () => {
+describe.each(['0.2', '0.3'])('a node of release %s', (release) => {
   it('is alive, blocks a start, and the status names the way', () => {
-    const [one] = besideTooOld();
+    const [one] = besideTooOld(release);
     const seen = view(one.engine, one.nowMs);
     expect(seen.nodes[1]).toMatchObject({state: 'alive', takesNoOrders: true});
     expect([one.state(), one.waiting()]).toEqual(['STOPPED', 'config-skew']);
-    const way = naming(node2, '0.3');
+    const way = naming(node2, '0.4');
     expect(seen.alarms).toContainEqual(expect.objectContaining({code: 'CONFIG_SKEW', text: way}));
     expect(abnormal(healthy({nodes: seen.nodes}))).toMatchObject([{sentences: [way]}]);
   });
 
   it('loses no service by its silence, also after a restart, until it is confirmed dead', () => {
-    const [one] = besideTooOld();
+    const [one] = besideTooOld(release);
     const next = new Desk(config, {nodeFacts: one.engine.facts, incarnation: 2});
     next.probe('down');
     for (const desk of [one, next]) {
@@ -57,8 +60,10 @@ describe('a node that is too old', () => {
     [node2, exitCodes.unsafe],
     [node1, exitCodes.done],
   ] as const)('lets an order for %s end with %i', (on, exit) => {
-    const [one] = besideTooOld();
+    const [one, two] = besideTooOld(release);
     const id = one.command({verb: 'freeze', scope: {kind: 'service', service: web}, freeze, on});
+    // It keeps orders, so the answer waits until it has this one.
+    if (release === '0.3') run([one, two], 1_000);
     expect(one.effects).toContainEqual({
       type: 'reply',
       id,
@@ -66,19 +71,8 @@ describe('a node that is too old', () => {
     });
   });
 
-  it.each([
-    [{}, true],
-    [{config: config.digest}, false],
-  ])('is also known by its entry in etcd, if it was never heard: %j', (digest, isRefused) => {
-    const {engine} = new Desk(config);
-    const entry = {life: 1, ttlMs: 9_000, watchdogMs: 0, keeping: false, held: [], revision: 1};
-    const row = {node: node2, present: null, mark: null, member: {...entry, ...digest}};
-    engine.arbiter.rows = new Map([[node2, row]]);
-    expect(hasOtherConfig(engine, engine.peers.get(node2)!)).toBe(isRefused);
-  });
-
   it('is welcome after its upgrade', () => {
-    const [one] = besideTooOld();
+    const [one] = besideTooOld(release);
     const next = new Desk(config, {node: node2, incarnation: 2, nowMs: one.nowMs});
     next.probe('down');
     run([one, next], 5_000);
@@ -86,3 +80,17 @@ describe('a node that is too old', () => {
     expect([one.state(), one.alarms().includes('CONFIG_SKEW')]).toEqual(['STARTING', false]);
   });
 });
+
+it.each([
+  [{}, true],
+  [{config: config.digest}, false],
+])(
+  'a node that is too old is also known by its entry in etcd, if it was never heard: %j',
+  (digest, isRefused) => {
+    const {engine} = new Desk(config);
+    const entry = {life: 1, ttlMs: 9_000, watchdogMs: 0, keeping: false, held: [], revision: 1};
+    const row = {node: node2, present: null, mark: null, member: {...entry, ...digest}};
+    engine.arbiter.rows = new Map([[node2, row]]);
+    expect(hasOtherConfig(engine, engine.peers.get(node2)!)).toBe(isRefused);
+  },
+);

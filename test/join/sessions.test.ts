@@ -149,7 +149,7 @@ it('a guest of release 0.2 is told the way, and gets no files', async () => {
   const guest = new Channel(down, up);
   const joined = welcome(new Channel(up, down), host);
   guest.send({kind: 'hello', ...who('node2')()});
-  expect(await guest.next(60_000)).toMatchObject({kind: 'refused', why: naming('node2', '0.3')});
+  expect(await guest.next(60_000)).toMatchObject({kind: 'refused', why: naming('node2', '0.4')});
   up.end();
   await joined;
 });

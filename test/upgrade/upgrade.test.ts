@@ -144,17 +144,19 @@ function besideTooOld(): void {
       return nodes['node1']?.state === 'alive' && codes.includes('CONFIG_SKEW');
     });
     const stop = await pair.node('node2').exec([versions.new, 'stop', serviceName]);
-    expect(stop).toMatchObject({code: exitCodes.unsafe, stderr: naming('node1', '0.3')});
+    expect(stop).toMatchObject({code: exitCodes.unsafe, stderr: naming('node1', '0.4')});
 
-    // It has no guard, so its service outlives its lease.
+    // Its guard ends the service, but neither its silence nor its lease proves anything.
     pair.daemon('node1').signal('SIGKILL');
     await pair.untilPeer('node2', 'node1', 'silent');
+    await waitFor('the service has ended on node1', async () => !(await pair.runsOn('node1')));
     await pair.untilRefuses('node2', 'config-skew');
+    expect(pair.starts()).toEqual(['node1']);
 
     await pair.startAs('node1', [between, 'daemon']);
     await untilWell(pair);
     await order(pair, 'node2', 'new', 'switch', serviceName, '--to', 'node2');
-    expect(pair.starts()).toEqual(['node1', 'node2']);
+    expect(pair.starts()).toEqual(['node1', 'node1', 'node2']);
     expect(pair.doubleOwners()).toEqual([]);
   });
 }

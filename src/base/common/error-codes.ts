@@ -150,8 +150,8 @@ export const applyErrors = {
     remedy: '`ha status` names the node that the change waits for.',
   },
   HA_APPLY_OLD_NODE: {
-    meaning: 'That node runs release 0.2 or older.',
-    remedy: '[Upgrade it to 0.3](alarms.md#a-node-that-is-too-old) first.',
+    meaning: 'That node runs release 0.3 or older.',
+    remedy: '[Upgrade it to 0.4](alarms.md#a-node-that-is-too-old) first.',
   },
   HA_APPLY_SILENT: {
     meaning: 'That node does not answer, and is not proved off.',

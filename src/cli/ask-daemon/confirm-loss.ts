@@ -79,7 +79,6 @@ export async function confirmLoss(invocation: Invocation, start: Start): Promise
   }
   if (loss.length === 0 || flags['dry-run'] === true) return {loss};
   const now = copy && (await copyNow(invocation, start));
-  // peer 0.3: it refuses a field that it does not know, and tells no copy.
   if (now === undefined) return {loss};
   const known = [...(copy?.newer ?? []), ...(copy?.uncompared ?? [])];
   const [better] = now.newer.filter((other) => !known.includes(other));

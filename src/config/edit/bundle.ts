@@ -28,7 +28,7 @@ export interface BundleEntry {
   readonly changedMs: number;
   /** The bytes of a file in base64, the target of a link, or '' for a folder. */
   readonly content: string;
-  /** `USER:GROUP`. Absent for root, and from a node of release 0.3. */
+  /** `USER:GROUP`. Absent for root. */
   readonly owner?: string;
 }
 

@@ -139,8 +139,8 @@ export const safetyCodes = {
     'Outside of tests, give each node its own machine, and use no loopback for heartbeats.',
   ),
   HA_CONF_GUARD_OLDER_NODE: warning(
-    'A node runs release 0.2 or older. No service is started or taken over beside it.',
-    'Upgrade that node to 0.3 first.',
+    'A node runs release 0.3 or older. No service is started or taken over beside it.',
+    'Upgrade that node to 0.4 first.',
   ),
   HA_CONF_CLASS_NONE: warning(
     'A service of class none runs on two nodes at once if the heartbeat links are cut.',

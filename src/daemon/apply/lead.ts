@@ -290,7 +290,7 @@ async function stageAll(run: Lead, states: States, offer: Offer): Promise<Stagin
     ),
   ]);
   const here: Result<StepValues['stage'], StageRefusal> = own.ok
-    ? ok({...own.value, digest: own.value.config.digest, takesOwners: true})
+    ? ok({...own.value, digest: own.value.config.digest})
     : own;
   const accepted = new Map<NodeName, StepValues['stage']>();
   const refusals = new Map<NodeName, StageRefusal>();
@@ -353,7 +353,7 @@ function described(
   );
   // Each node compares with what it has in force, which may be of another history.
   const losses = [...new Set(answers.flatMap((one) => one.losses ?? []))];
-  const more = [...losses, ...ownersLeft(wish, staging)].map((line) => `warning: ${line}`);
+  const more = losses.map((line) => `warning: ${line}`);
   const warnings = [...warningsOf(staging), ...more];
   const nodes = [...staging.accepted.keys()].map((node): NodeOutcome => ({
     node,
@@ -368,17 +368,6 @@ function described(
     ...(losses.length > 0 && {losses}),
     nodes: staging.refusals.size === 0 ? start.nodes : sorted(nodes, start),
   };
-}
-
-/** peer 0.3: it installs the files without their owners. */
-function ownersLeft({owners}: Wish, {accepted}: Staging): readonly string[] {
-  const old = [...accepted].flatMap(([node, {takesOwners}]) => (takesOwners ? [] : [node]));
-  if (old.length === 0) return [];
-  return [...Map.groupBy(owners.keys(), (path) => owners.get(path)!)].map(
-    ([owner, paths]) =>
-      `the release on ${old.join(', ')} does not take over owner and group. ` +
-      `Give ${someOf(paths)} to ${owner} there with chown, or upgrade it and apply again`,
-  );
 }
 
 /** A warning names its nodes, unless all nodes give it. */

@@ -20,11 +20,9 @@ export interface StepValues {
     /** The checksum of the settings that must be the same on all nodes. */
     readonly digest: string;
     readonly warnings: readonly string[];
-    /** Absent from a node of release 0.3. */
     readonly losses?: readonly string[];
-    /** The same. */
+    /** peer 0.4: it warns of a node that does not say this. Release 0.3 does not. */
     readonly takesOwners?: true;
-    /** The same. */
     readonly failing?: readonly ServiceChange[];
     /** What the databases that run there do with their new files. */
     readonly reloads?: readonly ServiceChange[];
@@ -120,9 +118,11 @@ export async function stepOn<Step extends ApplyStep>(
   const {exit, text, data} = await askPeer(ports, node, question, {
     deadline: Deadline.in(deadlinesMs[step]),
   });
-  if (exit === exitCodes.done) return data as StepResult<Step>;
   if (exit === exitCodes.usage) return err(oldNode(node));
-  return err(silentNode(node, text));
+  if (exit !== exitCodes.done) return err(silentNode(node, text));
+  const staged = step === 'stage' ? (data as StepResult<'stage'>) : null;
+  if (staged?.ok === true && staged.value.takesOwners !== true) return err(oldNode(node));
+  return data as StepResult<Step>;
 }
 
 export function silentNode(node: string, why: string): Refusal {
@@ -137,6 +137,6 @@ function oldNode(node: string): Refusal {
   return refusal(
     'HA_APPLY_OLD_NODE',
     'it runs a release of ha that can not receive the files',
-    `Upgrade ${node} to 0.3 first`,
+    `Upgrade ${node} to 0.4 first`,
   );
 }

@@ -2,8 +2,7 @@
  * What the nodes tell each other over TCP, once a minute and after each change:
  * - the alarms about services, so that each appears in the status of every node;
  * - the orders at work, so that no node offers a command against one;
- * - the host id, which is checked before a ZFS pool is imported;
- * - where services ran last, which is checked before a start on a copy.
+ * - the host id, which is checked before a ZFS pool is imported.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -26,6 +25,7 @@ import {Deadline} from '../../base/os/deadline.ts';
 import {hostIdHere} from '../../base/host/host-id.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {poolsOn} from '../../config/service/pools.ts';
+import type {Input} from '../../state/types.ts';
 import type {AlarmView} from '../../state/view.ts';
 import type {Work} from '../../state/work.ts';
 import {askPeer, dataOf, type PeerPorts} from './ask-peer.ts';
@@ -44,8 +44,6 @@ interface News {
   readonly hostId: HostId | undefined;
   readonly alarms: readonly ToldAlarm[];
   readonly work: readonly (Omit<Work, 'ageMs' | 'node'> & {readonly sinceMs: number})[];
-  /** peer 0.3: where each service with copies ran last. */
-  readonly runs: unknown;
 }
 
 /** The alarms of the other nodes, and the orders at work on all. */
@@ -60,9 +58,10 @@ export interface NewsPorts extends PeerPorts {
   /** Returns the alarms of this node. */
   readonly alarms: () => readonly AlarmView[];
   readonly work: () => readonly Work[];
-  readonly runs: {told(): unknown};
   readonly changed: () => void;
-  readonly digestOfFiles: () => Promise<string>; // peer 0.3
+  /** The incarnation of that node, by its heartbeats. */
+  readonly lifeOf: (node: NodeName) => number;
+  readonly give: (input: Input & {readonly type: 'too-old'}) => void;
 }
 
 const askMs = 5_000;
@@ -82,7 +81,6 @@ const alarm = object({
   sinceMs: number,
   remedies: mapped(or(fitting(cutText), []), (all) => all.slice(0, remediesMax)),
 });
-export const toldAlarms = or(fitting(alarm, alarmsMax), []);
 const order = object({
   service: mapped(anyText, serviceName),
   verb: cutText,
@@ -92,9 +90,8 @@ const order = object({
 const news = object({
   sum: or(anyText, ''),
   hostId: readHostId,
-  alarms: toldAlarms,
+  alarms: or(fitting(alarm, alarmsMax), []),
   work: or(fitting(order, alarmsMax), []),
-  runs: (value: unknown) => value,
 });
 
 export class PeerNews {
@@ -112,11 +109,11 @@ export class PeerNews {
   }
 
   async own(): Promise<News> {
-    const {config, node, runs} = this.#ports;
+    const {config, node} = this.#ports;
     const hostId = poolsOn(config(), node).length > 0 ? await hostIdHere() : undefined;
     const now = this.#now();
     const sum = digestText(JSON.stringify([hostId, printOf(now)]));
-    this.#own = {sum, hostId, ...now, runs: runs.told()};
+    this.#own = {sum, hostId, ...now};
     return this.#own;
   }
 
@@ -186,12 +183,12 @@ export class PeerNews {
   }
 
   async #ask(node: NodeName, sum: string): Promise<void> {
-    const ask = (op: 'node-news' | 'config-sums', seen: string) =>
-      askPeer(this.#ports, node, {op, seen}, {deadline: Deadline.in(askMs)});
-    let answer = await ask('node-news', sum);
-    // peer 0.3: it tells its news only with the checksums of its files.
-    if (answer.exit === exitCodes.usage)
-      answer = await ask('config-sums', await this.#ports.digestOfFiles());
+    // Read first, so that the answer of an old daemon is never held against its successor.
+    const life = this.#ports.lifeOf(node);
+    const question = {op: 'node-news', seen: sum} as const;
+    const answer = await askPeer(this.#ports, node, question, {deadline: Deadline.in(askMs)});
+    // peer 0.4: its heartbeats look like those of 0.3, but 0.3 does not know this question.
+    if (answer.exit === exitCodes.usage) this.#ports.give({type: 'too-old', node, life});
     const told = readOrNull(news, dataOf(answer));
     if (told === null) return void this.#answering.delete(node);
     this.#known.set(node, told);
@@ -206,8 +203,6 @@ function printOf({alarms, work}: Pick<News, 'alarms' | 'work'>): string {
 }
 
 /** It changes when an alarm begins or ends, but not when only its text changes. */
-export function sumOfAlarms(
-  alarms: readonly {code: string; service?: string; severity: string}[],
-): readonly string[] {
+function sumOfAlarms(alarms: readonly ToldAlarm[]): readonly string[] {
   return alarms.map(({code, service, severity}) => `alarm ${code} ${service} ${severity}`).sort();
 }

@@ -22,7 +22,6 @@ import {membersOf, type SyncPorts} from './ports.ts';
 import {anyText, entries, number, object, readOrNull} from '../../base/common/fields.ts';
 import {Deadline} from '../../base/os/deadline.ts';
 import {askPeer, dataOf} from '../peers/ask-peer.ts';
-import {sumOfAlarms, toldAlarms, type PeerNews} from '../peers/news.ts';
 import {Poller} from '../peers/poller.ts';
 
 /** Checksums of the configuration and the files of one node. */
@@ -32,7 +31,6 @@ export interface NodeSums {
   readonly parts: Readonly<Record<string, string>>;
   /** Maps each service to the checksum of its files. */
   readonly files: Readonly<Record<string, {readonly sum: string; readonly changedMs: number}>>;
-  readonly alarms?: Parameters<typeof sumOfAlarms>[0]; // peer 0.3: they count for its digest.
 }
 
 interface Known {
@@ -56,7 +54,6 @@ const nodeSums = object({
   digest: anyText,
   parts: entries(anyText),
   files: entries(object({sum: anyText, changedMs: number})),
-  alarms: toldAlarms, // peer 0.3
 });
 const fileTable = entries(entries(anyText));
 
@@ -71,7 +68,6 @@ export interface ComparePorts extends SyncPorts {
 
 export class Compare {
   readonly #ports: ComparePorts;
-  readonly #news: Pick<PeerNews, 'own' | 'poll'>; // peer 0.3: its news travel with the checksums.
   readonly #poller = new Poller(
     'comparing this node with the others',
     () => this.#lookAtAll(),
@@ -93,8 +89,7 @@ export class Compare {
   #changes = 0;
 
   /** Does not compare anything yet. Call `look` for the first comparison. */
-  constructor(ports: ComparePorts, news: Pick<PeerNews, 'own' | 'poll'>) {
-    this.#news = news;
+  constructor(ports: ComparePorts) {
     this.#ports = ports;
   }
 
@@ -103,7 +98,7 @@ export class Compare {
     const config = this.#ports.config();
     const files = await this.#filesOf(config.services);
     this.#own = {digest: config.digest, parts: partDigests(config), files};
-    return {...this.#own, ...(await this.#news.own())}; // peer 0.3
+    return this.#own;
   }
 
   async #filesOf(services: readonly ServiceConfig[]): Promise<NodeSums['files']> {
@@ -137,10 +132,7 @@ export class Compare {
    */
   async answer(peer: NodeName, seen: string): Promise<NodeSums> {
     const known = this.#known.get(peer)?.sums ?? null;
-    if (known === null || digestOf(known) !== seen) {
-      this.#poller.soon();
-      this.#news.poll(); // peer 0.3
-    }
+    if (known === null || digestOf(known) !== seen) this.#poller.soon();
     return this.own();
   }
 
@@ -280,8 +272,7 @@ export class Compare {
 /** A node sends this with each request, so that the peer learns when its files have changed. */
 export function digestOf(sums: NodeSums): string {
   const files = Object.entries(sums.files).map(([name, {sum}]) => `${name} ${sum}`);
-  const alarms = sumOfAlarms(sums.alarms ?? []); // peer 0.3
-  return digestText([sums.digest, ...files.sort(), ...alarms].join('\n'));
+  return digestText([sums.digest, ...files.sort()].join('\n'));
 }
 
 /** Returns the other nodes that get the files of this service. */

@@ -25,7 +25,7 @@ import type {NewNames} from '../../base/common/new-names.ts';
 import {closeInTurn, inTurn} from '../process/in-turn.ts';
 import type {ArrayOrder, ArrayPorts} from './array-copies.ts';
 import {PeerNews, type NewsPorts, type Reported} from '../peers/news.ts';
-import {Compare, digestOf, type ComparePorts} from './compare.ts';
+import {Compare, type ComparePorts} from './compare.ts';
 import type {KnownHostIds} from '../peers/host-ids.ts';
 import {CopyTurns} from './copy-turns.ts';
 import {orderBetween} from './copy-work.ts';
@@ -45,7 +45,7 @@ type CopyOp = 'sync' | 'sync-offer' | 'trial' | `copy-${string}` | 'node-news';
 export type CopyRequest = Extract<Request, {op: CopyOp | `config-${'sums' | 'files' | 'entries'}`}>;
 
 export type CopiesPorts = ComparePorts &
-  Pick<NewsPorts, 'alarms' | 'work'> &
+  Pick<NewsPorts, 'alarms' | 'work' | 'lifeOf' | 'give'> &
   DataPorts & {
     /** The configuration that this daemon has loaded, if that is not in force yet. */
     readonly proposed?: () => ClusterConfig | null;
@@ -113,9 +113,8 @@ export class Copies {
     this.#records = syncedSums(ports.state);
     // The files on disk are those of a proposal, if there is one.
     const config = (): ClusterConfig => ports.proposed?.() ?? ports.config();
-    const digestOfFiles = async (): Promise<string> => digestOf(await this.#compare.own());
-    this.#news = new PeerNews({...ports, config, digestOfFiles});
-    this.#compare = new Compare({...ports, config}, this.#news);
+    this.#news = new PeerNews({...ports, config});
+    this.#compare = new Compare({...ports, config});
   }
 
   /** Undefined as long as no configuration has needed them. */

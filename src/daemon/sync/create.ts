@@ -89,7 +89,7 @@ export function createCopies(setup: CopiesSetup): Copies {
     copierOf: registry.copierOf,
     directory: options.conf,
     state: options.state,
-    runs: new LastRuns({...ports, state: options.state, runOf: (name) => runOf(engine(), name)}),
+    runs: new LastRuns({state: options.state, runOf: (name) => runOf(engine(), name)}),
     saysReady: (name: ServiceName) => saysReady(engine(), name),
     epochOf: (name: ServiceName) => runningEpoch(engine(), name) ?? 0,
     ownerOf: (name: ServiceName) => runningNode(engine(), name),
@@ -102,6 +102,7 @@ export function createCopies(setup: CopiesSetup): Copies {
     startedEpoch: (name: ServiceName) =>
       Math.max(0, ...states(name).map(({state, epoch}) => (running.includes(state) ? epoch : 0))),
     hide: (value: string) => hider(keys())(value),
+    lifeOf: (node: NodeName) => engine().peers.get(node)?.incarnation ?? 0,
     skewed: () => skewedPeers(engine()),
     alarms: () => [...standingViews(engine()), ...setup.taskAlarms()],
     work: () => [...setup.orders.rounds(), ...workOf(engine())],

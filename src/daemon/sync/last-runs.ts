@@ -4,7 +4,6 @@
  */
 
 import {join} from 'node:path';
-import type {ClusterConfig} from '../../config/types.ts';
 import {SavedMap} from '../../base/host/saved-map.ts';
 import type {LastRun} from '../../base/common/copy-readiness.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
@@ -14,7 +13,6 @@ type Run = Pick<LastRun, 'node' | 'epoch'>;
 
 export interface RunPorts {
   readonly state: string;
-  readonly config: () => ClusterConfig;
   /** Null if the service has no record. */
   readonly runOf: (service: ServiceName) => LastRun | null;
 }
@@ -39,16 +37,6 @@ export class LastRuns {
     if (old === undefined || (run !== null && (run.upMs !== null || run.epoch >= old.epoch)))
       return run;
     return {...old, upMs: null, isAhead: false};
-  }
-
-  /** peer 0.3: it learns in this way of the runs that it has missed. */
-  told(): Readonly<Record<string, Run>> {
-    return Object.fromEntries(
-      this.#ports.config().services.flatMap(({name}) => {
-        const run = this.of(name);
-        return run === null ? [] : [[name, {node: run.node, epoch: run.epoch}]];
-      }),
-    );
   }
 
   rename(names: NewNames): void {

@@ -145,9 +145,10 @@ export function proposalReport({change: {proposal}}: Engine): Pick<Frame, 'propo
 }
 
 /** True if the frame says something else about the configuration than the peer has said before. */
-export function isConfigNews({configReport: word}: PeerRuntime, frame: Frame): boolean {
+export function isConfigNews(peer: PeerRuntime, frame: Frame): boolean {
+  const {configReport: word} = peer;
   return (
-    word?.digest !== digestOf(frame) ||
+    word?.digest !== digestOf(peer, frame) ||
     word.proposal?.digest !== frame.proposal?.digest ||
     word.proposal?.step !== frame.proposal?.step
   );
@@ -156,7 +157,7 @@ export function isConfigNews({configReport: word}: PeerRuntime, frame: Frame): b
 /** Call this with each frame of the peer that has passed all checks. */
 export function hearConfig(engine: Engine, peer: PeerRuntime, frame: Frame): void {
   const {incarnation, sequence, proposal = null} = frame;
-  const digest = digestOf(frame);
+  const digest = digestOf(peer, frame);
   const {nowMs: atMs, change} = engine;
   const old = peer.configReport;
   if (old?.incarnation === incarnation && old.sequence >= sequence) return;

@@ -58,7 +58,7 @@ export function tellCopies(engine: Engine, service: ServiceRuntime): boolean {
   };
   copies.hasPromised ||= word.readsStore === true;
   const starts = state === 'START_READY' || state === 'STARTING';
-  // peer 0.3: it only knows whether all other copies are complete.
+  // peer 0.4: it may be 0.3, which only knows whether all other copies are complete.
   const isMisled = (node: NodeName): boolean =>
     !copies.heard.has(node) && (record === null || !isComplete(record, node));
   const isAhead = copying.isWhole && otherNodes(engine, service).some(isMisled);
@@ -128,7 +128,7 @@ export function hearCopies(
     markDirty(engine, service);
 }
 
-/** peer 0.3: while it runs the service, its flag `unable` says that the other copies are behind. */
+/** peer 0.4: it may be 0.3, where `unable` of a running service says that the copies are behind. */
 function recordOfOld(
   engine: Engine,
   service: ServiceRuntime,

@@ -277,7 +277,7 @@ function reportOf(
         others.filter((node) => {
           const peer = engine.peers.get(node)!;
           if (peer.state === 'joining') return isNamed(node);
-          // peer 0.3: it does not say whether it follows.
+          // peer 0.4: it may be 0.3, which does not say whether it follows.
           const follows = heard.get(node)?.follows ?? claimOf(service, peer) !== undefined;
           return isAlive(peer) && !peer.leaving && (follows || isNamed(node));
         }),
@@ -337,7 +337,7 @@ function settle(engine: Engine, service: ServiceRuntime): void {
     // A node that is out comes back with a new daemon, which needs the word of this node.
     if (isOut(engine, peer.name)) return true;
     if (copies.heard.has(peer.name)) return (isStored && reads(peer)) || tells(peer);
-    // peer 0.3: it reads nothing but the flag.
+    // peer 0.4: it may be 0.3, which reads nothing but the flag.
     const isTold = copies.isAhead && hasHeard(engine, peer, copies.sent?.sequence ?? 0);
     return isComplete(record, peer.name) || (isAlive(peer) && isTold);
   };

@@ -242,7 +242,7 @@ function applyFlags(engine: Engine, peer: PeerRuntime, word: Word): void {
     peer.drained === flags.drained &&
     peer.unfit === flags.unfit &&
     peer.leaving === leaving &&
-    peer.configDigest === digestOf(frame);
+    peer.configDigest === digestOf(peer, frame);
   if (!same) markAllDirty(engine);
   const isFreezeNews = peer.frozen !== flags.frozen;
   peer.frozen = flags.frozen;
@@ -253,7 +253,7 @@ function applyFlags(engine: Engine, peer: PeerRuntime, word: Word): void {
   if (peer.lacksClaims && !flags.wantAll && engine.isPartial) markAllDirty(engine);
   peer.lacksClaims = flags.wantAll;
   peer.decisionAgeMs = frame.decisionAgeMs;
-  peer.configDigest = digestOf(frame);
+  peer.configDigest = digestOf(peer, frame);
   hearConfig(engine, peer, frame);
   if (!flags.keeping) peer.leaseMs = frame.leaseMs;
   peer.watchdogMs = frame.watchdogMs;

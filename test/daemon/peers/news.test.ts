@@ -1,11 +1,10 @@
-/** Alarms, host ids and last writers reach the other node, whichever of the two runs 0.3. */
+/** Alarms, orders and host ids reach the other node. */
 
 import {expect, onTestFinished, test} from 'vitest';
 import {exitCodes} from '../../../src/base/common/exit-codes.ts';
 import {nodeName, serviceName, type NodeName} from '../../../src/base/common/ids.ts';
 import {hostIdHere} from '../../../src/base/host/host-id.ts';
 import {PeerNews, type NewsPorts} from '../../../src/daemon/peers/news.ts';
-import {Compare, digestOf, type ComparePorts} from '../../../src/daemon/sync/compare.ts';
 import type {Request} from '../../../src/operator/control/types.ts';
 import type {AlarmView} from '../../../src/state/view.ts';
 import {accept, twoLinks} from '../../config/support.ts';
@@ -35,9 +34,9 @@ function newsOf(node: NodeName, answer: Answer, ports: Partial<NewsPorts> = {}):
     wallMs: () => 10_000,
     alarms: () => [],
     work: () => [],
-    runs: {told: () => ({})},
     changed: () => undefined,
-    digestOfFiles: () => Promise.resolve('files'),
+    lifeOf: () => 1,
+    give: () => undefined,
     peer: () => ({
       forget: () => undefined,
       request(request, listener) {
@@ -73,16 +72,14 @@ function pair(ofOne: Partial<NewsPorts>, ofTwo: Partial<NewsPorts> = {}): [PeerN
   return [one, two];
 }
 
-test('one question tells both nodes the host ids, and a node of 0.3 the last runs', async () => {
-  const runs = {web: {node: node1, epoch: 3}};
-  const [one, two] = pair({runs: {told: () => runs}}, {});
+test('one question tells both nodes the host ids', async () => {
+  const [one, two] = pair({});
   one.poll();
   const id = await hostIdHere();
   await eventually(() => {
     expect(one.hostIds()).toEqual({own: id, others: new Map([[node2, id]])});
     expect(two.hostIds().others.get(node1)).toEqual(id);
   });
-  expect((await one.answer(node2, '')).runs).toEqual(runs);
 });
 
 test('an alarm is told when it comes and goes, unless the states tell it', async () => {
@@ -125,17 +122,24 @@ test('of a node that no longer answers, the host id stays and the alarms go', as
   expect(news.hostIds().others.get(node2)).toEqual({kind: 'none'});
 });
 
-test('a node of 0.3 gets and gives the news with the checksums of the files', async () => {
-  const there = newsOf(node2, () => exitCodes.unreachable, {alarms: () => [broken]});
-  const ports = {node: node2, config: () => ({...config, services: []}), tree: () => null};
-  const compare = new Compare(ports as unknown as ComparePorts, there);
-  onTestFinished(() => compare.close());
-  const here = newsOf(node1, ({op}) => (op === 'config-sums' ? compare.own() : exitCodes.usage));
-  here.poll();
-  await eventually(() => expect(here.reported().alarms).toEqual([{...broken, node: node2}]));
-  // From this digest it learns that an alarm has come or gone.
-  const sums = await compare.own();
-  expect(digestOf(sums)).not.toBe(digestOf({...sums, alarms: []}));
+test.each([
+  [exitCodes.usage, [{type: 'too-old', node: node2, life: 7}]],
+  [exitCodes.unreachable, []],
+  [exitCodes.failed, []],
+])('only a daemon that does not know the question is too old: exit %i', async (exit, expected) => {
+  const given: unknown[] = [];
+  let [life, rounds] = [7, 0];
+  const answerAndRestart = (): number => {
+    life += 1;
+    return exit;
+  };
+  newsOf(node1, answerAndRestart, {
+    lifeOf: () => life,
+    give: (input) => void given.push(input),
+    changed: () => void (rounds += 1),
+  }).poll();
+  await eventually(() => expect(rounds).toBe(1));
+  expect(given).toEqual(expected);
 });
 
 test('an alarm of the other node names it where it speaks of "this node"', async () => {

@@ -197,7 +197,7 @@ export class FolderRig {
         ? null
         : {...run, upMs: owner === undefined ? null : 0, isAhead: false};
     };
-    const runs = new LastRuns({state, config: () => config, runOf});
+    const runs = new LastRuns({state, runOf});
     const copies: DataCopies = new DataCopies({
       ...registry,
       node,

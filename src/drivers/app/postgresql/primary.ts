@@ -206,7 +206,7 @@ async function lead(server: Server, here: Postmaster, first: Look): Promise<stri
 
 function wantedBy(server: Server, own: Steered, awaited: Quorum): Quorum {
   const {service, roles} = server.context;
-  // peer 0.3: it takes over only if each standby has each commit.
+  // peer 0.4: it may be 0.3, which takes over only if each standby has each commit.
   const isMixed = roles?.isMixed === true;
   const others = server.others.filter((node) => isMixed || server.mayAwait(node));
   // A primary without clients gains nothing by going on, and the service could no longer leave it.

@@ -41,7 +41,7 @@ export function mayRest({mark}: Copy, {node, others, context: {roles}}: Standing
   const leader = roles?.primary ?? roles?.promoting ?? null;
   if (leader !== null) return leader === node;
   const record = roles?.record?.isBlank === true ? undefined : roles?.record;
-  // Without a record, the nodes find the last writer by asking each other. So does peer 0.3.
+  // Without a record, the nodes find the last writer by asking each other. So does release 0.3.
   if (record === undefined) return mark.epoch === 0 || others.length === 0;
   return record.writer === node && roles?.isMixed !== true;
 }

@@ -73,7 +73,7 @@ function unmatched(candidate: Candidate, record: CopyRecord): readonly NodeName[
     if (copies.includes(node) && other.timeline < own.timeline) return true;
     return other.position <= own.position && isPrefix(other, own);
   };
-  // peer 0.3: it does not tell for which of several standbys it waits.
+  // A record of version 0 stems from release 0.3, which did not tell for which standby it waited.
   const acks = record.version === 0 ? Math.min(1, record.acks) : record.acks;
   if (isPassed(writer) || isCoveredBy({copies, acks}, copies.filter(isPassed))) return [];
   return [writer, ...copies].filter((name) => !isPassed(name));
