@@ -47,6 +47,7 @@ import {Announcement} from '../state/announcement.ts';
 import {Holders} from '../state/holders.ts';
 import {StartOrder} from '../state/start-order.ts';
 import {Stall} from '../state/stall.ts';
+import {ProbeSchedule} from '../state/probe-schedule.ts';
 import {Reprobe} from '../state/reprobe.ts';
 import {refreshHolds} from './inventory/holds.ts';
 import {emptyInventory} from './inventory/items.ts';
@@ -323,6 +324,7 @@ export function addPeer(engine: Engine, name: NodeName): void {
 
 /** Initial values for the fields of a service that track a planned move or a wait in progress. */
 const nothingPending = {
+  takenOverAtMs: null,
   handTo: 0,
   handUntilMs: null,
   deferredMs: null,
@@ -333,11 +335,6 @@ const nothingPending = {
 const nothingSeen = {
   probe: null,
   probeAtMs: null,
-  probing: false,
-  looksAgain: false,
-  looksAnew: false,
-  wantsAll: false,
-  nextProbeMs: null,
   faults: [],
   activePeer: null,
 } as const;
@@ -396,6 +393,7 @@ export function addService(
     planCount: 0,
     startGrounds: {},
     progress: null,
+    probes: new ProbeSchedule(),
     reprobe: new Reprobe(engine, facts.unlooked === true),
     reach: createReach(),
     failback: createFailback(facts.failback),
@@ -407,7 +405,6 @@ export function addService(
     ordered: new StartOrder(),
     freezeAfterStart: null,
     isOf03: facts.of03 === true,
-    takenOverAtMs: null,
     persisted: '',
     said: null,
     dueMs: engine.nowMs,

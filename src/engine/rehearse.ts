@@ -65,8 +65,8 @@ export function rehearse(engine: Engine, order: RehearsedOrder): Rehearsal {
   const seen = new Map(copy.services.map((service) => [service.config.name, lastSeen(service)]));
   // First finish the probes that were running before the dry run. Their effects must not be
   // reported as effects of the command.
-  for (const {probing, config} of copy.services) {
-    if (probing) goWell(copy, {type: 'probe', service: config.name}, seen);
+  for (const {probes, config} of copy.services) {
+    if (probes.isRunning) goWell(copy, {type: 'probe', service: config.name}, seen);
   }
   play(copy, seen);
   takeFrom(copy, order);
@@ -204,7 +204,7 @@ function assumeHeard(copy: Engine): void {
     peer.lacksClaims = false;
   }
   for (const service of copy.services) {
-    if (service.reprobe.request.isOpen && !service.probing) confirmProbes(copy, service);
+    if (service.reprobe.request.isOpen && !service.probes.isRunning) confirmProbes(copy, service);
     if (service.state !== 'START_READY') continue;
     service.announcement.noteSent(1);
     markDirty(copy, service);

@@ -24,6 +24,7 @@ function checkService(engine: Engine, service: ServiceRuntime): void {
   service.lease.check(engine.nowMs);
   service.announcement.check(engine.sequence);
   service.ordered.check();
+  service.probes.check();
   service.reprobe.check();
   assert(state === stateOf(service.actor.getSnapshot()), 'a state is not that of its machine');
   const mayRun = state === 'UNKNOWN' || activeStates.includes(state);

@@ -20,6 +20,7 @@ import type {LeaseHold} from './lease-hold.ts';
 import type {Announcement} from './announcement.ts';
 import type {Holders} from './holders.ts';
 import type {StartOrder} from './start-order.ts';
+import type {ProbeSchedule} from './probe-schedule.ts';
 import type {Reprobe} from './reprobe.ts';
 import type {Inventory} from './inventory.ts';
 
@@ -114,20 +115,7 @@ export interface ServiceRuntime {
   progress: PlanProgress | null;
   probe: ServiceProbe | null;
   probeAtMs: number | null;
-  probing: boolean;
-  /**
-   * True if something has changed since the current probe began, so that another probe must follow.
-   */
-  looksAgain: boolean;
-  /**
-   * True if the probe that is running now is already out of date, for example because an action has
-   * ended since the probe was requested. Its result is then ignored, and a new probe follows.
-   */
-  looksAnew: boolean;
-  /** True if a probe of all resources was asked for while another probe ran. */
-  wantsAll: boolean;
-  /** When all resources are probed next. Regular checks have their own times: check-times.ts. */
-  nextProbeMs: number | null;
+  readonly probes: ProbeSchedule;
   readonly checks: Map<ResourceId, Checked>;
   /** The faults that the last probes have found. */
   faults: readonly ResourceFault[];

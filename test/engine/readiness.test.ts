@@ -310,7 +310,7 @@ describe('a node where the start has failed', () => {
       for (let round = 0; round < 5; round += 1) {
         run(desks, 100);
         for (const desk of desks) {
-          if (desk.engine.services[0]!.probing)
+          if (desk.engine.services[0]!.probes.isRunning)
             desk.probe(desk.state() === 'STARTED' ? 'up' : 'down');
         }
       }

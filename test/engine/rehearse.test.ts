@@ -84,7 +84,7 @@ describe('a rehearsal', () => {
   it('does not wait for and a look that is running', () => {
     const stage = new Stage(`${pair}ha node1 freeze-stop web\nha node2 freeze-stop web\nrun 5s\n`);
     stage.do('ha node1 probe web');
-    expect(stage.engine('node1').services.some(({probing}) => probing)).toBe(true);
+    expect(stage.engine('node1').services.some(({probes}) => probes.isRunning)).toBe(true);
     const {plans} = ask(stage, 'node1', 'start web');
     expect(plans.map(({kind, service}) => `${kind} ${service}`)).toEqual(['start web']);
   });

@@ -135,6 +135,6 @@ export function dropEndedHolds(engine: Engine): void {
 function wakeHeirs(engine: Engine): void {
   markAllDirty(engine);
   for (const service of engine.services) {
-    if (service.waiting?.reason === 'thing-held') service.nextProbeMs = engine.nowMs;
+    if (service.waiting?.reason === 'thing-held') service.probes.planAt(engine.nowMs);
   }
 }

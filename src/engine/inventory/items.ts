@@ -113,8 +113,8 @@ export function isAwaitingThing(
 
 /** The probe under way, and the last one, have looked for something else. */
 export function probeAnew(engine: Engine, service: ServiceRuntime): void {
-  service.looksAnew ||= service.probing;
-  service.nextProbeMs = engine.nowMs;
+  service.probes.follow('discard');
+  service.probes.planAt(engine.nowMs);
   markDirty(engine, service);
 }
 

@@ -379,21 +379,22 @@ function onNews(engine: Engine, report: GuardReport & {readonly kind: 'news'}): 
   if (kind !== 'unplugged' && service.state !== 'FROZEN_START') guard.doomed.add(name);
   if (kind === 'stopping') return;
   guard.spent.set(name, endMs);
-  service.nextProbeMs = service.dueMs = engine.serviceDueMs = engine.nowMs;
+  service.probes.planAt(engine.nowMs);
+  service.dueMs = engine.serviceDueMs = engine.nowMs;
 }
 
 function noteSuspended(engine: Engine, service: ServiceRuntime, endMs: number): void {
   service.lease.suspend(endMs);
   // A check that is under way may have found the service half suspended.
-  service.looksAnew ||= service.probing;
+  service.probes.follow('discard');
   engine.guard.changed.add(service.config.name);
   markDirty(engine, service);
 }
 
 /** A check that began before the thaw has found the service frozen. */
 function noteThawed(engine: Engine, service: ServiceRuntime): void {
-  service.looksAnew ||= service.probing;
-  service.nextProbeMs = engine.nowMs;
+  service.probes.follow('discard');
+  service.probes.planAt(engine.nowMs);
   markDirty(engine, service);
 }
 

@@ -31,11 +31,11 @@ function intervalMs({config}: ServiceRuntime): number {
 }
 
 /** False while something happens to the service here. A service with one node has no takeover. */
-function mayAsk({state, plan, side, probing, config, retry, ready}: ServiceRuntime): boolean {
+function mayAsk({state, plan, side, probes, config, retry, ready}: ServiceRuntime): boolean {
   if (!isDown(state) || plan !== null || side !== null || config.removed === true) return false;
   // A promotion waits for the answer, and a probe may hang on the primary that is gone.
   if (ready.election !== undefined && isVacant(ready.election.roles)) return true;
-  return retry.obstacle?.isAsked === true || (!probing && config.nodes.length > 1);
+  return retry.obstacle?.isAsked === true || (!probes.isRunning && config.nodes.length > 1);
 }
 
 export function askResources(engine: Engine, service: ServiceRuntime): void {

@@ -36,7 +36,7 @@ export function onProcessEnded(
   if (service === undefined || resource === undefined || known === undefined) return;
   if (intervalOf(service.config, resource) === 0) return;
   if (isRunning(service)) service.checks.set(news.rid, {...known, againMs: engine.nowMs});
-  else service.nextProbeMs = engine.nowMs;
+  else service.probes.planAt(engine.nowMs);
   markDirty(engine, service);
 }
 

@@ -11,21 +11,21 @@ import {isHandsOff} from '../service/moved-by-hand.ts';
 import {cause, notice} from '../../state/emit.ts';
 import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {lookAgainAt, takeTurn, those} from './passive-copies.ts';
+import {takeTurn, those} from './passive-copies.ts';
 import {beginSide, endSide} from './resource-plans.ts';
 
 /** Called for a service that runs here. */
 export function claimElected(engine: Engine, service: ServiceRuntime): void {
-  const {state, plan, side, probing, held, sinceMs} = service;
-  if (state !== 'STARTED' || probing || plan !== null || side !== null) return;
+  const {state, plan, side, probes, held, sinceMs} = service;
+  if (state !== 'STARTED' || probes.isRunning || plan !== null || side !== null) return;
   const elected = those(service, (one) => one.elected === true && one.state === 'up');
   const rids = elected.filter((rid) => !held.has(rid));
   if (rids.length === 0 || isHandsOff(engine, service)) return;
   // The advskew may rise here. The other nodes raise theirs first, or one of them could preempt.
   const {deadMs} = engine.config.timing;
-  if (engine.nowMs < sinceMs + deadMs) return lookAgainAt(service, sinceMs + deadMs);
+  if (engine.nowMs < sinceMs + deadMs) return service.probes.planBy(sinceMs + deadMs);
   const answered = askPermit('start.part', new StartRequest(engine, service, new Reading(engine)));
-  if (!answered.ok) return lookAgainAt(service, engine.nowMs + deadMs);
+  if (!answered.ok) return service.probes.planBy(engine.nowMs + deadMs);
   if (!takeTurn(engine, service)) return;
   const why = cause('adopted', `${rids.join(', ')} was only elected; claiming it for the service`);
   notice(engine, 'info', service, why);

@@ -26,8 +26,7 @@ export function handOn(engine: Engine): void {
     if (isBusy || itemOf(holder, hold.rid) === undefined) continue;
     const mayAdopt = !isKeptFrom(engine, heir, hold);
     if (mayAdopt && adopt(engine, hold, {holder, heir})) continue;
-    const looks =
-      heir.probing || heir.probe === null || (heir.nextProbeMs ?? Infinity) <= engine.nowMs;
+    const looks = heir.probes.isRunning || heir.probe === null || heir.probes.dueMs <= engine.nowMs;
     if (!mayAdopt || !looks) stopFor(engine, holder, hold);
   }
   refreshHolds(engine);

@@ -34,8 +34,8 @@ interface Debt {
  * Called for a service that does not run here and is not frozen. Retries with growing pauses.
  */
 export function keepRest(engine: Engine, service: ServiceRuntime): void {
-  const {probe, plan, side, probing} = service;
-  if (probe === null || probing || plan !== null || side !== null) return;
+  const {probe, plan, side, probes} = service;
+  if (probe === null || probes.isRunning || plan !== null || side !== null) return;
   const stray = strayPrimary(engine, service);
   const debt = stray ?? adriftDebt(service) ?? severedDebt(engine, service);
   if (debt === null) {
@@ -53,7 +53,7 @@ export function keepRest(engine: Engine, service: ServiceRuntime): void {
 export function takeTurn(engine: Engine, service: ServiceRuntime): boolean {
   const {rest} = service;
   if (rest !== null && rest.nextMs > engine.nowMs) {
-    lookAgainAt(service, rest.nextMs);
+    service.probes.planBy(rest.nextMs);
     return false;
   }
   const tries = (rest?.tries ?? 0) + 1;
@@ -99,7 +99,7 @@ function severedDebt(engine: Engine, service: ServiceRuntime): Debt | null {
     return claimOf(service, peer)?.state === 'STARTED' && heardMs >= provenMs;
   });
   if (writer === undefined) {
-    if (provenMs > engine.nowMs) lookAgainAt(service, provenMs);
+    if (provenMs > engine.nowMs) service.probes.planBy(provenMs);
     return null;
   }
   const text =
@@ -107,10 +107,6 @@ function severedDebt(engine: Engine, service: ServiceRuntime): Debt | null {
     'the service';
   const detail = `${rids.join(', ')}: ${text}`;
   return {rids, stale: true, why: cause('copy-outdated', detail)};
-}
-
-export function lookAgainAt(service: ServiceRuntime, atMs: number): void {
-  service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, atMs);
 }
 
 export function those(

@@ -39,7 +39,7 @@ export function restoreAddresses(
   if (rids.length === 0 || removals.failed >= triesMax) return false;
   if (frozenBy(engine, service) !== null || config.removed === true) return false;
   const askAgain = (atMs: number): true => {
-    service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, atMs);
+    service.probes.planBy(atMs);
     return true;
   };
   const dueMs = isRestless(engine, service) ? removals.timesMs.at(-1)! + restless.pauseMs : 0;

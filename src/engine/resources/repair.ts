@@ -110,12 +110,12 @@ export function onResourceDown(engine: Engine, service: ServiceRuntime, probe: S
   // Neither here nor elsewhere could it start again, so it keeps what it has.
   const held = heldThing({engine, service, reading: new Reading(engine)});
   if (held !== null) {
-    service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, engine.nowMs + otherMs);
+    service.probes.planBy(engine.nowMs + otherMs);
     return waitFor(engine, service, cause('thing-held', `${detail}; ${held.cause.detail}`));
   }
   const awaited = awaitOtherProbes(engine, service, probe);
   if (awaited !== null) {
-    service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, engine.nowMs + awaited.waitMs!);
+    service.probes.planBy(engine.nowMs + awaited.waitMs!);
     service.waiting = cause('waiting-for-probe', `${detail}; ${awaited.cause.detail}`);
     return;
   }
@@ -149,7 +149,7 @@ function answerAiling(
     const text = `the restart on this node failed: ${detail}`;
     return takeAction(engine, service, {action: 'switch', fallback: null, detail: text});
   }
-  service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, engine.nowMs + stay.lookMs);
+  service.probes.planBy(engine.nowMs + stay.lookMs);
   const due = ailing
     .filter(({rid}) => !stay.isAsking && nextRestartMs(service, rid) <= engine.nowMs)
     .map((one) => ({...one, left: 1}));
@@ -242,7 +242,7 @@ function restart(engine: Engine, service: ServiceRuntime, failure: Failure): voi
     const isEarly = request.refusal?.rule === 'due';
     const againMs = engine.nowMs + (isEarly ? waitMs : otherMs);
     if (isEarly) service.waitUntilMs = againMs;
-    service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, againMs);
+    service.probes.planBy(againMs);
   }
 }
 

@@ -33,8 +33,9 @@ import {pauseAfter} from '../service/retry-pace.ts';
  */
 export function keepStandby(engine: Engine, service: ServiceRuntime): void {
   const standby = standbyOf(service);
-  const {probe, plan, side, probing} = service;
-  if (standby.length === 0 || probe === null || probing || plan !== null || side !== null) return;
+  const {probe, plan, side, probes} = service;
+  if (standby.length === 0 || probe === null || probes.isRunning || plan !== null || side !== null)
+    return;
   if (forbidden(engine, service) !== null) return;
   followActive(engine, service, standby);
   const due: ResourceId[] = [];
@@ -43,7 +44,7 @@ export function keepStandby(engine: Engine, service: ServiceRuntime): void {
     if (!isDead(one) || isExcused(service, one.rid) || isIgnored(service, one.rid)) continue;
     const dueMs = nextTryMs(engine, service, one.rid);
     if (dueMs <= engine.nowMs) due.push(one.rid);
-    else service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, dueMs);
+    else service.probes.planBy(dueMs);
   }
   if (due.length > 0) startStandby(engine, service, due);
 }

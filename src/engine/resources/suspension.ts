@@ -39,7 +39,7 @@ export function tendSuspension(engine: Engine, service: ServiceRuntime, reading:
   if (state !== 'UNKNOWN') sendEvent(engine, service, {type: 'suspend', cause: why});
   persistChanged(engine, service);
   service.waiting = why;
-  service.nextProbeMs = null;
+  service.probes.planAt(null);
   service.waitUntilMs = engine.nowMs + engine.config.timing.beatMs;
   // A new guard can thaw nothing before the drivers have said what.
   if (service.side !== null || !engine.guard.measured.has(service.config.name)) return true;
@@ -113,7 +113,7 @@ function resume(engine: Engine, service: ServiceRuntime, permit: Permit): false 
   const order = {kind: 'start', purpose: 'resume', rids, order: null, next: null} as const;
   if (rids.length === 0 || beginSide(engine, service, {...order, why: resumed, permit}) !== null) {
     persistChanged(engine, service);
-    service.nextProbeMs = engine.nowMs + engine.config.timing.beatMs;
+    service.probes.planAt(engine.nowMs + engine.config.timing.beatMs);
   }
   return false;
 }

@@ -40,7 +40,7 @@ export function keepAffinity(engine: Engine, service: ServiceRuntime): void {
 
 /** Not every end of a wait is a change of state, which would wake the service. */
 function lookLater({nowMs, config}: Engine, service: ServiceRuntime): void {
-  service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, nowMs + config.timing.deadMs);
+  service.probes.planBy(nowMs + config.timing.deadMs);
 }
 
 /** With `soft_affinity = db:standby`, a service without a standby moves to a better node. */

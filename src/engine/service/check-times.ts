@@ -15,8 +15,9 @@ export function isRunning({state}: Pick<ServiceRuntime, 'state'>): boolean {
  * the active node asks.
  */
 export function dueMsOf(service: ServiceRuntime, resource: ResourceConfig): number {
-  const {config, probing, plan, leftover, lease} = service;
-  if (probing || plan !== null || leftover !== null || lease.suspension !== null) return Infinity;
+  const {config, probes, plan, leftover, lease} = service;
+  if (probes.isRunning || plan !== null || leftover !== null || lease.suspension !== null)
+    return Infinity;
   const intervalMs = resource.disabled ? 0 : intervalOf(config, resource);
   const last = service.checks.get(resource.rid);
   const isAsked = service.ready.wantedMs !== null;

@@ -103,8 +103,7 @@ export function awaitChildren(engine: Engine, service: ServiceRuntime, look: Loo
     service.waitUntilMs = limitOf(awaited);
     const leaseMs = nodeLease.bind(service) ? nodeLease.stopBeginsMs(service) : Infinity;
     service.relativesDueMs = Math.min(leaseMs, nowMs + engine.config.timing.beatMs);
-    const isDue = (service.nextProbeMs ?? Infinity) <= nowMs;
-    if (isDue) requestProbe(engine, service);
+    if (service.probes.dueMs <= nowMs) requestProbe(engine, service);
     return;
   }
   if (children.length > 0) {

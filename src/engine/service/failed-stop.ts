@@ -32,7 +32,7 @@ export function tendFailedStop(engine: Engine, service: ServiceRuntime, probe: S
     );
   }
   const {nowMs} = engine;
-  service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, nowMs + probeMs);
+  service.probes.planBy(nowMs + probeMs);
   const stop = service.retry.stop!;
   const left = probe.resources.filter(({state}) => state !== 'down').length;
   // A resource that has ended late may have kept the others busy.

@@ -92,9 +92,9 @@ function enter(
 ): void {
   const {from, to} = change;
   // A stop may wait for the children, and the service is probed meanwhile.
-  const checkMs = Math.min(nextCheckMs(service), service.nextProbeMs ?? Infinity);
+  const checkMs = Math.min(nextCheckMs(service), service.probes.dueMs);
   followMachine(service);
-  if (checkMs < Infinity) service.nextProbeMs = checkMs;
+  if (checkMs < Infinity) service.probes.planAt(checkMs);
   service.sinceMs = engine.nowMs;
   // When a failed start has been rolled back (STOPPING to START_FAILED), keep the earlier cause.
   // That cause tells the operator why the start failed.
@@ -111,7 +111,7 @@ function enter(
     abortPlan(engine, service);
     service.plan = service.progress = null;
   }
-  if (from === 'UNKNOWN' && to === 'STOP_FAILED') service.nextProbeMs = engine.nowMs;
+  if (from === 'UNKNOWN' && to === 'STOP_FAILED') service.probes.planAt(engine.nowMs);
   if (to === 'STARTED') noteFound(engine, service, from);
   if (to === 'STARTED') service.autostarted = true;
   if (to === 'STARTED') service.reprobe.noteUp();
@@ -140,7 +140,7 @@ function enter(
     // report a stop) does not begin such a wait.
     if (service.startGrounds.proof !== 'P4') service.takenOverAtMs = engine.nowMs;
   }
-  if (to === 'STARTED' || to === 'FROZEN_START') service.nextProbeMs = null;
+  if (to === 'STARTED' || to === 'FROZEN_START') service.probes.planAt(null);
 }
 
 /**

@@ -118,7 +118,7 @@ export function isSought(engine: Engine, service: ServiceRuntime, probe: Service
   const waitMs = awaitOtherProbes(engine, service, probe)?.waitMs;
   if (waitMs == null) return false;
   const againMs = engine.nowMs + Math.min(waitMs, soughtMs);
-  service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, againMs);
+  service.probes.planBy(againMs);
   return true;
 }
 

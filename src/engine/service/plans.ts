@@ -205,14 +205,14 @@ export function abortPlan(engine: Engine, service: ServiceRuntime): void {
 
 /** Starts a probe unless one is running. Without a round, it asks all resources. */
 export function requestProbe(engine: Engine, service: ServiceRuntime, round?: Round): void {
-  service.wantsAll = service.probing;
+  if (service.probes.follow('whole')) return;
   // No probe is useful while an action of the previous daemon may still run.
-  if (service.probing || service.leftover !== null) return;
+  if (service.leftover !== null) return;
   // A frozen program answers no check.
   if (service.lease.suspension !== null) return;
-  service.probing = true;
+  service.probes.begin();
   // The result of this probe determines the time of the next one.
-  if (round === undefined) service.nextProbeMs = null;
+  if (round === undefined) service.probes.planAt(null);
   engine.out.push({
     type: 'probe',
     service: service.config.name,
@@ -228,8 +228,7 @@ export function requestProbe(engine: Engine, service: ServiceRuntime, round?: Ro
  * probe follows.
  */
 export function lookAnew(engine: Engine, service: ServiceRuntime): void {
-  if (service.probing) service.looksAnew = true;
-  else requestProbe(engine, service);
+  if (!service.probes.follow('discard')) requestProbe(engine, service);
 }
 
 /**
@@ -237,6 +236,5 @@ export function lookAnew(engine: Engine, service: ServiceRuntime): void {
  * change, so a second probe follows. Unlike with `lookAnew`, the first result is still used.
  */
 export function lookAgain(engine: Engine, service: ServiceRuntime): void {
-  if (service.probing) service.looksAgain = true;
-  else requestProbe(engine, service);
+  if (!service.probes.follow('repeat')) requestProbe(engine, service);
 }

@@ -39,7 +39,7 @@ export function ask(engine: Engine, service: ServiceRuntime, {isLift = false} = 
 
 /** A probe that is already running may have seen the service as it was before the request. */
 function discardProbe(engine: Engine, service: ServiceRuntime): void {
-  if (service.probing) service.looksAnew = true;
+  service.probes.follow('discard');
   markDirty(engine, service);
 }
 
@@ -54,8 +54,10 @@ export function tendReprobe(engine: Engine, service: ServiceRuntime): void {
  * Returns when the service's pending probe is due. Returns Infinity if no probe is pending, or if
  * the probe must wait, for example for a running start or stop.
  */
-export function reprobeDueMs({reprobe: {owed}, probing, plan, leftover}: ServiceRuntime): number {
-  return owed !== null && !probing && plan === null && leftover === null ? owed.dueMs : Infinity;
+export function reprobeDueMs({reprobe: {owed}, probes, plan, leftover}: ServiceRuntime): number {
+  return owed !== null && !probes.isRunning && plan === null && leftover === null
+    ? owed.dueMs
+    : Infinity;
 }
 
 /** Call this when a probe has ended and the state of the service was updated. */
@@ -90,7 +92,7 @@ export function hearProbeRequests(
   // The peer has now answered our probe request. If the restart of a failed resource was waiting
   // for that answer, probe again on this node, because only a probe result triggers a restart.
   const isDead = service.state === 'STARTED' && service.waiting?.reason === 'waiting-for-probe';
-  if (isDead) service.nextProbeMs = engine.nowMs;
+  if (isDead) service.probes.planAt(engine.nowMs);
   markDirty(engine, service);
   noteAnswers(engine, service, [peer.name]);
 }

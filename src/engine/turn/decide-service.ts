@@ -270,7 +270,7 @@ export function serviceDueMs(
 ): number {
   const due = Math.min(
     service.waitUntilMs ?? Infinity,
-    service.nextProbeMs ?? Infinity,
+    service.probes.dueMs,
     nextCheckMs(service),
     service.handUntilMs ?? Infinity,
     service.relativesDueMs ?? Infinity,

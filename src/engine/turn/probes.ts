@@ -72,19 +72,16 @@ export function onProbeResult(
 ): void {
   const service = engine.byName.get(input.service);
   if (service === undefined) return;
-  service.probing = false;
   const isWhole = input.probe.pending === undefined;
-  const isOld = service.looksAgain || (service.wantsAll && !isWhole);
-  const isOver = service.looksAnew;
-  service.looksAgain = service.looksAnew = service.wantsAll = false;
+  const {isOld, isVoid} = service.probes.end(isWhole);
   // The next probe must not be told a record that this one has outdated.
-  if (!isOver && service.lease.suspension === null) noteReports(engine, service, input.probe);
+  if (!isVoid && service.lease.suspension === null) noteReports(engine, service, input.probe);
   const mayRelax = !isReviewing(engine) && tendRecord(engine, service);
-  if (isOld || isOver || (mayRelax && service.plan === null)) requestProbe(engine, service);
-  if (isOver || service.lease.suspension !== null) return;
+  if (isOld || isVoid || (mayRelax && service.plan === null)) requestProbe(engine, service);
+  if (isVoid || service.lease.suspension !== null) return;
   if (isReviewing(engine)) {
     // The daemon is recovering from a stall, so this result may be old. Discard it and probe again.
-    service.nextProbeMs = engine.nowMs;
+    service.probes.planAt(engine.nowMs);
     return;
   }
   const wasTry = service.inventory.tried.length > 0;
@@ -93,18 +90,18 @@ export function onProbeResult(
   const probe = noteChecks(engine, service, input.probe);
   if (!wasTry && inventory.tried.length > 0) requestProbe(engine, service);
   if (!counts) {
-    service.nextProbeMs = engine.nowMs + Math.max(unclearProbeMs, config.monitorMs);
+    service.probes.planAt(engine.nowMs + Math.max(unclearProbeMs, config.monitorMs));
     return markDirty(engine, service);
   }
   service.probe = probe;
   service.probeAtMs = engine.nowMs;
   const resting = !isRunning(service);
-  if (isWhole || service.nextProbeMs === null) service.nextProbeMs = nextProbe(engine, service);
+  if (isWhole || !service.probes.isPlanned) service.probes.planAt(nextProbe(engine, service));
   if (isWhole && !isOld) endCut(service, probe);
   // While the replicas on other nodes may be out of date, those nodes can not start the service.
   // Probe again soon, so that we can tell them quickly when their replicas have caught up.
   if (service.copies.isCut || awaitsCopy(engine, service)) {
-    service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, engine.nowMs + lackingProbeMs);
+    service.probes.planBy(engine.nowMs + lackingProbeMs);
   }
   markDirty(engine, service);
   if (service.plan !== null) return;
@@ -121,7 +118,7 @@ export function onProbeResult(
   if (isWhole && tellsState(engine, service, probe)) noteReprobed(engine, service);
   if (service.state !== 'UNKNOWN') return;
   const untilMs = service.interrupted?.untilMs ?? Infinity;
-  service.nextProbeMs = Math.min(engine.nowMs + unclearProbeMs, Math.max(untilMs, engine.nowMs));
+  service.probes.planAt(Math.min(engine.nowMs + unclearProbeMs, Math.max(untilMs, engine.nowMs)));
 }
 
 /**
@@ -436,8 +433,8 @@ function lostCause({resources}: ServiceProbe): Cause | null {
 
 /** Requests the next regular probe or round of checks if it is time for it. */
 export function probeDue(engine: Engine, service: ServiceRuntime): void {
-  if (engine.nowMs < (service.nextProbeMs ?? Infinity)) return checkDue(engine, service);
-  service.nextProbeMs = nextProbe(engine, service);
+  if (engine.nowMs < service.probes.dueMs) return checkDue(engine, service);
+  service.probes.planAt(nextProbe(engine, service));
   if (service.plan === null) requestProbe(engine, service);
 }
 

@@ -34,7 +34,7 @@ describe('what is standby', () => {
     service.listed = service.config.nodes;
     const times: number[] = [];
     while (times.length < 5 && desk.nowMs < 600_000) {
-      if (service.probing) see('');
+      if (service.probes.isRunning) see('');
       if (service.side === null) desk.runUntil(desk.nowMs + 1_000);
       else {
         times.push(desk.nowMs);

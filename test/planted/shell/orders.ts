@@ -29,7 +29,7 @@ export const orders: readonly Defect[] = [
   {
     name: 'a monitor that is due keeps a daemon busy until its look has ended',
     file: 'engine/service/plans.ts',
-    find: 'service.nextProbeMs = null;',
+    find: 'service.probes.planAt(null);',
     replace: '',
     by: {scenario: 'unfrozen-when-a-look-is-due'},
   },
