@@ -23,7 +23,7 @@ function running(change = {}): Desk {
 }
 
 describe('an answer that is older than the last action', () => {
-  it('of a look does not take down what was started meanwhile', () => {
+  it('does not mark a service as stopped that was started during the probe', () => {
     const desk = new Desk(clusterConfig({service: {orchestrate: 'no'}}));
     desk.probe('down');
     desk.runUntil(6_000);
@@ -34,7 +34,7 @@ describe('an answer that is older than the last action', () => {
     expect(desk.state()).toBe('STARTED');
   });
 
-  it('of a look does not bring back what was stopped meanwhile', () => {
+  it('does not mark a service as started that was stopped during the probe', () => {
     const desk = running();
     desk.command({verb: 'probe', service: web});
     desk.command({verb: 'stop', service: web});
@@ -43,7 +43,7 @@ describe('an answer that is older than the last action', () => {
     expect(desk.state()).toBe('STOPPED');
   });
 
-  it('of a look is not what an unfreeze rests on', () => {
+  it('is ignored after an unfreeze, which waits for a new probe', () => {
     const desk = new Desk(clusterConfig({service: {orchestrate: 'no'}}));
     desk.probe('down');
     desk.runUntil(6_000);
@@ -158,7 +158,7 @@ describe('a freeze that is lifted while the action runs that it waits for', () =
   });
 });
 
-it('a drain does not hide what has not been looked at yet', () => {
+it('a drain names a service as UNKNOWN if it has not been probed yet', () => {
   const desk = new Desk(clusterConfig({}), {facts: new Map([[web, startedHere]])});
   desk.command({verb: 'drain', freeze});
   expect(replies(desk)).toEqual([naming(/^reply 1: /, 'node1', 'web', 'UNKNOWN')]);

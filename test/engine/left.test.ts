@@ -37,7 +37,7 @@ describe('a node that left', () => {
     expect(one.state()).toBe('STARTING');
   });
 
-  it('with the service frozen there may run it still, whoever unfreezes it here', () => {
+  it('with the service frozen blocks a start here until the stop is confirmed', () => {
     const {one, two, leave, alone} = met(scope);
     two.command({verb: 'freeze', scope, freeze});
     leave();

@@ -134,7 +134,7 @@ describe('a stop that failed', () => {
     return desk;
   };
 
-  it('is not cleared by a word that the check contradicts', () => {
+  it('is not cleared by a confirmation while a probe finds the service up', () => {
     const desk = stuck();
     desk.probe('up');
     desk.command({verb: 'clear', service: web, confirmStopped: true});

@@ -74,14 +74,14 @@ describe('a rehearsal', () => {
     if ((answer?.exit ?? 0) !== 0) expect(answer!.text).toBe(reply?.text);
   });
 
-  it('of a start lifts the freeze first, as whoever types it does', () => {
+  it('of a start lifts the freeze first, as the real command does', () => {
     const stage = new Stage(`${pair}ha node1 freeze-stop web\nha node2 freeze-stop web\nrun 5s\n`);
     const {plans, answer} = ask(stage, 'node1', 'start web');
     expect(plans.map(({kind, service}) => `${kind} ${service}`)).toEqual(['start web']);
     expect(answer).toMatchObject({exit: 0, text: naming('web', 'STARTED', 'node1')});
   });
 
-  it('does not wait for and a look that is running', () => {
+  it('plans a start although a probe is still running', () => {
     const stage = new Stage(`${pair}ha node1 freeze-stop web\nha node2 freeze-stop web\nrun 5s\n`);
     stage.do('ha node1 probe web');
     expect(stage.engine('node1').services.some(({probes}) => probes.isRunning)).toBe(true);

@@ -26,7 +26,7 @@ describe('the plan of a start', () => {
     expect(entry).toMatchObject({entry: {data: {proof: 'P4'}}});
   });
 
-  it('rests on the word of a living node that it does not run there', () => {
+  it('has proof P4 if a living peer reports that the service does not run there', () => {
     const config = clusterConfig({serviceClass: 'data'});
     const one = new Desk(config, {node: node1});
     const two = new Desk(config, {node: node2});

@@ -32,7 +32,7 @@ describe('frames', () => {
     expect(framesIn(one, two, 10_000)).toBeLessThan(60);
   });
 
-  it('answer those who lack states at most every 50 ms', () => {
+  it('are sent at most every 50 ms to a peer that lacks states', () => {
     const one = new Desk(config('web', '1111111111111111'), {node: node1});
     const two = new Desk(config('mail', '1111111111111111'), {node: node2});
     expect(framesIn(one, two, 10_000)).toBeLessThan(2 * (10_000 / 50 + 60));

@@ -318,7 +318,7 @@ describe('the right to run', () => {
 });
 
 describe('our own disk', () => {
-  it('that can be read and not written stays out of order, and is told of once', () => {
+  it('is reported once, and stays faulty, if reads work and writes fail', () => {
     const desk = new Desk(clusterConfig({disk: true}));
     const fault = 'another program wrote to the slot of this node';
     for (let round = 1; round <= 3; round += 1) {

@@ -28,8 +28,8 @@ function running(incarnation = 1): readonly [Desk, Desk] {
   return [one, two];
 }
 
-describe('a new life of a node whose last life was heard a moment ago', () => {
-  it('is not answered, and nothing is started on its word', () => {
+describe('a new incarnation of a node whose last one was heard a moment ago', () => {
+  it('is not acknowledged, and its reports start nothing', () => {
     const [, two] = running();
     const twin = new Desk(config, {incarnation: 2});
     twin.probe('down');
@@ -58,10 +58,10 @@ describe('a new life of a node whose last life was heard a moment ago', () => {
   });
 });
 
-describe('a node that has lost the number of its lives, with a clock that is behind', () => {
+describe('a node that has lost its incarnation, with a clock that is behind', () => {
   const endMs = 4_000 + 3 * config.timing.holdDownMsMax;
 
-  it('goes on above its later life once that is over, and is answered', () => {
+  it('takes a higher incarnation once the old daemon has ended, and is answered', () => {
     const [, two] = running(9);
     const again = new Desk(config, {incarnation: 2});
     again.probe('up');
@@ -72,7 +72,7 @@ describe('a node that has lost the number of its lives, with a clock that is beh
     expect(two.engine.peerView.hasStranger(node1, endMs)).toBe(false);
   });
 
-  it('is told from a second machine, which goes on', () => {
+  it('is distinguished from a second machine that keeps running', () => {
     const [one, two] = running(9);
     const twin = new Desk(config, {incarnation: 2});
     twin.probe('down');
@@ -82,7 +82,7 @@ describe('a node that has lost the number of its lives, with a clock that is beh
     expect(two.state()).toBe('STOPPED');
   });
 
-  it('is told from a second machine that only its peer hears', () => {
+  it('is distinguished from a second machine that only its peer hears', () => {
     const [one, two] = running(9);
     const twin = new Desk(config, {incarnation: 2});
     twin.probe('down');

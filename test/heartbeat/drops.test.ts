@@ -123,7 +123,7 @@ describe('a recording that is played again', () => {
     expect(said(view.receive(given.net2, bytes, 10, given.now))).toBe('bad-tag');
   });
 
-  test('after its sender restarted is of an older life', () => {
+  test('is dropped if its sender has restarted since', () => {
     const view = given.viewOf();
     receive(view, {incarnation: 7, sequence: 500});
     expect(receive(view, {incarnation: 8, sequence: 1})).toBe('accepted');
@@ -147,7 +147,7 @@ describe('a frame from the future', () => {
     expect(view.life(given.node2)).toEqual({incarnation: 7, count: 1});
   });
 
-  test('a jump of the incarnation is a new life, and the old one is forgotten', () => {
+  test('is accepted with a much higher incarnation, and the old one is forgotten', () => {
     const view = given.viewOf();
     view.noteSent(1, 0);
     receive(view, {sequence: 500, heard: given.echo(1, [given.net1, given.net2])});
@@ -204,7 +204,7 @@ describe('our own name', () => {
     expect(view.isDuplicate(60_010)).toBe(false);
   });
 
-  test('in an earlier life is a second machine once it knows what a peer said in ours', () => {
+  test('with an older incarnation is a duplicate if it acknowledges a recent frame', () => {
     const view = given.viewOf();
     view.noteSent(1, 0);
     receive(view, {sequence: 40, heard: given.echo(1)});
@@ -218,7 +218,7 @@ describe('our own name', () => {
     expect(view.isDuplicate(10)).toBe(true);
   });
 
-  test('in an earlier life is found out in the next life of the peer as well', () => {
+  test('with an older incarnation is a duplicate also after the peer has restarted', () => {
     const view = given.viewOf();
     view.noteSent(1, 0);
     receive(view, {sequence: 40, heard: given.echo(1)});
@@ -242,7 +242,7 @@ describe('our own name', () => {
 });
 
 describe('two machines under the name of a peer', () => {
-  test('in one life: the first is heard on, the second is refused and shown', () => {
+  test('with one incarnation: the first is accepted, the second refused and shown', () => {
     const view = given.viewOf();
     receive(view, {sequence: 10});
     expect(receive(view, {sequence: 20, nonce: 0x4444})).toBe('older-life');
@@ -252,7 +252,7 @@ describe('two machines under the name of a peer', () => {
     expect(view.health(given.node2, given.net1, 60_010).fault).toBeNull();
   });
 
-  test('an older life that hears us is alive: its silence is no silence', () => {
+  test('an older incarnation that acknowledges us keeps the peer from being silent', () => {
     const view = given.viewOf();
     receive(view, {incarnation: 9}, 0);
     for (let beat = 1; beat <= 20; beat += 1) {
@@ -268,7 +268,7 @@ describe('two machines under the name of a peer', () => {
     expect(seen.fault).toMatchSnapshot();
   });
 
-  test('the last frames of a life that ended are only late', () => {
+  test('late frames of an ended incarnation do not count as a second machine', () => {
     const view = given.viewOf();
     view.noteSent(1, 900);
     receive(view, {incarnation: 9}, 1_000);
@@ -277,7 +277,7 @@ describe('two machines under the name of a peer', () => {
     expect(view.hasStranger(given.node2, 1_020)).toBe(false);
   });
 
-  test('an older life that is only a recording is silence', () => {
+  test('replayed frames of an older incarnation count as silence', () => {
     const view = given.viewOf();
     receive(view, {incarnation: 9}, 0);
     for (let beat = 1; beat <= 20; beat += 1) {

@@ -248,7 +248,7 @@ describe('a link that flaps', () => {
     expect(holdMs()).toBe(24_000);
   });
 
-  test('did not, where its peer was away and comes back in a new life', () => {
+  test('is not held down if the outages were restarts of the peer', () => {
     const pair = new Pair();
     let nowMs = 1_000;
     for (let life = 0; life < 20; life += 1) {
@@ -330,7 +330,7 @@ describe('when we stood still', () => {
     expect(view.receive(given.net1, bytes, 26_000, given.now).kind).toBe('unchanged');
   });
 
-  test('who was alive has a whole dead time again, who was down stays down', () => {
+  test('a link that was up gets a whole dead time again, and one that was down stays down', () => {
     const {view} = stalled();
     view.restartTimers(stall);
     expect(view.health(given.node2, given.net1, 26_000)).toMatchObject({

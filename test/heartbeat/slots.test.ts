@@ -120,13 +120,13 @@ describe('a slot', () => {
     expect(health(view, 3_000)).toMatchObject({rx: 'up', tx: 'up', state: 'up'});
   });
 
-  test('begins a new life when its owner restarted', () => {
+  test('begins a new incarnation if its owner has restarted', () => {
     const view = watching();
     const outcome = read(view, slotOf({incarnation: 8, sequence: 1}), 3_000);
     expect(outcome).toMatchObject({kind: 'accepted', firstOfLife: true, fresh: true});
   });
 
-  test('with the old life in it is in order until its owner, heard on a link, writes', () => {
+  test('with an old incarnation is no fault while its restarted owner has not written yet', () => {
     const view = given.viewOf();
     view.receive(given.net1, given.bytesOf({incarnation: 8}), 500, given.now);
     expect(read(view, slotOf({incarnation: 7, sequence: 9}), 1_000)).toMatchObject({

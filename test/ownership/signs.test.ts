@@ -49,7 +49,7 @@ describe.each(Object.entries(endings))('%s', (_name, ending) => {
     expect(ask({peer})).toBe('wait arbiter-wait P0 D12');
   });
 
-  it('proves nothing if a later life may exist', () => {
+  it('proves nothing if a later incarnation may exist', () => {
     const disks = [{...expiredDisk, readAgeMs: null}];
     expect(ask({peer: {...ending, disks, outdated: true}})).toBe(
       'refuse disk-unreadable P0 D9,D24',

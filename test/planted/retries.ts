@@ -15,7 +15,10 @@ export const retries: readonly Defect[] = [
     file: 'engine/turn/plan-results.ts',
     find: '[] : refusedIn(service, outcome);',
     replace: '[] : refusedIn(service, outcome).slice(99);',
-    by: {test: 'test/engine/service/retry.test.ts', title: 'is looked at again and again'},
+    by: {
+      test: 'test/engine/service/retry.test.ts',
+      title: 'is retried once a check finds the obstacle gone',
+    },
   },
   {
     name: 'damping holds back what nobody else has had',

@@ -25,7 +25,7 @@ describe.each([move, drain])('a $verb', (command) => {
     expect(nodes.actions).toEqual(actions);
   });
 
-  it('leaves the instance running if its heir fails', () => {
+  it('leaves the instance running if its successor fails to start', () => {
     const nodes = new Nodes(configOf([2, 2, 3]));
     nodes.broken.add('start web 3');
     expect(nodes.order([1], command)).toEqual([exitCodes.failed]);

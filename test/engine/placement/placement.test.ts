@@ -118,7 +118,7 @@ describe('the order of the nodes', () => {
     expect(rest).toBe(whole.replace('b', ''));
   });
 
-  it('is the same for all who know the same, and names each able node once', () => {
+  it('is the same for the same facts, and names each able node once', () => {
     const arbitrary = fc.record({
       policy: fc.constantFrom(...placementPolicies),
       service: fc.string({minLength: 1}).map(serviceName),

@@ -130,7 +130,7 @@ describe('a service whose clients do not reach it', () => {
     expect(local(both.two).alarms).toEqual([]);
   });
 
-  it('waits twice as long for the next move, whoever makes it', () => {
+  it('waits twice as long for the next move, also on the other node', () => {
     const both = pairOf();
     carrier(both.one, lost);
     live(both, 12_000);
@@ -151,7 +151,7 @@ describe('a service whose clients do not reach it', () => {
     expect(local(both.one).alarms).toMatchSnapshot();
   });
 
-  it('goes to nobody who does not say that clients reach it there', () => {
+  it('stays if no other node reports that clients reach it', () => {
     const both = pairOf();
     both.two.give({type: 'interfaces', words: []});
     carrier(both.one, lost);

@@ -85,7 +85,7 @@ function asksForMark(): void {
 const mark = (): unknown => markOf(desk.engine, node1);
 
 describe('an arbiter', () => {
-  it('that is another one than before gives no right and no proof any more', () => {
+  it('gives no lease and no proof once its cluster id has changed', () => {
     holding();
     asksForMark();
     answer();

@@ -98,7 +98,7 @@ describe('a copy of the data', () => {
     expect(starts(two)).toHaveLength(1);
   });
 
-  it('is known to be old over a restart of the daemon, whoever runs it by then', () => {
+  it('saves which node is ahead, so that a restarted daemon knows it is old', () => {
     const {two} = running(true);
     const facts = new Map<typeof web, ServiceFacts>();
     two.command({verb: 'freeze', scope: {kind: 'service', service: web}, freeze});
@@ -108,7 +108,7 @@ describe('a copy of the data', () => {
     expect(facts.get(web)?.ahead).toBe(node1);
   });
 
-  it('is not started on by who never heard the other node, which may have written since', () => {
+  it('refuses a start if the peer was never heard', () => {
     const desk = new Desk(config, {node: node2});
     look(desk, 'down');
     lose(desk);
@@ -138,7 +138,7 @@ describe('a copy of the data', () => {
   });
 });
 
-describe('a copy that was cut off since the last look', () => {
+describe('a copy that was cut off since the last probe', () => {
   const cut = (one: Desk): void => {
     one.command({verb: 'vouch', service: web, node: node2, writes: true});
   };
@@ -148,7 +148,7 @@ describe('a copy that was cut off since the last look', () => {
     return one.take().find((line) => /^(?:reply|run-plan)/.test(line));
   };
 
-  it('is not switched to before a look has told what it has', () => {
+  it('refuses a switch until a probe has shown it to be complete', () => {
     const {one} = running(false);
     one.command({verb: 'probe', service: web});
     cut(one);

@@ -107,7 +107,7 @@ describe('a verified off', () => {
     expect(fenceOf(one)?.state).toBe('pending');
   });
 
-  test('is worth nothing for a life that began meanwhile', () => {
+  test('is no proof if the node has restarted during the fencing', () => {
     const {one} = pair();
     one.command({verb: 'fence', node: node2});
     const again = new Desk(config, {node: node2, incarnation: 2});
@@ -275,7 +275,7 @@ describe('a silent node', () => {
     expect(shots(one)).toBe(1);
   });
 
-  test('that was fenced by a former life of this daemon is not fenced again by itself', () => {
+  test('is not fenced automatically again after this daemon has restarted', () => {
     const {one, two} = lost();
     one.runUntil(one.nowMs + 7_000 + biasMs);
     expect(shots(one)).toBe(1);
@@ -413,7 +413,7 @@ describe('a device that lied', () => {
     expect(fenceOf(one)).toMatchObject({state: 'none', lied: false});
   });
 
-  test('is not believed by the next life of this daemon, nor in a new life of the node', () => {
+  test('stays distrusted after this daemon and the node have restarted', () => {
     const one = new Desk(config, {incarnation: 2, fences: facts});
     const two = new Desk(config, {node: node2, incarnation: 3});
     for (const desk of [one, two]) desk.probe('down');

@@ -84,7 +84,7 @@ describe('a node with ping targets', () => {
     expect(desk.state()).toBe('STARTING');
   });
 
-  it('counts nobody who is not configured', () => {
+  it('ignores replies from hosts that are not configured', () => {
     const desk = standby();
     silence(desk, ['10.0.0.1', '10.0.0.9', '127.0.0.1']);
     expect(desk.waiting()).toBe('ping-unanswered');

@@ -189,7 +189,7 @@ describe('a device', () => {
     expect(looks(one)).toEqual([]);
   });
 
-  test('that never says it of a living node is told of, once', () => {
+  test('raises one alarm if it keeps reporting a living node as off', () => {
     const {one, two} = lost();
     for (let turn = 0; turn < 3; turn += 1) {
       say(one, 'off');

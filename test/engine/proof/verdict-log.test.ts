@@ -75,7 +75,7 @@ describe('what was judged of a silent node', () => {
     expect(kinds.slice(at - 1, at + 1)).toEqual(['send', 'judged']);
   });
 
-  it('is told anew with each silence', () => {
+  it('is recorded again each time the node falls silent', () => {
     const config = clusterConfig({serviceClass: 'exclusive'});
     const owner = new Desk(config, {node: node1});
     const desk = new Desk(config, {node: node2});

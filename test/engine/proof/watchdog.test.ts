@@ -93,7 +93,7 @@ describe('class data', () => {
 });
 
 describe('the watchdog', () => {
-  test('is fed no longer than the right lasts, and each feed says until when', () => {
+  test('is fed only until the lease ends, and each feed carries that deadline', () => {
     const made = started();
     made.runUntil(60_000);
     const feeds = made.effects.filter((effect) => effect.type === 'feed-watchdog');

@@ -68,7 +68,7 @@ describe('a resource without an answer', () => {
     expect(about(desk)).toEqual([]);
   });
 
-  it('is an alarm after three looks in a row, which starts and stops nothing', () => {
+  it('raises an alarm after three probes in a row, and starts and stops nothing', () => {
     const desk = running();
     for (let count = 0; count < 3; count += 1) look(desk, silent);
     expect(about(desk)).toEqual(['critical RESOURCE_UNKNOWN']);
@@ -79,7 +79,7 @@ describe('a resource without an answer', () => {
     expect(told(desk)).toEqual(['RESOURCE_UNKNOWN raised', 'RESOURCE_UNKNOWN over']);
   });
 
-  it('is none by three looks within a moment, as hints cause them', () => {
+  it('raises no alarm if the three probes come within a moment', () => {
     const desk = running();
     const {resources} = desk.engine.services[0]!.config;
     const probes = resources.map(({rid}) => ({rid, ...silent}));

@@ -115,7 +115,7 @@ describe('a dead resource', () => {
     expect(patience).toEqual([true, undefined]);
   });
 
-  it('is shown as its restart saw it, before the next look at all of them', () => {
+  it('is shown with the result of its restart until the next full probe', () => {
     const desk = running({restarts: 1});
     probe(desk, {a: down});
     desk.stepDone('a', {state: 'up', verifiable: true, detail: 'process 7'});
@@ -126,7 +126,7 @@ describe('a dead resource', () => {
     ]);
   });
 
-  it('is looked at once more where somebody asked while a look was under way', () => {
+  it('is probed once more if a probe was requested while one was running', () => {
     const desk = running({});
     const asked = (): number => desk.take().filter((line) => line.startsWith('probe')).length;
     desk.command({verb: 'probe', service: web});
@@ -245,7 +245,7 @@ describe('the monitor action', () => {
     expect(desk.waiting()).toBe('monitor-none');
   });
 
-  it('has a second word for a stop that fails', () => {
+  it('falls back to the second action if the stop fails', () => {
     const desk = after(['switch', 'reboot']);
     desk.finish('failed', false);
     expect(desk.state()).toBe('STOP_FAILED');

@@ -76,7 +76,7 @@ describe('a node that is taken off the nodes of a service that it runs', () => {
     expect(states(newcomer)).toBe('node2 STOPPED, node1 STARTED');
   });
 
-  it('keeps nobody waiting who had it last', () => {
+  it('does not delay the start on the node that ran the service last', () => {
     const facts = new Map([[web, startedHere]]);
     const desk = new Desk(after, {node: node2, facts});
     desk.probe('down');

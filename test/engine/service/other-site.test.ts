@@ -60,7 +60,7 @@ describe('a node of the disaster site', () => {
 });
 
 describe('a node of the main site', () => {
-  it('waits after its boot for the word of the disaster site, or of a person', () => {
+  it('waits after its boot until the disaster site reports or an operator confirms', () => {
     const desk = deskOf(node1, 'address');
     desk.runUntil(60_000);
     expect([desk.waiting(), isStarted(desk)]).toEqual(['proof-too-weak', false]);

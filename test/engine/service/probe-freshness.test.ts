@@ -19,7 +19,7 @@ function frozenPair(): readonly [Desk, Desk] {
 const asked = (desk: Desk): number => desk.take().filter((line) => line === 'probe').length;
 
 describe('a node that is unfrozen', () => {
-  it('waits until the other one has looked, frozen as that is, and looks itself', () => {
+  it('starts only after it and the frozen peer have probed the service', () => {
     const [one, two] = frozenPair();
     one.command({verb: 'unfreeze', scope: itself});
     one.probe('down');

@@ -168,7 +168,7 @@ describe('a start that was refused before anything was touched', () => {
     return desk;
   }
 
-  it('is looked at again and again with one alarm, and made once nothing is in its way', () => {
+  it('raises one alarm, and is retried once a check finds the obstacle gone', () => {
     const desk = waiting();
     expect([desk.state(), desk.waiting()]).toEqual(['START_FAILED', 'not-possible-now']);
     const lines: string[] = [];
@@ -187,7 +187,7 @@ describe('a start that was refused before anything was touched', () => {
     expect([desk.state(), plans(desk)]).toEqual(['STARTING', 1]);
   });
 
-  it('is looked at as soon as the system tells of a change, or a node is known to be off', () => {
+  it('is checked at once if the system reports a change, or a node is known to be off', () => {
     const desk = waiting();
     desk.command({verb: 'probe', service: web});
     desk.probe('down');
@@ -198,7 +198,7 @@ describe('a start that was refused before anything was touched', () => {
     expect(desk.take()).toContain('check-ready');
   });
 
-  it('is made with growing pauses where a look can not see what is in the way', () => {
+  it('is retried with growing pauses if no check can see the obstacle', () => {
     const desk = starting();
     const made: number[] = [];
     for (let round = 0; round < 5; round += 1) {

@@ -80,7 +80,7 @@ describe('a node that left its services running', () => {
     expect(desk.state()).toBe('STARTING');
   });
 
-  it('is as any other again in its next life', () => {
+  it('is taken over as usual once its daemon has restarted', () => {
     const {facts} = announced();
     const desk = restarted(facts!);
     const next = new Desk(config, {incarnation: 2});
@@ -101,7 +101,7 @@ describe('a slot that is older than what was heard of its node', () => {
     expect([desk.state(), desk.waiting()]).toEqual(['STOPPED', 'disk-unreadable']);
   });
 
-  it('counts again once a node without its memory answers us in a lower life', () => {
+  it('counts again once the node answers with a lower incarnation', () => {
     const {facts} = announced();
     const heard = facts!.peers.map((one) => ({...one, incarnation: dayMs, keepingUntil: null}));
     const desk = restarted({...facts!, peers: heard});

@@ -59,7 +59,7 @@ const count = (lines: readonly string[], what: string) =>
   lines.filter((line) => line === what).length;
 
 describe('after a stall that outlasted the lease', () => {
-  it('a command waits until the last service was looked at', () => {
+  it('a command waits until the last service was reviewed', () => {
     const {desk, last} = crowdedDesk();
     const scope = {kind: 'service', service: last} as const;
     const actor = 'root@pts/0';
@@ -80,7 +80,7 @@ describe('after a stall that outlasted the lease', () => {
     ]);
   });
 
-  it('an order to start is not refused, but waits until the daemon has looked again', () => {
+  it('an order to start is not refused, but waits for the review', () => {
     const service = {serviceClass: 'none', orchestrate: 'no', nodes: [node1]} as const;
     const desk = new Desk(clusterConfig({service}));
     desk.probe('down');
@@ -111,7 +111,7 @@ describe('after a stall that outlasted the lease', () => {
     expect(one.take()).toContain('run-plan start');
   });
 
-  it('what is heard between two looks gives no right back', () => {
+  it('a disk write during the review does not restore the lease', () => {
     const {desk, last} = crowdedDesk();
     standStill(desk);
     expect(stateOf(desk, last)).toBe('STARTED');
@@ -121,7 +121,7 @@ describe('after a stall that outlasted the lease', () => {
     expect(count(desk.take(), 'run-plan stop')).toBe(servicesPerTurnMax + 6);
   });
 
-  it('no resource is restarted in place before its service was looked at', () => {
+  it('no resource is restarted in place before its service was reviewed', () => {
     const {desk, last} = crowdedDesk();
     standStill(desk);
     desk.give({type: 'probe-result', service: last, probe: down});

@@ -116,7 +116,7 @@ describe('an authenticator', () => {
     expect(view.drops['bad-tag']).toBe(5);
   });
 
-  test('is deaf to a flood of forged lives and still hears the real one', () => {
+  test('drops a flood of forged incarnations and still accepts the real one', () => {
     const view = new PeerView({
       self: given.node1,
       incarnation: 3,
