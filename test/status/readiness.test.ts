@@ -211,7 +211,9 @@ test('a scheduled copy has one age on each screen, that of now', () => {
   const copy = {writer: node1, isWhole: true, lacks: {ms: 600_000}};
   const detail = 'its copy is 10 min behind (allowed: 5m)';
   const view = pair([{about: 'sync#1', word: 'not-ready', detail, copy, ageMs: 180_000}]);
-  const screens = [abnormalLines(view), servicePage(view, view.services[0]!, null)].map(toText);
+  const screens = [abnormalLines(view), servicePage(view, view.services[0]!, null)].map((lines) =>
+    toText(lines, {colour: false}),
+  );
   for (const text of [...screens, firstLine(view, null)]) {
     expect(text).toContain('13 min');
     expect(text).not.toContain('10 min');

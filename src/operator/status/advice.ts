@@ -84,7 +84,7 @@ function isAtWork({work = []}: DaemonView, {name, instances}: ServiceView): bool
   return isActing || work.some(({service}) => service === name);
 }
 
-/** Without a node, `ha restart` begins with the standbys, in the order that a database needs. */
+/** Without a node, `ha restart SVC` begins with the standbys, in the order that a database needs. */
 function sparesStandbys({alarms, node: here}: DaemonView, service: ServiceView): boolean {
   if (service.instances.every(({role}) => role === undefined)) return false;
   return !alarms.some(

@@ -107,7 +107,7 @@ export class Host {
       }
     }
     const isUndone = !clean && kind === 'start' && this.gone.size === 0;
-    for (const thing of isUndone ? this.up.difference(before) : []) this.up.delete(thing);
+    for (const thing of this.up) if (isUndone && !before.has(thing)) this.up.delete(thing);
     const end = {kind: clean ? 'done' : 'failed', clean: clean || isUndone} as const;
     const outcome = {...end, detail: '', durationMs: 1};
     this.desk.give({type: 'plan-result', plan: id, service, outcome});
