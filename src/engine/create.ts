@@ -20,7 +20,7 @@ import {avoidTakenName, followFolders, renameService} from './service/renamed.ts
 import {engineName, reportWithNames} from '../state/host-names.ts';
 import {createNews} from './turn/frames.ts';
 import {createServiceActor} from './service/machine.ts';
-import {keptUntilMs, knownLives} from './turn/peer-memory.ts';
+import {keptUntilMs, knownIncarnations} from './turn/peer-memory.ts';
 import type {EngineOptions} from '../state/ports.ts';
 import {createTracking} from '../state/tracking.ts';
 import {createReach} from './placement/reach.ts';
@@ -41,7 +41,7 @@ import {createFailback} from '../state/failback.ts';
 import {createReady} from '../state/readiness.ts';
 import {savedCopies} from './create-copies.ts';
 import {createOwnLease} from './proof/own-lease.ts';
-import {tellCopies} from './proof/copy-reports.ts';
+import {sendCopies} from './proof/copy-reports.ts';
 import {LeaseHold} from '../state/lease-hold.ts';
 import {Announcement} from '../state/announcement.ts';
 import {Holders} from '../state/holders.ts';
@@ -78,7 +78,7 @@ function emptyEngine(options: EngineOptions): Engine {
     startedMs: nowMs,
     nowMs,
     dueMs: nowMs,
-    peerView: createPeerView({...options, known: knownLives(options.facts.node)}),
+    peerView: createPeerView({...options, known: knownIncarnations(options.facts.node)}),
     viewSinceMs: nowMs,
     leasesLeft: null,
     lastLease: null,
@@ -127,7 +127,7 @@ function emptyEngine(options: EngineOptions): Engine {
     contests: contestsIn(config),
     out: [],
     // Spreads come last: V8 adds each field after a spread one by one, and reads it more slowly.
-    ...nothingSaid,
+    ...nothingReported,
     ...notLeaving,
     ...noTrouble,
   };
@@ -181,7 +181,7 @@ export function savedFacts({storedFacts}: Engine, name: ServiceName): ServiceFac
  * Initial values for the fields that track what this node has sent to its peers or requested from
  * them.
  */
-const nothingSaid = {
+const nothingReported = {
   wanted: false,
   readsAgain: false,
   rotation: 0,
@@ -294,7 +294,7 @@ export function addPeer(engine: Engine, name: NodeName): void {
     storesClaims: false,
     lease: null,
     askedOn: new Set(),
-    lookedMs: -Infinity,
+    checkedMs: -Infinity,
     reportedMs: -Infinity,
     guarded: new Set(),
     peerPort: 0,
@@ -406,7 +406,7 @@ export function addService(
     freezeAfterStart: null,
     isOf03: facts.of03 === true,
     persisted: '',
-    said: null,
+    sent: null,
     dueMs: engine.nowMs,
     announceLeft: 0,
     autostarted: false,
@@ -415,7 +415,7 @@ export function addService(
     ...nothingPending,
   };
   enter(engine, service);
-  tellCopies(engine, service);
+  sendCopies(engine, service);
   return service;
 }
 

@@ -136,7 +136,7 @@ export function mayHaveReturned(engine: Engine, node: NodeName, name: ServiceNam
 }
 
 /** The result of the last probe of a service on this node. Null if there is none yet. */
-export function lastLook(engine: Engine, name: ServiceName): ServiceProbe | null {
+export function lastProbe(engine: Engine, name: ServiceName): ServiceProbe | null {
   const {probe = null, lease} = engine.byName.get(name) ?? {};
   if (probe === null || lease?.suspension === null) return probe;
   const unseen = {state: 'unknown', detail: 'the service is suspended'} as const;

@@ -15,7 +15,7 @@ import {chooseTarget} from './service/hand-over.ts';
 import {servicesMax} from '../base/common/limits.ts';
 import {confirmProbes} from './service/probe-freshness.ts';
 import {sendEvent} from './service/machine.ts';
-import {lookAt} from './turn/decide-service.ts';
+import {reviewService} from './turn/decide-service.ts';
 import {onPlanResult} from './turn/plan-results.ts';
 import {onProbeResult} from './turn/probes.ts';
 import {isUpState} from './placement/relations.ts';
@@ -37,7 +37,7 @@ export interface Rehearsal {
    * For each service that this node's shutdown would stop: the node that could take it over, or the
    * reason why no node can.
    */
-  readonly heirs: ReadonlyMap<ServiceName, NodeName | {readonly refusal: string}>;
+  readonly successors: ReadonlyMap<ServiceName, NodeName | {readonly refusal: string}>;
   /** One message for each service that a drain leaves on this node, with the reason. */
   readonly staying: readonly string[];
 }
@@ -91,12 +91,14 @@ export function rehearse(engine: Engine, order: RehearsedOrder): Rehearsal {
     plans,
     moves: new Map(moves),
     stays: new Map(stays),
-    heirs: new Map((isLeaving ? plans : []).map(({service}) => [service, heirOf(engine, service)])),
+    successors: new Map(
+      (isLeaving ? plans : []).map(({service}) => [service, successorOf(engine, service)]),
+    ),
     staying: copy.drains.find((drain) => drain.id === id)?.staying ?? [],
   };
 }
 
-function heirOf(engine: Engine, name: ServiceName): NodeName | {readonly refusal: string} {
+function successorOf(engine: Engine, name: ServiceName): NodeName | {readonly refusal: string} {
   const service = engine.byName.get(name)!;
   const target = chooseTarget(engine, service, null, 'not-ready');
   return typeof target === 'number' ? service.config.nodes[target]! : {refusal: target.text};
@@ -184,7 +186,7 @@ function settle(copy: Engine): void {
     const reading = new Reading(copy);
     for (const service of copy.dirty.splice(0)) {
       service.dirty = false;
-      lookAt(copy, service, reading);
+      reviewService(copy, service, reading);
       for (const {service: of, event} of copy.internal.splice(0)) sendEvent(copy, of, event);
     }
     continueMoves(copy);

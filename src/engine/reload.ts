@@ -19,7 +19,7 @@ import {chooseNames, renameOrders} from './orders/follow-renames.ts';
 import {reconsider} from './service/failed-start.ts';
 import {asRemoved, mayStillRun, standsBy} from './service/removed.ts';
 import {avoidTakenName, renameService} from './service/renamed.ts';
-import {knownLives} from './turn/peer-memory.ts';
+import {knownIncarnations} from './turn/peer-memory.ts';
 import {leasesLeft} from '../ownership/node-lease.ts';
 import {markAllDirty, type Engine} from '../state/state.ts';
 import {isAlive} from '../state/peer.ts';
@@ -77,12 +77,12 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
 }
 
 /** The slot of a living node may lag behind its last frame for a moment, and is not outdated. */
-function knownOfAbsent({facts, peers}: Engine): ReturnType<typeof knownLives> {
+function knownOfAbsent({facts, peers}: Engine): ReturnType<typeof knownIncarnations> {
   const known = facts.peers.map((one) => {
     const peer = peers.get(one.node);
     return peer !== undefined && isAlive(peer) ? {...one, sequence: 0} : one;
   });
-  return knownLives({...facts, peers: known});
+  return knownIncarnations({...facts, peers: known});
 }
 
 function arbiterKey({arbiter, nodes}: ClusterConfig): string {
@@ -148,7 +148,7 @@ function reloadServices(engine: Engine, old: ClusterConfig): void {
       if (service.state === 'START_FAILED' && isOther(before, service.config)) {
         reconsider(engine, service, before);
       }
-      tellIfUnlisted(engine, service);
+      warnIfUnlisted(engine, service);
     } else {
       // The service was removed from the configuration, so no node may start it again. It is
       // forgotten when it has stopped, or when another service has adopted its resources.
@@ -200,7 +200,7 @@ function noteNewToLeft(engine: Engine, service: ServiceRuntime): void {
  * Raises an alarm if the service runs here although this node is not in its `nodes` any more. See
  * `former-nodes.ts`.
  */
-function tellIfUnlisted(engine: Engine, service: ServiceRuntime): void {
+function warnIfUnlisted(engine: Engine, service: ServiceRuntime): void {
   const {state, listed, config} = service;
   if (listed.includes(engine.node) || !activeStates.includes(state)) return;
   const detail =

@@ -1,6 +1,6 @@
 /**
  * One turn of the engine: it gets an input and returns decisions. The order is always the same:
- * check whether the daemon has stalled, handle the input, handle the timers, look at the services
+ * check whether the daemon has stalled, handle the input, handle the timers, review the services
  * that have changed, and send the heartbeats.
  */
 
@@ -11,7 +11,7 @@ import {unreachable} from '../base/common/assert.ts';
 import {arbiterDueMs, onArbiterAnswer, tendArbiter} from './proof/arbiter.ts';
 import {refreshAlarms} from './status/alarms.ts';
 import {tendOrders} from './commands/tend-orders.ts';
-import {noteSpared, noteTold} from './proof/spared.ts';
+import {noteSpared, noteSent} from './proof/spared.ts';
 import {continueMoves} from './service/companions.ts';
 import {onCommand} from './commands/commands.ts';
 import {settleDrains} from './commands/drain.ts';
@@ -20,7 +20,7 @@ import {Reading} from '../ownership/evidence.ts';
 import {driveFencing, fencingDueMs} from './service/automatic-fencing.ts';
 import {onGuard, tendGuard} from './proof/guard.ts';
 import {noteSlotWritten, tendLastLease} from './proof/last-node.ts';
-import {giveUpSlots, lookDueMs, lookForRequests} from './proof/look-for-request.ts';
+import {giveUpSlots, checkDueMs, checkForRequests} from './proof/check-for-request.ts';
 import {noteAware} from './proof/lease-request.ts';
 import {ownLeaseDueMs, tendOwnLease} from './proof/own-lease.ts';
 import {onFenceNews} from './proof/fencing.ts';
@@ -46,9 +46,9 @@ import {onReadyResult} from './readiness/ask.ts';
 import {expectDueMs, tendExpectation} from './readiness/expect.ts';
 import {tendProofs} from './readiness/proofs.ts';
 import {onTransfers} from './commands/prepare-move.ts';
-import {onPeerChecks, tendReadiness} from './readiness/tell.ts';
+import {onPeerChecks, tendReadiness} from './readiness/report.ts';
 import type {NodeLease} from '../ownership/node-lease.ts';
-import {lookAt, serviceDueMs} from './turn/decide-service.ts';
+import {reviewService, serviceDueMs} from './turn/decide-service.ts';
 import {detectStall, endGraceEarly, isReviewing, onDrained} from './turn/stall.ts';
 import {markAllDirty, markDirty, type Engine} from '../state/state.ts';
 import type {Effect, Input} from '../state/types.ts';
@@ -213,10 +213,10 @@ function act(engine: Engine): readonly ServiceRuntime[] {
     for (const service of engine.services) tendExpectation(engine, service);
   }
   endGraceEarly(engine);
-  noteTold(engine);
+  noteSent(engine);
   noteAware(engine);
   tendLastLease(engine);
-  lookForRequests(engine);
+  checkForRequests(engine);
   const reading = new Reading(engine);
   if (beat) lapseCopies(engine, reading.nodeLease);
   if (beat || nowMs >= engine.serviceDueMs) {
@@ -226,7 +226,7 @@ function act(engine: Engine): readonly ServiceRuntime[] {
   if (!isReviewing(engine)) handOn(engine);
   if (!isReviewing(engine)) tendPlannedMoves(engine);
   if (beat && !isReviewing(engine)) beginFailbacks(engine);
-  const looked = lookAtDirty(engine, reading);
+  const reviewed = reviewDirty(engine, reading);
   if (!isReviewing(engine)) tendOrders(engine);
   continueMoves(engine);
   if (engine.config.fences.length > 0) driveFencing(engine, () => new Reading(engine));
@@ -247,7 +247,7 @@ function act(engine: Engine): readonly ServiceRuntime[] {
   tendArbiter(engine, beat);
   if (sendDue(engine)) endLeave(engine);
   recordJudged(engine);
-  return beat ? engine.services : looked;
+  return beat ? engine.services : reviewed;
 }
 
 /**
@@ -268,7 +268,7 @@ function markDueServices(
     if (service.dueMs <= engine.nowMs) markDirty(engine, service);
     else laterMs = Math.min(laterMs, service.dueMs);
   }
-  // `laterMs` is the earliest timer among the services that are not dirty. `lookAtDirty` adds the
+  // `laterMs` is the earliest timer among the services that are not dirty. `reviewDirty` adds the
   // timers of the dirty services after it has evaluated them.
   engine.serviceDueMs = laterMs;
 }
@@ -277,24 +277,24 @@ function markDueServices(
  * Evaluates the dirty services, up to a limit per turn. The rest are evaluated in the next turn,
  * which follows at once.
  */
-function lookAtDirty(engine: Engine, reading: Reading): readonly ServiceRuntime[] {
+function reviewDirty(engine: Engine, reading: Reading): readonly ServiceRuntime[] {
   if (engine.dirty.length === 0) return [];
   // Do not sort during the recovery from a stall: the first `reviewLeft` entries are the services
   // that still have to be checked, and they must stay in front.
   if (engine.reviewLeft === 0) engine.dirty.sort(byPriority);
-  const looked = engine.dirty.splice(0, servicesPerTurnMax);
-  engine.reviewLeft = Math.max(0, engine.reviewLeft - looked.length);
-  for (const service of looked) service.dirty = false;
-  for (const service of looked) lookUntilCalm(engine, service, reading);
-  for (const service of looked) tendReadiness(engine, service);
+  const reviewed = engine.dirty.splice(0, servicesPerTurnMax);
+  engine.reviewLeft = Math.max(0, engine.reviewLeft - reviewed.length);
+  for (const service of reviewed) service.dirty = false;
+  for (const service of reviewed) reviewUntilCalm(engine, service, reading);
+  for (const service of reviewed) tendReadiness(engine, service);
   // Move the engine's next wake-up earlier if one of these services is due before it. The wake-up
   // is never moved later here, so the engine can wake when no service is due. That is harmless:
   // `markDueServices` then recomputes the time.
-  for (const service of looked) {
+  for (const service of reviewed) {
     service.dueMs = serviceDueMs(engine, service, reading.nodeLease);
     engine.serviceDueMs = Math.min(engine.serviceDueMs, service.dueMs);
   }
-  return looked;
+  return reviewed;
 }
 
 /**
@@ -308,11 +308,11 @@ function byPriority(one: ServiceRuntime, other: ServiceRuntime): number {
  * Evaluates a service repeatedly until its state stops changing. A few rounds are enough, because
  * the state machine has no cycles without new input.
  */
-function lookUntilCalm(engine: Engine, service: ServiceRuntime, reading: Reading): void {
-  const looksMax = 6;
-  for (let look = 0; look < looksMax; look += 1) {
+function reviewUntilCalm(engine: Engine, service: ServiceRuntime, reading: Reading): void {
+  const passesMax = 6;
+  for (let pass = 0; pass < passesMax; pass += 1) {
     const before = service.state;
-    lookAt(engine, service, reading);
+    reviewService(engine, service, reading);
     if (engine.internal.length > 0) {
       for (const {service: target, event} of engine.internal.splice(0)) {
         sendEvent(engine, target, event);
@@ -409,7 +409,7 @@ function nextDue(engine: Engine): number {
   let dueMs = Math.min(engine.nextBeatMs, engine.burst[0] ?? Infinity, engine.serviceDueMs);
   dueMs = Math.min(dueMs, newsDueMs(engine), engine.standing.dueMs);
   dueMs = Math.min(dueMs, watchdogDueMs(engine), fencingDueMs(engine), arbiterDueMs(engine));
-  dueMs = Math.min(dueMs, ownLeaseDueMs(engine), lookDueMs(engine));
+  dueMs = Math.min(dueMs, ownLeaseDueMs(engine), checkDueMs(engine));
   if (engine.wanted) dueMs = Math.min(dueMs, engine.answerFromMs);
   engine.peerDueMs = engine.peerView.nextDueMs(engine.nowMs) ?? Infinity;
   engine.expectDueMs = expectDueMs(engine);

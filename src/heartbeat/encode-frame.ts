@@ -114,8 +114,8 @@ function writeFrame(
   const hasCopies = frame.claims.some(({copy}) => copy !== undefined);
   const extras = {
     bitmapCount: bitmaps.filter(({isSet}) => frame.claims.some(isSet)).length,
-    hasReach: frame.claims.some(tellsReach),
-    hasReady: frame.claims.some(tellsReady),
+    hasReach: frame.claims.some(sendsReach),
+    hasReady: frame.claims.some(sendsReady),
     bidCount: frame.claims.filter(hasBid).length,
     lookCount: namedInLooks(frame.claims).length,
   };
@@ -135,8 +135,8 @@ function writeFrame(
   for (const bitmap of bitmaps) {
     if (claims.some(bitmap.isSet)) position = writeBitmap(position, claims, bitmap);
   }
-  if (claims.some(tellsReach)) position = writeReach(position, claims);
-  if (claims.some(tellsReady)) position = writeReady(position, claims);
+  if (claims.some(sendsReach)) position = writeReach(position, claims);
+  if (claims.some(sendsReady)) position = writeReady(position, claims);
   if (claims.some(hasBid)) position = writeBids(view, position, claims);
   if (hasCopies) position = writeCopies(view, position, claims);
   const named = namedInLooks(claims);
@@ -160,8 +160,8 @@ function writeFrame(
 function writeHeader(frame: Frame, auth: Authenticator): void {
   const {at} = layout;
   assert(frame.claimsTotal <= servicesMax, 'more claims than servicesMax');
-  assert(isLifeNumber(frame.incarnation), 'incarnation out of range');
-  assert(isLifeNumber(frame.sequence), 'sequence out of range');
+  assert(isPositiveU32(frame.incarnation), 'incarnation out of range');
+  assert(isPositiveU32(frame.sequence), 'sequence out of range');
   view.setUint32(at.magic, layout.frameMagic);
   view.setUint8(at.version, layout.frameVersion);
   view.setUint8(at.headerBytes, layout.headerBytes);
@@ -279,7 +279,7 @@ function writeBitmap(
   return valueAt + bytes;
 }
 
-const tellsReach = ({reach}: ServiceClaim): boolean => reach !== 'unknown';
+const sendsReach = ({reach}: ServiceClaim): boolean => reach !== 'unknown';
 
 /** Writes the extension `reach` and returns the position after it. */
 function writeReach(start: number, claims: readonly ServiceClaim[]): number {
@@ -295,7 +295,7 @@ function writeReach(start: number, claims: readonly ServiceClaim[]): number {
 }
 
 const readyBits = ({ready}: ServiceClaim): number => (ready === undefined ? 0 : readyBitsOf(ready));
-const tellsReady = (claim: ServiceClaim): boolean => readyBits(claim) !== 0;
+const sendsReady = (claim: ServiceClaim): boolean => readyBits(claim) !== 0;
 
 /** Writes the extension `ready` and returns the position after it. */
 function writeReady(start: number, claims: readonly ServiceClaim[]): number {
@@ -414,7 +414,7 @@ function writeDigest(text: string): void {
   view.setUint32(layout.at.configDigest + 4, digestLow);
 }
 
-function isLifeNumber(value: number): boolean {
+function isPositiveU32(value: number): boolean {
   return Number.isInteger(value) && value >= 1 && value <= numberMax;
 }
 

@@ -21,8 +21,8 @@ export function writeHeld(view: DataView, start: number, frame: Frame): number {
   view.setUint8(at, (isWhole ? bit.whole : 0) | (asks === undefined ? 0 : bit.asks));
   view.setUint32(at + 1, asks ?? 0);
   at += layout.heldHeadBytes;
-  for (const {heir, holder} of words) {
-    view.setUint32(at, heir);
+  for (const {successor, holder} of words) {
+    view.setUint32(at, successor);
     view.setUint32(at + 4, holder);
     at += layout.heldReportBytes;
   }
@@ -34,7 +34,7 @@ export function readHeld(view: DataView, start: number, bytes: number): HeldRepo
   const length = Math.floor((bytes - layout.heldHeadBytes) / layout.heldReportBytes);
   const words = Array.from({length}, (_, index) => {
     const at = start + layout.heldHeadBytes + index * layout.heldReportBytes;
-    return {heir: view.getUint32(at), holder: view.getUint32(at + 4)};
+    return {successor: view.getUint32(at), holder: view.getUint32(at + 4)};
   });
   const has = (bit: number): boolean => (view.getUint8(start) & bit) !== 0;
   const asks = has(layout.heldBit.asks) && {asks: view.getUint32(start + 1)};

@@ -103,7 +103,9 @@ export const extensionOff = 0x800b;
 export const offReportBytes = 14;
 export const offReportsMax = 8;
 
-/** Extension `held`: flags (1 byte), a digest of claims (4), pairs of heir and holder (4 each). */
+/**
+ * Extension `held`: flags (1 byte), a digest of claims (4), pairs of successor and holder (4 each).
+ */
 export const extensionHeld = 0x800c;
 export const heldBit = {whole: 1, asks: 2} as const;
 export const heldHeadBytes = 5;

@@ -116,7 +116,7 @@ export class LinkTrack {
   #readMs = never;
   #watchedSinceMs = never;
   /** When the current incarnation of the node was first heard, on any link or disk. */
-  #lifeMs = never;
+  #incarnationMs = never;
   #runStartMs = never;
   #runLastMs = never;
   #runCount = 0;
@@ -157,10 +157,10 @@ export class LinkTrack {
    * Resets the sequence number and the timestamps after the peer's daemon has restarted. The count
    * of this link's recent failures is kept, so a flapping link keeps its longer hold-down time.
    */
-  forgetLife(nowMs: number): void {
+  forgetIncarnation(nowMs: number): void {
     this.sequence = 0;
     this.#window = 0;
-    this.#lifeMs = nowMs;
+    this.#incarnationMs = nowMs;
     this.#baseMs = nowMs;
     this.#lastMs = never;
     this.#provenMs = never;
@@ -350,8 +350,8 @@ export class LinkTrack {
     // On a disk, the peer counts as down only if our last read is recent, and the peer's slot had
     // been unchanged for the dead time at that read. If we can not read the disk, the peer's state
     // is unknown.
-    const looked = nowMs - this.#readMs < deadMs && this.#readMs - silentSinceMs >= deadMs;
-    return looked ? 'down' : 'unknown';
+    const wasRead = nowMs - this.#readMs < deadMs && this.#readMs - silentSinceMs >= deadMs;
+    return wasRead ? 'down' : 'unknown';
   }
 
   #sending(nowMs: number, peerFresh: boolean): Direction {
@@ -416,7 +416,8 @@ export class LinkTrack {
    * count as an outage.
    */
   #return(nowMs: number): void {
-    const isRestart = nowMs - this.#lifeMs < this.medium.deadMs && this.#runLastMs < this.#lifeMs;
+    const isRestart =
+      nowMs - this.#incarnationMs < this.medium.deadMs && this.#runLastMs < this.#incarnationMs;
     const calmMs = this.#runLastMs - this.#runStartMs;
     const forgiven = Math.floor(calmMs / this.#holdMsMax);
     const flaps = Math.max(0, this.#flapCount - forgiven) + (isRestart ? 0 : 1);

@@ -17,7 +17,7 @@ interface OwnHeard extends Heard {
 }
 
 /** Identifies one heartbeat of a peer, by the sender's incarnation and the sequence number. */
-export interface KnownLife {
+export interface KnownIncarnation {
   readonly incarnation: number;
   readonly sequence: number;
 }
@@ -28,7 +28,7 @@ export interface KnownLife {
  */
 const beatsToFallSilent = 2;
 
-export const noLife: KnownLife = {incarnation: 0, sequence: 0};
+export const noIncarnation: KnownIncarnation = {incarnation: 0, sequence: 0};
 
 export class PeerTrack {
   readonly node: NodeName;
@@ -52,7 +52,7 @@ export class PeerTrack {
    * heartbeat of this peer that we had saved in our state directory. Anything older is rejected as
    * outdated.
    */
-  floor: KnownLife;
+  floor: KnownIncarnation;
   /**
    * The last known incarnation of the peer's daemon, or 0 if none is known yet. It never decreases.
    */
@@ -70,7 +70,7 @@ export class PeerTrack {
   /** True if the last heartbeat of the other daemon announced a shutdown or maintenance. */
   hasLeft = false;
   /** How many starts of the other daemon were heard since our own start. */
-  lifeCount = 0;
+  incarnationCount = 0;
   /**
    * When we sent the newest of our heartbeats that the peer has acknowledged. The value is kept
    * when the peer's daemon restarts.
@@ -91,7 +91,7 @@ export class PeerTrack {
   /** The nonce in the stranger's heartbeats. Null if there were several strangers. */
   #strangerNonce: number | null = 0;
   /** The last heartbeat that the previous daemon had sent when the present one appeared. */
-  #former: KnownLife = noLife;
+  #former: KnownIncarnation = noIncarnation;
 
   constructor(
     node: NodeName,
@@ -99,12 +99,12 @@ export class PeerTrack {
     options: {
       holdDownMsMax: number;
       nowMs: number;
-      known?: ReadonlyMap<NodeName, KnownLife>;
+      known?: ReadonlyMap<NodeName, KnownIncarnation>;
     },
   ) {
     this.node = node;
     this.hash = hashName(node);
-    this.floor = options.known?.get(node) ?? noLife;
+    this.floor = options.known?.get(node) ?? noIncarnation;
     this.tracks = media.map((medium) => new LinkTrack(medium, options));
     this.heard = media.map((medium) => ({
       peer: this.hash,
@@ -120,7 +120,7 @@ export class PeerTrack {
    * Handles the first valid heartbeat after a restart of the other daemon. Data about the previous
    * daemon becomes invalid.
    */
-  beginLife(life: {incarnation: number; nonce: number}, nowMs: number): void {
+  beginIncarnation(sender: {incarnation: number; nonce: number}, nowMs: number): void {
     const restMs = this.tracks.map((track) => track.freshUntilMs(beatsToFallSilent) - nowMs);
     restMs.push(this.#diskOnlyMs(nowMs));
     // Decide when to begin acknowledging the new daemon. If the previous daemon has announced its
@@ -131,17 +131,17 @@ export class PeerTrack {
     // daemon chooses a random nonce at its start, and keeps that nonce even if it later raises its
     // incarnation number. So if the nonces are equal, the stranger's heartbeats came from this same
     // daemon, under its old number.
-    if (life.nonce === this.#strangerNonce) this.strangerMs = never;
+    if (sender.nonce === this.#strangerNonce) this.strangerMs = never;
     const sequence = Math.max(0, ...this.tracks.map((track) => track.sequence));
     this.#former = {incarnation: this.incarnation, sequence};
-    this.incarnation = life.incarnation;
-    this.nonce = life.nonce;
+    this.incarnation = sender.incarnation;
+    this.nonce = sender.nonce;
     this.daemonSinceMs = nowMs;
-    this.lifeCount += 1;
+    this.incarnationCount += 1;
     this.provenSequence = 0;
-    for (const track of this.tracks) track.forgetLife(nowMs);
+    for (const track of this.tracks) track.forgetIncarnation(nowMs);
     for (const entry of this.heard) {
-      entry.incarnation = life.incarnation;
+      entry.incarnation = sender.incarnation;
       entry.sequence = 0;
     }
   }
@@ -163,16 +163,16 @@ export class PeerTrack {
    * True if the heartbeat comes from an earlier daemon of the node, or from a second machine with
    * the same name.
    */
-  isStranger(life: {readonly incarnation: number; readonly nonce: number}): boolean {
-    if (life.incarnation < this.incarnation) return true;
-    return life.incarnation === this.incarnation && life.nonce !== this.nonce;
+  isStranger(sender: {readonly incarnation: number; readonly nonce: number}): boolean {
+    if (sender.incarnation < this.incarnation) return true;
+    return sender.incarnation === this.incarnation && sender.nonce !== this.nonce;
   }
 
   /**
    * Call this with a valid heartbeat of an earlier daemon. If it is a new one, that daemon has not
    * fallen silent yet: wait until its next heartbeat can show whether it still runs.
    */
-  noteEarlier({incarnation, sequence}: KnownLife, beatMs: number, nowMs: number): void {
+  noteEarlier({incarnation, sequence}: KnownIncarnation, beatMs: number, nowMs: number): void {
     const isNew = incarnation === this.#former.incarnation && sequence > this.#former.sequence;
     if (!isNew || nowMs >= this.youngUntilMs) return;
     this.youngUntilMs = Math.max(

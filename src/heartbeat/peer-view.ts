@@ -8,9 +8,9 @@ import {assert} from '../base/common/assert.ts';
 import {hashName} from '../base/common/hash.ts';
 import type {DiskId, LinkId, NodeName} from '../base/common/ids.ts';
 import {mediaMax, nodesMax} from '../base/common/limits.ts';
-import {LaterLife} from './later-life.ts';
+import {LaterIncarnation} from './later-incarnation.ts';
 import {sooner, type LinkHealth, type LinkTrack, type MediumSpec} from './link-track.ts';
-import {PeerTrack, type KnownLife} from './peer-track.ts';
+import {PeerTrack, type KnownIncarnation} from './peer-track.ts';
 import type {ReceiveOptions, Received, ReceivedSlot} from './received.ts';
 import {Receiver, type OwnTrack} from './receiver.ts';
 import {SentRing, never} from './sent-ring.ts';
@@ -35,7 +35,7 @@ export interface PeerViewOptions {
    * For each node, its latest heartbeat that we have saved in the state directory. If the shared
    * disk holds an older one, the disk was restored from an old image.
    */
-  readonly known?: ReadonlyMap<NodeName, KnownLife>;
+  readonly known?: ReadonlyMap<NodeName, KnownIncarnation>;
   readonly nowMs: number;
 }
 
@@ -70,7 +70,7 @@ export class PeerView {
       hash: hashName(self),
       nonce: options.nonce,
       sent: new SentRing(this.#silenceMs),
-      later: new LaterLife(this.#silenceMs),
+      later: new LaterIncarnation(this.#silenceMs),
       incarnation: options.incarnation,
       duplicateMs: never,
       twin: null,
@@ -154,7 +154,7 @@ export class PeerView {
   }
 
   /** True if `node` has acknowledged one of our heartbeats, and so was alive after our start. */
-  heardProvenThisLife(node: NodeName): boolean {
+  heardProvenSinceStart(node: NodeName): boolean {
     return this.#peerOf(node).heardProven;
   }
 
@@ -162,9 +162,9 @@ export class PeerView {
    * Returns the last known incarnation of `node` (0 if none is known), and how many daemon starts
    * we have seen on that node since this daemon started.
    */
-  life(node: NodeName): {readonly incarnation: number; readonly count: number} {
+  incarnationOf(node: NodeName): {readonly incarnation: number; readonly count: number} {
     const peer = this.#peerOf(node);
-    return {incarnation: peer.incarnation, count: peer.lifeCount};
+    return {incarnation: peer.incarnation, count: peer.incarnationCount};
   }
 
   /**
@@ -173,7 +173,7 @@ export class PeerView {
    * to: the remembered one plus 1. Null if they remember no higher one, or if the daemon that used
    * it could still be running.
    */
-  lifeToTake(): number | null {
+  incarnationToTake(): number | null {
     return this.#own.later.next(this.#own);
   }
 
@@ -182,7 +182,7 @@ export class PeerView {
    * peer acknowledges a heartbeat that we sent under the old number, that acknowledgement no longer
    * counts.
    */
-  takeLife(incarnation: number): void {
+  takeIncarnation(incarnation: number): void {
     assert(
       incarnation > this.#own.incarnation,
       'the new incarnation must be higher than the old one',

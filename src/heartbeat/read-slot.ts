@@ -81,8 +81,9 @@ function readPage(
   if (!isOurCluster(header, auth)) return 'other-cluster';
   if (header.sender !== liveness.sender) return 'unknown-sender';
   if (header.medium !== liveness.medium) return 'wrong-medium';
-  const sameLife = header.incarnation === liveness.incarnation && header.nonce === liveness.nonce;
-  if (!sameLife || header.sequence !== liveness.sequence) return 'replayed';
+  const sameIncarnation =
+    header.incarnation === liveness.incarnation && header.nonce === liveness.nonce;
+  if (!sameIncarnation || header.sequence !== liveness.sequence) return 'replayed';
   const verified = verifyTag(record, header, auth);
   return verified === 'ok' ? readFrame(header) : verified;
 }

@@ -28,7 +28,7 @@ interface Accepted {
    * True for the first heartbeat after a restart of the other daemon. Everything known about that
    * daemon from before its restart is invalid.
    */
-  readonly firstOfLife: boolean;
+  readonly isFirstFrame: boolean;
   /**
    * True if the heartbeat proves that its sender is alive. False if it was queued during a stall of
    * this daemon. Also false if it was already on the heartbeat disk when we first read the sender's

@@ -13,9 +13,9 @@ import {isOurCluster, isZero, peekHeader} from './decode-frame.ts';
 import {senderOfOtherVersion, verifyTag} from './decode-frame.ts';
 import type {FrameHeader} from './decode-frame.ts';
 import {readFrame} from './read-frame.ts';
-import type {LaterLife, OwnLife} from './later-life.ts';
+import type {LaterIncarnation, OwnIncarnation} from './later-incarnation.ts';
 import {recordBytes} from './layout.ts';
-import {noLife, type PeerTrack} from './peer-track.ts';
+import {noIncarnation, type PeerTrack} from './peer-track.ts';
 import {peekLiveness, readPages} from './read-slot.ts';
 import type {Dropped, ReceiveOptions, Received, ReceivedSlot} from './received.ts';
 import {never, type SentRing} from './sent-ring.ts';
@@ -23,11 +23,11 @@ import {slotFault} from './slot.ts';
 import {dropReasons, type Authenticator, type DropReason, type Frame, type Heard} from './types.ts';
 
 /** The state of this node against which heartbeats are checked. */
-export interface OwnTrack extends OwnLife {
+export interface OwnTrack extends OwnIncarnation {
   readonly node: NodeName;
   readonly nonce: number;
   readonly sent: SentRing;
-  readonly later: LaterLife;
+  readonly later: LaterIncarnation;
   incarnation: number;
   /** When another machine last used our name. */
   duplicateMs: number;
@@ -122,10 +122,10 @@ export class Receiver {
       track.noteUnreadable(nowMs);
       return this.#drop(frame, peer.node);
     }
-    const firstOfLife = this.#commit(seat, frame);
+    const isFirstFrame = this.#commit(seat, frame);
     if (options.draining) this.#own.later.noteAlive(nowMs);
     else track.hear(nowMs);
-    return {kind: 'accepted', node: peer.node, frame, firstOfLife, fresh: !options.draining};
+    return {kind: 'accepted', node: peer.node, frame, isFirstFrame, fresh: !options.draining};
   }
 
   /**
@@ -148,7 +148,7 @@ export class Receiver {
     if (typeof header === 'string' || typeof frame === 'string') {
       return this.#dropSlot(seat, frame as DropReason);
     }
-    const firstOfLife = this.#commit(seat, frame);
+    const isFirstFrame = this.#commit(seat, frame);
     peer.keepImage(mediumIndex, record);
     // Is the record a sign of life? On the first read, or the first after a failure of the disk, it
     // may be years old. It then only counts if it acknowledges a recent heartbeat of ours, and its
@@ -161,7 +161,7 @@ export class Receiver {
     const pages = readPages(header, bytes, this.#auth);
     for (const reason of pages.dropped) this.#drops[reason] += 1;
     const frames = [frame, ...pages.frames];
-    return {kind: 'accepted', node: peer.node, frames, firstOfLife, fresh};
+    return {kind: 'accepted', node: peer.node, frames, isFirstFrame, fresh};
   }
 
   /**
@@ -169,25 +169,25 @@ export class Receiver {
    */
   #commit(seat: Seat, frame: Frame): boolean {
     const {peer, mediumIndex, nowMs} = seat;
-    const firstOfLife = frame.incarnation > peer.incarnation;
-    if (firstOfLife) peer.beginLife(frame, nowMs);
+    const isFirstFrame = frame.incarnation > peer.incarnation;
+    if (isFirstFrame) peer.beginIncarnation(frame, nowMs);
     peer.hasLeft = frame.flags.leaving || frame.flags.keeping;
     peer.commit(mediumIndex, frame.sequence);
     peer.committedMs = nowMs;
     this.#own.later.hear(frame, this.#own, nowMs);
     const echoedMs = this.#readEchoes(frame, peer);
-    if (echoedMs === never) return firstOfLife;
+    if (echoedMs === never) return isFirstFrame;
     const track = peer.tracks[mediumIndex]!;
     track.prove(echoedMs);
     // This heartbeat acknowledges one of ours, so it is no replay: it comes from the peer's current
     // daemon. `floor` holds the peer's incarnation as we saved it earlier. If the current
     // incarnation is lower, the peer must have lost its state directory. Discard `floor` then, or
     // the peer's records on the shared disk would be rejected as outdated.
-    if (frame.incarnation < peer.floor.incarnation) peer.floor = noLife;
+    if (frame.incarnation < peer.floor.incarnation) peer.floor = noIncarnation;
     peer.echoSentMs = Math.max(peer.echoSentMs, echoedMs);
     peer.heardProven = true;
     if (peer.provenSequence === 0) peer.provenSequence = frame.sequence;
-    return firstOfLife;
+    return isFirstFrame;
   }
 
   /**
@@ -260,16 +260,16 @@ export class Receiver {
     const track = peer.tracks[mediumIndex]!;
     const verified = verifyTag(bytes, header, this.#auth);
     const frame = verified === 'ok' ? readFrame(header) : verified;
-    const sameLife = header.incarnation === peer.incarnation;
+    const sameIncarnation = header.incarnation === peer.incarnation;
     if (typeof frame === 'string') {
-      if (sameLife) track.noteUnreadable(nowMs);
-      return this.#drop(sameLife ? frame : 'older-life', peer.node);
+      if (sameIncarnation) track.noteUnreadable(nowMs);
+      return this.#drop(sameIncarnation ? frame : 'older-life', peer.node);
     }
     // The sender may in turn discard our heartbeats, because it has heard a clone of this node. Its
     // acknowledgements are then the only hint that our incarnation is too low.
     this.#own.later.hear(frame, this.#own, nowMs);
     peer.noteEarlier(frame, track.medium.beatMs, nowMs);
-    if (sameLife || this.#isStillRunning(seat, frame)) {
+    if (sameIncarnation || this.#isStillRunning(seat, frame)) {
       peer.noteStranger(header.nonce, nowMs);
       track.noteUnreadable(nowMs);
     }

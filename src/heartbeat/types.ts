@@ -241,7 +241,7 @@ export interface HeldReport {
   /** The digest of the claims in the sender's files, if it asks whether others have the same. */
   readonly asks?: number;
   /** hashName of the service that waits for a thing, and of the one that has it. */
-  readonly words: readonly {readonly heir: number; readonly holder: number}[];
+  readonly words: readonly {readonly successor: number; readonly holder: number}[];
 }
 
 export interface OffReport {

@@ -23,13 +23,13 @@ export function hasMedium({media, config, arbiter}: Engine): boolean {
  */
 export function isAlone(engine: Engine): boolean {
   for (const peer of engine.peers.values()) if (!isSeenOff(engine, peer)) return false;
-  if (mayLookShort(engine)) return false;
+  if (maySeemShort(engine)) return false;
   // An access that was under way during a stall has timed out, and says nothing about the medium.
   return hasMedium(engine) || engine.nowMs < engine.guard.trustedMs;
 }
 
 /** A node that comes back would then wait for no lease. The slot may be an earlier daemon's. */
-function mayLookShort({config, media, ownLease}: Engine): boolean {
+function maySeemShort({config, media, ownLease}: Engine): boolean {
   const isUnwritten = ({kind, writeMs}: MediumRuntime): boolean =>
     kind === 'disk' && writeMs === null;
   const written = config.disks.length - media.filter(isUnwritten).length;

@@ -72,8 +72,8 @@ export const leaseTtlsMax = 2;
  */
 export function renewsLease({arbiter, config, nowMs}: Engine, peer: NodeName): boolean {
   if (config.arbiter === null || arbiter.rows.get(peer)?.present == null) return false;
-  const lifeMs = arbiter.lifeMs.get(peer) ?? arbiter.bornMs;
-  return nowMs - lifeMs > leaseTtlsMax * config.arbiter.ttlMs;
+  const lastSignMs = arbiter.lastSignMs.get(peer) ?? arbiter.bornMs;
+  return nowMs - lastSignMs > leaseTtlsMax * config.arbiter.ttlMs;
 }
 
 /** Returns the peer's lease as a sign of life, or null if no recent response has shown one. */

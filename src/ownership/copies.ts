@@ -99,7 +99,7 @@ function behindWriter(question: Question, writer: NodeName): Refusal | null {
 /** True if the node starts its instance, or reads the position from its files. */
 function willMeasure(service: ServiceRuntime, writer: PeerRuntime): boolean {
   const state = claimOf(service, writer)?.state;
-  // peer 0.4: it tells no position after `ha stop`.
+  // peer 0.4: it reports no position after `ha stop`.
   const isAsked = state === 'STOPPED' || (state === 'FROZEN_STOP' && writer.storesClaims);
   return isAsked && !isShut(writer) && !writer.unfit;
 }
@@ -120,7 +120,7 @@ function incomplete(question: Question, record: CopyRecord): Refusal | null {
     : no('waiting-for-probe', `${detail}, and the copies are being compared`);
 }
 
-/** How far the copy of each living node reaches, if it has told that. */
+/** How far the copy of each living node reaches, if it has reported that. */
 function positionsOf(question: Question): ReadonlyMap<NodeName, number> {
   const bids = question.copying.isWhole ? livingBids(question) : [];
   return new Map(

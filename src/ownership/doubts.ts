@@ -61,7 +61,7 @@ export function promisesToRead(engine: Engine, service: ServiceRuntime): boolean
   return doubts.has(writer.name) && canRead(engine, service, writer);
 }
 
-/** True if the peer, as the writer, may go on without this node and tell only a medium. */
+/** True if the peer, as the writer, may go on without this node and report only to a medium. */
 export function mayGoOnUnheard(
   engine: Engine,
   service: ServiceRuntime,

@@ -145,7 +145,8 @@ function noteLeaseOfOffPeer(
 /** Call this when a third node reports a new heartbeat of the peer. */
 export function noteHeardByOther(engine: Engine, peer: PeerRuntime): void {
   if (!isOff(peer) || hearsayOf(engine, peer) === null) return;
-  if (peer.fence.toldBy !== null && peer.fence.state === 'confirmed') cancelEnding(engine, peer);
+  if (peer.fence.reportedBy !== null && peer.fence.state === 'confirmed')
+    cancelEnding(engine, peer);
   else unconfirm(engine, peer);
 }
 

@@ -93,8 +93,8 @@ export function instanceAcknowledged(question: Question): Refusal | null {
 }
 
 function mayOutlast(service: ServiceRuntime, peer: PeerRuntime): Refusal | null {
-  const isTold = peer.heardThisLife && (claimOf(service, peer)?.state ?? 'UNKNOWN') !== 'UNKNOWN';
-  if (isTold || isAlive(peer) || isOff(peer) || !service.holders.outlasting.includes(peer.name))
+  const isSent = peer.heardThisLife && (claimOf(service, peer)?.state ?? 'UNKNOWN') !== 'UNKNOWN';
+  if (isSent || isAlive(peer) || isOff(peer) || !service.holders.outlasting.includes(peer.name))
     return null;
   const what = `the instance on ${peer.name} was frozen or unguarded, or failed to stop`;
   return ours(no('peer-state-unknown', `${what}; ${wayIfOff(peer)}`));

@@ -1,7 +1,7 @@
 /**
  * Whether the short lease of a silent node has ended (docs/reference/rules.md). It lasts for less
  * than a dead time from the sending of a heartbeat that we have acknowledged. The node may have
- * asked for the long lease since, so we must look after that time: on the disks, or at the reports
+ * asked for the long lease since, so we must check after that time: on the disks, or at the reports
  * of a majority. In etcd the takeover claim fails if there is a request (arbiter.ts).
  */
 

@@ -26,7 +26,7 @@ export function heldThing(question: Question): Refusal | null {
   const {engine, service, isElsewhere = false} = question;
   const {name} = service.config;
   const here = engine.holds.find(
-    ({heir, thing}) => heir === name && !(isElsewhere && thing.scope === 'node'),
+    ({successor, thing}) => successor === name && !(isElsewhere && thing.scope === 'node'),
   );
   if (here !== undefined) {
     const {holder, rid, thing} = here;

@@ -144,7 +144,7 @@ export class SimFencer {
   *#try(fence: FenceConfig, shot: Shot): Work<Try> {
     const untilMs = this.#ports.life.nowMs() + fence.timeoutMs;
     const span = {untilMs, isEnded: () => shot.isRecalled, shot};
-    if (shot.looksAgain !== undefined || !this.#seenOn.knows(fence)) {
+    if (shot.rechecks !== undefined || !this.#seenOn.knows(fence)) {
       const before = powerOf(yield* this.#ask(fence, 'status', span));
       this.#seenOn.note(fence, before);
       if (shot.sent === null && before !== 'unknown') shot.before = before;
@@ -154,10 +154,10 @@ export class SimFencer {
           'the device has never reported the node as "on", so the device is not trusted';
         return {off: false, detail: `${detail}; ${doubt}`};
       }
-      const off = before === 'off' && shot.looksAgain?.trusted.includes(fence.level) === true;
+      const off = before === 'off' && shot.rechecks?.trusted.includes(fence.level) === true;
       if (off || before === 'unknown') return {off, detail};
     }
-    if (shot.looksAgain !== undefined && !(yield* this.#isPermitted(fence, shot, untilMs))) {
+    if (shot.rechecks !== undefined && !(yield* this.#isPermitted(fence, shot, untilMs))) {
       return {off: false, detail: 'no off was sent'};
     }
     shot.sent = fence;

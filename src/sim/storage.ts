@@ -10,7 +10,7 @@ import {frozenFacts, traceServices} from '../engine/service/lost-facts.ts';
 import type {DurableFacts, NodeFacts, ServiceFacts} from '../state/saved-state.ts';
 import {noNodeFacts} from '../state/saved-state.ts';
 import type {RecordEntry} from '../state/types.ts';
-import {nextIncarnation} from '../heartbeat/next-life.ts';
+import {nextIncarnation} from '../heartbeat/next-incarnation.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 import type {Files} from './files.ts';
 

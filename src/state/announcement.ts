@@ -1,4 +1,4 @@
-/** What this node has told the others about the state of a service. */
+/** What this node has sent to the others about the state of a service. */
 
 import {assert} from '../base/common/assert.ts';
 

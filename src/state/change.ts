@@ -43,7 +43,7 @@ export interface Proposal {
   isReady: boolean;
 }
 
-/** What a node has last said about its configuration. */
+/** What a node has last reported about its configuration. */
 export interface ConfigReport {
   readonly incarnation: number;
   readonly sequence: number;

@@ -15,7 +15,7 @@ import type {ServiceRuntime} from './service.ts';
 import {announceCopies, claimOf, type Engine} from './state.ts';
 
 /** The parts of a report that the checksum covers. */
-export type Said = Pick<ServiceClaim, 'state' | 'epoch' | 'owner' | 'handTo'>;
+export type Sent = Pick<ServiceClaim, 'state' | 'epoch' | 'owner' | 'handTo'>;
 
 const stateNumber = new Map<ServiceState, number>(
   serviceStates.map((state, index) => [state, index]),
@@ -25,12 +25,12 @@ const stateNumber = new Map<ServiceState, number>(
  * Returns the hash of one service's report. The checksum of a node is the sum of these hashes, so
  * it does not depend on the order in which a peer receives the reports.
  */
-export function digestPart(hash: number, said: Said): number {
-  const state = stateNumber.get(said.state)! * 32 + (said.owner ? 16 : 0) + said.handTo;
-  return mix32(mix32(hash, said.epoch), state);
+export function digestPart(hash: number, sent: Sent): number {
+  const state = stateNumber.get(sent.state)! * 32 + (sent.owner ? 16 : 0) + sent.handTo;
+  return mix32(mix32(hash, sent.epoch), state);
 }
 
-export function isSameSaid(left: Said, right: Said): boolean {
+export function isSameSent(left: Sent, right: Sent): boolean {
   return (
     left.state === right.state &&
     left.epoch === right.epoch &&
@@ -44,27 +44,27 @@ export function isSameSaid(left: Said, right: Said): boolean {
  * changes.
  */
 export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim {
-  const {said} = service;
+  const {sent} = service;
   const unable = isUnable(engine, service);
   const looks = service.reprobe.sent;
-  const reach = reachTold(service);
+  const reach = reachToSend(service);
   const ready = service.ready.sent;
   const bid = service.ready.election?.bids.get(engine.node);
   const copy = service.copies.sent?.word;
   const keeps = !service.isOf03 && service.config.placement.parents.length > 0;
   const isSame =
-    said?.unable === unable &&
-    (said.keeps ?? false) === keeps &&
-    (said.unseen ?? false) === service.isUnseen &&
-    said.looks === looks &&
-    said.reach === reach &&
-    said.ready === ready &&
-    said.copy === copy &&
-    said.bid === bid;
+    sent?.unable === unable &&
+    (sent.keeps ?? false) === keeps &&
+    (sent.unseen ?? false) === service.isUnseen &&
+    sent.looks === looks &&
+    sent.reach === reach &&
+    sent.ready === ready &&
+    sent.copy === copy &&
+    sent.bid === bid;
   const unguarded = engine.guard.unguarded.has(service.config.name);
-  if (isSame && isSameSaid(said, service) && (said.unguarded ?? false) === unguarded) return said;
+  if (isSame && isSameSent(sent, service) && (sent.unguarded ?? false) === unguarded) return sent;
   const {hash, state, epoch, owner, handTo} = service;
-  service.said = {
+  service.sent = {
     service: hash,
     state,
     epoch,
@@ -80,10 +80,10 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim 
     ...(bid && {bid}),
     ...(copy && {copy}),
   };
-  return service.said;
+  return service.sent;
 }
 
-function reachTold({reach, handTo}: ServiceRuntime): Reach {
+function reachToSend({reach, handTo}: ServiceRuntime): Reach {
   return reach.isLeft && handTo !== 0 ? 'left' : reach.word;
 }
 

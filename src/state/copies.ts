@@ -1,4 +1,4 @@
-/** How a service keeps its data on several nodes, and what is told and reported about that. */
+/** How a service keeps its data on several nodes, and what is sent and reported about that. */
 
 import type {CopyRecord, Quorum} from '../base/common/copy-record.ts';
 import type {NodeName, ResourceId} from '../base/common/ids.ts';
@@ -16,7 +16,7 @@ export type CopyKind = 'awaited' | 'mirror' | 'agent' | 'scheduled';
 export interface Feed {
   readonly kind: CopyKind;
   readonly rid: ResourceId;
-  /** Set if its copies count as behind until it has said otherwise, as those of a script do. */
+  /** Set if its copies count as behind until it has reported otherwise, as those of a script do. */
   readonly isDoubted?: true;
   /** Set if it never waits for a copy at the other site, so that no record names one. */
   readonly staysOnSite?: true;
@@ -44,14 +44,14 @@ export interface HeardCopies {
   readonly isUnsure: boolean;
   readonly follows: boolean;
   readonly isReloaded?: true;
-  /** Set only by a word that was said to this daemon. */
+  /** Set only by a report that was sent to this daemon. */
   readonly readsStore?: true | undefined;
 }
 
 export interface CopiesRuntime {
   /** The last word of each node. A node of release 0.3 has none. */
   readonly heard: Map<NodeName, HeardCopies>;
-  /** What this node tells. Null if the service has no copies. */
+  /** What this node sends. Null if the service has no copies. */
   sent: {
     readonly word: CopyReport;
     /** True from the announcement of a start until its end. */
@@ -81,7 +81,7 @@ export interface CopiesRuntime {
   start: {
     readonly before: CopyRecord | null;
     /** The copies that were complete when it began, and have got nothing from it yet. */
-    heirs: readonly NodeName[];
+    successors: readonly NodeName[];
     mayHaveWritten: boolean;
   } | null;
   /** True from an interruption of the replication until a probe has shown its effect. */

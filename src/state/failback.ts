@@ -17,8 +17,8 @@ export interface FailbackRuntime {
   refused: {readonly count: number; readonly why: string} | null;
   /** What the status says. Null unless the service runs here, and prefers another node. */
   word: FailbackWord | null;
-  /** When to look again, even if no event arrives. */
-  lookMs: number | null;
+  /** When to review it, even if no event arrives. */
+  reviewMs: number | null;
   /** The reason of the last record in the journal, and their number since the service came. */
   sent: {readonly reason: Cause['reason']; readonly count: number} | null;
 }
@@ -38,7 +38,7 @@ export function createFailback(facts?: FailbackFacts): FailbackRuntime {
     fit: null,
     refused: null,
     word: null,
-    lookMs: null,
+    reviewMs: null,
     sent: null,
   };
 }

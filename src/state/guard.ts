@@ -29,7 +29,7 @@ export interface GuardRuntime {
   readonly unguarded: Set<ServiceName>;
   /** The services whose state has changed since the last order to the guard. */
   readonly changed: Set<ServiceName>;
-  /** True if the last order said that all other nodes are off. */
+  /** True if the last order stated that all other nodes are off. */
   isAlone: boolean;
   /**
    * After a stall only the guard knows whether the services may still run. Until this time the
@@ -38,7 +38,7 @@ export interface GuardRuntime {
   trustedMs: number;
   /** True if the next order must be about all services. */
   isStale: boolean;
-  /** `Rights.stamp` at the last order about all services. */
+  /** `NodeLease.stamp` at the last order about all services. */
   stamp: number;
   /** When the last regular heartbeat was sent, which may be later than it was due. */
   beatMs: number;
@@ -78,8 +78,8 @@ export function createGuard(): GuardRuntime {
 }
 
 /**
- * Why the peer has said that the service may outlive its lease, or null. A frozen node says so of
- * all that it runs.
+ * Why the peer has reported that the service may outlive its lease, or null. A frozen node says so
+ * of all that it runs.
  */
 export function unguardedOn(peer: PeerRuntime, name: ServiceName): Outliving | null {
   if (peer.guard === 'partial' && !peer.guarded.has(name)) return 'service';

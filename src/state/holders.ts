@@ -1,7 +1,8 @@
 /**
- * Where a service may still run, as the other nodes have last said. It is saved, because a later
- * daemon may find only an older slot of such a node, or nothing. For the same reason only a report
- * that is known to be recent takes anything back. Each `hear` returns true if it must be saved.
+ * Where a service may still run, as the other nodes have last reported. It is saved, because a
+ * later daemon may find only an older slot of such a node, or nothing. For the same reason only a
+ * report that is known to be recent takes anything back. Each `hear` returns true if it must be
+ * saved.
  */
 
 import type {NodeName} from '../base/common/ids.ts';

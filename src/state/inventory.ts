@@ -7,7 +7,7 @@ import type {NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
 import {asText, fromText} from '../config/as-text.ts';
 import type {ResourceConfig} from '../config/types.ts';
 import type {Thing} from '../drivers/things.ts';
-import type {Sharer} from '../config/service/heirs.ts';
+import type {Sharer} from '../config/service/successors.ts';
 
 /** Only engine/inventory changes it. */
 export interface Inventory {
@@ -39,14 +39,17 @@ export interface Hold {
   readonly rid: ResourceId;
   readonly thing: Thing;
   /** The service that waits for it. */
-  readonly heir: ServiceName;
-  /** How often this node has begun to stop the resource for the heir, and when it may again. */
+  readonly successor: ServiceName;
+  /**
+   * How often this node has begun to stop the resource for the successor, and when it may again.
+   */
   readonly stops?: {readonly count: number; readonly nextMs: number};
 }
 
-/** What another node has said of a `Hold`, or may not have said yet. */
+/** What another node has reported of a `Hold`, or may not have reported yet. */
 export interface HoldElsewhere {
   readonly node: NodeName;
+  /** The successor. The key is part of the saved state. */
   readonly heir: ServiceName;
   /** Absent if this node knows no such service, as after its removal. */
   readonly holder?: ServiceName;

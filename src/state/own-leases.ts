@@ -50,7 +50,7 @@ export interface ArbiterRuntime {
    */
   readonly wanted: Set<NodeName>;
   /** For each node, the time of its last sign of life on any link or disk. */
-  readonly lifeMs: Map<NodeName, number>;
+  readonly lastSignMs: Map<NodeName, number>;
   /**
    * Set if another node has marked this node as dead in the arbiter: the mark's etcd revision, and
    * when this node first saw it.

@@ -77,7 +77,7 @@ export interface PeerRuntime {
   tooOldLife: number;
   leaseMs: number;
   watchdogMs: number;
-  /** What its last heartbeat said about its guard. Null if nothing. */
+  /** What its last heartbeat reported about its guard. Null if nothing. */
   guard: 'whole' | 'partial' | null;
   /** True if it stores a takeover on the disks before it starts (ownership/claim.ts). */
   storesClaims: boolean;
@@ -85,8 +85,8 @@ export interface PeerRuntime {
   lease: 'short' | 'long' | null;
   /** The disks on which its guard has asked for the long lease, as last read. */
   readonly askedOn: Set<DiskId>;
-  /** When we last looked for a request, because its short lease had ended. */
-  lookedMs: number;
+  /** When we last checked for a request, because its short lease had ended. */
+  checkedMs: number;
   /** Its reports in `witness` were made after this time. */
   reportedMs: number;
   /** While `guard` is `partial`: the services that it has since reported as guarded. */
@@ -224,8 +224,8 @@ export interface FenceRuntime {
   sinceMs: number;
   /** When the last attempt or reading began. If it gave a proof, the node was off after that. */
   begunMs: number;
-  /** The node from which the proof was learned (proof/told-off.ts). Null for an own one. */
-  toldBy: NodeName | null;
+  /** The node from which the proof was learned (proof/reported-off.ts). Null for an own one. */
+  reportedBy: NodeName | null;
   detail: string;
   /** True if the node was reported as off, but was heard after that. */
   lied: boolean;
@@ -233,7 +233,7 @@ export interface FenceRuntime {
   strayMs: number | null;
   automatic: boolean;
   /** Set if the last attempt was begun because the node was silent. A sign of life ends it. */
-  secondLook: SecondLook | null;
+  recheck: Recheck | null;
   /** When the node will be fenced automatically. Infinity if it will not. */
   dueMs: number;
   /** Since when that is intended, and for how many fencings it waits (service/fence-turn.ts). */
@@ -248,7 +248,7 @@ export interface FenceRuntime {
   failures: number;
   /** When an automatic attempt last succeeded. */
   autoAtMs: number | null;
-  readonly look: PowerLook;
+  readonly power: PowerCheck;
   /** The ids of the commands that are waiting for the result of the attempt. */
   readonly asked: number[];
 }
@@ -268,7 +268,7 @@ export interface OwnDevice {
   readonly calls: Call[];
 }
 
-export interface SecondLook {
+export interface Recheck {
   /** When the waiting agent may send `off`. Infinity if none waits. */
   goMs: number;
   /** True if an `off` may have been sent. */
@@ -280,11 +280,11 @@ export interface SecondLook {
 /** The scheduled test of one fence device (proof/fence-test.ts). */
 export interface FenceTest {
   readonly device: FenceConfig;
-  /** True if the device has told this daemon "on" while the node was alive. */
-  hasSaidOn: boolean;
+  /** True if the device has reported "on" to this daemon while the node was alive. */
+  wasSeenOn: boolean;
   last: Answered | null;
   /** A failure that does not count yet, because the node has not been heard since. */
-  doubted: (Omit<Answered, 'faults'> & {readonly saidOff: boolean}) | null;
+  doubted: (Omit<Answered, 'faults'> & {readonly reportedOff: boolean}) | null;
   /** Why its last test, reading or try has failed. Only the status reads it. */
   error: string | null;
   /** How many tests in a row have failed. */
@@ -293,7 +293,7 @@ export interface FenceTest {
 }
 
 /** What the fence devices report about the power of the node. */
-export interface PowerLook {
+export interface PowerCheck {
   /** One for each level. */
   tests: readonly FenceTest[];
   /** The test that is running. */

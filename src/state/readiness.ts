@@ -30,7 +30,7 @@ export interface ReadyRuntime {
   expected: {readonly holder?: NodeName; readonly againMs: number} | null;
   /** What our heartbeats say. */
   sent: ReadyClaim;
-  /** What each other node said last. A node that does not check has no entry. */
+  /** What each other node reported last. A node that does not check has no entry. */
   readonly heard: Map<NodeName, Heard>;
   /** Only for a service with a promotable resource. */
   election?: Election;

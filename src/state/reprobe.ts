@@ -48,7 +48,7 @@ export class Reprobe {
     this.#hash = hash;
     this.#request = {lifts: Number(isOpen), asks: Number(isOpen), askedMs: nowMs, isOpen};
     this.#owed = isOpen ? {sinceMs: nowMs, dueMs: nowMs, isThawed: false} : null;
-    this.tell();
+    this.send();
   }
 
   get request(): Request {
@@ -64,7 +64,7 @@ export class Reprobe {
     return this.#owed?.isThawed === true;
   }
 
-  /** Our request and our answers, for the heartbeats. The same object until `tell`. */
+  /** Our request and our answers, for the heartbeats. The same object until `send`. */
   get sent(): readonly ProbeNumber[] {
     return this.#sent;
   }
@@ -135,7 +135,7 @@ export class Reprobe {
     for (const [node, {id}] of this.#asked) this.#asked.set(node, {id, isAnswered: true});
   }
 
-  tell(): void {
+  send(): void {
     const {lifts, asks, isOpen} = this.#request;
     const answers = [...this.#asked].map(([node, {id, isAnswered}]) => ({
       node: hashName(node),

@@ -29,10 +29,12 @@ export function rolesOf({node: own, peers}: Engine, service: ServiceRuntime): Ro
   };
 }
 
-/** What the drivers of the service are told. */
-export function toldRoles(engine: Engine, service: ServiceRuntime): {readonly roles?: Roles} {
+/** What is sent to the drivers of the service. */
+export function rolesToSend(engine: Engine, service: ServiceRuntime): {readonly roles?: Roles} {
   if (!hasRoles(service.config)) return {};
-  const heir = service.config.nodes[service.handTo - 1];
+  const successor = service.config.nodes[service.handTo - 1];
   const cut = service.reach.isOut && {isCutOff: true as const};
-  return {roles: {...rolesOf(engine, service), ...(heir !== undefined && {heir}), ...cut}};
+  return {
+    roles: {...rolesOf(engine, service), ...(successor !== undefined && {heir: successor}), ...cut},
+  };
 }

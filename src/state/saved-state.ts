@@ -71,7 +71,7 @@ export interface ServiceFacts {
    * there is none.
    */
   readonly holder?: NodeName;
-  /** Why the holder has said that the service may outlive its lease. Absent if it has not. */
+  /** Why the holder has reported that the service may outlive its lease. Absent if it has not. */
   readonly outlives?: Outliving;
   /**
    * When a freeze ends, this node asks its peers to probe the service again. True while an answer

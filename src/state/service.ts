@@ -168,7 +168,7 @@ export interface ServiceRuntime {
   resumes?: boolean;
   /** True if a daemon of release 0.3 has had the service, on any node: see `parents_down`. */
   isOf03: boolean;
-  /** When to look again at the parents or the children. */
+  /** When to review the parents or the children. */
   relativesDueMs?: number;
   takenOverAtMs: number | null;
   /** When a takeover was last left out of the damping, because it was given back. */
@@ -188,7 +188,7 @@ export interface ServiceRuntime {
    * Our last report about the service, with its contribution to the checksum of all our reports.
    * Null if there is none yet.
    */
-  said: ServiceClaim | null;
+  sent: ServiceClaim | null;
   /** When the service must be re-evaluated, even without an event. */
   dueMs: number;
   /**
@@ -273,7 +273,7 @@ export interface ResourceFault {
   /** When a probe first found the fault. */
   readonly sinceMs: number;
   /** How many probes in a row have found the fault. */
-  readonly looks: number;
+  readonly probeCount: number;
   /** How serious the fault is. `note` means that it may go away by itself. */
   readonly severity: 'note' | 'warning' | 'critical';
 }
@@ -371,7 +371,7 @@ export interface RetryRuntime {
 /** A stop that has failed, and when it is repeated. */
 export interface FailedStop {
   /** The node to which the service was being moved. */
-  readonly heir: NodeName | null;
+  readonly successor: NodeName | null;
   readonly isRestart: boolean;
   tries: number;
   /** Null until the first probe after a try. */
@@ -405,7 +405,7 @@ export interface Obstacle {
   readonly isGone: boolean;
   /** True from when a check of the obstacle is due until its answer. */
   readonly isAsked: boolean;
-  readonly nextLookMs: number;
+  readonly nextCheckMs: number;
   /**
    * A copy of the service's `probeAtMs`, taken when the last obstacle check began. If the two
    * differ, the service has been probed since then, and another check is due.

@@ -118,7 +118,7 @@ export interface Engine {
   readonly bootId: string;
   readonly auth: Authenticator;
   readonly wallOffsetMs: number;
-  /** Like `wallOffsetMs`, for the local time that the daemon told last. UTC until then. */
+  /** Like `wallOffsetMs`, for the local time that the daemon reported last. UTC until then. */
   localOffsetMs: number;
   /** True while `ha patch` is under way, or has stopped half way. */
   isPatching: boolean;

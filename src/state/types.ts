@@ -458,7 +458,7 @@ export type Effect =
        * Each try first asks for the power state, and sends `off` only after the word `go`. At the
        * `trusted` levels the state "off" is enough.
        */
-      readonly looksAgain?: {readonly trusted: readonly number[]};
+      readonly rechecks?: {readonly trusted: readonly number[]};
     }
   /**
    * `go` answers `fence-ready`. `stop` ends the fencing at any time. Like `guard`, this waits for

@@ -123,7 +123,7 @@ export interface InstanceView {
   readonly stateAgeMs: number;
   readonly epoch: number;
   readonly owner: boolean;
-  /** Set if the node has said that the service may outlive its lease there. */
+  /** Set if the node has reported that the service may outlive its lease there. */
   readonly unguarded?: true;
   /** Set if the node is silent, but is known not to run the service. */
   readonly isOut?: true;
@@ -131,7 +131,7 @@ export interface InstanceView {
   readonly isUnwell?: true;
   /**
    * Whether the node could take the service over. Absent if it runs the service, is not heard, or
-   * has not told.
+   * has not reported it.
    */
   readonly readiness?: ReadinessView;
   /** Absent unless the service has a promotable resource. */
@@ -145,7 +145,7 @@ export interface InstanceView {
 export interface RoleView {
   /** `changing`: it is being promoted or demoted. */
   readonly word: 'primary' | 'standby' | 'changing' | 'down' | 'unknown';
-  /** What a standby lacks. Null if that is not known now. Absent if its type does not tell. */
+  /** What a standby lacks. Null if that is not known now. Absent if its type does not report it. */
   readonly lag?: CopyOrigin['lacks'];
   /** Only on a primary that archives its log. */
   readonly archive?: {readonly lagBytes: number; readonly hasGap: boolean};
@@ -182,7 +182,7 @@ export interface ReadinessView {
   readonly word: ReadyWord;
   /** The same without the proofs: whether a planned move to the node would work. */
   readonly startWord: ReadyWord;
-  /** The weakest check. Null if all have passed, or if the node has not told its checks yet. */
+  /** The weakest check. Null if all have passed, or if the node has not sent its checks yet. */
   readonly why: AgedCheck | null;
   /** If the word is `ready`, the status of all services has only the copies of this node here. */
   readonly checks: readonly AgedCheck[];

@@ -54,8 +54,8 @@ describe('while the other node is not heard', () => {
   it('a node that the files do not know keeps the service down', () => {
     const node3 = nodeName('node3');
     const desk = booted();
-    const heir = new Desk({...newer, nodes: [node2, node3], services: []}, {node: node3});
-    run([desk, heir], 2_000);
+    const successor = new Desk({...newer, nodes: [node2, node3], services: []}, {node: node3});
+    run([desk, successor], 2_000);
     expect([hasStarted(desk, 120_000), desk.waiting()]).toEqual([false, 'config-skew']);
   });
 

@@ -126,7 +126,7 @@ function answerOf(effect: Effect, draw: number): Input | null {
     }
     case 'fence':
     case 'fence-word': {
-      if (effect.type === 'fence' && effect.looksAgain !== undefined && draw % 3 > 0) {
+      if (effect.type === 'fence' && effect.rechecks !== undefined && draw % 3 > 0) {
         return {type: 'fence-ready', node: effect.node, attempt: effect.attempt, level: 1};
       }
       const report = {off: draw % 2 === 0, level: null, detail: 'as told', durationMs: 1};

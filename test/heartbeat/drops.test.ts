@@ -34,7 +34,7 @@ describe('a frame is dropped and counted by its reason', () => {
     expect(said(view.receive(given.net1, bytes, 10, given.now))).toBe(reason);
     expect(dropsOf(view)).toEqual({[reason]: 1});
     expect(view.health(given.node2, given.net1, 10)).toMatchObject({lastMs: null, rx: 'unknown'});
-    expect(view.life(given.node2)).toEqual({incarnation: 0, count: 0});
+    expect(view.incarnationOf(given.node2)).toEqual({incarnation: 0, count: 0});
   });
 
   test('any single flipped bit', () => {
@@ -45,7 +45,7 @@ describe('a frame is dropped and counted by its reason', () => {
       flipped[bit >> 3]! ^= 1 << (bit & 7);
       expect(view.receive(given.net1, flipped, 10, given.now).kind, `bit ${bit}`).toBe('dropped');
     }
-    expect(view.life(given.node2)).toEqual({incarnation: 0, count: 0});
+    expect(view.incarnationOf(given.node2)).toEqual({incarnation: 0, count: 0});
   });
 
   test('addresses that are forged a hundred thousand times leave nothing behind', () => {
@@ -109,7 +109,7 @@ describe('a recording that is played again', () => {
     // Recorded while node1 was in its life 2.
     const heard = given.echo(1).map((entry) => ({...entry, incarnation: 2}));
     expect(receive(view, {sequence: 900, heard})).toBe('accepted');
-    expect(view.heardProvenThisLife(given.node2)).toBe(false);
+    expect(view.heardProvenSinceStart(given.node2)).toBe(false);
     expect(view.echoSentMs(given.node2)).toBeNull();
     expect(view.health(given.node2, given.net1, 10)).toMatchObject({proven: false, tx: 'unknown'});
     expect(view.health(given.node2, given.net1, 5_010)).toMatchObject({proven: false});
@@ -128,7 +128,7 @@ describe('a recording that is played again', () => {
     receive(view, {incarnation: 7, sequence: 500});
     expect(receive(view, {incarnation: 8, sequence: 1})).toBe('accepted');
     expect(receive(view, {incarnation: 7, sequence: 501})).toBe('older-life');
-    expect(view.life(given.node2)).toEqual({incarnation: 8, count: 2});
+    expect(view.incarnationOf(given.node2)).toEqual({incarnation: 8, count: 2});
   });
 
   test('back to its sender is dropped; it is no second machine', () => {
@@ -144,7 +144,7 @@ describe('a frame from the future', () => {
     const view = given.viewOf();
     receive(view, {sequence: 1});
     expect(receive(view, {sequence: 2 ** 47})).toBe('accepted');
-    expect(view.life(given.node2)).toEqual({incarnation: 7, count: 1});
+    expect(view.incarnationOf(given.node2)).toEqual({incarnation: 7, count: 1});
   });
 
   test('is accepted with a much higher incarnation, and the old one is forgotten', () => {
@@ -154,7 +154,7 @@ describe('a frame from the future', () => {
     const bytes = given.bytesOf({sequence: 501, medium: hashName(given.net2)});
     view.receive(given.net2, bytes, 20, given.now);
     const outcome = view.receive(given.net1, given.bytesOf({incarnation: 9}), 30, given.now);
-    expect(outcome).toMatchObject({kind: 'accepted', firstOfLife: true});
+    expect(outcome).toMatchObject({kind: 'accepted', isFirstFrame: true});
     expect(view.health(given.node2, given.net1, 30)).toMatchObject({rx: 'up', tx: 'unknown'});
     expect(view.health(given.node2, given.net2, 30)).toMatchObject({lastMs: null, rx: 'unknown'});
     // The old one may go on, on another machine: for two beats the new one is not answered.

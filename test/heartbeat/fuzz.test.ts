@@ -82,7 +82,7 @@ describe('hostile input', () => {
       view.receive(given.net1, bytes, index, given.now);
     }
     expect(dropCount(view)).toBe(count);
-    expect(view.life(given.node2).count).toBe(0);
+    expect(view.incarnationOf(given.node2).count).toBe(0);
     expectUnharmed(view);
   });
 
@@ -132,7 +132,7 @@ describe('hostile input', () => {
       const outcome = view.receiveSlot(where, slot, index, given.now);
       if (outcome.kind === 'accepted' && outcome.frames.length > 3) throw new Error('too many');
     }
-    expect(view.life(given.node2).count).toBeLessThanOrEqual(1);
+    expect(view.incarnationOf(given.node2).count).toBeLessThanOrEqual(1);
     expectUnharmed(view);
   });
 });

@@ -71,7 +71,7 @@ describe('a link', () => {
     expect(pair.health()).toMatchObject({rx: 'up', tx: 'unknown', proven: false, state: 'unknown'});
     pair.beat({[given.net1]: both}, 1_100);
     expect(pair.health()).toMatchObject({rx: 'up', tx: 'up', proven: true, state: 'up'});
-    expect(pair.view.heardProvenThisLife(given.node2)).toBe(true);
+    expect(pair.view.heardProvenSinceStart(given.node2)).toBe(true);
     expect(pair.view.echoSentMs(given.node2)).toBe(1_100);
   });
 
@@ -174,7 +174,7 @@ describe('a link that works one way', () => {
     const bytes = given.bytesOf({heard: given.echo(2)});
     view.receive(given.net1, bytes, 10, given.now);
     expect(view.health(given.node2, given.net1, 10)).toMatchObject({proven: false, tx: 'unknown'});
-    expect(view.heardProvenThisLife(given.node2)).toBe(false);
+    expect(view.heardProvenSinceStart(given.node2)).toBe(false);
   });
 });
 

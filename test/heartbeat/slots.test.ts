@@ -123,7 +123,7 @@ describe('a slot', () => {
   test('begins a new incarnation if its owner has restarted', () => {
     const view = watching();
     const outcome = read(view, slotOf({incarnation: 8, sequence: 1}), 3_000);
-    expect(outcome).toMatchObject({kind: 'accepted', firstOfLife: true, fresh: true});
+    expect(outcome).toMatchObject({kind: 'accepted', isFirstFrame: true, fresh: true});
   });
 
   test('with an old incarnation is no fault while its restarted owner has not written yet', () => {

@@ -20,8 +20,8 @@ export const fencing: readonly Defect[] = [
   {
     name: 'a fencing goes on although the node is heard again',
     file: 'engine/proof/fencing.ts',
-    find: "const looksAgain = fence.automatic && peer.state === 'silent';",
-    replace: 'const looksAgain = fence.attempt < 0;',
+    find: "const rechecks = fence.automatic && peer.state === 'silent';",
+    replace: 'const rechecks = fence.attempt < 0;',
     by: {scenario: 'fence-switch-reboots'},
   },
   {
@@ -34,7 +34,7 @@ export const fencing: readonly Defect[] = [
   {
     name: 'what nobody has heard of gives precedence',
     file: 'engine/service/fence-turn.ts',
-    find: 'holds(service) && isTold(service, peer)',
+    find: 'holds(service) && hasAcknowledged(service, peer)',
     replace: 'holds(service)',
     by: {scenario: 'fence-mutual-unheard-start'},
   },
@@ -48,7 +48,7 @@ export const fencing: readonly Defect[] = [
   {
     name: 'a device that says off of a living node is believed',
     file: 'engine/proof/power-check.ts',
-    find: 'test.hasSaidOn || ',
+    find: 'test.wasSeenOn || ',
     replace: 'test.last !== null || ',
     by: {scenario: 'fence-wrong-outlet'},
   },
@@ -96,7 +96,7 @@ export const fencing: readonly Defect[] = [
   },
   {
     name: 'a proof from before the start of this daemon is learned',
-    file: 'engine/proof/told-off.ts',
+    file: 'engine/proof/reported-off.ts',
     find: 'begunMs < engine.startedMs || ',
     replace: '',
     by: {scenario: 'fence-told-too-old'},
@@ -104,8 +104,8 @@ export const fencing: readonly Defect[] = [
   {
     name: 'what a device said before the daemon ended is forgotten',
     file: 'engine/proof/power-check.ts',
-    find: 'device !== null && fence.look.known === deviceMark(device)',
-    replace: "device !== null && fence.look.known === ''",
+    find: 'device !== null && fence.power.known === deviceMark(device)',
+    replace: "device !== null && fence.power.known === ''",
     by: {scenario: 'fence-missing-off'},
   },
 ];

@@ -48,14 +48,14 @@ export const guard: readonly Defect[] = [
   {
     name: 'the guard lets go before the freeze is known',
     file: 'engine/proof/guard.ts',
-    find: 'return wasHeld && !isKnown(engine, service, said);',
+    find: 'return wasHeld && !isKnown(engine, service, announced);',
     replace: 'return false;',
     by: {scenario: 'guard-unheard-freeze'},
   },
   {
     name: 'the guard holds on although the freeze is known',
     file: 'engine/proof/guard.ts',
-    find: 'return wasHeld && !isKnown(engine, service, said);',
+    find: 'return wasHeld && !isKnown(engine, service, announced);',
     replace: 'return wasHeld;',
     by: {scenario: 'guard-spares'},
   },

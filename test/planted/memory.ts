@@ -120,13 +120,13 @@ export const memory: readonly Defect[] = [
   {
     name: 'a node that has forgotten its lives counts as a second machine for ever',
     file: 'engine/turn/recovered-incarnation.ts',
-    find: 'if (life === null) return;',
-    replace: 'if (life !== 0) return;',
+    find: 'if (raised === null) return;',
+    replace: 'if (raised !== 0) return;',
     by: {scenario: 'state-lost-clock-behind'},
   },
   {
     name: 'a second machine that goes on is taken for a former life',
-    file: 'heartbeat/later-life.ts',
+    file: 'heartbeat/later-incarnation.ts',
     find: 'if (sequence !== 0 && this.#heard.get(sender) === sequence) return;',
     replace: 'if (this.#heard.has(sender)) return;',
     by: {test: 'test/engine/twin.test.ts', title: 'that only its peer hears'},

@@ -49,7 +49,7 @@ export const rights: readonly Defect[] = [
     name: 'who lost its disk to another node runs on',
     file: 'engine/turn/probes.ts',
     find: 'if (onResourceLost(engine, service, probe)) return;',
-    replace: 'tellLost(engine, service, probe);',
+    replace: 'reportLost(engine, service, probe);',
     by: {scenario: 'reservation-lost'},
   },
   {

@@ -15,7 +15,7 @@ import {
 } from '../../config/service/as-started.ts';
 import {hasRoles} from '../../base/common/roles.ts';
 import {restartPlan} from '../../failover/restart-plan.ts';
-import {heirsAfter, type Heir} from '../../config/service/heirs.ts';
+import {successorsAfter, type Successor} from '../../config/service/successors.ts';
 
 type Effect = readonly [change: ServiceChange['change'], text: string, isDangerous?: true];
 
@@ -45,8 +45,8 @@ export function serviceChanges(
   const endOf = (name: ServiceName): Effect => {
     const [rename, node] = [renames.get(name), running.get(name)];
     if (rename !== undefined) return renameOf(rename, node);
-    const heirs = namesOf(heirsAfter(old.get(name)!, undefined, {before, after}));
-    const removal = removalOf(name, node, {losesScripts: roots.has(`${name}.d`), heirs});
+    const successors = namesOf(successorsAfter(old.get(name)!, undefined, {before, after}));
+    const removal = removalOf(name, node, {losesScripts: roots.has(`${name}.d`), successors});
     const twin = alike.find((pair) => pair.old.name === name)?.next.name;
     if (twin === undefined) return removal;
     const doubt =
@@ -89,12 +89,14 @@ function renameOf({to, obstacles, warnings}: Rename, node: string | undefined): 
 function removalOf(
   name: string,
   node: string | undefined,
-  {losesScripts, heirs}: {readonly losesScripts: boolean; readonly heirs: string},
+  {losesScripts, successors}: {readonly losesScripts: boolean; readonly successors: string},
 ): Effect {
   if (node === undefined) return ['removed', 'removed; it does not run'];
   const text =
     `removed while it runs on ${node}. It keeps running, but is never repaired or taken over. ` +
-    (heirs === '' ? '' : `What ${heirs} can not adopt there, it can not start meanwhile. `) +
+    (successors === ''
+      ? ''
+      : `What ${successors} can not adopt there, it can not start meanwhile. `) +
     (losesScripts
       ? `Without its scripts it can not be stopped, so first type: ha stop ${name}. ` +
         'To get them back afterwards: ha config rollback'
@@ -162,7 +164,7 @@ function olderOn(
 /** The commands that the status will offer, those for the standbys first. */
 function restartsOf(edit: Edit, owner: NodeName | undefined): readonly string[] {
   const {was, now, after} = edit;
-  const leaves = heirsAfter(was, now, edit).map(({rid}) => rid);
+  const leaves = successorsAfter(was, now, edit).map(({rid}) => rid);
   // The daemon itself stops what passes to another service.
   const stays = ({resource}: Started): boolean =>
     !(leaves.includes(resource.rid) && isRetired(resource) && stopsAlone(resource));
@@ -194,11 +196,11 @@ function fatesOf(edit: Edit, node: NodeName): readonly string[] {
       ? `${rid}: new and optional. To start it: ha start ${now.name} --rid ${rid}`
       : `${rid}: new, and is started on ${node} by ${when}`,
   );
-  const heirs = heirsAfter(was, now, edit);
+  const successors = successorsAfter(was, now, edit);
   const fates = Map.groupBy(older, ({resource}) =>
     olderFate(resource, {
       node,
-      heirs: namesOf(heirs.filter(({rid}) => rid === resource.rid)),
+      successors: namesOf(successors.filter(({rid}) => rid === resource.rid)),
     }),
   );
   const told = [...fates].map(
@@ -207,18 +209,18 @@ function fatesOf(edit: Edit, node: NodeName): readonly string[] {
   return [...told, ...started];
 }
 
-function namesOf(heirs: readonly Heir[]): string {
-  return [...new Set(heirs.map(({heir}) => heir))].join(', ');
+function namesOf(successors: readonly Successor[]): string {
+  return [...new Set(successors.map(({successor}) => successor))].join(', ');
 }
 
 function olderFate(
   resource: ResourceConfig,
-  {node, heirs}: Readonly<Record<'node' | 'heirs', string>>,
+  {node, successors}: Readonly<Record<'node' | 'successors', string>>,
 ): string {
-  if (heirs !== '' && isRetired(resource) && stopsAlone(resource)) {
-    return `goes to ${heirs}, and is stopped on ${node}, unless ${heirs} adopts it there`;
+  if (successors !== '' && isRetired(resource) && stopsAlone(resource)) {
+    return `goes to ${successors}, and is stopped on ${node}, unless ${successors} adopts it there`;
   }
-  const waits = heirs === '' ? '' : `, and ${heirs} can not start meanwhile`;
+  const waits = successors === '' ? '' : `, and ${successors} can not start meanwhile`;
   return isRetired(resource)
     ? `${resource.older}, but keeps running on ${node}${waits}`
     : `keeps running as it was started on ${node}${waits}`;

@@ -103,7 +103,7 @@ export class Fencer {
     this.#closing.abort();
   }
 
-  async #fence({node, attempt, known, looksAgain}: Order, shot: Shot): Promise<FenceReport> {
+  async #fence({node, attempt, known, rechecks}: Order, shot: Shot): Promise<FenceReport> {
     const config = this.#ports.config();
     const device = known === true ? powerDeviceOf(config, node) : null;
     if (device !== null) this.#seenOn.note(device, 'on');
@@ -116,7 +116,7 @@ export class Fencer {
     return fenceCode.get().fenceNode(levels, {
       ...this.#portsUntil(AbortSignal.any([this.#closing.signal, shot.replaced.signal])),
       failed: (level, detail) => this.#ports.give({type: 'fence-tried', node, level, detail}),
-      ...(looksAgain && {secondLook: {...looksAgain, permit, recall: shot.recall.signal}}),
+      ...(rechecks && {secondLook: {...rechecks, permit, recall: shot.recall.signal}}),
     });
   }
 

@@ -101,14 +101,14 @@ const plansShownMax = 50;
  * Returns the line of the dry run that announces one start or stop. For a stop, the line also says
  * which node may take over the service, or why none would.
  */
-function wordOf({service, kind}: ActionPlan, {moves, heirs}: Rehearsal): string {
+function wordOf({service, kind}: ActionPlan, {moves, successors}: Rehearsal): string {
   if (kind === 'start') return `${service} would be started here`;
-  const heir = moves.get(service) ?? heirs.get(service);
-  if (heir === undefined) return `${service} would be stopped here`;
+  const successor = moves.get(service) ?? successors.get(service);
+  if (successor === undefined) return `${service} would be stopped here`;
   const next =
-    typeof heir === 'string'
-      ? `then ${heir} could start it`
-      : `and no other node would start it: ${heir.refusal}`;
+    typeof successor === 'string'
+      ? `then ${successor} could start it`
+      : `and no other node would start it: ${successor.refusal}`;
   return `${service} would be stopped here, ${next}`;
 }
 
@@ -122,9 +122,9 @@ function firstElsewhere(question: PlanQuestion): readonly string[] {
     .filter(({kind, service}) => kind === 'stop' && isWhole(service))
     .slice(0, plansShownMax);
   return stops.flatMap(({service}) => {
-    const [flex, heir] = [viewOf(service)?.flex, rehearsal.moves.get(service)];
-    if (flex !== undefined && heir !== undefined && flex.up + flex.unknown < flex.max) {
-      return `first: the new instance of ${service} on ${heir} would be up before this one stops`;
+    const [flex, to] = [viewOf(service)?.flex, rehearsal.moves.get(service)];
+    if (flex !== undefined && to !== undefined && flex.up + flex.unknown < flex.max) {
+      return `first: the new instance of ${service} on ${to} would be up before this one stops`;
     }
     return tiesToChildren(configs, service).flatMap(({kind, child, node: tied}) => {
       const isLost = tied === node || (tied === null && (flex?.up ?? 1) === 1);

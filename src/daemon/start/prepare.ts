@@ -20,7 +20,7 @@ import {nodeName, type NodeName, type ServiceName} from '../../base/common/ids.t
 import {servicesMax} from '../../base/common/limits.ts';
 import {err, ok, type HaError, type Result} from '../../base/common/result.ts';
 import {readBootId} from '../../base/host/boot-id.ts';
-import {nextIncarnation} from '../../heartbeat/next-life.ts';
+import {nextIncarnation} from '../../heartbeat/next-incarnation.ts';
 import {dropNext} from '../files/history-file.ts';
 import {isMissing} from '../../config/io/bounded.ts';
 import type {BothClocks, StoredFacts} from '../saved-state/facts-format.ts';

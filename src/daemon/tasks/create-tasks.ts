@@ -1,7 +1,7 @@
 /** Connects the tasks to the rest of the daemon. Their code is loaded once there is a task. */
 
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
-import {lastLook, runningEpoch, type Engine} from '../../engine/index.ts';
+import {lastProbe, runningEpoch, type Engine} from '../../engine/index.ts';
 import type {Runner} from '../../failover/io/runner.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {lazy} from '../../base/common/lazy.ts';
@@ -71,7 +71,7 @@ function portsOf({engine, runner, asStarted, driver, ...ports}: TasksSetup): Tas
     },
     mayRun: (name) => epochOf(name) !== null && runner.isQuiet(hostName(name)),
     epochOf: (name) => epochOf(name) ?? 0,
-    lastLook: (name) => lastLook(engine(), name),
+    lastLook: (name) => lastProbe(engine(), name),
     look: (service) => runner.probe(asStarted(service)),
   };
 }

@@ -72,8 +72,8 @@ function droppedNodes(before: ClusterConfig, after: ClusterConfig): ReadonlySet<
   const added = after.services.filter(({name}) => !known.has(name)).map(({nodes}) => nodes);
   const ofServices = before.services.flatMap(({name, nodes}) => {
     const list = lists.get(names.get(name) ?? name);
-    const heirs = list === undefined ? added : [list];
-    return nodes.filter((node) => heirs.some((heir) => !heir.includes(node)));
+    const successors = list === undefined ? added : [list];
+    return nodes.filter((node) => successors.some((successor) => !successor.includes(node)));
   });
   return new Set([...before.nodes.filter((node) => !after.nodes.includes(node)), ...ofServices]);
 }

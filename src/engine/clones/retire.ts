@@ -1,6 +1,6 @@
 /**
  * Takes the instance of a clone off this node: for a switch, for a drain, or because there are too
- * many. Its heir starts first, if `flex_max` leaves room for both. The services that need the
+ * many. Its successor starts first, if `flex_max` leaves room for both. The services that need the
  * instance move before it stops.
  */
 
@@ -41,26 +41,29 @@ function retire(engine: Engine, service: ServiceRuntime, reading: Reading): Caus
   if (engine.nowMs >= (service.handUntilMs ?? Infinity)) endHandOver(engine, service);
   if (engine.leaving !== 'no') return null;
   if (reading.own.stalled) return cause('stalled', 'the other instances are not known');
-  if (service.handTo !== 0) return followHeir(engine, service, reading);
+  if (service.handTo !== 0) return followSuccessor(engine, service, reading);
   if (isHandsOff(engine, service)) return null;
   if (engine.facts.drained !== null) return leaveDrained(engine, service);
   if (service.plan !== null || !isSurplus(engine, service)) return null;
   const where = stayingOthers(engine, service).join(', ') || 'no node';
   const detail = `flex_target = ${service.config.flex!.target}, and it also runs on ${where}`;
-  return stopAfterDependents(engine, service, {why: cause('surplus-instance', detail), heir: null});
+  return stopAfterDependents(engine, service, {
+    why: cause('surplus-instance', detail),
+    successor: null,
+  });
 }
 
 /** Begins the move of the instance to the node with this index in `nodes`. */
-export function moveInstance(engine: Engine, service: ServiceRuntime, heir: number): void {
-  handOver(engine, service, heir);
+export function moveInstance(engine: Engine, service: ServiceRuntime, successor: number): void {
+  handOver(engine, service, successor);
   announceService(engine, service);
   markDirty(engine, service);
 }
 
-function followHeir(engine: Engine, service: ServiceRuntime, reading: Reading): Cause | null {
-  const heir = service.config.nodes[service.handTo - 1] ?? engine.node;
-  const peer = engine.peers.get(heir);
-  const state = peer === undefined ? 'UNKNOWN' : instanceOn(engine, service, heir);
+function followSuccessor(engine: Engine, service: ServiceRuntime, reading: Reading): Cause | null {
+  const successor = service.config.nodes[service.handTo - 1] ?? engine.node;
+  const peer = engine.peers.get(successor);
+  const state = peer === undefined ? 'UNKNOWN' : instanceOn(engine, service, successor);
   const isUp = isUpState(state);
   const isComing = state === 'STARTING' || (peer !== undefined && isAble(engine, service, peer));
   // A drain has its own conditions for the stop.
@@ -72,16 +75,16 @@ function followHeir(engine: Engine, service: ServiceRuntime, reading: Reading): 
     (one) => one !== peer,
   );
   const hasRoom = state !== 'STOPPED' || thirds.length + 2 <= service.config.flex!.max;
-  if (!isUp && hasRoom && !isDryRun(engine)) return pending(`it stops when ${heir} runs it`);
-  const why = cause('operator-order', `the instance moves to ${heir}`);
-  return stopAfterDependents(engine, service, {why, heir});
+  if (!isUp && hasRoom && !isDryRun(engine)) return pending(`it stops when ${successor} runs it`);
+  const why = cause('operator-order', `the instance moves to ${successor}`);
+  return stopAfterDependents(engine, service, {why, successor});
 }
 
 function leaveDrained(engine: Engine, service: ServiceRuntime): Cause | null {
   const next = nextInDrain(engine, service);
   if (next === 'stop') {
     const why = cause('node-drained', `drained by ${engine.facts.drained!.by}`);
-    return stopAfterDependents(engine, service, {why, heir: null});
+    return stopAfterDependents(engine, service, {why, successor: null});
   }
   if (typeof next !== 'number') return next;
   moveInstance(engine, service, next);
@@ -97,26 +100,26 @@ export function whyStays(engine: Engine, service: ServiceRuntime): string | null
   return typeof next === 'object' && next.reason !== 'hand-over-pending' ? next.detail : null;
 }
 
-/** A number is the index of the heir. */
+/** A number is the index of the successor. */
 function nextInDrain(engine: Engine, service: ServiceRuntime): 'stop' | number | Cause {
   const {name, nodes, flex} = service.config;
   const peers = peersOf(engine, service).filter((peer) => isAlive(peer) && peer.proven);
   // Two nodes that are drained at once must know of each other, or each would count on the other.
-  const untold = lacking(engine, engine.standing.record.mark);
+  const unaware = lacking(engine, engine.standing.record.mark);
   const busy = peers.find(
-    (peer) => untold.includes(peer) || (claimOf(service, peer)?.handTo ?? 0) !== 0,
+    (peer) => unaware.includes(peer) || (claimOf(service, peer)?.handTo ?? 0) !== 0,
   );
   if (service.ready.asks) return pending('the other nodes check whether they are ready');
   if (busy !== undefined && !isDryRun(engine)) return pending(`it waits for ${busy.name}`);
   const count = stayingOthers(engine, service).length;
-  const heir = count < flex!.target ? chooseTarget(engine, service, null, 'ready') : null;
-  if (typeof heir === 'number') {
+  const successor = count < flex!.target ? chooseTarget(engine, service, null, 'ready') : null;
+  if (typeof successor === 'number') {
     const first = peers.find(
       (peer) => peer.drained && !peer.frozen && claimOf(service, peer)?.state === 'STARTED',
     );
     const isSecond = first !== undefined && nodes.indexOf(first.name) < nodes.indexOf(engine.node);
     if (isSecond) return cause('node-drained', `the instance on ${first.name} moves first`);
-    return strandedBy(engine, service, nodes[heir]!) ?? heir;
+    return strandedBy(engine, service, nodes[successor]!) ?? successor;
   }
   if (count >= flex!.min) return strandedBy(engine, service, null) ?? 'stop';
   const way = `To stop it anyway: ha stop ${name} --node ${engine.node}`;
@@ -124,20 +127,20 @@ function nextInDrain(engine: Engine, service: ServiceRuntime): 'stop' | number |
   return cause('too-few-instances', `${left}. ${way}`);
 }
 
-/** Names a service that needs the instance, and could go neither to `heir` nor elsewhere. */
+/** Names a service that needs the instance, and could go neither to `successor` nor elsewhere. */
 export function strandedBy(
   engine: Engine,
   service: ServiceRuntime,
-  heir: NodeName | null,
+  successor: NodeName | null,
 ): Cause | null {
-  const peer = heir === null ? undefined : engine.peers.get(heir);
+  const peer = successor === null ? undefined : engine.peers.get(successor);
   for (const one of dependentsOn(engine, service, engine.node)) {
     const {state, config} = one;
     if (state === 'STOPPING' || isMoving(engine, one)) continue;
     const held = cause('node-drained', `${config.name} needs it on this node, and can not move`);
     if (state !== 'STARTED') return held;
     if (config.flex !== undefined) {
-      if (heir !== null) continue;
+      if (successor !== null) continue;
       return whyStays(engine, one) === null ? pending(`${config.name} leaves first`) : held;
     }
     if (typeof chooseTarget(engine, one, null, 'ready') === 'number') continue;
@@ -150,14 +153,15 @@ export function strandedBy(
 function stopAfterDependents(
   engine: Engine,
   service: ServiceRuntime,
-  {why, heir}: {readonly why: Cause; readonly heir: NodeName | null},
+  {why, successor}: {readonly why: Cause; readonly successor: NodeName | null},
 ): Cause | null {
   const dependents = dependentsOn(engine, service, engine.node);
   for (const one of dependents) {
     const {nodes, flex} = one.config;
     if (one.state !== 'STARTED' || flex !== undefined || isMoving(engine, one)) continue;
     const target = chooseTarget(engine, one, null, 'ready');
-    const to = typeof target === 'number' ? nodes[target] : nodes.find((node) => node === heir);
+    const to =
+      typeof target === 'number' ? nodes[target] : nodes.find((node) => node === successor);
     if (to !== undefined) moveAway(engine, one, {to, why, order: null});
   }
   const first = dependents.find((one) => one.state === 'STOPPING' || isMoving(engine, one));

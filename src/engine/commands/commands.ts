@@ -28,7 +28,7 @@ import {
   withdrawStart,
 } from '../service/orders.ts';
 import {isOfStandby, orderPart, type PartCommand} from '../resources/parts.ts';
-import {abortPlan, lookAgain, requestProbe} from '../service/plans.ts';
+import {abortPlan, probeAgain, requestProbe} from '../service/plans.ts';
 import {forceStandby} from '../resources/standby.ts';
 import {companionsOf, unmetHere} from '../placement/relations.ts';
 import {passOthers} from '../../ownership/instance.ts';
@@ -135,7 +135,7 @@ function onServiceCommand(
       return;
     case 'probe':
       service.ready.dueMs = 0;
-      lookAgain(engine, service);
+      probeAgain(engine, service);
       reply(engine, asked.id, answer(exitCodes.done, `checking ${service.config.name}`), {
         unrecorded: 'same',
       });

@@ -10,7 +10,7 @@ import {doubtCopy} from '../../ownership/copies.ts';
 import {answer, record, reply} from '../../state/emit.ts';
 import {Reading, noteJudged} from '../../ownership/evidence.ts';
 import {withdrawHandOver} from '../service/hand-over.ts';
-import {lookAgain} from '../service/plans.ts';
+import {probeAgain} from '../service/plans.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import type {Command, Asked} from '../../state/types.ts';
@@ -58,5 +58,5 @@ function cutCopy(engine: Engine, service: ServiceRuntime): void {
   if (service.copies.isCut) return;
   service.copies.isCut = true;
   // Probe now, unless an action is running. Every action ends with a probe anyway.
-  if (service.plan === null) lookAgain(engine, service);
+  if (service.plan === null) probeAgain(engine, service);
 }

@@ -12,7 +12,7 @@ import {isLeaseGiven, isMemberWritten} from '../proof/arbiter.ts';
 import {answer, cause, notice, record, reply} from '../../state/emit.ts';
 import {sendEvent} from '../service/machine.ts';
 import {abortPlan} from '../service/plans.ts';
-import {isTellingRole} from '../service/role-commands.ts';
+import {runsRoleCommand} from '../service/role-commands.ts';
 import {stopStandby} from '../resources/standby.ts';
 import {giveOrder} from '../orders/write.ts';
 import {rememberSlots} from '../proof/last-node.ts';
@@ -88,7 +88,7 @@ export function continueLeave(engine: Engine): void {
   const order = engine.leaveOrder;
   if (engine.leaving === 'no' || engine.leaving === 'gone' || order === null) return;
   const busy = engine.services.filter(
-    (service) => service.plan !== null || service.side !== null || isTellingRole(engine, service),
+    (service) => service.plan !== null || service.side !== null || runsRoleCommand(engine, service),
   );
   order.idleSinceMs = busy.length > 0 ? null : (order.idleSinceMs ?? engine.nowMs);
   const idleMs = order.idleSinceMs === null ? 0 : engine.nowMs - order.idleSinceMs;
@@ -115,8 +115,8 @@ export function continueLeave(engine: Engine): void {
   const informed = late
     ? 'the daemon exits, but the other nodes might not have been informed'
     : 'the other nodes were informed, and the daemon exits';
-  const said = exit === exitCodes.done ? informed : `the daemon exits, but ${names}`;
-  const text = `${said}${sayLeftArmed(engine)}${sayLeftGuarded(engine)}`;
+  const outcome = exit === exitCodes.done ? informed : `the daemon exits, but ${names}`;
+  const text = `${outcome}${sayLeftArmed(engine)}${sayLeftGuarded(engine)}`;
   // Send the normal response even if the shutdown can not be recorded on disk. The record is not
   // essential, because the daemon probes every service when it starts again.
   reply(engine, order.id, answer(exit, text), {unrecorded: 'same'});

@@ -1,5 +1,5 @@
 /**
- * A planned move looks before it stops anything. This node asks the others for a new check, and
+ * A planned move checks before it stops anything. This node asks the others for a new check, and
  * waits for their answers, and for a copy that is catching up. Then the command is carried out, and
  * is refused there if no node is ready.
  */
@@ -153,8 +153,8 @@ function waitOf(engine: Engine, service: ServiceRuntime, move: Preparation): Wai
       const text = `${name} waits until ${peer.name} has checked whether it is ready`;
       return {text, stillMsMax, isShown: isLong};
     }
-    const isUntold = claim.loses === true && checks.every(({loses}) => loses === undefined);
-    if (found === null && !lacksCopy(service, peer.name)) return isUntold ? forReason : null;
+    const isUnreported = claim.loses === true && checks.every(({loses}) => loses === undefined);
+    if (found === null && !lacksCopy(service, peer.name)) return isUnreported ? forReason : null;
     if (found === null || found.word === 'behind') {
       const detail = found?.detail ?? 'its copy is catching up';
       later = {text: `${name} waits for ${peer.name}: ${detail}`, stillMsMax, isShown: true};

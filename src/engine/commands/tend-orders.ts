@@ -83,7 +83,7 @@ function apply(engine: Engine, changes: readonly OrderChange[], lifted: Cause): 
     if (name === undefined) markAllDirty(engine);
     const service = name === undefined ? undefined : engine.byName.get(name);
     if (name === undefined || service === undefined) continue;
-    // The service may not have been looked at since this daemon started.
+    // The service may not have been probed since this daemon started.
     const {applied} = engine.standing;
     if (before !== null && binds(before, engine.node) && !applied.has(name))
       applied.set(name, before.id);

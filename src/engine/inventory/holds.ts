@@ -1,12 +1,12 @@
 /**
  * The things that a node holds for one service, although today's files give them to another. Each
- * node tells its own in its heartbeats, and `ownership/things-free.ts` holds the heirs back.
+ * node sends its own in its heartbeats, and `ownership/things-free.ts` holds the successors back.
  */
 
 import {hashName} from '../../base/common/hash.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {isRetired} from '../../config/service/as-started.ts';
-import {claimsDigest, heirsOf} from '../../config/service/heirs.ts';
+import {claimsDigest, successorsOf} from '../../config/service/successors.ts';
 import {heldReportsMax} from '../../heartbeat/layout.ts';
 import type {Frame} from '../../heartbeat/types.ts';
 import type {Hold, HoldElsewhere} from '../../state/inventory.ts';
@@ -23,15 +23,15 @@ export function refreshHolds(engine: Engine): void {
   const found = engine.areHoldsStale
     ? engine.services.flatMap((one) => holdsOf(engine, one))
     : engine.holds;
-  const heirs = new Set([...engine.holds, ...found].map(({heir}) => heir));
+  const successors = new Set([...engine.holds, ...found].map(({successor}) => successor));
   engine.holds = found.map((hold) => known.get(keyOf(hold)) ?? hold);
   const isNews = found.length !== known.size || found.some((hold) => !known.has(keyOf(hold)));
-  for (const name of heirs) {
-    const heir = engine.byName.get(name);
-    if (heir === undefined) continue;
-    const hidden = hiddenOf(heir);
-    if (isNews || engine.areHoldsStale) setInventory(engine, heir, {});
-    if (isNews || hidden !== hiddenOf(heir)) probeAnew(engine, heir);
+  for (const name of successors) {
+    const successor = engine.byName.get(name);
+    if (successor === undefined) continue;
+    const hidden = hiddenOf(successor);
+    if (isNews || engine.areHoldsStale) setInventory(engine, successor, {});
+    if (isNews || hidden !== hiddenOf(successor)) probeAnew(engine, successor);
   }
   engine.announce ||= isNews;
   engine.areHoldsStale = false;
@@ -41,8 +41,8 @@ function hiddenOf({config}: ServiceRuntime): string {
   return config.resources.flatMap(({rid, older}) => (older === 'taken' ? rid : [])).join();
 }
 
-function keyOf({holder, rid, thing, heir}: Hold): string {
-  return `${holder} ${rid} ${heir} ${thing.id}`;
+function keyOf({holder, rid, thing, successor}: Hold): string {
+  return `${holder} ${rid} ${successor} ${thing.id}`;
 }
 
 function holdsOf({config}: Engine, service: ServiceRuntime): readonly Hold[] {
@@ -54,12 +54,14 @@ function holdsOf({config}: Engine, service: ServiceRuntime): readonly Hold[] {
       const sharers = () => all.filter((one) => !twins.includes(one.service));
       const holding = {holder, isRetired: isRemoved || isRetired(resource), sharers};
       return things
-        .flatMap((thing) => heirsOf(config, thing, holding))
+        .flatMap((thing) => successorsOf(config, thing, holding))
         .map((one) => ({holder: holder.name, rid: resource.rid, ...one}));
     });
   // A service that had the same disk or address was a copy, so its scripts ran the same programs.
   const found = without([]);
-  const twins = found.filter(({thing}) => thing.scope === 'cluster').map(({heir}) => heir);
+  const twins = found
+    .filter(({thing}) => thing.scope === 'cluster')
+    .map(({successor}) => successor);
   return isRemoved && twins.length > 0 ? without(twins) : found;
 }
 
@@ -71,7 +73,7 @@ export function heldReport(engine: Engine): Pick<Frame, 'held'> {
   const {holds, sequence, config, facts, holdQuestions} = engine;
   if (holds.length + holdQuestions.heard.size + (facts.holds?.length ?? 0) === 0) return {};
   const sent = holds.filter(({thing}) => thing.scope !== 'node');
-  const pairs = [...new Map(sent.map((one) => [`${one.heir} ${one.holder}`, one])).values()];
+  const pairs = [...new Map(sent.map((one) => [`${one.successor} ${one.holder}`, one])).values()];
   const differs = [...holdQuestions.heard.values()].some((one) => one !== claimsDigest(config));
   const asks = facts.holds?.some(({isAsked}) => isAsked) === true && {asks: claimsDigest(config)};
   if (pairs.length === 0 && !differs && asks === false) return {};
@@ -79,7 +81,7 @@ export function heldReport(engine: Engine): Pick<Frame, 'held'> {
   const from = pairs.length <= heldReportsMax ? 0 : hashName(`${sequence}`) % pairs.length;
   const words = [...pairs.slice(from), ...pairs.slice(0, from)]
     .slice(0, heldReportsMax)
-    .map(({heir, holder}) => ({heir: hashName(heir), holder: hashName(holder)}));
+    .map(({successor, holder}) => ({successor: hashName(successor), holder: hashName(holder)}));
   return {held: {isWhole, ...asks, words}};
 }
 
@@ -97,11 +99,13 @@ export function hearHolds(
   else questions.set(peer.name, frame.held.asks);
   if (frame.held === undefined && (engine.facts.holds ?? []).length === 0) return;
   const {isWhole = true, words = []} = frame.held ?? {};
-  const said = words.flatMap((word): readonly HoldElsewhere[] => {
-    const [heir, holder] = [word.heir, word.holder].map(
+  const reported = words.flatMap((word): readonly HoldElsewhere[] => {
+    const [successor, holder] = [word.successor, word.holder].map(
       (hash) => engine.byHash.get(hash)?.config.name,
     );
-    return heir === undefined ? [] : [{node: peer.name, heir, ...(holder && {holder})}];
+    return successor === undefined
+      ? []
+      : [{node: peer.name, heir: successor, ...(holder && {holder})}];
   });
   const isFinal = isWhole && heard > 0 && peer.configDigest === engine.config.digest;
   const isOver = ({node, holder, isAsked}: HoldElsewhere): boolean => {
@@ -114,7 +118,7 @@ export function hearHolds(
       !(isDoubtful && engine.config.services.some(({name}) => name === holder))
     );
   };
-  if (addHoldsElsewhere(engine, said, isOver)) wakeHeirs(engine);
+  if (addHoldsElsewhere(engine, reported, isOver)) wakeSuccessors(engine);
 }
 
 /** A node that is off, or has left the cluster, holds nothing and asks nothing. */
@@ -128,11 +132,11 @@ export function dropEndedHolds(engine: Engine): void {
     if (isGone(node) || engine.peers.get(node)!.left) heard.delete(node);
   }
   if ((engine.facts.holds ?? []).length === 0) return;
-  if (addHoldsElsewhere(engine, [], ({node}) => isGone(node))) wakeHeirs(engine);
+  if (addHoldsElsewhere(engine, [], ({node}) => isGone(node))) wakeSuccessors(engine);
 }
 
-/** A running heir starts what it has gained after its next probe. */
-function wakeHeirs(engine: Engine): void {
+/** A running successor starts what it has gained after its next probe. */
+function wakeSuccessors(engine: Engine): void {
   markAllDirty(engine);
   for (const service of engine.services) {
     if (service.waiting?.reason === 'thing-held') service.probes.planAt(engine.nowMs);

@@ -86,16 +86,16 @@ function inForce({resource}: Item): ResourceConfig {
 }
 
 /**
- * False if the heir may adopt the thing: its holder has no more use for it, and no other node runs
- * the heir. Otherwise the heir must neither see the thing here nor stop it.
+ * False if the successor may adopt the thing: its holder has no more use for it, and no other node
+ * runs the successor. Otherwise the successor must neither see the thing here nor stop it.
  */
-export function isKeptFrom({byName}: Engine, heir: ServiceRuntime, hold: Hold): boolean {
+export function isKeptFrom({byName}: Engine, successor: ServiceRuntime, hold: Hold): boolean {
   const holder = byName.get(hold.holder);
   const item = holder && itemOf(holder, hold.rid);
-  if (hold.heir !== heir.config.name || item === undefined) return false;
+  if (hold.successor !== successor.config.name || item === undefined) return false;
   const isSpare = holder!.config.removed === true || isRetired(item.resource);
   const isSeen = traitsOf(item.resource).isKnownByService !== true;
-  return !isSpare || !isSeen || heir.holders.last !== null;
+  return !isSpare || !isSeen || successor.holders.last !== null;
 }
 
 /**
@@ -107,7 +107,9 @@ export function isAwaitingThing(
   {config, epoch}: ServiceRuntime,
   probe: ServiceProbe,
 ): boolean {
-  const isHeld = holds.some(({heir, thing}) => heir === config.name && thing.scope !== 'node');
+  const isHeld = holds.some(
+    ({successor, thing}) => successor === config.name && thing.scope !== 'node',
+  );
   return isHeld && epoch === 0 && probe.state !== 'up';
 }
 

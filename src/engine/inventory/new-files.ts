@@ -2,7 +2,7 @@
 
 import type {ServiceName} from '../../base/common/ids.ts';
 import {asStarted, startedOf} from '../../config/service/as-started.ts';
-import {heirsAfter, sharersOf, type Sharer} from '../../config/service/heirs.ts';
+import {successorsAfter, sharersOf, type Sharer} from '../../config/service/successors.ts';
 import {withFolderMoved} from '../../config/service/renames.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {thingsOf} from '../../drivers/things.ts';
@@ -107,15 +107,15 @@ export function presumeHolds(engine: Engine, before: ClusterConfig): void {
   const holds = before.services.flatMap((old) => {
     const holder = now(old.name);
     const change = {before, after: engine.config, nameOf: now};
-    const heirs = heirsAfter(old, next.get(holder), change).flatMap(({heir, thing}) =>
-      thing.scope === 'node' ? [] : heir,
+    const successors = successorsAfter(old, next.get(holder), change).flatMap(
+      ({successor, thing}) => (thing.scope === 'node' ? [] : successor),
     );
-    return [...new Set(heirs)].flatMap((heir) =>
+    return [...new Set(successors)].flatMap((successor) =>
       old.nodes.flatMap((node): readonly HoldElsewhere[] => {
         const peer = engine.peers.get(node);
         if (peer === undefined || isOff(peer)) return [];
         const isIdle = isDown(peer.claims.get(holder)?.state);
-        return peer.left && isIdle ? [] : [{node, heir, holder, ...asked}];
+        return peer.left && isIdle ? [] : [{node, heir: successor, holder, ...asked}];
       }),
     );
   });
@@ -129,8 +129,8 @@ export function addHoldsElsewhere(
   isOver: (hold: HoldElsewhere) => boolean = () => false,
 ): boolean {
   const known = engine.facts.holds ?? [];
-  const keyOf = ({node, heir, holder, isAsked}: HoldElsewhere): string =>
-    `${node} ${heir} ${holder} ${isAsked}`;
+  const keyOf = ({node, heir: successor, holder, isAsked}: HoldElsewhere): string =>
+    `${node} ${successor} ${holder} ${isAsked}`;
   const all = new Map(
     [...known.filter((one) => !isOver(one)), ...added].map((one) => [keyOf(one), one]),
   );

@@ -129,7 +129,7 @@ export function unfreezeHere(engine: Engine, service: ServiceRuntime, why: Cause
 /** Stores an operator's confirmation that the service does not run on the silent nodes. */
 export function forgetSilentPeers(engine: Engine, service: ServiceRuntime): void {
   service.holders.confirmStopped();
-  tellOfSilent(engine, service, ['FROZEN_START', 'STOP_FAILED'], 'STOPPED');
+  reportSilent(engine, service, ['FROZEN_START', 'STOP_FAILED'], 'STOPPED');
 }
 
 /**
@@ -143,10 +143,10 @@ export function thawSilentPeers(engine: Engine, service: ServiceRuntime): void {
   const {serviceClass} = service.config;
   const mayRunTwice = proofRank(proofNeeded[serviceClass]) < proofRank('P2');
   service.holders.thaw({mayRunTwice});
-  tellOfSilent(engine, service, ['FROZEN_START'], mayRunTwice ? 'STOPPED' : 'STOP_FAILED');
+  reportSilent(engine, service, ['FROZEN_START'], mayRunTwice ? 'STOPPED' : 'STOP_FAILED');
 }
 
-function tellOfSilent(
+function reportSilent(
   engine: Engine,
   service: ServiceRuntime,
   from: readonly ServiceState[],

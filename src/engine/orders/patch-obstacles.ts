@@ -28,7 +28,7 @@ function hasOneToSpare(service: ServiceView): boolean {
 }
 
 /** The nodes that could take the service from `from`. A drain never moves it to the other site. */
-function heirsOf(service: ServiceView, from: NodeName): InstanceView[] {
+function successorsOf(service: ServiceView, from: NodeName): InstanceView[] {
   const {instances, drpnodes = [], flex} = service;
   if (flex !== undefined)
     return instances.filter(
@@ -98,7 +98,7 @@ export function patchRefusal(scene: PatchScene): Surprise | null {
   }
   for (const service of scene.services) {
     const runner = runnerOf(service);
-    if (runner === undefined || heirsOf(service, runner).length > 0) continue;
+    if (runner === undefined || successorsOf(service, runner).length > 0) continue;
     if (hasOneToSpare(service)) continue;
     const {name, flex} = service;
     const text =
@@ -152,7 +152,7 @@ export function whyNotLeave(scene: PatchScene): string | null {
     drainedNode(scene) ??
     whyNotSettled(scene) ??
     firstOf(servicesOn(scene, scene.node), (service) =>
-      firstOf(heirsOf(service, scene.node), (heir) => unready(service, heir)),
+      firstOf(successorsOf(service, scene.node), (successor) => unready(service, successor)),
     )
   );
 }
@@ -174,7 +174,7 @@ export function whyNotBack(
   const {node, services} = scene;
   const lack = (service: ServiceView): string | null => {
     const runner = runnerOf(service);
-    const own = runner && heirsOf(service, runner).find((one) => one.node === node);
+    const own = runner && successorsOf(service, runner).find((one) => one.node === node);
     if (own === undefined) return null;
     const isShort =
       service.orchestrate === 'ha' && runnersOf(service).length < (service.flex?.target ?? 0);

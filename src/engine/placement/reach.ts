@@ -68,7 +68,7 @@ export function tendReachOf(engine: Engine, service: ServiceRuntime): void {
   const {reach, config} = service;
   if ((config.track ?? config.trackChecks) === undefined && reach.word === 'unknown') return;
   const {word, isOut, isCut} = reach;
-  look(engine, writable(reach), withChecks(service, seenNow(engine, config.track)));
+  checkReach(engine, writable(reach), withChecks(service, seenNow(engine, config.track)));
   if (reach.word !== word) announceService(engine, service);
   const isSame = reach.word === word && reach.isOut === isOut && reach.isCut === isCut;
   if (!isSame) markDirty(engine, service);
@@ -117,7 +117,7 @@ function seenByPing(engine: Engine): Seen | null {
  * for a while before it is trusted, and longer after each failure. Ping targets are trusted as soon
  * as they reply again, because a busy gateway may simply have dropped some pings.
  */
-function look(engine: Engine, reach: ReachRuntime, seen: Seen): void {
+function checkReach(engine: Engine, reach: ReachRuntime, seen: Seen): void {
   const {nowMs} = engine;
   const isOut = seen.word === 'unreachable';
   const isCut = seen.isCut === true;
@@ -177,7 +177,7 @@ export function forgetReach(engine: Engine, node: NodeName): void {
   for (const {reach} of engine.services) reach.heard.delete(node);
 }
 
-/** Why the service stays although clients can not reach it, and when to look again. */
+/** Why the service stays although clients can not reach it, and when to check again. */
 export function awaitClients(
   service: ServiceRuntime,
   waiting: Cause | null,

@@ -22,7 +22,7 @@ export function readyOn(
   return node === engine.node ? ready.sent : (ready.heard.get(node)?.claim ?? null);
 }
 
-/** The score of the node's promotable instances. Null if it has told none. */
+/** The score of the node's promotable instances. Null if it has reported none. */
 function scoreOn({ready}: ServiceRuntime, node: NodeName): number | null {
   return ready.election?.bids.get(node)?.score ?? null;
 }

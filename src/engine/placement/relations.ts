@@ -54,7 +54,7 @@ function upNodes(engine: Engine, name: ServiceName): readonly NodeName[] {
   return nodes.filter((node) => isUpState(presentState(engine, name, node)));
 }
 
-/** Like `stateOn`, but what a silent node said last does not count. */
+/** Like `stateOn`, but what a silent node reported last does not count. */
 export function presentState(engine: Engine, name: ServiceName, node: NodeName): ServiceState {
   const peer = engine.peers.get(node);
   return peer === undefined || isAlive(peer) ? stateOn(engine, name, node) : 'UNKNOWN';

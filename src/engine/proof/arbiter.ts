@@ -54,7 +54,7 @@ export function createArbiter(nowMs: number): ArbiterRuntime {
     nextMs: nowMs,
     nextMarkMs: nowMs,
     wanted: new Set(),
-    lifeMs: new Map(),
+    lastSignMs: new Map(),
     markedUs: null,
     written: null,
     releasing: 'no',
@@ -76,8 +76,8 @@ export function arbiterDueMs(engine: Engine): number {
  * Call this when a peer shows a sign of life. If this node had marked the peer as dead in the
  * arbiter, the mark is discarded.
  */
-export function noteArbiterLife({arbiter, nowMs}: Engine, peer: NodeName): void {
-  arbiter.lifeMs.set(peer, nowMs);
+export function noteArbiterSign({arbiter, nowMs}: Engine, peer: NodeName): void {
+  arbiter.lastSignMs.set(peer, nowMs);
   arbiter.lease.unmark(peer);
   arbiter.wanted.delete(peer);
 }
@@ -264,7 +264,7 @@ export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
   arbiter.fault = null;
   const wasHeld = isHeld(engine);
   apply(engine, config.arbiter, {question: asked.question, issuedMs, outcome});
-  tellChange(engine, wasHeld);
+  reportChange(engine, wasHeld);
   wakeWhoWaits(engine);
 }
 
@@ -298,7 +298,8 @@ function apply(engine: Engine, config: ArbiterConfig, answered: Answered): void 
       return outcome.done ? noteRequestStored(engine, config.id) : lose(engine);
     case 'mark': {
       const {peer, leaseId} = question;
-      const isLate = issuedMs <= (arbiter.lifeMs.get(peer) ?? -1) || leaseId !== arbiter.lease.id;
+      const isLate =
+        issuedMs <= (arbiter.lastSignMs.get(peer) ?? -1) || leaseId !== arbiter.lease.id;
       if (!outcome.done || isLate) return;
       const revision = outcome.revision;
       arbiter.lease.mark(peer, {revision, atMs: nowMs});
@@ -392,14 +393,14 @@ function failed(engine: Engine, {fault: kind, detail}: Fault): void {
   const {timeoutMs = 0} = config.arbiter ?? {};
   const pauseMs = kind === 'unreachable' ? timeoutMs / 4 : timeoutMs;
   arbiter.nextMs = nowMs + pauseMs;
-  tellChange(engine, wasHeld);
+  reportChange(engine, wasHeld);
   if (isNews) wakeWhoWaits(engine);
 }
 
 type Fault = ArbiterOutcome & {readonly ok: false};
 
 /** Records in the journal and the log that the lease was gained or lost. */
-function tellChange(engine: Engine, wasHeld: boolean): void {
+function reportChange(engine: Engine, wasHeld: boolean): void {
   const {arbiter, config} = engine;
   const holds = isHeld(engine);
   if (holds === wasHeld) return;

@@ -60,7 +60,7 @@ export function callsSince(engine: Engine, peer: PeerRuntime): {ownMs: number; p
     return worstMs > slowMs(Math.min(...calls.map(({tookMs}) => tookMs))) ? Infinity : worstMs;
   };
   const ownMs = longestMs(ownDevice.calls, nowMs - (ownDevice.askedMs ?? nowMs));
-  return {ownMs, peerMs: longestMs(peer.fence.look.calls)};
+  return {ownMs, peerMs: longestMs(peer.fence.power.calls)};
 }
 
 /** Infinity if the last call has failed. One slow call must not change a forecast. */
@@ -75,7 +75,7 @@ export function lastCalls(
   engine: Engine,
   {fence, storesClaims, incarnation}: PeerRuntime,
 ): FenceTimes & {readonly isTimed: boolean} {
-  const [ownMs, peerMs] = [usualMs(engine.ownDevice.calls), usualMs(fence.look.calls)];
+  const [ownMs, peerMs] = [usualMs(engine.ownDevice.calls), usualMs(fence.power.calls)];
   // Forecasts are kept for each value, so there must be few.
   const callMs = Math.ceil((peerMs < Infinity ? peerMs : ownMs) / 50) * 50;
   const isTimed = storesClaims && ownMs < Infinity;

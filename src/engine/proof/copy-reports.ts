@@ -1,5 +1,5 @@
 /**
- * Tells the record of a service's copies, and takes newer ones from heartbeats, slots and the
+ * Sends the record of a service's copies, and takes newer ones from heartbeats, slots and the
  * arbiter. Whoever passes a record on, the newer one wins, because only a writer makes one.
  */
 
@@ -39,8 +39,8 @@ export function otherNodes({node}: Engine, {config}: ServiceRuntime): readonly N
   return config.nodes.filter((name) => name !== node);
 }
 
-/** Brings what this node tells up to date. Returns true if it has changed. */
-export function tellCopies(engine: Engine, service: ServiceRuntime): boolean {
+/** Brings what this node sends up to date. Returns true if it has changed. */
+export function sendCopies(engine: Engine, service: ServiceRuntime): boolean {
   const {replica, copies, state, config} = service;
   const copying = replica.copyingOf(config);
   if (copying === null) {
@@ -96,16 +96,16 @@ function fromWire(engine: Engine, service: ServiceRuntime, word: CopyReport): He
 export function hearCopies(
   engine: Engine,
   service: ServiceRuntime,
-  said: {readonly peer: PeerRuntime; readonly claim: ServiceClaim; readonly isCurrent: boolean},
+  arrived: {readonly peer: PeerRuntime; readonly claim: ServiceClaim; readonly isCurrent: boolean},
 ): void {
-  const {peer, claim, isCurrent} = said;
+  const {peer, claim, isCurrent} = arrived;
   const {replica, copies, config} = service;
   const before = {isInDoubt: replica.mayHaveMissed(), report: copies.heard.get(peer.name)};
   // A slot that stands still is read again and again.
   const isNews = isCurrent && peer.signMs === engine.nowMs;
-  const told = claim.copy && fromWire(engine, service, claim.copy);
-  // An earlier daemon may have been told the end of that promise.
-  const report = told && (isCurrent ? told : {...told, readsStore: undefined});
+  const reported = claim.copy && fromWire(engine, service, claim.copy);
+  // An earlier daemon may have been sent the end of that promise.
+  const report = reported && (isCurrent ? reported : {...reported, readsStore: undefined});
   const mayWrite = report !== undefined && config.nodes.includes(peer.name);
   const isLeased = mayWrite && mayGoOnUnheard(engine, service, peer);
   const heard = {nowMs: engine.nowMs, isLeased};
@@ -113,7 +113,7 @@ export function hearCopies(
     return isNews ? replica.hear(peer.name, heard) : undefined;
   if (report === undefined) copies.heard.delete(peer.name);
   else copies.heard.set(peer.name, report);
-  const record = report === undefined ? recordOfOld(engine, service, said) : report.record;
+  const record = report === undefined ? recordOfOld(engine, service, arrived) : report.record;
   const isWriter = isCurrent && record?.writer === peer.name;
   const isLive = isWriter && (runs(claim.state) || claim.state === 'STARTING');
   if (record !== null) take(engine, service, record, {isLive, isDerived: report === undefined});
@@ -123,8 +123,8 @@ export function hearCopies(
   if (isNewest && !isRival(replica.record!, record)) replica.hearWriter();
   if (wasUnsure !== replica.isUnsure) persistChanged(engine, service);
   const isSame = JSON.stringify(before.report) === JSON.stringify(report);
-  const isTold = promisesToRead(engine, service) === (copies.sent?.word.readsStore === true);
-  if (!isSame || !isTold || before.isInDoubt || copies.open.length > 0 || wasUnsure)
+  const isSent = promisesToRead(engine, service) === (copies.sent?.word.readsStore === true);
+  if (!isSame || !isSent || before.isInDoubt || copies.open.length > 0 || wasUnsure)
     markDirty(engine, service);
 }
 
@@ -173,8 +173,8 @@ function take(
   // The drivers judge their copies by the last writer.
   if (!isLive && own?.epoch !== record.epoch) service.ready.dueMs = 0;
   persistChanged(engine, service);
-  // The writer waits until this node tells the record too.
-  if (tellCopies(engine, service)) announceService(engine, service);
+  // The writer waits until this node sends the record too.
+  if (sendCopies(engine, service)) announceService(engine, service);
   markDirty(engine, service);
 }
 
@@ -233,7 +233,7 @@ export function storedCopies(engine: Engine): Readonly<Record<string, StoredCopi
   return stored;
 }
 
-/** Finds out whether what this node tells is on a majority of its disks, and in the arbiter. */
+/** Finds out whether what this node sends is on a majority of its disks, and in the arbiter. */
 export function noteStored(engine: Engine, {copies: {sent}, config}: ServiceRuntime): void {
   if (sent?.stored !== 'no') return;
   const {disks, arbiter} = engine.config;

@@ -28,28 +28,28 @@ export function sectionOf({node, level}: FenceConfig): string {
 /** Called once per turn. Only one device is tested at a time. */
 export function testDevices(engine: Engine, peer: PeerRuntime): void {
   const {fence} = peer;
-  const {look} = fence;
-  for (const test of look.tests) confirm(engine, peer, test);
+  const {power} = fence;
+  for (const test of power.tests) confirm(engine, peer, test);
   if (!isAlive(peer) || fence.state === 'pending' || fence.dueMs !== Infinity) return;
-  const test = look.tests.find(({dueMs}) => dueMs <= engine.nowMs);
-  if (test === undefined || look.asked !== null) return;
-  if ([...engine.peers.values()].some((other) => other.fence.look.testing !== null)) return;
+  const test = power.tests.find(({dueMs}) => dueMs <= engine.nowMs);
+  if (test === undefined || power.asked !== null) return;
+  if ([...engine.peers.values()].some((other) => other.fence.power.testing !== null)) return;
   const {level, testIntervalMs = 0} = test.device;
   test.dueMs = engine.nowMs + testIntervalMs;
-  look.attempt += 1;
-  look.testing = {attempt: look.attempt, test, atMs: engine.nowMs};
-  engine.out.push({type: 'look-power', node: peer.name, attempt: look.attempt, level});
+  power.attempt += 1;
+  power.testing = {attempt: power.attempt, test, atMs: engine.nowMs};
+  engine.out.push({type: 'look-power', node: peer.name, attempt: power.attempt, level});
 }
 
 /** Makes a test for each device, which is due at once: a reload may bring another password file. */
-export function planTests(engine: Engine, {name, fence: {look}}: PeerRuntime): void {
-  const before = look.tests;
-  look.testing = null;
-  look.tests = fencesOf(engine, name).map((device): FenceTest => {
+export function planTests(engine: Engine, {name, fence: {power}}: PeerRuntime): void {
+  const before = power.tests;
+  power.testing = null;
+  power.tests = fencesOf(engine, name).map((device): FenceTest => {
     const old = before.find((one) => deviceSettings(one.device) === deviceSettings(device));
     const last = old?.last ?? null;
-    const {hasSaidOn = false, error = null} = old ?? {};
-    const test = {device, last, hasSaidOn, error, failures: 0, doubted: null};
+    const {wasSeenOn = false, error = null} = old ?? {};
+    const test = {device, last, wasSeenOn, error, failures: 0, doubted: null};
     return {...test, dueMs: isBlind(device) ? Infinity : 0};
   });
 }
@@ -64,26 +64,27 @@ export function errorOf({state, detail = 'no answer'}: PowerReport): string | nu
 }
 
 export function onTested(engine: Engine, peer: PeerRuntime, report: PowerReport): void {
-  const {look} = peer.fence;
-  const {test, atMs: askedMs} = look.testing!;
-  look.testing = null;
+  const {power} = peer.fence;
+  const {test, atMs: askedMs} = power.testing!;
+  power.testing = null;
   test.error = errorOf(report);
   if (!isAlive(peer)) return;
-  if (test === look.tests[0]) {
-    noteCall(engine, look.calls, {askedMs, isGood: report.state === 'on'});
+  if (test === power.tests[0]) {
+    noteCall(engine, power.calls, {askedMs, isGood: report.state === 'on'});
     if (report.state === 'on') timeOwnDevice(engine);
   }
   const check = checkOf(test.device, report);
   test.failures = report.state === 'on' ? 0 : test.failures + 1;
   test.dueMs = engine.nowMs + pauseMs(test);
-  const saidOff = report.state === 'off';
-  test.doubted = report.state === 'on' ? null : {check, atMs: engine.nowMs, saidOff};
+  const reportedOff = report.state === 'off';
+  test.doubted = report.state === 'on' ? null : {check, atMs: engine.nowMs, reportedOff};
   if (report.state !== 'on') return;
   test.last = answered(test.last, check, engine.nowMs);
-  test.hasSaidOn = true;
+  test.wasSeenOn = true;
   // The node lives and its device answers, so a fencing that has failed is over.
   if (peer.fence.state === 'failed' && !peer.fence.lied) peer.fence.state = 'none';
-  if (test.device === powerDeviceOf(engine.config, peer.name)) look.known = deviceMark(test.device);
+  if (test.device === powerDeviceOf(engine.config, peer.name))
+    power.known = deviceMark(test.device);
 }
 
 /**
@@ -92,13 +93,13 @@ export function onTested(engine: Engine, peer: PeerRuntime, report: PowerReport)
  */
 function confirm(engine: Engine, peer: PeerRuntime, test: FenceTest): void {
   if (test.doubted === null) return;
-  const {check, atMs, saidOff} = test.doubted;
+  const {check, atMs, reportedOff} = test.doubted;
   const heardMs = engine.nowMs - (heardAgeMs(engine, peer) ?? Infinity);
   const isHeard = heardMs > atMs + engine.config.timing.delayMs;
   if (isHeard && isAlive(peer)) test.last = answered(test.last, check, atMs);
-  if (isHeard && saidOff) {
-    test.hasSaidOn = false;
-    if (test === peer.fence.look.tests[0]) peer.fence.look.known = null;
+  if (isHeard && reportedOff) {
+    test.wasSeenOn = false;
+    if (test === peer.fence.power.tests[0]) peer.fence.power.known = null;
   }
   if (isHeard || !isAlive(peer)) test.doubted = null;
 }

@@ -1,6 +1,6 @@
 /**
  * Fences other nodes, and decides what the result proves (docs/reference/rules.md). For each node
- * there is only one attempt at a time. An attempt against a silent node looks again before each
+ * there is only one attempt at a time. An attempt against a silent node checks again before each
  * `off`, and a sign of life ends it. Only a verified `off` is a proof. If the node is heard after
  * that, there are two cases:
  * - A new daemon sends the heartbeat. The node has started again, so the proof is not valid any
@@ -19,7 +19,7 @@ import {answer, cause, notice, record, reply} from '../../state/emit.ts';
 import {isAlive, type FenceRuntime, type PeerRuntime} from '../../state/peer.ts';
 import {lastCalls} from './call-times.ts';
 import {planTests, sectionOf} from './fence-test.ts';
-import {createPowerLook, hasSaidOn, trustedDevices} from './power-check.ts';
+import {createPowerCheck, wasSeenOn, trustedDevices} from './power-check.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
 import type {FenceFact} from '../../state/saved-state.ts';
 import type {Asked, Input} from '../../state/types.ts';
@@ -46,12 +46,12 @@ export function createFence(known: FenceFact | undefined, nowMs: number): FenceR
     latestIncarnation: 0,
     sinceMs: nowMs,
     begunMs: nowMs,
-    toldBy: null,
+    reportedBy: null,
     detail: lied ? 'its fence device reported "off", but the node kept sending heartbeats' : '',
     lied,
     strayMs: null,
     automatic: false,
-    secondLook: null,
+    recheck: null,
     dueMs: Infinity,
     aimed: {atMs: nowMs, turns: 0},
     isUnheard: false,
@@ -59,7 +59,7 @@ export function createFence(known: FenceFact | undefined, nowMs: number): FenceR
     row: {count: 0, lastMs: -Infinity},
     failures: 0,
     autoAtMs: known?.spent === true ? nowMs : null,
-    look: createPowerLook(known?.saidOn ?? null),
+    power: createPowerCheck(known?.saidOn ?? null),
     asked: [],
   };
 }
@@ -69,10 +69,10 @@ export function rememberFences(engine: Engine): void {
   const fences: FenceFact[] = [];
   for (const {name, fence} of engine.peers.values()) {
     const spent = fence.autoAtMs !== null;
-    const {known} = fence.look;
-    const said = known === null ? {} : {saidOn: known};
+    const {known} = fence.power;
+    const reported = known === null ? {} : {saidOn: known};
     const lied = fence.lied && fence.strayMs === null;
-    if (lied || spent || known !== null) fences.push({node: name, lied, spent, ...said});
+    if (lied || spent || known !== null) fences.push({node: name, lied, spent, ...reported});
   }
   if (isSameFences(fences, engine.facts.fences)) return;
   remember(engine, {fences});
@@ -126,16 +126,16 @@ export function orderFence(engine: Engine, node: NodeName, asked: Asked): void {
 export function beginFence(engine: Engine, peer: PeerRuntime, why: Cause): void {
   const {fence} = peer;
   fence.dueMs = Infinity;
-  fence.look.testing = null;
+  fence.power.testing = null;
   fence.state = 'pending';
   fence.attempt += 1;
-  const looksAgain = fence.automatic && peer.state === 'silent';
-  fence.secondLook = looksAgain ? {goMs: Infinity, isSent: false, isRecalled: false} : null;
+  const rechecks = fence.automatic && peer.state === 'silent';
+  fence.recheck = rechecks ? {goMs: Infinity, isSent: false, isRecalled: false} : null;
   fence.incarnation = peer.incarnation;
   fence.latestIncarnation = peer.latestIncarnation;
   fence.sinceMs = engine.nowMs;
   fence.begunMs = engine.nowMs;
-  fence.toldBy = null;
+  fence.reportedBy = null;
   fence.isUnheard = false;
   fence.detail = why.detail;
   const {attempt} = fence;
@@ -144,9 +144,9 @@ export function beginFence(engine: Engine, peer: PeerRuntime, why: Cause): void 
   const data = {over: peer.name, attempt, levels, automatic, incarnation: peer.incarnation};
   record(engine, {kind: 'fence', service: null, cause: why, data});
   notice(engine, 'warning', null, why);
-  const known = hasSaidOn(engine, peer) ? {known: true as const} : {};
+  const known = wasSeenOn(engine, peer) ? {known: true as const} : {};
   const trusted = trustedDevices(engine, peer).map(({device}) => device.level);
-  const second = looksAgain ? {looksAgain: {trusted}} : {};
+  const second = rechecks ? {rechecks: {trusted}} : {};
   engine.out.push({type: 'fence', node: peer.name, attempt, ...known, ...second});
   markAllDirty(engine);
 }
@@ -165,7 +165,7 @@ function noteError(
   {node, level}: {readonly node: NodeName; readonly level: number | null},
   error: string | null,
 ): void {
-  const test = peers.get(node)?.fence.look.tests.find(({device}) => device.level === level);
+  const test = peers.get(node)?.fence.power.tests.find(({device}) => device.level === level);
   if (test !== undefined) test.error = error;
 }
 
@@ -176,34 +176,34 @@ function noteError(
 function onFenceReady(engine: Engine, ready: Input & {readonly type: 'fence-ready'}): void {
   const {node, attempt, level} = ready;
   const fence = engine.peers.get(node)?.fence;
-  if (fence?.state !== 'pending' || fence.attempt !== attempt || fence.secondLook === null) {
+  if (fence?.state !== 'pending' || fence.attempt !== attempt || fence.recheck === null) {
     engine.out.push({type: 'fence-word', node, attempt, word: 'stop'});
     return;
   }
   noteError(engine, ready, null);
-  const lookMs = secondLookMs(engine.config.timing);
+  const recheckMs = secondLookMs(engine.config.timing);
   const tryMs = fencesOf(engine, node).find((one) => one.level === level)?.timeoutMs ?? 0;
   const isLate = engine.nowMs - fence.sinceMs > promptMs;
-  fence.secondLook.goMs = engine.nowMs + (isLate ? Math.min(lookMs, tryMs / 3) : 0);
+  fence.recheck.goMs = engine.nowMs + (isLate ? Math.min(recheckMs, tryMs / 3) : 0);
 }
 
 /** Called once per turn. Ends an attempt at a sign of life, or lets its agent send `off`. */
-export function lookAgain(engine: Engine, peer: PeerRuntime): void {
+export function recheckPeer(engine: Engine, peer: PeerRuntime): void {
   const {name: node, fence} = peer;
-  const {secondLook, attempt} = fence;
-  if (fence.state !== 'pending' || secondLook === null) return;
+  const {recheck, attempt} = fence;
+  if (fence.state !== 'pending' || recheck === null) return;
   const sign = fence.asked.length > 0 ? null : whyNotSilent(engine, peer);
   if (sign !== null) return recall(engine, peer, sign);
   // After a stall the heartbeats of the peer may still be missing.
-  secondLook.goMs = Math.max(secondLook.goMs, engine.stall.graceEndsMs);
-  if (engine.nowMs < secondLook.goMs) return;
+  recheck.goMs = Math.max(recheck.goMs, engine.stall.graceEndsMs);
+  if (engine.nowMs < recheck.goMs) return;
   // A node that has lost its lease meanwhile may be the one that is cut off.
   if (peer.heardThisLife && lacksMedium(judgeLeases(peerEvidence(engine, peer)))) {
-    secondLook.goMs = engine.nowMs + engine.config.timing.beatMs;
+    recheck.goMs = engine.nowMs + engine.config.timing.beatMs;
     return;
   }
-  secondLook.goMs = Infinity;
-  secondLook.isSent = true;
+  recheck.goMs = Infinity;
+  recheck.isSent = true;
   engine.out.push({type: 'fence-word', node, attempt, word: 'go'});
 }
 
@@ -215,8 +215,8 @@ export function whyNotSilent(engine: Engine, peer: PeerRuntime): string | null {
 
 export function recall(engine: Engine, {name: node, fence}: PeerRuntime, sign: string): void {
   const {attempt} = fence;
-  const secondLook = Object.assign(fence.secondLook!, {isRecalled: true, goMs: Infinity});
-  const {isSent} = secondLook;
+  const recheck = Object.assign(fence.recheck!, {isRecalled: true, goMs: Infinity});
+  const {isSent} = recheck;
   fence.state = 'none';
   fence.failures = 0;
   engine.out.push({type: 'fence-word', node, attempt, word: 'stop'});
@@ -237,9 +237,9 @@ function onFenceResult(
   const peer = engine.peers.get(result.node);
   if (peer === undefined) return;
   const {fence} = peer;
-  const {isRecalled = false, isSent = false} = fence.secondLook ?? {};
+  const {isRecalled = false, isSent = false} = fence.recheck ?? {};
   if ((fence.state !== 'pending' && !isRecalled) || fence.attempt !== result.attempt) return;
-  fence.secondLook = null;
+  fence.recheck = null;
   const {off, detail, level, durationMs, before} = result.report;
   if (off) noteError(engine, {node: peer.name, level}, null);
   if (isRecalled && !off) {
@@ -247,7 +247,7 @@ function onFenceResult(
     if (isSent) notice(engine, 'info', null, why);
     return;
   }
-  if (!off) for (const test of fence.look.tests) test.error ??= detail;
+  if (!off) for (const test of fence.power.tests) test.error ??= detail;
   const isBack = off && hasStartedSince(peer, fence.begunMs + (result.report.offAfterMs ?? 0));
   fence.state = isBack ? 'none' : off ? 'confirmed' : 'failed';
   if (fence.state === 'confirmed') {
@@ -318,12 +318,12 @@ export function forgetFence({fence, incarnation}: PeerRuntime): void {
 export function doubtFence(engine: Engine, peer: PeerRuntime, pathMs: number): void {
   const {fence} = peer;
   fence.isUnheard = false;
-  if (fence.look.asked !== null) fence.look.asked.isVoid = true;
+  if (fence.power.asked !== null) fence.power.asked.isVoid = true;
   if (fence.boot !== null && engine.nowMs > fence.boot.sinceMs + pathMs) fence.boot = null;
   // The node is sending heartbeats again, so the failed attempts to fence it are forgotten.
   if (fence.state === 'failed' && fence.automatic && !fence.lied) forgetFence(peer);
   // Whether the device has lied is for the node that asked it to say.
-  if (fence.state === 'confirmed' && fence.toldBy !== null) forgetFence(peer);
+  if (fence.state === 'confirmed' && fence.reportedBy !== null) forgetFence(peer);
   weighStrays(engine, peer);
   const isSame = fence.state === 'confirmed' && fence.incarnation === peer.incarnation;
   if (!isSame || engine.nowMs <= fence.sinceMs + pathMs) return;
@@ -332,8 +332,8 @@ export function doubtFence(engine: Engine, peer: PeerRuntime, pathMs: number): v
   fence.lied = true;
   // Forget that the fence device has ever reported "on". Before it is trusted again, it must once
   // more report "on" while the node is alive.
-  fence.look.tests = [];
-  fence.look.known = null;
+  fence.power.tests = [];
+  fence.power.known = null;
   planTests(engine, peer);
   fence.sinceMs = engine.nowMs;
   fence.detail =
@@ -366,13 +366,13 @@ function hasAnswered({peerView}: Engine, {name, fence}: PeerRuntime): boolean {
 }
 
 export function fenceView(engine: Engine, peer: PeerRuntime): FenceView | null {
-  const {state, sinceMs, detail, lied, dueMs, look} = peer.fence;
+  const {state, sinceMs, detail, lied, dueMs, power} = peer.fence;
   const levels = fencesOf(engine, peer.name).length;
   if (levels === 0 && state === 'none') return null;
-  const isTested = look.tests[0]?.hasSaidOn === true;
+  const isTested = power.tests[0]?.wasSeenOn === true;
   const seenOn = powerDeviceOf(engine.config, peer.name) === null ? null : isTested;
   const ageMs = state === 'none' ? null : engine.nowMs - sinceMs;
-  const errors = look.tests.flatMap(({device, error}) =>
+  const errors = power.tests.flatMap(({device, error}) =>
     error === null ? [] : `[${sectionOf(device)}] ${error}`,
   );
   const dampedMs = spentMs(engine, peer);

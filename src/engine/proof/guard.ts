@@ -25,7 +25,7 @@ import {cause, notice, record} from '../../state/emit.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {dateOf, markDirty, type Engine} from '../../state/state.ts';
-import {allHeedFreeze, isKnown, isOnMedium, noteTold} from './spared.ts';
+import {allHeedFreeze, isKnown, isOnMedium, noteSent} from './spared.ts';
 import {isKeepKnown, mayRun} from './watchdog.ts';
 
 /** Why the guard would not reset this node, or null if it would. */
@@ -65,7 +65,7 @@ export function willSuspend(engine: Engine, service: ServiceRuntime): boolean {
 }
 
 /**
- * Gives the guard its order: about all services at each beat and when a right that counts was
+ * Gives the guard its order: about all services at each beat and when a lease that counts was
  * renewed, else about those that have changed. Called once per turn, before heartbeats are sent.
  */
 export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void {
@@ -84,7 +84,7 @@ export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void
   const nodeLease = {presumed: reading.nodeLease, proven};
   const ask = askOf(engine);
   if (isAll) guard.followsLeases = ask !== null;
-  noteTold(engine);
+  noteSent(engine);
   const changed = () => [...guard.changed].flatMap((name) => engine.byName.get(name) ?? []);
   const terms: (Term & {readonly services: ServiceName[]})[] = [];
   const released: ServiceName[] = [];
@@ -202,7 +202,7 @@ function fateOf(engine: Engine, service: ServiceRuntime): Pick<Term, 'suspendMs'
 }
 
 /**
- * True if the guard has acted on the service, and no new right has come since. A write that ended
+ * True if the guard has acted on the service, and no new lease has come since. A write that ended
  * while the daemon hung moves the deadline a little, but that time has passed as well.
  */
 function isSpent({guard, nowMs}: Engine, name: ServiceName, term: Omit<Term, 'services'>): boolean {
@@ -271,8 +271,8 @@ function isNeeded(engine: Engine, service: ServiceRuntime): boolean {
     return wasHeld || (!isForbidden && (interrupted !== null || mayRun(engine, service)));
   }
   if (state === 'FROZEN_START' || state === 'STOP_FAILED') {
-    const said = {sequence: service.announcement.sequence, atMs: service.sinceMs};
-    return wasHeld && !isKnown(engine, service, said);
+    const announced = {sequence: service.announcement.sequence, atMs: service.sinceMs};
+    return wasHeld && !isKnown(engine, service, announced);
   }
 
   if (sent?.isKeep !== false || !allHeedFreeze(engine)) return true;
@@ -324,7 +324,7 @@ export function onGuard(engine: Engine, report: GuardReport): void {
   guard.state = report.kind;
   guard.isStale = engine.announce = true;
   guard.detail = report.kind === 'failed' ? report.detail : '';
-  if (report.kind === 'failed') tell(engine, null, 'alarm', cause('guard-failed', report.detail));
+  if (report.kind === 'failed') warn(engine, null, 'alarm', cause('guard-failed', report.detail));
   if (report.kind !== 'holding') return;
   guard.pid = report.pid;
   guard.resetFault = report.resetFault;
@@ -337,7 +337,7 @@ export function onGuard(engine: Engine, report: GuardReport): void {
   if (pid === null) return;
   guard.replacedCount += 1;
   const detail = `the guard (pid ${pid}) had ended or hung, and was replaced by pid ${report.pid}`;
-  tell(engine, null, 'warning', cause('guard-replaced', detail));
+  warn(engine, null, 'warning', cause('guard-replaced', detail));
 }
 
 function onNews(engine: Engine, report: GuardReport & {readonly kind: 'news'}): void {
@@ -356,13 +356,13 @@ function onNews(engine: Engine, report: GuardReport & {readonly kind: 'news'}): 
   }
   const atMs = date === undefined ? engine.nowMs - ageMs : Date.parse(date) - engine.wallOffsetMs;
   const isNow = date === undefined && ageMs === 0;
-  // A reset is told after the boot, whether a daemon ran or not.
+  // A reset is reported after the boot, whether a daemon ran or not.
   const alone = kind === 'reset' ? '' : ', while no daemon answered';
   const when = isNow ? '' : ` (at ${date ?? dateOf(engine, atMs)}${alone})`;
   const {reason, detail} = causeOf(news);
   const why = cause(reason, `${detail}${when}`);
   guard.last = {news, atMs};
-  tell(engine, service, 'alarm', {...why, ...(!isNow && {ageMs: Math.round(engine.nowMs - atMs)})});
+  warn(engine, service, 'alarm', {...why, ...(!isNow && {ageMs: Math.round(engine.nowMs - atMs)})});
   if (service === null) return;
   const endMs = guard.deadlines.get(name);
   const mayRunHere = date === undefined ? endMs !== undefined : mayRun(engine, service);
@@ -427,7 +427,7 @@ function causeOf({kind, remains}: GuardNews): Cause {
   }[kind];
 }
 
-function tell(
+function warn(
   engine: Engine,
   service: ServiceRuntime | null,
   level: 'warning' | 'alarm',

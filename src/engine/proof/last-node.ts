@@ -34,7 +34,7 @@ export function tendLastLease(engine: Engine): void {
     engine.lastLease = {sequence, inArbiter, disksMs: new Map(), arbiterMs: -Infinity};
     const leaseMs = announcedLeaseMs(engine) || config.arbiter!.ttlMs + arbiterExtraMs(engine);
     const detail = `the lease of this node now lasts ${formatDuration(leaseMs)}`;
-    tell(engine, `all other nodes have shut down, so ${detail}`);
+    notify(engine, `all other nodes have shut down, so ${detail}`);
   }
 }
 
@@ -43,10 +43,10 @@ export function endLastLease(engine: Engine): void {
   engine.lastLease = null;
   engine.guard.isStale = true;
   markAllDirty(engine);
-  tell(engine, 'the lease of this node has its ordinary length again');
+  notify(engine, 'the lease of this node has its ordinary length again');
 }
 
-function tell(engine: Engine, detail: string): void {
+function notify(engine: Engine, detail: string): void {
   const why = cause('last-node', detail);
   const data = {isLong: engine.lastLease !== null};
   record(engine, {kind: 'daemon', service: null, cause: why, data});
@@ -117,7 +117,8 @@ export function rememberSlots(engine: Engine): void {
   if (config.disks.length === 0) return;
   const peers = facts.peers.map((known) => {
     const {node, incarnation} = known;
-    if (!engine.peers.has(node) || peerView.life(node).incarnation !== incarnation) return known;
+    if (!engine.peers.has(node) || peerView.incarnationOf(node).incarnation !== incarnation)
+      return known;
     const slots = peerView.tracksOf(node).filter(({medium}) => medium.kind === 'disk');
     const sequence = Math.min(...slots.map((slot) => slot.sequence));
     return {...known, sequence: Math.max(known.sequence, sequence)};

@@ -17,7 +17,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import {isCountedOut} from '../../ownership/quorum.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import {areDisksRead} from '../../state/fences.ts';
-import {isAlive, type FenceTest, type PowerLook, type PeerRuntime} from '../../state/peer.ts';
+import {isAlive, type FenceTest, type PowerCheck, type PeerRuntime} from '../../state/peer.ts';
 import {noteCall, onOwnPower, timeOwnDevice} from './call-times.ts';
 import {errorOf, onTested} from './fence-test.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
@@ -28,7 +28,7 @@ const eagerMs = 3_000;
 const eagerMax = 10;
 const patientMs = 15_000;
 
-export function createPowerLook(known: string | null): PowerLook {
+export function createPowerCheck(known: string | null): PowerCheck {
   return {
     tests: [],
     testing: null,
@@ -45,35 +45,35 @@ export function createPowerLook(known: string | null): PowerLook {
 }
 
 /** Called once per turn. Asks the trusted devices in turn. That ends a test which still runs. */
-export function lookAtPower(engine: Engine, peer: PeerRuntime): void {
-  const {look} = peer.fence;
+export function checkPower(engine: Engine, peer: PeerRuntime): void {
+  const {power} = peer.fence;
   // A slot is only seen to change at a read. The sooner that is, the sooner it is missed.
   const rereadMs = Math.max(
     ...[missedMs(engine, peer, 'link'), missedMs(engine, peer)].filter((ms) => ms <= engine.nowMs),
   );
-  if (isMissedOn(engine, peer, 'link') && look.rereadMs < rereadMs) {
+  if (isMissedOn(engine, peer, 'link') && power.rereadMs < rereadMs) {
     engine.readsAgain = true;
-    look.rereadMs = engine.nowMs;
+    power.rereadMs = engine.nowMs;
   }
   if (!lacksProof(engine, peer)) {
-    look.vain = 0;
+    power.vain = 0;
     return;
   }
-  if (look.asked !== null || engine.nowMs < nextReadingMs(peer)) return;
+  if (power.asked !== null || engine.nowMs < nextReadingMs(peer)) return;
   const trusted = trustedDevices(engine, peer);
-  const test = trusted[look.vain % trusted.length];
+  const test = trusted[power.vain % trusted.length];
   if (test === undefined) return;
   if (isAlive(peer) && !areDisksRead(engine, missedMs(engine, peer))) return;
-  look.testing = null;
-  look.attempt += 1;
-  const {attempt} = look;
+  power.testing = null;
+  power.attempt += 1;
+  const {attempt} = power;
   const {latestIncarnation} = peer;
-  look.asked = {attempt, test, atMs: engine.nowMs, latestIncarnation, isVoid: false};
+  power.asked = {attempt, test, atMs: engine.nowMs, latestIncarnation, isVoid: false};
   engine.out.push({type: 'look-power', node: peer.name, attempt, level: test.device.level});
 }
 
 function nextReadingMs(peer: PeerRuntime): number {
-  const {endedMs, vain} = peer.fence.look;
+  const {endedMs, vain} = peer.fence.power;
   if (isAlive(peer)) return endedMs + earlyMs;
   return vain === 0 ? 0 : endedMs + (vain < eagerMax ? eagerMs : patientMs);
 }
@@ -86,9 +86,9 @@ function missedMs({peerView}: Engine, {name}: PeerRuntime, only?: 'link'): numbe
   return Math.max(...tracks.map(({lastMs, medium}) => lastMs + lateBeats * medium.beatMs));
 }
 
-/** When a node that still counts as alive is next looked at, unless it is heard before. */
+/** When a node that still counts as alive is next checked, unless it is heard before. */
 export function powerDueMs(engine: Engine, peer: PeerRuntime): number {
-  if (!isAlive(peer) || peer.fence.look.tests.length === 0) return Infinity;
+  if (!isAlive(peer) || peer.fence.power.tests.length === 0) return Infinity;
   const readingMs = Math.max(missedMs(engine, peer), nextReadingMs(peer));
   return Math.min(...[missedMs(engine, peer, 'link'), readingMs].filter((ms) => ms > engine.nowMs));
 }
@@ -111,30 +111,30 @@ export function onPower(
   const peer = engine.peers.get(answer.node);
   if (peer === undefined) return;
   const {fence} = peer;
-  const {look} = fence;
-  const {asked} = look;
-  if (answer.attempt === look.testing?.attempt) return onTested(engine, peer, answer);
+  const {power} = fence;
+  const {asked} = power;
+  if (answer.attempt === power.testing?.attempt) return onTested(engine, peer, answer);
   if (answer.attempt !== asked?.attempt) return;
-  look.asked = null;
-  look.endedMs = engine.nowMs;
+  power.asked = null;
+  power.endedMs = engine.nowMs;
   const isStale = asked.isVoid || (engine.stall.history.lastMs ?? -Infinity) > asked.atMs;
   const isSame = !isStale && peer.latestIncarnation === asked.latestIncarnation;
-  if (!isSame || !isUnproved(engine, peer) || !look.tests.includes(asked.test)) return;
+  if (!isSame || !isUnproved(engine, peer) || !power.tests.includes(asked.test)) return;
   asked.test.error = errorOf(answer);
-  if (asked.test === look.tests[0]) {
-    noteCall(engine, look.calls, {askedMs: asked.atMs, isGood: answer.state === 'on'});
+  if (asked.test === power.tests[0]) {
+    noteCall(engine, power.calls, {askedMs: asked.atMs, isGood: answer.state === 'on'});
   }
   const isAwaited = isAlive(peer) || fence.dueMs !== Infinity;
   if (isAwaited && fence.state === 'none' && answer.state === 'on') timeOwnDevice(engine);
   // Within the dead time the next device is only asked if this one does not know.
-  if (!isAlive(peer) || answer.state === 'unknown') look.vain += 1;
+  if (!isAlive(peer) || answer.state === 'unknown') power.vain += 1;
   if (mayLackNodes(engine, peer)) return;
   if (answer.state !== 'off') return;
   const {device} = asked.test;
   const {level} = device;
-  if (device.action === 'reboot' && isAwaited && peer.heardThisLife) look.dark = device;
+  if (device.action === 'reboot' && isAwaited && peer.heardThisLife) power.dark = device;
   const detail = `level ${level}: ${answer.detail ?? 'status'}: off`;
-  noteOff(engine, peer, {begunMs: asked.atMs, detail, toldBy: null});
+  noteOff(engine, peer, {begunMs: asked.atMs, detail, reportedBy: null});
   fence.isUnheard = peer.heardThisLife;
   engine.readsAgain = true;
   const why = cause('fenced', `${peer.name} already has no power: ${detail}`);
@@ -147,22 +147,22 @@ export function onPower(
  * A node that has been off may have missed a change of `nodes`. If it hears a daemon of its cluster
  * that it does not know, that one may run the services, although all known nodes are off.
  */
-function mayLackNodes({peerView}: Engine, {fence: {look}, heardThisLife}: PeerRuntime): boolean {
-  const before = look.unknownCount;
-  look.unknownCount = peerView.drops['unknown-sender'];
-  return !heardThisLife && look.unknownCount > before;
+function mayLackNodes({peerView}: Engine, {fence: {power}, heardThisLife}: PeerRuntime): boolean {
+  const before = power.unknownCount;
+  power.unknownCount = peerView.drops['unknown-sender'];
+  return !heardThisLife && power.unknownCount > before;
 }
 
 /** Keeps a proof that needed no fencing by this node. */
 export function noteOff(
   engine: Engine,
   {fence, incarnation, latestIncarnation}: PeerRuntime,
-  proof: Pick<PeerRuntime['fence'], 'begunMs' | 'detail' | 'toldBy'>,
+  proof: Pick<PeerRuntime['fence'], 'begunMs' | 'detail' | 'reportedBy'>,
 ): void {
-  Object.assign(fence, proof, {incarnation, latestIncarnation, secondLook: null, failures: 0});
+  Object.assign(fence, proof, {incarnation, latestIncarnation, recheck: null, failures: 0});
   fence.state = 'confirmed';
   fence.isUnheard = false;
-  fence.sinceMs = proof.toldBy === null ? engine.nowMs : proof.begunMs;
+  fence.sinceMs = proof.reportedBy === null ? engine.nowMs : proof.begunMs;
   engine.peerDueMs = engine.nowMs;
   markAllDirty(engine);
 }
@@ -182,8 +182,8 @@ function isUnproved(engine: Engine, peer: PeerRuntime): boolean {
 
 /** The devices whose "off" is a proof by itself. */
 export function trustedDevices(engine: Engine, peer: PeerRuntime): readonly FenceTest[] {
-  return peer.fence.look.tests.filter(
-    (test, index) => test.hasSaidOn || (index === 0 && hasSaidOn(engine, peer)),
+  return peer.fence.power.tests.filter(
+    (test, index) => test.wasSeenOn || (index === 0 && wasSeenOn(engine, peer)),
   );
 }
 
@@ -191,7 +191,7 @@ export function trustedDevices(engine: Engine, peer: PeerRuntime): readonly Fenc
  * True if the peer's first fence device has reported "on" while the peer was alive, also to an
  * earlier daemon. A report from before the device's configuration changed does not count.
  */
-export function hasSaidOn({config}: Engine, {name, fence}: PeerRuntime): boolean {
+export function wasSeenOn({config}: Engine, {name, fence}: PeerRuntime): boolean {
   const device = powerDeviceOf(config, name);
-  return device !== null && fence.look.known === deviceMark(device);
+  return device !== null && fence.power.known === deviceMark(device);
 }

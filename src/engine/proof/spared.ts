@@ -13,7 +13,7 @@ import type {Engine} from '../../state/state.ts';
 import {isMemberWritten} from './arbiter.ts';
 
 /** Notes when our heartbeats began to say that this node is frozen, or leaves with `--keep`. */
-export function noteTold(engine: Engine): void {
+export function noteSent(engine: Engine): void {
   const {guard, facts} = engine;
   const isKeep = engine.leaving === 'keeping';
   if (!isKeep && facts.frozen === null && facts.clusterFrozen === null) guard.sent = null;

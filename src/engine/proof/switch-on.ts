@@ -51,10 +51,10 @@ export function isBooting(engine: Engine, peer: PeerRuntime): boolean {
 
 /** Why a node that was to be rebooted needs an operator, or null. */
 export function whyStaysOff(engine: Engine, {name, fence}: PeerRuntime): string | null {
-  const {boot, look} = fence;
+  const {boot, power} = fence;
   if (boot === null) return null;
   if (boot.staysOff) return staysOffText(name);
-  const error = look.tests.find(({device}) => device.level === boot.level)?.error ?? null;
+  const error = power.tests.find(({device}) => device.level === boot.level)?.error ?? null;
   if (error !== null) return `${name} could not be switched on again: ${error}`;
   if (engine.nowMs - boot.sinceMs < bootMs(engine)) return null;
   const time = formatDuration(bootMs(engine));

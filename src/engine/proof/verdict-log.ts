@@ -43,11 +43,11 @@ interface Change {
 
 function recordChange(engine: Engine, {peer, serviceClass, known, fresh}: Change): void {
   const {verdict, question} = fresh;
-  const said = textOf(verdict);
-  if (said === known.written) return;
+  const current = textOf(verdict);
+  if (current === known.written) return;
   if (!isAllowed(engine, known)) {
-    if (said !== known.seen) known.leftOut += 1;
-    known.seen = said;
+    if (current !== known.seen) known.leftOut += 1;
+    known.seen = current;
     return;
   }
   const names = concerned(engine, peer, serviceClass);
@@ -68,7 +68,7 @@ function recordChange(engine: Engine, {peer, serviceClass, known, fresh}: Change
       question: keepQuestion(question),
     },
   });
-  known.written = known.seen = said;
+  known.written = known.seen = current;
   known.leftOut = 0;
 }
 

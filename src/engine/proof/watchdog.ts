@@ -54,7 +54,7 @@ export function attestedMs({watchdog, leaving}: Engine): number {
  * check that a service has stopped in time.
  */
 export function watchdogDueMs({watchdog, nowMs}: Engine): number {
-  // A feed that is overdue waits for the right to run services. Only an input can bring that back.
+  // A feed that is overdue waits for a lease. Only an input can bring that back.
   const feedMs = watchdog.nextFeedMs > nowMs ? watchdog.nextFeedMs : Infinity;
   const dueMs = Math.min(feedMs, watchdog.leaseEndsMs);
   return watchdog.state === 'failed' ? Math.min(dueMs, watchdog.retryMs) : dueMs;
@@ -143,7 +143,7 @@ export function onWatchdog(engine: Engine, report: WatchdogReport): void {
       if (watchdog.state === 'failed') return;
       watchdog.state = 'off';
       watchdog.detail = 'disarmed: no service of class data runs here';
-      tell(engine, 'info', cause('watchdog-released', watchdog.detail));
+      notify(engine, 'info', cause('watchdog-released', watchdog.detail));
       break;
     case 'failed': {
       // Decide whether this failure matters. `isLeft` means that the previous daemon may have left
@@ -161,7 +161,7 @@ export function onWatchdog(engine: Engine, report: WatchdogReport): void {
       watchdog.detail = report.detail;
       watchdog.nextFeedMs = Infinity;
       watchdog.retryMs = nowMs + retryAfterMs;
-      if (isNews) tell(engine, 'alarm', cause('watchdog-failed', report.detail));
+      if (isNews) notify(engine, 'alarm', cause('watchdog-failed', report.detail));
     }
   }
   engine.announce = true;
@@ -189,7 +189,7 @@ function onArmed(engine: Engine, report: WatchdogReport & {readonly state: 'arme
   watchdog.mayRelease = mayRelease;
   watchdog.fedMs = nowMs;
   watchdog.nextFeedMs = nowMs;
-  tell(engine, 'info', cause('watchdog-armed', describe(report)));
+  notify(engine, 'info', cause('watchdog-armed', describe(report)));
 }
 
 function describe(report: WatchdogReport & {readonly state: 'armed'}): string {
@@ -198,7 +198,7 @@ function describe(report: WatchdogReport & {readonly state: 'armed'}): string {
   return `armed, ${report.timeoutMs} ms, ${worth} for class data: ${report.detail}${nowayout}`;
 }
 
-function tell(engine: Engine, level: 'info' | 'alarm', why: Cause): void {
+function notify(engine: Engine, level: 'info' | 'alarm', why: Cause): void {
   const {state, timeoutMs, proof, detail} = engine.watchdog;
   const data = {watchdog: state, timeoutMs, proof, detail};
   record(engine, {kind: 'daemon', service: null, cause: why, data});

@@ -173,7 +173,7 @@ export function overdueMs({ready: {asked}, config}: ServiceRuntime): number {
   return asked.sinceMs + queuedMsMax + Math.max(0, ...config.resources.map(({probeMs}) => probeMs));
 }
 
-/** When the readiness of the service must be looked at again, even without an event. */
+/** When the readiness of the service must be checked again, even without an event. */
 export function readyDueMs(service: ServiceRuntime): number {
   return Math.min(checkDueMs(service), markEndsMs(service));
 }

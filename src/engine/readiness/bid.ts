@@ -1,5 +1,5 @@
 /**
- * For a service with a promotable resource: has the instances looked at as soon as the roles
+ * For a service with a promotable resource: has the instances probed as soon as the roles
  * change, and makes this node's bid of their answers.
  */
 
@@ -9,7 +9,7 @@ import {wakeRelated} from '../placement/relations.ts';
 import {isDead} from '../resources/dead-resources.ts';
 import {restartsOf} from '../resources/repair.ts';
 import {probesOfPart} from '../resources/stray-primary.ts';
-import {lookAgain} from '../service/plans.ts';
+import {probeAgain} from '../service/plans.ts';
 import {announceService} from '../../state/claims.ts';
 import {losesInCrash} from '../../state/copies.ts';
 import {persistChanged} from '../../state/emit.ts';
@@ -112,7 +112,7 @@ function followRoles(engine: Engine, service: ServiceRuntime, election: Election
   // A check during a promotion or a demotion would only hold up the one after it.
   if (roles.primary === null && !isVacant(roles)) return;
   ready.dueMs = ready.faultCount = 0;
-  if (plan === null && side === null) lookAgain(engine, service);
+  if (plan === null && side === null) probeAgain(engine, service);
 }
 
 function ownBid(

@@ -34,9 +34,9 @@ export function tendExpectation(engine: Engine, service: ServiceRuntime): void {
   const {ready, config} = service;
   const found = hasAddress(config) ? expectationOf(engine, service) : null;
   const last = ready.expected;
-  const isTold = last !== null && last.holder === found?.holder && engine.nowMs < last.againMs;
+  const isSent = last !== null && last.holder === found?.holder && engine.nowMs < last.againMs;
   if (found === null) ready.expected = null;
-  if (found === null || isTold) return;
+  if (found === null || isSent) return;
   ready.expected = {...found, againMs: engine.nowMs + engine.config.timing.beatMs / 2};
   const forMs = expectedMs(engine.config);
   engine.out.push({type: 'expect-start', service: config.name, forMs, ...found});
@@ -72,7 +72,7 @@ function expectationOf(engine: Engine, service: ServiceRuntime): Omit<Expectatio
  * The search only begins when a heartbeat is missing. A fence device may end the dead time then.
  */
 function overdueMs({peerView, config}: Engine, {name, fence, lease}: PeerRuntime): number {
-  const mayEndEarly = fence.look.known !== null && config.links.length > 0;
+  const mayEndEarly = fence.power.known !== null && config.links.length > 0;
   let atMs = -Infinity;
   for (const track of peerView.tracksOf(name)) {
     // The short lease ends the dead time of the disks.

@@ -145,7 +145,7 @@ function strongChecks(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
   ];
 }
 
-/** Each daemon watches its own guard, and tells in its heartbeats what that can end. */
+/** Each daemon watches its own guard, and reports in its heartbeats what that can end. */
 function guardChecks(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): AgedCheck[] {
   const byLease = {means: {...allMeans, hasFence: false}, unguarded: false};
   if (peer.guard === null || takeoverWith(engine, service.config, byLease) === null) return [];
@@ -169,7 +169,7 @@ function watchdogChecks(engine: Engine, service: ServiceRuntime, peer: PeerRunti
   return [{...found, word: 'not-ready', detail, remedy: `ha status --node ${peer.name}`}];
 }
 
-/** Called at each beat. If a proof has come or gone, the services that it concerns tell it. */
+/** Called at each beat. If a proof has come or gone, the services that it concerns report it. */
 export function tendProofs(engine: Engine): void {
   let isChanged = false;
   for (const peer of engine.peers.values()) {
@@ -199,7 +199,7 @@ function fenceCheck({nowMs}: Engine, {name, fence}: PeerRuntime, device: FenceCo
     return {...found, word: 'not-ready', detail, remedy: 'ha check', ageMs: nowMs - fence.sinceMs};
   }
   if (isBlind(device)) return {...found, word: 'n/a', detail: `${own} has no status to test`};
-  const last = fence.look.tests.find((test) => test.device === device)?.last ?? null;
+  const last = fence.power.tests.find((test) => test.device === device)?.last ?? null;
   if (last === null) return {...found, word: 'unknown', detail: `${own} has not answered yet`};
   return {...believed(last, false), ageMs: nowMs - last.atMs};
 }

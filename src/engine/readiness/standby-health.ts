@@ -16,7 +16,7 @@ import type {Engine} from '../../state/state.ts';
 /** A standby misses its primary before the heartbeats do. So a fault counts after so many. */
 const deadTimes = 2;
 
-/** Returns true if readers may come here. Only a service that another one names is looked at. */
+/** Returns true if readers may come here. Only a service that another one names is checked. */
 export function tendStandby(engine: Engine, service: ServiceRuntime, election: Election): boolean {
   const {config, ready, state} = service;
   const isNamed = engine.services.some((one) =>

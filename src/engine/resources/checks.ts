@@ -51,7 +51,7 @@ export function checkDue(engine: Engine, service: ServiceRuntime): void {
   }
   // No repair may begin on a disk that another node has taken.
   const asked = enabled.filter((one) => isDue(one) || traitsOf(one).reserves === true);
-  // What a writer says about the copies must arrive before it is told the next record.
+  // What a writer says about the copies must arrive before it is sent the next record.
   const feeds = service.replica.copyingOf(service.config)?.feeds ?? [];
   const isAwaited = (one: ResourceConfig): boolean =>
     !mayLiveUnseen(one) || one.part !== undefined || feeds.some(({rid}) => rid === one.rid);

@@ -21,13 +21,19 @@ export function handOn(engine: Engine): void {
   refreshHolds(engine);
   if (engine.holds.length === 0) return;
   for (const hold of engine.holds) {
-    const [holder, heir] = [engine.byName.get(hold.holder)!, engine.byName.get(hold.heir)!];
+    const [holder, successor] = [
+      engine.byName.get(hold.holder)!,
+      engine.byName.get(hold.successor)!,
+    ];
     const isBusy = holder.plan !== null || holder.side !== null || holder.state === 'UNKNOWN';
     if (isBusy || itemOf(holder, hold.rid) === undefined) continue;
-    const mayAdopt = !isKeptFrom(engine, heir, hold);
-    if (mayAdopt && adopt(engine, hold, {holder, heir})) continue;
-    const looks = heir.probes.isRunning || heir.probe === null || heir.probes.dueMs <= engine.nowMs;
-    if (!mayAdopt || !looks) stopFor(engine, holder, hold);
+    const mayAdopt = !isKeptFrom(engine, successor, hold);
+    if (mayAdopt && adopt(engine, hold, {holder, successor})) continue;
+    const isProbing =
+      successor.probes.isRunning ||
+      successor.probe === null ||
+      successor.probes.dueMs <= engine.nowMs;
+    if (!mayAdopt || !isProbing) stopFor(engine, holder, hold);
   }
   refreshHolds(engine);
 }
@@ -36,11 +42,11 @@ export function handOn(engine: Engine): void {
 function adopt(
   engine: Engine,
   {rid, thing}: Hold,
-  {holder, heir}: {readonly holder: ServiceRuntime; readonly heir: ServiceRuntime},
+  {holder, successor}: {readonly holder: ServiceRuntime; readonly successor: ServiceRuntime},
 ): boolean {
-  const own = heir.inventory.items.find(({things}) => things.some((one) => meet(one, thing)));
-  if (own === undefined || isPort(thing) || !isUpState(heir.state)) return false;
-  const to = {service: heir.config.name, rid: own.resource.rid};
+  const own = successor.inventory.items.find(({things}) => things.some((one) => meet(one, thing)));
+  if (own === undefined || isPort(thing) || !isUpState(successor.state)) return false;
+  const to = {service: successor.config.name, rid: own.resource.rid};
   engine.out.push({type: 'adopt', from: {service: holder.config.name, rid}, to});
   release(engine, holder, ({resource}) => resource.rid === rid);
   persistChanged(engine, holder);
@@ -54,7 +60,7 @@ function adopt(
 }
 
 function stopFor(engine: Engine, holder: ServiceRuntime, hold: Hold): void {
-  const {rid, heir, thing, stops} = hold;
+  const {rid, successor, thing, stops} = hold;
   const {resource} = itemOf(holder, rid)!;
   if (
     engine.nowMs < (stops?.nextMs ?? 0) ||
@@ -70,7 +76,7 @@ function stopFor(engine: Engine, holder: ServiceRuntime, hold: Hold): void {
   engine.holds = engine.holds.map((one) =>
     one.holder === hold.holder && one.rid === rid ? {...one, stops: next} : one,
   );
-  const why = cause('thing-held', `stopping ${rid}, because ${heir} has ${thing.text} now`);
+  const why = cause('thing-held', `stopping ${rid}, because ${successor} has ${thing.text} now`);
   notice(engine, 'info', holder, why);
   beginSide(engine, holder, {
     kind: 'stop',

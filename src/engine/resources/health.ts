@@ -18,7 +18,7 @@ import type {Engine} from '../../state/state.ts';
  * An alarm is raised after this many consecutive probes without a clear result, over at least two
  * of its intervals. So a single late result causes no alarm.
  */
-export const unansweredLooks = 3;
+export const unansweredProbes = 3;
 
 /**
  * Stores the faults that a probe has found. Called after each probe of a service for which no
@@ -35,9 +35,9 @@ export function noteHealth(engine: Engine, service: ServiceRuntime, probe: Servi
     const known = service.faults.find((one) => one.rid === rid && one.kind === kind);
     const sinceMs = known?.sinceMs ?? engine.nowMs;
     const isFresh = service.checks.get(rid)?.atMs === engine.nowMs;
-    const looks = (known?.looks ?? 0) + (isFresh ? 1 : 0);
+    const probeCount = (known?.probeCount ?? 0) + (isFresh ? 1 : 0);
     const way = removal === undefined ? {} : {removal};
-    const fault = {rid, kind, detail, sinceMs, looks, ...way};
+    const fault = {rid, kind, detail, sinceMs, probeCount, ...way};
     const waits = mayBeMoved && (known?.severity ?? 'note') === 'note';
     return [{...fault, severity: waits ? 'note' : severityOf(engine, service, fault)}];
   });
@@ -86,11 +86,11 @@ function severityOf(
   service: ServiceRuntime,
   fault: Omit<ResourceFault, 'severity'>,
 ): ResourceFault['severity'] {
-  const {rid, kind, looks, sinceMs} = fault;
+  const {rid, kind, probeCount, sinceMs} = fault;
   if (kind === 'stray') return runsElsewhere(engine, service) ? 'critical' : 'warning';
   const {freeze} = service;
   const {intervalMs, idleBy} = policyFor(service, rid);
-  const isLasting = looks >= unansweredLooks && engine.nowMs - sinceMs >= 2 * intervalMs;
+  const isLasting = probeCount >= unansweredProbes && engine.nowMs - sinceMs >= 2 * intervalMs;
   const seen = service.probe?.resources.find((one) => one.rid === rid);
   if (kind === 'unknown' && !isLasting && seen?.silent !== true) return 'note';
   const isLost = seen?.lost === true;

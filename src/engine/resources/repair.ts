@@ -149,7 +149,7 @@ function answerAiling(
     const text = `the restart on this node failed: ${detail}`;
     return takeAction(engine, service, {action: 'switch', fallback: null, detail: text});
   }
-  service.probes.planBy(engine.nowMs + stay.lookMs);
+  service.probes.planBy(engine.nowMs + stay.probeMs);
   const due = ailing
     .filter(({rid}) => !stay.isAsking && nextRestartMs(service, rid) <= engine.nowMs)
     .map((one) => ({...one, left: 1}));
@@ -167,7 +167,7 @@ function answerFailure(engine: Engine, service: ServiceRuntime, failure: Failure
   const given = spent.filter(({policy}) => policy.idleBy === null);
   if (given.length > 0) {
     const [action, fallback = null] = given[0]!.policy.actions;
-    if (given.every(({unfit}) => unfit === true) && heirOf(engine, service) === undefined) {
+    if (given.every(({unfit}) => unfit === true) && successorOf(engine, service) === undefined) {
       const text = `${detail}; the service continues to run, because no other node can run it`;
       waitFor(engine, service, cause('monitor-none', text));
     } else takeAction(engine, service, {action, fallback, detail});
@@ -222,7 +222,7 @@ function restart(engine: Engine, service: ServiceRuntime, failure: Failure): voi
     const along = extent.followers.length === 0 ? '' : `; with it: ${extent.followers.join(', ')}`;
     const why = cause('restarting-resource', `${detail}; ${left} restarts left${along}`);
     notice(engine, 'warning', service, why);
-    const patient = heirOf(engine, service) === undefined;
+    const patient = successorOf(engine, service) === undefined;
     const touched = new Set([...tried.map(({rid}) => rid), ...extent.followers]);
     startPlan(engine, service, {
       type: 'start',
@@ -297,7 +297,7 @@ function deadOf(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): r
       return {...known, ailing: noteAiling(engine, service, one.rid)};
     }
     const yields =
-      one.late === true && known.policy.yields && heirOf(engine, service) !== undefined;
+      one.late === true && known.policy.yields && successorOf(engine, service) !== undefined;
     return yields ? {...known, left: 0} : known;
   });
 }
@@ -349,7 +349,7 @@ function freezeAndStop(engine: Engine, service: ServiceRuntime, why: Cause): voi
 }
 
 /** Another living node that could run the service. Undefined if there is none. */
-function heirOf(engine: Engine, service: ServiceRuntime): PeerRuntime | undefined {
+function successorOf(engine: Engine, service: ServiceRuntime): PeerRuntime | undefined {
   const hasCopy = ({name}: PeerRuntime): boolean =>
     !hasRoles(service.config) ||
     (!lacksCopy(service) && readyOn(engine, service, name)?.word !== 'not-ready');
@@ -367,8 +367,8 @@ function endOwnNode(
   service: ServiceRuntime,
   {action, detail}: {readonly action: 'reboot' | 'crash'; readonly detail: string},
 ): void {
-  const heir = heirOf(engine, service);
-  if (heir === undefined) {
+  const successor = successorOf(engine, service);
+  if (successor === undefined) {
     const text =
       `${detail}; monitor_action = ${action} is skipped, ` +
       'because no other node can run the service';
@@ -380,7 +380,7 @@ function endOwnNode(
   endNode(engine, service, {
     why,
     method: action === 'crash' ? 'sysrq' : 'reboot',
-    data: {action, heir: heir.name},
+    data: {action, successor: successor.name},
   });
 }
 

@@ -12,12 +12,12 @@ import type {Cause} from '../../base/common/words.ts';
 import {persistChanged, record, reply} from '../../state/emit.ts';
 import {wasStartedHere} from '../service/owed-stop.ts';
 import {recoveryGrounds} from '../service/permits.ts';
-import {failedIn, lookAnew, runPlan} from '../service/plans.ts';
+import {failedIn, probeAnew, runPlan} from '../service/plans.ts';
 import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import type {Answer} from '../../state/types.ts';
 import type {Permit} from '../../ownership/permit.ts';
-import {toldRoles} from '../../state/roles.ts';
+import {rolesToSend} from '../../state/roles.ts';
 import {notePlan, prepareItems} from '../inventory/items.ts';
 
 export interface SideOrder extends Pick<SidePlan, 'kind' | 'purpose' | 'rids' | 'order' | 'next'> {
@@ -58,7 +58,7 @@ export function beginSide(
     ...failedIn(service),
     resumes: side.purpose === 'resume',
     patient: side.purpose === 'address',
-    ...toldRoles(engine, service),
+    ...rolesToSend(engine, service),
     ...(side.purpose === 'part' && recoveryGrounds(engine, service)),
     ranHere: side.kind === 'stop' && side.purpose === 'part' && wasStartedHere(engine, service),
     standby: side.kind === 'start' && side.purpose === 'standby',
@@ -98,7 +98,7 @@ export function endSide(engine: Engine, service: ServiceRuntime, ended: SideEnd)
     data: {plan: side.id, ...outcome},
   });
   persistChanged(engine, service);
-  lookAnew(engine, service);
+  probeAnew(engine, service);
   markDirty(engine, service);
 }
 

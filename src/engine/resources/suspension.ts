@@ -16,7 +16,7 @@ import type {Engine} from '../../state/state.ts';
 import {sendEvent, sendResume} from '../service/machine.ts';
 import {isLeased} from '../../ownership/node-lease.ts';
 import {isHandsOff} from '../service/moved-by-hand.ts';
-import {abortPlan, abortSide, lookAnew} from '../service/plans.ts';
+import {abortPlan, abortSide, probeAnew} from '../service/plans.ts';
 
 const suspendable: readonly ServiceState[] = ['STARTING', 'STARTED', 'FROZEN_START', 'UNKNOWN'];
 const resumed = cause('guard-resumed', 'the same processes run again');
@@ -93,7 +93,7 @@ function endAfterFailedStop(engine: Engine, service: ServiceRuntime): false {
   if (endedBy !== null) {
     service.lease.endSuspension();
     persistChanged(engine, service);
-    lookAnew(engine, service);
+    probeAnew(engine, service);
   } else if (givenUpBy === undefined) {
     const why = cause('stop-failed', 'its stop has failed; the suspended processes are killed');
     killOnly(engine, service, why);
@@ -133,7 +133,7 @@ export function resumeEnded(
 function tidyUp(engine: Engine, service: ServiceRuntime, why: Cause): false {
   service.lease.endSuspension();
   persistChanged(engine, service);
-  if (service.freeze !== null) lookAnew(engine, service);
+  if (service.freeze !== null) probeAnew(engine, service);
   else if (service.plan?.aborted !== true) stop(engine, service, why);
   return false;
 }

@@ -29,7 +29,7 @@ export function keepAffinity(engine: Engine, service: ServiceRuntime): void {
     missingStandby(engine, service) ??
     unwantedNeighbour(engine, service);
   if (broken === null) return followStandby(engine, service);
-  if (broken.mayMend || isSkewed(engine)) return lookLater(engine, service);
+  if (broken.mayMend || isSkewed(engine)) return probeLater(engine, service);
   const why = cause('affinity', broken.detail);
   service.resumes = config.placement.hardAffinity.some(
     (name) => engine.byName.get(name)?.resumes === true,
@@ -39,7 +39,7 @@ export function keepAffinity(engine: Engine, service: ServiceRuntime): void {
 }
 
 /** Not every end of a wait is a change of state, which would wake the service. */
-function lookLater({nowMs, config}: Engine, service: ServiceRuntime): void {
+function probeLater({nowMs, config}: Engine, service: ServiceRuntime): void {
   service.probes.planBy(nowMs + config.timing.deadMs);
 }
 
@@ -54,7 +54,7 @@ function followStandby(engine: Engine, service: ServiceRuntime): void {
     .filter((node) => costOn(node) < costOn(engine.node))
     .filter((node) => readerRank(engine, name, node) < readerRank(engine, name, engine.node));
   if (better.length === 0) return;
-  lookLater(engine, service);
+  probeLater(engine, service);
   if (heldBy(engine, service) !== null || isBusy(engine, service)) return;
   const to = better.find(
     (node) =>

@@ -62,7 +62,7 @@ export function failsSinceStart({ailing}: ServiceRuntime): boolean {
 
 interface Stay {
   readonly why: string;
-  readonly lookMs: number;
+  readonly probeMs: number;
   /** True if it is not decided yet. */
   readonly isAsking: boolean;
 }
@@ -80,13 +80,13 @@ export function reasonToStay(
   const better = betterNodes(engine, service, heedsFailures);
   if (better.length > 0) {
     if (!asksOthers(engine, service) || better.some((one) => one?.isFresh !== false)) return null;
-    return {why: 'the other nodes check whether they do better', lookMs: askingMs, isAsking: true};
+    return {why: 'the other nodes check whether they do better', probeMs: askingMs, isAsking: true};
   }
   for (const known of service.ailing.values()) known.asksUntilMs = 0;
   const why =
     'it keeps running, because no other node would do better. Look at what it depends on, and ' +
     'at the check itself';
-  return {why, lookMs: stayingMs, isAsking: false};
+  return {why, probeMs: stayingMs, isAsking: false};
 }
 
 /**

@@ -18,12 +18,12 @@ import type {FenceConfig} from '../../config/types.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import {cause, notice} from '../../state/emit.ts';
 import {noteJudged, type Reading} from '../../ownership/evidence.ts';
-import {beginFence, lookAgain, recall, rememberFences, whyNotSilent} from '../proof/fencing.ts';
+import {beginFence, recheckPeer, recall, rememberFences, whyNotSilent} from '../proof/fencing.ts';
 import {testDevices} from '../proof/fence-test.ts';
 import {bootLeftMs, isMissing} from '../proof/missing-node.ts';
 import {betterPlaced} from '../placement/candidates.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
-import {lookAtPower, powerDueMs} from '../proof/power-check.ts';
+import {checkPower, powerDueMs} from '../proof/power-check.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {fencesOf, isSpent} from '../../state/fences.ts';
@@ -45,14 +45,14 @@ export function driveFencing(engine: Engine, reading: () => Reading): void {
   for (const peer of engine.peers.values()) {
     if (peer.fence.autoAtMs !== null && !isSpent(engine, peer)) peer.fence.autoAtMs = null;
     keepTurn(engine, peer);
-    lookAgain(engine, peer);
+    recheckPeer(engine, peer);
     const why = mayFire ? whyFence(engine, peer, reading) : null;
-    if (mayFire && peer.fence.look.dark !== null) reboot(engine, peer, peer.fence.look.dark);
-    peer.fence.look.dark = null;
+    if (mayFire && peer.fence.power.dark !== null) reboot(engine, peer, peer.fence.power.dark);
+    peer.fence.power.dark = null;
     aim(engine, peer, why);
     if (engine.nowMs >= peer.fence.dueMs) fire(engine, peer, why ?? '');
     testDevices(engine, peer);
-    lookAtPower(engine, peer);
+    checkPower(engine, peer);
   }
   rememberFences(engine);
 }
@@ -63,7 +63,7 @@ export function fencingDueMs(engine: Engine): number {
   let dueMs = Infinity;
   for (const peer of engine.peers.values()) {
     const {fence} = peer;
-    dueMs = Math.min(dueMs, fence.dueMs, fence.secondLook?.goMs ?? Infinity);
+    dueMs = Math.min(dueMs, fence.dueMs, fence.recheck?.goMs ?? Infinity);
     dueMs = Math.min(dueMs, powerDueMs(engine, peer));
   }
   return dueMs;
@@ -239,14 +239,14 @@ function turnOf(engine: Engine, peer: PeerRuntime): PeerRuntime['fence']['aimed'
 
 /** The first attempt of the node that goes first sends its `off` within its turn, or not at all. */
 function keepTurn(engine: Engine, peer: PeerRuntime): void {
-  const {state, secondLook, aimed, failures, asked} = peer.fence;
-  if (state !== 'pending' || secondLook?.isSent !== false || asked.length > 0) return;
+  const {state, recheck, aimed, failures, asked} = peer.fence;
+  if (state !== 'pending' || recheck?.isSent !== false || asked.length > 0) return;
   if (aimed.turns !== 0 || failures > 0) return;
   const lastMs = lastOffMs(engine, peer);
   if (engine.nowMs > lastMs) {
     recall(engine, peer, `it is late, and ${peer.name} may be fencing this node by now`);
-  } else if (secondLook.goMs !== Infinity) {
-    secondLook.goMs = Math.min(secondLook.goMs, lastMs - engine.config.timing.beatMs / 4);
+  } else if (recheck.goMs !== Infinity) {
+    recheck.goMs = Math.min(recheck.goMs, lastMs - engine.config.timing.beatMs / 4);
   }
 }
 

@@ -74,13 +74,13 @@ export function orderDelayMs({config: {services}}: Engine, {config}: ServiceRunt
   return line.length === 1 ? waitMs : waitMs + 2 * startsMs(line.slice(1));
 }
 
-export interface Look {
+export interface Review {
   readonly leaseLost: boolean;
   readonly reading: Reading;
 }
 
 /** Lets a stop that was held back begin, once it has nothing to wait for. */
-export function awaitChildren(engine: Engine, service: ServiceRuntime, look: Look): void {
+export function awaitChildren(engine: Engine, service: ServiceRuntime, review: Review): void {
   const {plan, config} = service;
   if (plan?.isHeld !== true) return;
   const {nowMs} = engine;
@@ -89,12 +89,12 @@ export function awaitChildren(engine: Engine, service: ServiceRuntime, look: Loo
     return;
   }
   service.lease.endSuspension();
-  const {nodeLease} = look.reading;
-  const children = awaitedChildren(engine, service, look.reading);
+  const {nodeLease} = review.reading;
+  const children = awaitedChildren(engine, service, review.reading);
   const limitOf = ({state}: Child): number =>
     plan.startedMs + (state === 'STARTED' ? beginWaitMs : plan.budgetMs);
   const awaited = children.find((child) => nowMs < limitOf(child));
-  const danger = dangerOf(engine, service, look);
+  const danger = dangerOf(engine, service, review);
   if (awaited !== undefined && danger === null) {
     service.waiting = cause(
       'children-first',
@@ -120,7 +120,7 @@ export function awaitChildren(engine: Engine, service: ServiceRuntime, look: Loo
 function dangerOf(
   engine: Engine,
   service: ServiceRuntime,
-  {leaseLost, reading}: Look,
+  {leaseLost, reading}: Review,
 ): string | null {
   const isDoomed = engine.guard.doomed.has(service.config.name);
   if (leaseLost || isDoomed || reading.nodeLease.isOver(service)) return 'its lease ends';

@@ -29,7 +29,7 @@ import {
   otherNodes,
   readStore,
   runs,
-  tellCopies,
+  sendCopies,
 } from '../proof/copy-reports.ts';
 
 const nobody = allOf([]);
@@ -65,7 +65,7 @@ export function awaitsCopy(engine: Engine, service: ServiceRuntime): boolean {
 }
 
 /** What the drivers of the writer may confirm by. Nothing while an older record may count. */
-export function toldRecord(
+export function recordToSend(
   engine: Engine,
   service: ServiceRuntime,
 ): Pick<Grounds, 'record' | 'alone'> {
@@ -83,11 +83,11 @@ export function firstRecord(engine: Engine, service: ServiceRuntime): Pick<Groun
 
 function firstOf(engine: Engine, service: ServiceRuntime): CopyRecord {
   const first = {epoch: service.epoch, version: 1, writer: engine.node};
-  return {...first, ...allOf(heirsOf(engine, service))};
+  return {...first, ...allOf(successorsOf(engine, service))};
 }
 
 /** The living nodes that have all that this node starts on. */
-function heirsOf(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
+function successorsOf(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
   const {record} = service.replica;
   const {kind} = copyingOf(service)!;
   const living = otherNodes(engine, service).filter(
@@ -106,10 +106,14 @@ function heirsOf(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
 export function beginRecord(engine: Engine, service: ServiceRuntime): void {
   const {copies, replica} = service;
   if (copyingOf(service) === null) return;
-  // An agent can confirm writes before the start has ended, although it is told no record.
+  // An agent can confirm writes before the start has ended, although it is sent no record.
   const isAgent = copyingOf(service)!.kind === 'agent';
   const record = isAgent ? firstOf(engine, service) : firstRecord(engine, service).record;
-  copies.start = {before: replica.record, heirs: heirsOf(engine, service), mayHaveWritten: false};
+  copies.start = {
+    before: replica.record,
+    successors: successorsOf(engine, service),
+    mayHaveWritten: false,
+  };
   copies.reports.clear();
   if (record !== undefined) publish(engine, service, record, []);
 }
@@ -166,11 +170,11 @@ export function onCopied(engine: Engine, copied: Copied): void {
   const {reports, start} = service.copies;
   const {copies} = reports.get(copied.rid) ?? service.replica.record;
   reports.set(copied.rid, allOf([...new Set([...copies, copied.to])]));
-  if (start !== null) start.heirs = start.heirs.filter((node) => node !== copied.to);
+  if (start !== null) start.successors = start.successors.filter((node) => node !== copied.to);
   markDirty(engine, service);
 }
 
-/** Call this whenever the service is looked at. Returns true if its driver may now relax. */
+/** Call this whenever the service is reviewed. Returns true if its driver may now relax. */
 export function tendRecord(engine: Engine, service: ServiceRuntime): boolean {
   const copying = copyingOf(service);
   const {copies} = service;
@@ -186,7 +190,7 @@ export function tendRecord(engine: Engine, service: ServiceRuntime): boolean {
     before.epoch === service.epoch;
   const isWriter =
     copying !== null && (runs(service.state) || sends) && write(engine, service, copying);
-  tell(engine, service);
+  sendRecord(engine, service);
   noteStored(engine, service);
   if (!isWriter) return false;
   settle(engine, service);
@@ -194,8 +198,8 @@ export function tendRecord(engine: Engine, service: ServiceRuntime): boolean {
   return copying.kind === 'awaited' && copies.open.length === 0 && (wasOpen || isWeaker);
 }
 
-function tell(engine: Engine, service: ServiceRuntime): void {
-  if (!tellCopies(engine, service)) return;
+function sendRecord(engine: Engine, service: ServiceRuntime): void {
+  if (!sendCopies(engine, service)) return;
   announceService(engine, service);
   const isAwaited =
     service.state === 'START_READY' || service.replica.record?.writer === engine.node;
@@ -211,7 +215,7 @@ function publish(
   service.replica.believe({record, isUnsure: false});
   service.copies.open = copyingOf(service)?.kind === 'mirror' ? [] : open;
   persistChanged(engine, service);
-  tell(engine, service);
+  sendRecord(engine, service);
 }
 
 /** Makes the next record of a service that runs here. Returns false if it is not ours to make. */
@@ -224,7 +228,7 @@ function write(engine: Engine, service: ServiceRuntime, copying: Copying): boole
   const isNewRun = record?.epoch !== run.epoch || record.writer !== engine.node;
   // A service of 0.3 has no record. Its next transfer may be hours away.
   const found = record === null && copying.kind === 'scheduled' ? others : [];
-  const base = isNewRun ? allOf(copies.start?.heirs ?? found) : record;
+  const base = isNewRun ? allOf(copies.start?.successors ?? found) : record;
   const feeds = copying.feeds.filter(({kind}) => kind === copying.kind || kind === 'mirror');
   const quorum = common(feeds.map((feed) => reportOf(engine, service, {feed, base})));
   if (isNewRun || record.version === 0 || !isSameQuorum(quorum, record)) {
@@ -285,7 +289,7 @@ function reportOf(
     case 'scheduled': {
       // A copy that has got a transfer counts again when its node is back.
       const isLost = (node: NodeName): boolean =>
-        isOut(engine, node) && !!start?.heirs.includes(node);
+        isOut(engine, node) && !!start?.successors.includes(node);
       const kept = others.filter((node) => isNamed(node) && !isLost(node));
       reports.set(feed.rid, allOf(kept));
       const has = (node: NodeName): boolean =>
@@ -318,13 +322,13 @@ function settle(engine: Engine, service: ServiceRuntime): void {
   if (copies.open.length === 0) return;
   const record = replica.record!;
   const peers = [...engine.peers.values()];
-  const tells = ({name}: PeerRuntime): boolean => {
+  const sends = ({name}: PeerRuntime): boolean => {
     const {epoch, version} = copies.heard.get(name)?.record ?? {};
     return epoch === record.epoch && version === record.version;
   };
   const isStored =
     (isLeasedByMajority(engine.config)
-      ? 2 * (peers.filter(tells).length + 1) > peers.length + 1
+      ? 2 * (peers.filter(sends).length + 1) > peers.length + 1
       : copies.sent?.stored === 'yes') &&
     // A write that has hung may have arrived after a takeover.
     !new NodeLease(engine).isOver(service);
@@ -336,10 +340,10 @@ function settle(engine: Engine, service: ServiceRuntime): void {
   const knows = (peer: PeerRuntime): boolean => {
     // A node that is out comes back with a new daemon, which needs the word of this node.
     if (isOut(engine, peer.name)) return true;
-    if (copies.heard.has(peer.name)) return (isStored && reads(peer)) || tells(peer);
+    if (copies.heard.has(peer.name)) return (isStored && reads(peer)) || sends(peer);
     // peer 0.4: it may be 0.3, which reads nothing but the flag.
-    const isTold = copies.isAhead && hasHeard(engine, peer, copies.sent?.sequence ?? 0);
-    return isComplete(record, peer.name) || (isAlive(peer) && isTold);
+    const isSent = copies.isAhead && hasHeard(engine, peer, copies.sent?.sequence ?? 0);
+    return isComplete(record, peer.name) || (isAlive(peer) && isSent);
   };
   const unaware = peers.filter((peer) => !knows(peer)).map(({name}) => name);
   // A node that is out may come back, and compare its copy with that of an unaware one.

@@ -34,7 +34,7 @@ const patienceMsMax = 3_600_000;
 /** The most records that one stay on this node adds to the journal, apart from the move. */
 const recordsMax = 16;
 
-/** Says in `service.failback.word` whether and when the service moves. Call it at each look. */
+/** Says in `service.failback.word` whether and when the service moves. Call it at each review. */
 export function tendFailback(engine: Engine, service: ServiceRuntime): void {
   const {config, state} = service;
   const failback = writable(service.failback);
@@ -44,7 +44,7 @@ export function tendFailback(engine: Engine, service: ServiceRuntime): void {
     return persistChanged(engine, service);
   }
   const {fit} = failback;
-  failback.fit = failback.word = failback.lookMs = null;
+  failback.fit = failback.word = failback.reviewMs = null;
   if (!isUpState(state)) {
     if (state === 'STOPPED') failback.awayMs ??= engine.nowMs;
     return;
@@ -65,9 +65,9 @@ export function tendFailback(engine: Engine, service: ServiceRuntime): void {
   const {cause: why, dueMs} = failback.word;
   if (why.reason === 'failback-due' || (why.reason === 'failback-waits' && peers.some(isAlive))) {
     const againMs = engine.nowMs + engine.config.timing.deadMs;
-    failback.lookMs = dueMs !== null && dueMs > engine.nowMs ? Math.min(dueMs, againMs) : againMs;
+    failback.reviewMs = dueMs !== null && dueMs > engine.nowMs ? Math.min(dueMs, againMs) : againMs;
   }
-  tell(engine, service, failback.word);
+  notify(engine, service, failback.word);
 }
 
 /** What only an operator ends. */
@@ -170,7 +170,7 @@ function opensMs({localOffsetMs}: Engine, {window}: FailbackConfig, atMs: number
   return openMs === null ? null : atMs + (openMs - fromMs);
 }
 
-function tell(engine: Engine, service: ServiceRuntime, word: FailbackWord): void {
+function notify(engine: Engine, service: ServiceRuntime, word: FailbackWord): void {
   const {failback, config} = service;
   const {cause: why, to, dueMs} = word;
   const count = failback.sent?.count ?? 0;

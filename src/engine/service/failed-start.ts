@@ -67,7 +67,7 @@ export function setMark({retry}: ServiceRuntime, mark: RetryRuntime['mark']): vo
 }
 
 function failedStop({config, handTo, ordered}: ServiceRuntime): FailedStop {
-  const goal = {heir: config.nodes[handTo - 1] ?? null, isRestart: ordered.kind === 'restart'};
+  const goal = {successor: config.nodes[handTo - 1] ?? null, isRestart: ordered.kind === 'restart'};
   return {...goal, tries: 0, nextMs: null, left: null, isDue: false};
 }
 
@@ -82,14 +82,14 @@ function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceS
     const isAgain = obstacle !== null && nowMs - obstacle.sinceMs < longestMs;
     const refusals = isAgain ? obstacle.refusals + 1 : 1;
     const {detail} = service.cause;
-    const looks = {
+    const checks = {
       isSeen: false,
       isGone: false,
       isAsked: false,
-      nextLookMs: nowMs,
+      nextCheckMs: nowMs,
       probeAtMs: null,
     };
-    retry.obstacle = {refusedBy, detail, sinceMs: nowMs, refusals, ...looks};
+    retry.obstacle = {refusedBy, detail, sinceMs: nowMs, refusals, ...checks};
     return;
   }
   retry.obstacle = null;

@@ -60,9 +60,9 @@ export function endFailedStop(engine: Engine, service: ServiceRuntime, why: Caus
   sendEvent(engine, service, {type: 'probe.done', probed: 'down', cause: why});
 }
 
-function resume(engine: Engine, service: ServiceRuntime, {heir, isRestart}: FailedStop): void {
+function resume(engine: Engine, service: ServiceRuntime, {successor, isRestart}: FailedStop): void {
   const {nodes, flex, orchestrate} = service.config;
-  const peer = heir === null || flex !== undefined ? undefined : engine.peers.get(heir);
+  const peer = successor === null || flex !== undefined ? undefined : engine.peers.get(successor);
   const isOpen = peer !== undefined && firstObstacle(engine, [service], peer) === null;
   if (isOpen && nodes.includes(peer.name)) handOver(engine, service, nodes.indexOf(peer.name));
   else if (isRestart || (peer !== undefined && orchestrate !== 'ha'))

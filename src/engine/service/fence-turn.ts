@@ -89,13 +89,13 @@ export function turnsOf(engine: Engine, peer: PeerRuntime): 0 | 1 | 2 {
   const {config, node} = engine;
   const shared = sharedWith(engine, peer);
   const ranThere = (service: ServiceRuntime): boolean => isActive(claimOf(service, peer)?.state);
-  const own = sum(shared, (service) => holds(service) && isTold(service, peer));
+  const own = sum(shared, (service) => holds(service) && hasAcknowledged(service, peer));
   const theirs = sum(shared, ranThere);
   const isEarlier = config.nodes.indexOf(node) < config.nodes.indexOf(peer.name);
   if (own > theirs || (own === theirs && isEarlier)) return 0;
   const isIdle = shared.every(
     (service) =>
-      (!isActive(service.state) && isTold(service, peer)) ||
+      (!isActive(service.state) && hasAcknowledged(service, peer)) ||
       (ranThere(service) &&
         service.config.flex === undefined &&
         service.sinceMs >= peer.stateSinceMs),
@@ -117,7 +117,7 @@ function sharedWith({services}: Engine, {name}: PeerRuntime): readonly ServiceRu
 }
 
 /** True if the peer has acknowledged a heartbeat with the service's current state. */
-function isTold({announcement}: ServiceRuntime, {ackSequence}: PeerRuntime): boolean {
+function hasAcknowledged({announcement}: ServiceRuntime, {ackSequence}: PeerRuntime): boolean {
   return announcement.sequence > 0 && ackSequence >= announcement.sequence;
 }
 

@@ -73,7 +73,7 @@ export function onLeftover(engine: Engine, input: Input & {readonly type: 'lefto
   }
   const how =
     input.state === 'ended' ? 'was still running and was terminated' : 'has finished by itself';
-  tell(engine, service, {level: 'warning', what: `a ${kind} action of the previous daemon ${how}`});
+  warn(engine, service, {level: 'warning', what: `a ${kind} action of the previous daemon ${how}`});
   persistChanged(engine, service);
   requestProbe(engine, service);
 }
@@ -82,7 +82,7 @@ function noteLingering(engine: Engine, service: ServiceRuntime, now: LeftoverRun
   const isNews = service.leftover?.detail !== now.detail;
   service.leftover = now;
   if (!isNews) return;
-  const why = tell(engine, service, {level: 'alarm', what: lingeringText(service, now)});
+  const why = warn(engine, service, {level: 'alarm', what: lingeringText(service, now)});
   // If the previous daemon recorded a failed stop, the service must go from UNKNOWN to STOP_FAILED.
   // The state machine makes that transition when it gets the first probe result. But no probe runs
   // while the previous daemon's script may still be running. So send a made-up result, `unknown`.
@@ -99,7 +99,7 @@ function lingeringText(service: ServiceRuntime, {kind, detail}: LeftoverRuntime)
   );
 }
 
-function tell(
+function warn(
   engine: Engine,
   service: ServiceRuntime,
   news: {readonly level: 'warning' | 'alarm'; readonly what: string},

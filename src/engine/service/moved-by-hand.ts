@@ -68,7 +68,7 @@ export function leaveMoved(engine: Engine, service: ServiceRuntime): void {
   const why = cause('found-stopped', `the service is down here, and runs on ${owner.name}`);
   notice(engine, 'info', service, why);
   // If the daemon over there has started it, nobody has moved it by hand. Then a freeze of this
-  // node does not save it the stop, just as it would not if the probe said "up" (conflict.ts).
+  // node does not save it the stop, just as it would not if the probe reported "up" (conflict.ts).
   const isTakenOver = state === 'STARTED' && claimOf(service, owner)?.owner === true;
   leaveStopped(engine, service, {why, mayStop: isTakenOver || !isHandsOff(engine, service)});
 }

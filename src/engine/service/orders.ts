@@ -98,8 +98,8 @@ const briefWaits: readonly ReasonCode[] = [
 const reportMsMax = 10_000;
 
 /**
- * Makes the engine look at each service that has a command past its deadline, so that the client
- * gets a reply. Called at each heartbeat, because the engine otherwise only looks at services that
+ * Makes the engine review each service that has a command past its deadline, so that the client
+ * gets a reply. Called at each heartbeat, because the engine otherwise only reviews services that
  * have changed.
  */
 export function wakeOverdue(engine: Engine): void {
@@ -256,11 +256,15 @@ function switchOutcome(engine: Engine, service: ServiceRuntime, order: Order): A
   return answer(exitCodes.failed, `the switch did not finish: ${why}`);
 }
 
-function instanceOutcome(engine: Engine, service: ServiceRuntime, heir: NodeName): Answer | null {
+function instanceOutcome(
+  engine: Engine,
+  service: ServiceRuntime,
+  successor: NodeName,
+): Answer | null {
   const {state, handTo, waiting, config} = service;
   if (handTo !== 0 || state === 'STOPPING' || waiting?.reason === 'hand-over-pending') return null;
-  const there = instanceOn(engine, service, heir);
-  const text = `${config.name} is ${there} on ${heir}, and ${state} on ${engine.node}`;
+  const there = instanceOn(engine, service, successor);
+  const text = `${config.name} is ${there} on ${successor}, and ${state} on ${engine.node}`;
   if (there === 'STARTED' && state === 'STOPPED') return answer(exitCodes.done, text);
   return answer(exitCodes.failed, `the instance did not move: ${text}`);
 }

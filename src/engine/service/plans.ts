@@ -14,11 +14,11 @@ import type {Engine} from '../../state/state.ts';
 import {recoveryGrounds} from './permits.ts';
 import {wasStartedHere} from './owed-stop.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {beginRecord, firstRecord, toldRecord} from './copy-record.ts';
+import {beginRecord, firstRecord, recordToSend} from './copy-record.ts';
 import {lacksWatchdog} from '../../ownership/watchdog-rule.ts';
 import {assert} from '../../base/common/assert.ts';
 import type {Permit} from '../../ownership/permit.ts';
-import {toldRoles} from '../../state/roles.ts';
+import {rolesToSend} from '../../state/roles.ts';
 import {endures} from './ailing.ts';
 import {notePlan, prepareItems} from '../inventory/items.ts';
 
@@ -56,8 +56,8 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
     epoch: service.epoch,
     count: service.planCount,
     ...grounds,
-    ...(isStart ? firstRecord(engine, service) : repair && toldRecord(engine, service)),
-    ...toldRoles(engine, service),
+    ...(isStart ? firstRecord(engine, service) : repair && recordToSend(engine, service)),
+    ...rolesToSend(engine, service),
     ...(isForced(service, intent, repair) ? {forced: true} : {}),
     ...(intent.type === 'start' && intent.patient === true ? {patient: true} : {}),
     ...(!isStart && recoveryGrounds(engine, service)),
@@ -217,8 +217,8 @@ export function requestProbe(engine: Engine, service: ServiceRuntime, round?: Ro
     type: 'probe',
     service: service.config.name,
     ...(round && {round}),
-    ...toldRecord(engine, service),
-    ...toldRoles(engine, service),
+    ...recordToSend(engine, service),
+    ...rolesToSend(engine, service),
   });
 }
 
@@ -227,14 +227,14 @@ export function requestProbe(engine: Engine, service: ServiceRuntime, round?: Ro
  * probe is already running, its result may show the old state. That result is discarded, and a new
  * probe follows.
  */
-export function lookAnew(engine: Engine, service: ServiceRuntime): void {
+export function probeAnew(engine: Engine, service: ServiceRuntime): void {
   if (!service.probes.follow('discard')) requestProbe(engine, service);
 }
 
 /**
  * Probes the service after a change. If a probe is already running, it may have begun before the
- * change, so a second probe follows. Unlike with `lookAnew`, the first result is still used.
+ * change, so a second probe follows. Unlike with `probeAnew`, the first result is still used.
  */
-export function lookAgain(engine: Engine, service: ServiceRuntime): void {
+export function probeAgain(engine: Engine, service: ServiceRuntime): void {
   if (!service.probes.follow('repeat')) requestProbe(engine, service);
 }

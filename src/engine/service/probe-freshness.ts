@@ -32,7 +32,7 @@ export function noteLift(engine: Engine, service: ServiceRuntime): void {
 export function ask(engine: Engine, service: ServiceRuntime, {isLift = false} = {}): void {
   service.reprobe.ask(engine.nowMs, {isLift});
   discardProbe(engine, service);
-  tell(engine, service);
+  send(engine, service);
   noteAnswers(engine, service, []);
   persistChanged(engine, service);
 }
@@ -64,7 +64,7 @@ export function reprobeDueMs({reprobe: {owed}, probes, plan, leftover}: ServiceR
 export function noteReprobed(engine: Engine, service: ServiceRuntime): void {
   if (service.reprobe.owed === null) return;
   service.reprobe.noteProbed();
-  tell(engine, service);
+  send(engine, service);
   markDirty(engine, service);
 }
 
@@ -84,7 +84,7 @@ export function hearProbeRequests(
   const {peer, claim, heard} = word;
   const {reprobe} = service;
   const news = reprobe.hearRequest(peer.name, numberOf(claim.looks, peer.hash), engine.nowMs);
-  if (news !== null) tell(engine, service);
+  if (news !== null) send(engine, service);
   if (news === 'lift') ask(engine, service);
   else if (news === 'asked') discardProbe(engine, service);
   if (reprobe.hasProbed(peer.name) || heard === 0) return;
@@ -109,7 +109,7 @@ export function confirmProbes(engine: Engine, service: ServiceRuntime): void {
 function noteAnswers(engine: Engine, service: ServiceRuntime, answered: readonly NodeName[]): void {
   const others = service.config.nodes.filter((node) => engine.peers.has(node));
   if (!service.reprobe.noteAnswers(answered, others)) return;
-  tell(engine, service);
+  send(engine, service);
   persistChanged(engine, service);
 }
 
@@ -117,7 +117,7 @@ function numberOf(looks: readonly ProbeNumber[], node: number): number {
   return looks.find((one) => one.node === node)?.number ?? 0;
 }
 
-function tell(engine: Engine, service: ServiceRuntime): void {
-  service.reprobe.tell();
+function send(engine: Engine, service: ServiceRuntime): void {
+  service.reprobe.send();
   announceService(engine, service);
 }

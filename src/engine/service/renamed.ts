@@ -36,7 +36,7 @@ export function renameService(engine: Engine, service: ServiceRuntime, next: Ser
   followName(engine, service, {from, next});
   service.hash = hashName(to);
   service.listed = next.nodes;
-  service.said = null;
+  service.sent = null;
   engine.byName.set(to, service);
   engine.byHash.set(service.hash, service);
   for (const [peer, claim] of claims) if (claim !== undefined) keepClaim(peer, service, claim);

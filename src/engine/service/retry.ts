@@ -19,7 +19,7 @@ import {writable, type Engine} from '../../state/state.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
 
 /** The time between two checks of an obstacle, ms. */
-const lookMs = 5_000;
+const checkMs = 5_000;
 
 /**
  * Called for a service that is START_FAILED on this node. If a known obstacle prevented the start,
@@ -31,7 +31,7 @@ export function tendRetry(engine: Engine, service: ServiceRuntime): void {
   const {obstacle, failures} = retry;
   const hasNews = isAnotherOff(engine, service);
   const refused = forbidden(engine, service);
-  if (refused !== null) wait(service, refused.cause, engine.nowMs + lookMs);
+  if (refused !== null) wait(service, refused.cause, engine.nowMs + checkMs);
   else if (!movesByItself(service) && runnerOf(engine, service) === null) wait(service, null, null);
   else if (obstacle !== null) tendObstacle(engine, service, {obstacle, hasNews});
   else if (hasLostDisks(engine, service) && runnerOf(engine, service) !== null) {
@@ -88,15 +88,15 @@ function tendObstacle(
     } else wait(service, waits, sinceMs + pauseMs);
     return;
   }
-  const isDue = hasNews || nowMs >= obstacle.nextLookMs || obstacle.probeAtMs !== probeAtMs;
+  const isDue = hasNews || nowMs >= obstacle.nextCheckMs || obstacle.probeAtMs !== probeAtMs;
   if (!isDue || isAsked) {
     // If a check for the obstacle is still running (`isAsked`), do not begin a second one. This can
     // not block for ever, because even a check that fails returns a result.
-    return wait(service, waits, isAsked ? nowMs + lookMs : obstacle.nextLookMs);
+    return wait(service, waits, isAsked ? nowMs + checkMs : obstacle.nextCheckMs);
   }
-  const nextLookMs = nowMs + lookMs;
-  writable(retry).obstacle = {...obstacle, isAsked: true, nextLookMs, probeAtMs};
-  wait(service, waits, nextLookMs);
+  const nextCheckMs = nowMs + checkMs;
+  writable(retry).obstacle = {...obstacle, isAsked: true, nextCheckMs, probeAtMs};
+  wait(service, waits, nextCheckMs);
 }
 
 function tryAgain(engine: Engine, service: ServiceRuntime): void {

@@ -56,7 +56,7 @@ function roleOf({leaving}: Engine, service: ServiceRuntime): Role | null {
 }
 
 /** True while a command runs or is about to. The daemon does not exit then. */
-export function isTellingRole(engine: Engine, service: ServiceRuntime): boolean {
+export function runsRoleCommand(engine: Engine, service: ServiceRuntime): boolean {
   return service.tracking.roleRun !== null || owedRole(engine, service) !== null;
 }
 

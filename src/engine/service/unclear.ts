@@ -38,9 +38,9 @@ export function stopUnclear(engine: Engine, service: ServiceRuntime, probe: Serv
     missing !== true &&
     config.resources.some((one) => one.rid === rid && mayLiveUnseen(one));
   if (open.length === 0 || !open.every(isUnclear) || !isAwaited(engine, service)) return false;
-  const said = open.map(({rid, detail}) => `${rid}: ${detail}`).join('; ');
+  const details = open.map(({rid, detail}) => `${rid}: ${detail}`).join('; ');
   const waited = `no other node could start the service for ${formatDuration(unclearMsMax)}`;
-  const why = cause('resource-failed', `${said}; ${waited}, so it is stopped here`);
+  const why = cause('resource-failed', `${details}; ${waited}, so it is stopped here`);
   notice(engine, 'warning', service, why);
   return sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
 }

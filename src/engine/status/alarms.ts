@@ -30,7 +30,7 @@ import {absences, isOfAbsence, isOutage} from '../../base/common/outage.ts';
 import {failingOf} from '../service/failing.ts';
 import {unheardRunners} from './unheard.ts';
 import {standsBy} from '../service/removed.ts';
-import {heirsOf, restartAlarm} from './inventory-view.ts';
+import {successorsOf, restartAlarm} from './inventory-view.ts';
 
 const ofResources = [healthAlarms, roleAlarms, removalAlarms];
 
@@ -71,7 +71,7 @@ function isOver(engine: Engine, key: string, {code, service}: Alarm): boolean {
 
 function raise(engine: Engine, alarm: Alarm): void {
   const why = cause(alarms[alarm.code].reason, `${alarm.code}: ${alarm.text}`);
-  tell(engine, alarm, {why, raised: true});
+  notify(engine, alarm, {why, raised: true});
 }
 
 function lower(engine: Engine, key: string): void {
@@ -79,10 +79,10 @@ function lower(engine: Engine, key: string): void {
   engine.alarms.delete(key);
   if (alarm === undefined) return;
   const why = cause(alarms[alarm.code].reason, `${alarm.code} is over`);
-  tell(engine, alarm, {why, raised: false});
+  notify(engine, alarm, {why, raised: false});
 }
 
-function tell(
+function notify(
   engine: Engine,
   {code, severity, service: name}: Alarm,
   {why, raised}: {readonly why: Cause; readonly raised: boolean},
@@ -217,10 +217,10 @@ function addOfService(standing: Map<string, Alarm>, engine: Engine, service: Ser
   const {name, removed} = service.config;
   const isPartlyUp = service.state === 'UNKNOWN' && service.probe?.partial === true;
   if (removed === true && (isUpState(service.state) || isPartlyUp || standsBy(service))) {
-    const heirs = heirsOf(engine, service).join(', ');
+    const successors = successorsOf(engine, service).join(', ');
     const text =
       `${name} is no longer configured, but still runs on ${node}; it is neither repaired nor ` +
-      `taken over${heirs === '' ? '' : `, and ${heirs} can not start until it stops`}`;
+      `taken over${successors === '' ? '' : `, and ${successors} can not start until it stops`}`;
     const force = standsBy(service) ? ' --force' : '';
     const remedies = [`ha stop ${name} --node ${node}${force}`, 'ha config rollback'];
     standing.set(`removed/${name}`, {...alarmOf('NOT_CONFIGURED', text, remedies), service: name});
@@ -338,7 +338,7 @@ function addOfFence(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): v
 
 /** A device that fails its test raises the alarm even if another proof replaces it. */
 function addOfTests(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): void {
-  for (const {last} of fence.look.tests) {
+  for (const {last} of fence.power.tests) {
     if (last === null || last.check.word === 'ready') continue;
     const {about, detail} = last.check;
     const remedies = ['ha check', 'ha daemon reload'];

@@ -152,9 +152,9 @@ function byQuorum({active, positions}: CopyFacts, record: CopyRecord, node: Node
   }
   const why = `each write of ${writer} is on ${acks} of ${copies.join(', ')}`;
   if (active !== null) return {word: 'in-quorum', why: `${why}; a takeover picks the furthest`};
-  const untold = copies.filter((other) => !positions.has(other));
-  if (untold.length === 0) return {word: 'incomplete', why: `${why}, and it is not the furthest`};
-  return {word: 'unknown', why: `${why}, and it is not known how far ${untold.join(' or ')} is`};
+  const unsent = copies.filter((other) => !positions.has(other));
+  if (unsent.length === 0) return {word: 'incomplete', why: `${why}, and it is not the furthest`};
+  return {word: 'unknown', why: `${why}, and it is not known how far ${unsent.join(' or ')} is`};
 }
 
 /** Positive if `one` is newer, 0 if they are alike, and null if that is not known. */

@@ -76,15 +76,15 @@ export function roleAlarms(
 ): readonly Alarm[] {
   const {name: service} = config;
   const alarms: Alarm[] = [];
-  const said = (key: 'commitsWait' | 'warning'): string | undefined =>
+  const reported = (key: 'commitsWait' | 'warning'): string | undefined =>
     probe?.resources.find(({replica}) => replica?.[key] !== undefined)?.replica?.[key];
-  const waits = said('commitsWait');
+  const waits = reported('commitsWait');
   if (waits !== undefined && isUpState(state)) {
     const text = `commits of ${service} are waiting on ${node}: ${waits}`;
     const remedies = [`ha explain ${service}`];
     alarms.push({...alarmOf('COMMITS_WAITING', text, remedies), service});
   }
-  const warning = said('warning');
+  const warning = reported('warning');
   if (warning !== undefined) {
     const text = `${service} has a degraded resource on ${node}: ${warning}`;
     alarms.push({...alarmOf('IMPAIRED', text, [`ha explain ${service}`]), service});

@@ -10,8 +10,9 @@ import {commandsToRenew, differingRids} from '../inventory/differences.ts';
 export function olderViews(engine: Engine, service: ServiceRuntime): readonly OlderView[] {
   return service.config.resources.flatMap(({rid, older}) => {
     if (older === undefined) return [];
-    const heirs = heirsOf(engine, service, rid);
-    const waits = heirs.length === 0 ? '' : `; ${heirs.join(', ')} can not start until it stops`;
+    const successors = successorsOf(engine, service, rid);
+    const waits =
+      successors.length === 0 ? '' : `; ${successors.join(', ')} can not start until it stops`;
     const isTried = engine.holds.some(
       (one) => one.holder === service.config.name && one.rid === rid && one.stops !== undefined,
     );
@@ -30,13 +31,13 @@ const details: Readonly<Record<OlderView['why'], string>> = {
 };
 
 /** The services that wait for a thing of this one. */
-export function heirsOf(
+export function successorsOf(
   {holds}: Engine,
   {config}: ServiceRuntime,
   rid?: string,
 ): readonly string[] {
   const own = holds.filter((one) => one.holder === config.name && (rid ?? one.rid) === one.rid);
-  return [...new Set(own.map(({heir}) => heir))];
+  return [...new Set(own.map(({successor}) => successor))];
 }
 
 /** Null while a plan runs, because that may be the restart. */
@@ -57,9 +58,9 @@ export function restartAlarm(engine: Engine, service: ServiceRuntime): Alarm | n
   const remedies = commandsToRenew(engine, service, rids);
   const text = `${name} needs a restart on ${engine.node}: ${what}`;
   const alarm = {...alarmOf('RESTART_PENDING', text, remedies), service: name};
-  if (heirsOf(engine, service).length === 0) return alarm;
+  if (successorsOf(engine, service).length === 0) return alarm;
   // Two services that wait for each other can not be restarted one after the other.
   const isWaiting = (engine.facts.holds ?? []).some(({heir}) => heir === name);
-  const isStuck = isWaiting || engine.holds.some(({heir}) => heir === name);
+  const isStuck = isWaiting || engine.holds.some(({successor}) => successor === name);
   return {...alarm, severity: 'critical', ...(isStuck && {remedies: [`ha stop ${name}`]})};
 }

@@ -5,7 +5,7 @@ import {holdsMove, weakestOf, type AgedCheck} from '../../base/common/readiness.
 import {readyOn} from '../placement/ready-nodes.ts';
 import {startChecks} from '../readiness/checks.ts';
 import {lacksProof, meansAgainst, proofChecks} from '../readiness/proofs.ts';
-import {isActiveHere, needsMove} from '../readiness/tell.ts';
+import {isActiveHere, needsMove} from '../readiness/report.ts';
 import {isAlive} from '../../state/peer.ts';
 import {heardChecks} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';

@@ -1,6 +1,6 @@
 /**
  * The role of each node in a service with a promotable resource. A node reads its own from its last
- * probe, and tells it to the others with its readiness checks.
+ * probe, and sends it to the others with its readiness checks.
  */
 
 import type {AgedCheck} from '../../base/common/readiness.ts';
@@ -15,7 +15,7 @@ import type {InstanceView, RoleView} from '../../state/view.ts';
 
 const about = 'role';
 /** The checks are fetched every few seconds. Older ones say nothing about now. */
-const toldMsMax = 15_000;
+const reportAgeMsMax = 15_000;
 
 export const isRoleCheck = (check: AgedCheck): boolean => check.about === about;
 
@@ -80,7 +80,8 @@ function peerRole(
 ): RoleView {
   if (!isAlive(peer)) return {word: isOff(peer) ? 'down' : 'unknown'};
   const heard = ready.heard.get(peer.name);
-  const isCurrent = heard !== undefined && nowMs - heard.atMs <= Math.min(toldMsMax, stateAgeMs);
+  const isCurrent =
+    heard !== undefined && nowMs - heard.atMs <= Math.min(reportAgeMsMax, stateAgeMs);
   const checks = isCurrent ? heardChecks(heard, nowMs) : [];
   const {detail: role, copy} = checks.find(isRoleCheck) ?? {};
   if (role === 'standby') return {word: role, ...(copy && {lag: copy.lacks})};

@@ -10,7 +10,7 @@ import {Reading} from '../../ownership/evidence.ts';
 import {unprovenPeers} from '../../ownership/pass-peers.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
 import {isUnguarded, meansAgainst, takeoverWith} from '../readiness/proofs.ts';
-import {isActiveHere, needsMove} from '../readiness/tell.ts';
+import {isActiveHere, needsMove} from '../readiness/report.ts';
 import {isDamped} from '../service/propose-start.ts';
 import {claimsToRun} from '../../state/claims.ts';
 import {spentMs} from '../../state/fences.ts';
@@ -43,7 +43,7 @@ export function takeoverView(engine: Engine): TakeoverView {
     [...engine.peers.values()].map((peer) => [peer, meansAgainst(engine, peer)]),
   );
   const forecasts = wanted.map((service) =>
-    lacksHeir(engine, service) || needsOrder(service) || isHeldBack(engine, service, reading)
+    lacksSuccessor(engine, service) || needsOrder(service) || isHeldBack(engine, service, reading)
       ? null
       : forecastOf(engine, service, {means, fencing}),
   );
@@ -70,11 +70,11 @@ export function noTakeoverView(
   if (!movesByItself(engine, service)) return {};
   if (engine.config.takeover === 'manual') return {noTakeover: 'manual'};
   if (needsOrder(service)) return {noTakeover: 'old-copy'};
-  return lacksHeir(engine, service) ? {noTakeover: 'no-copy'} : {};
+  return lacksSuccessor(engine, service) ? {noTakeover: 'no-copy'} : {};
 }
 
 /** A node whose own copy is never awaited speaks for the other site. */
-function lacksHeir({node}: Engine, service: ServiceRuntime): boolean {
+function lacksSuccessor({node}: Engine, service: ServiceRuntime): boolean {
   return isUnawaited(service, node) ? service.replica.record!.acks === 0 : lacksCopy(service);
 }
 
@@ -145,7 +145,7 @@ function forecastOf(engine: Engine, service: ServiceRuntime, known: Known): Fore
   const own = isShutHere
     ? null
     : takeoverWith(engine, config, {means, unguarded, unwatched, fencing, isShort});
-  const reported = toldUnproved(service, peers);
+  const reported = reportedUnproved(service, peers);
   // What the active node can prove about the others does not help when it has failed.
   if (isActiveHere(service) && reported.length > 0 && reported.every(Boolean)) return null;
   if (own === null || (owner !== undefined && needsMove(engine, service))) {
@@ -185,7 +185,10 @@ function common(all: readonly Means[]): Means {
 }
 
 /** What each passive peer says of its proofs. They say nothing while the service runs nowhere. */
-function toldUnproved(service: ServiceRuntime, peers: readonly PeerRuntime[]): readonly boolean[] {
+function reportedUnproved(
+  service: ServiceRuntime,
+  peers: readonly PeerRuntime[],
+): readonly boolean[] {
   const passive = peers.filter((peer) => !claimsToRun(service, peer));
   if (!isActiveHere(service) && passive.length === peers.length) return [];
   return passive

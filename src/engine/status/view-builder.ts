@@ -191,7 +191,7 @@ function peerNodeView(engine: Engine, peer: PeerRuntime): NodeView {
   };
 }
 
-/** What an absent node said last may have been lifted since. */
+/** What an absent node reported last may have been lifted since. */
 function modesOf(engine: Engine, peer: PeerRuntime): Pick<NodeView, 'frozen' | 'drained'> {
   const {standing} = engine;
   const isKnown = peer.incarnation !== 0 && hasOrdersOf(standing, peer.name);
@@ -308,9 +308,9 @@ function instanceView(engine: Engine, service: ServiceRuntime, node: NodeName): 
     };
   }
   const claim = claimOf(service, peer);
-  const told = service.ready.heard.get(node)?.claim;
+  const reported = service.ready.heard.get(node)?.claim;
   const saysUnwell =
-    told?.isUnwell ?? (told?.hasFailed === true && isUpState(claim?.state ?? 'UNKNOWN'));
+    reported?.isUnwell ?? (reported?.hasFailed === true && isUpState(claim?.state ?? 'UNKNOWN'));
   // If a node is silent, its last report may be outdated. So the state is shown as unknown.
   const current = peer.state === 'alive' || peer.state === 'degraded' || peer.state === 'left';
   return {

@@ -7,7 +7,7 @@
 import {isAcross} from '../../config/times/sites.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 import {keepAffinity} from '../service/affinity.ts';
-import {awaitChildren, type Look} from '../service/children-first.ts';
+import {awaitChildren, type Review} from '../service/children-first.ts';
 import {followParents, resumeChild} from '../service/follow-parents.ts';
 import {conflictDueMs, resolveConflict} from '../service/conflict.ts';
 import {cause, notice} from '../../state/emit.ts';
@@ -21,7 +21,7 @@ import {reprobeDueMs, tendReprobe} from '../service/probe-freshness.ts';
 import {sendEvent} from '../service/machine.ts';
 import {runnerOf, settleOrders} from '../service/orders.ts';
 import {leaveMoved} from '../service/moved-by-hand.ts';
-import {abortPlan, lookAgain, requestProbe} from '../service/plans.ts';
+import {abortPlan, probeAgain, requestProbe} from '../service/plans.ts';
 import {tendRetry, wait} from '../service/retry.ts';
 import {probeDue, unclearDetail} from './probes.ts';
 import {fallBack} from '../resources/repair.ts';
@@ -53,7 +53,7 @@ import {nextCheckMs} from '../service/check-times.ts';
 import {readStore} from '../proof/copy-reports.ts';
 import {tendRecord} from '../service/copy-record.ts';
 
-export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading): void {
+export function reviewService(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   const leaseLost = service.lease.isLost;
   service.lease.noteLost(false);
   dropOldWaits(engine, service);
@@ -65,25 +65,25 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
   leaveMoved(engine, service);
   tendChecks(engine, service);
   tendRole(engine, service);
-  if (tendRecord(engine, service) && service.plan === null) lookAgain(engine, service);
+  if (tendRecord(engine, service) && service.plan === null) probeAgain(engine, service);
   tendBid(engine, service);
-  if (tendSuspension(engine, service, reading)) return lookAtSuspended(engine, service);
+  if (tendSuspension(engine, service, reading)) return reviewSuspended(engine, service);
   tendRestoring(engine, service);
   if (resolveConflict(engine, service, reading)) return tendFailback(engine, service);
 
   expireHandOver(engine, service);
   switch (service.state) {
     case 'UNKNOWN':
-      lookAtUnknown(engine, service, reading);
+      reviewUnknown(engine, service, reading);
       break;
     case 'STOPPED':
       resumeChild(engine, service, reading);
-      lookAtStopped(engine, service, reading);
+      reviewStopped(engine, service, reading);
       if (isAtRest(service)) keepStandby(engine, service);
       if (isAtRest(service)) keepRest(engine, service);
       break;
     case 'START_READY':
-      lookAtReady(engine, service, reading);
+      reviewReady(engine, service, reading);
       break;
     case 'STARTING':
       // Undo the running start if this node has lost the lease for the service. A start that was
@@ -123,7 +123,7 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
   settleOrders(engine, service);
 }
 
-function lookAtSuspended(engine: Engine, service: ServiceRuntime): void {
+function reviewSuspended(engine: Engine, service: ServiceRuntime): void {
   // This ends the timer of a failback, which would wake the engine again and again.
   tendFailback(engine, service);
   settleOrders(engine, service);
@@ -143,7 +143,7 @@ function isAtRest({state}: ServiceRuntime): boolean {
   return state === 'STOPPED' || state === 'START_FAILED';
 }
 
-function lookAtUnknown(engine: Engine, service: ServiceRuntime, reading: Reading): void {
+function reviewUnknown(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   if (service.probe === null) requestProbe(engine, service);
   probeDue(engine, service);
   const {interrupted, probe} = service;
@@ -160,7 +160,7 @@ function lookAtUnknown(engine: Engine, service: ServiceRuntime, reading: Reading
   wait(service, cause('waiting-for-probe', detail), null);
 }
 
-function lookAtStopped(engine: Engine, service: ServiceRuntime, reading: Reading): void {
+function reviewStopped(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   // With `orchestrate = start`, a service is started automatically only once. That one start is
   // used up if another node already runs the service.
   if (!service.autostarted) service.autostarted = runnerOf(engine, service) !== null;
@@ -183,7 +183,7 @@ function lookAtStopped(engine: Engine, service: ServiceRuntime, reading: Reading
 }
 
 /** In START_READY this node announces that it is about to start the service. */
-function lookAtReady(engine: Engine, service: ServiceRuntime, reading: Reading): void {
+function reviewReady(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   const refusal = proposeHere(engine, service, reading);
   if (refusal !== null && service.state === 'START_READY') wait(service, refusal.cause, null);
 }
@@ -203,7 +203,7 @@ function freezeOnceStarted(engine: Engine, service: ServiceRuntime): void {
 }
 
 /** A service that the guard will suspend needs no time for a stop, and uses its whole lease. */
-function mustStop(engine: Engine, service: ServiceRuntime, {leaseLost, reading}: Look): boolean {
+function mustStop(engine: Engine, service: ServiceRuntime, {leaseLost, reading}: Review): boolean {
   if (service.lease.isSpared || willSuspend(engine, service)) return false;
   return leaseLost || reading.nodeLease.isOver(service);
 }
@@ -213,7 +213,7 @@ function mustStop(engine: Engine, service: ServiceRuntime, {leaseLost, reading}:
  * repeats itself, the lease or the contact must be stable for some time before the next start here.
  * There is no such wait if the cause was a stall of this daemon (`leaseLost`).
  */
-function giveUp(engine: Engine, service: ServiceRuntime, {leaseLost, reading}: Look): void {
+function giveUp(engine: Engine, service: ServiceRuntime, {leaseLost, reading}: Review): void {
   const leftMs = Math.round(reading.nodeLease.untilMs(service) - engine.nowMs);
   const why = cause(
     'lease-lost',
@@ -275,7 +275,7 @@ export function serviceDueMs(
     service.handUntilMs ?? Infinity,
     service.relativesDueMs ?? Infinity,
     service.reach.dueMs ?? Infinity,
-    service.failback.lookMs ?? Infinity,
+    service.failback.reviewMs ?? Infinity,
     readyDueMs(service),
     reprobeDueMs(service),
     conflictDueMs(engine, service),

@@ -48,13 +48,13 @@ export function rememberPeer(
   const {frame, isCurrent} = heard;
   const known = peerFactsOf(engine.facts, peer.name);
   const {incarnation, sequence, flags} = frame;
-  const sameLife = known?.incarnation === incarnation;
+  const sameIncarnation = known?.incarnation === incarnation;
   // Ignore a heartbeat whose incarnation is lower than the saved one: it is normally just delayed.
   // Exception: if the sender has heard our current daemon (`isCurrent`), the heartbeat is recent.
   // The incarnation is then lower because the sender has lost its state directory.
   if (known !== null && incarnation < known.incarnation && !isCurrent) return;
-  if (sameLife && (sequence <= known.sequence || !isNews(peer, known, frame))) return;
-  const kept = sameLife ? known.keepingUntil : null;
+  if (sameIncarnation && (sequence <= known.sequence || !isNews(peer, known, frame))) return;
+  const kept = sameIncarnation ? known.keepingUntil : null;
   const keepingUntil = flags.keeping
     ? (kept ?? dateOf(engine, engine.nowMs + Math.min(frame.leaseMs, keepingMsMax)))
     : kept;
@@ -63,7 +63,7 @@ export function rememberPeer(
     ({node}) => node !== peer.name && engine.peers.has(node),
   );
   remember(engine, {peers: [...others, next]});
-  if (!sameLife) peer.keepingUntilMs = null;
+  if (!sameIncarnation) peer.keepingUntilMs = null;
 }
 
 /**
@@ -80,6 +80,6 @@ function isNews(peer: PeerRuntime, known: PeerFacts, frame: Frame): boolean {
  * Returns the saved data about the peers, by node name. `PeerView` uses the saved incarnations and
  * sequence numbers to detect outdated slots on a shared disk.
  */
-export function knownLives(facts: NodeFacts): ReadonlyMap<NodeName, PeerFacts> {
+export function knownIncarnations(facts: NodeFacts): ReadonlyMap<NodeName, PeerFacts> {
   return new Map(facts.peers.map((one) => [one.node, one]));
 }

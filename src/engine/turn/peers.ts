@@ -9,12 +9,12 @@ import type {DiskId, LinkId, NodeName} from '../../base/common/ids.ts';
 import {mayHoldRequest} from '../../base/common/lease-request.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import {activeStates} from '../../base/common/words.ts';
-import {noteArbiterLife} from '../proof/arbiter.ts';
-import {digestPart, forgetClaim, forgetClaims, isSameSaid, keepClaim} from '../../state/claims.ts';
+import {noteArbiterSign} from '../proof/arbiter.ts';
+import {digestPart, forgetClaim, forgetClaims, isSameSent, keepClaim} from '../../state/claims.ts';
 import {hearCopies} from '../proof/copy-reports.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import {doubtFence, forgetFence} from '../proof/fencing.ts';
-import {hearOff} from '../proof/told-off.ts';
+import {hearOff} from '../proof/reported-off.ts';
 import {forgetJudged} from '../proof/verdict-log.ts';
 import {hearProbeRequests} from '../service/probe-freshness.ts';
 import {keepingMsMax, keptUntilMs, rememberPeer} from './peer-memory.ts';
@@ -38,7 +38,7 @@ import {
 } from '../../ownership/endings.ts';
 import {hearConfig, noteGreeting} from '../change/change.ts';
 import {hearOrders} from '../orders/exchange.ts';
-import {hearReady} from '../readiness/tell.ts';
+import {hearReady} from '../readiness/report.ts';
 import {hearBid} from '../readiness/bid.ts';
 import {hearHolds} from '../inventory/holds.ts';
 
@@ -58,9 +58,9 @@ export function onPacket(
     peer.addresses.set(link, address);
     engine.out.push({type: 'learn-address', link, node: peer.name, address});
   }
-  if (got.firstOfLife) beginLife(engine, peer, got.frame.incarnation);
+  if (got.isFirstFrame) beginIncarnation(engine, peer, got.frame.incarnation);
   const {delayMs, stallMs} = engine.config.timing;
-  if (got.fresh) noteLife(engine, peer, {frame: got.frame, pathMs: delayMs + stallMs});
+  if (got.fresh) noteSignOfLife(engine, peer, {frame: got.frame, pathMs: delayMs + stallMs});
   const word = {frame: got.frame, heard: heardOf(engine, got.frame)};
   if (got.fresh && isNow(word)) expectSlots(engine, peer, got.frame.flags.diskless);
   applyFrame(engine, peer, word);
@@ -84,8 +84,9 @@ export function onSlot(
   if (got.kind !== 'accepted') return;
   const liveness = got.frames[0];
   if (liveness === undefined) return;
-  if (got.firstOfLife) beginLife(engine, peer, liveness.incarnation);
-  if (got.fresh) noteLife(engine, peer, {frame: liveness, pathMs: slotPathMs(engine, slot.disk)});
+  if (got.isFirstFrame) beginIncarnation(engine, peer, liveness.incarnation);
+  if (got.fresh)
+    noteSignOfLife(engine, peer, {frame: liveness, pathMs: slotPathMs(engine, slot.disk)});
   // A slot holds several records, but only the first one says which of our heartbeats the peer has
   // received. Use that value for all records of the slot.
   const heard = heardOf(engine, liveness);
@@ -110,13 +111,13 @@ function isConfigured({media}: Engine, id: LinkId | DiskId): boolean {
 }
 
 /** Handles a sign of life from a peer. This also cancels an operator's `ha confirm-dead`. */
-function noteLife(
+function noteSignOfLife(
   engine: Engine,
   peer: PeerRuntime,
   sign: {readonly frame: Frame; readonly pathMs: number},
 ): void {
   noteHeartbeat(engine, peer);
-  noteArbiterLife(engine, peer.name);
+  noteArbiterSign(engine, peer.name);
   doubtFence(engine, peer, sign.pathMs);
   noteHeard(engine, peer, sign.frame);
   noteWitness(engine, peer, sign.frame.heard);
@@ -163,7 +164,7 @@ function isNow({heard}: Word): boolean {
   return heard > 0;
 }
 
-function beginLife(engine: Engine, peer: PeerRuntime, incarnation: number): void {
+function beginIncarnation(engine: Engine, peer: PeerRuntime, incarnation: number): void {
   peer.incarnation = incarnation;
   peer.appliedSequence = 0;
   peer.ackSequence = 0;
@@ -317,7 +318,7 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
     const known = peer.claims.get(service.config.name);
     engine.areHoldsStale ||= isNewHolder && engine.holds.length > 0;
     const hasSameFlags = known?.unable === claim.unable && known.unseen === claim.unseen;
-    if (hasSameFlags && isSameSaid(known, claim)) {
+    if (hasSameFlags && isSameSent(known, claim)) {
       if (isMoved) persistChanged(engine, service);
       continue;
     }

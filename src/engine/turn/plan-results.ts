@@ -10,7 +10,7 @@ import {endFailedStop} from '../service/failed-stop.ts';
 import {sendEvent} from '../service/machine.ts';
 import {noteVainStart} from '../service/ailing.ts';
 import {partEnded} from '../resources/parts.ts';
-import {lookAnew} from '../service/plans.ts';
+import {probeAnew} from '../service/plans.ts';
 import {resumeEnded} from '../resources/suspension.ts';
 import {restoringEnded} from '../resources/removed-addresses.ts';
 import {claimEnded} from '../resources/elected.ts';
@@ -112,7 +112,7 @@ export function onPlanResult(
   else if (outcome.kind === 'done') endFailedStop(engine, service, event.cause);
   else if (event.type === 'plan.unknown') service.cause = event.cause;
   persistChanged(engine, service);
-  lookAnew(engine, service);
+  probeAnew(engine, service);
   markDirty(engine, service);
 }
 

@@ -74,7 +74,7 @@ export function onProbeResult(
   if (service === undefined) return;
   const isWhole = input.probe.pending === undefined;
   const {isOld, isVoid} = service.probes.end(isWhole);
-  // The next probe must not be told a record that this one has outdated.
+  // The next probe must not be sent a record that this one has outdated.
   if (!isVoid && service.lease.suspension === null) noteReports(engine, service, input.probe);
   const mayRelax = !isReviewing(engine) && tendRecord(engine, service);
   if (isOld || isVoid || (mayRelax && service.plan === null)) requestProbe(engine, service);
@@ -115,7 +115,7 @@ export function onProbeResult(
   if (service.side !== null && resting && hasRoles(config)) return;
   if (isWhole || !resting) judgeProbe(engine, service, probe);
   noteHealth(engine, service, probe);
-  if (isWhole && tellsState(engine, service, probe)) noteReprobed(engine, service);
+  if (isWhole && showsState(engine, service, probe)) noteReprobed(engine, service);
   if (service.state !== 'UNKNOWN') return;
   const untilMs = service.interrupted?.untilMs ?? Infinity;
   service.probes.planAt(Math.min(engine.nowMs + unclearProbeMs, Math.max(untilMs, engine.nowMs)));
@@ -127,7 +127,7 @@ export function onProbeResult(
  * as stopped, the probe must have found it down. If this node reports it as running, any result
  * will do, because no peer will start the service anyway.
  */
-function tellsState(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
+function showsState(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   if (service.state === 'UNKNOWN') return false;
   return activeStates.includes(service.state) || believe(engine, service, probe).state === 'down';
 }
@@ -179,7 +179,7 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
       }
       return;
     case 'FROZEN_START':
-      tellLost(engine, service, probe);
+      reportLost(engine, service, probe);
       return;
   }
 }
@@ -413,7 +413,7 @@ function onResourceLost(engine: Engine, service: ServiceRuntime, probe: ServiceP
  * Raises an alarm if another node has taken a resource of a frozen service, such as its disk. The
  * service is not stopped, but the operator must know that its writes are lost.
  */
-function tellLost(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
+function reportLost(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
   const why = lostCause(probe);
   const isKnown = service.waiting?.reason === 'reservation-lost';
   if (why === null) {

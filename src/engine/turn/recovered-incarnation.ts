@@ -16,21 +16,21 @@ import {remember} from '../../ownership/epoch.ts';
  * the daemon with the higher incarnation has exited. Called at each heartbeat.
  */
 export function outliveLater(engine: Engine): void {
-  const life = engine.peerView.lifeToTake();
-  if (life === null) return;
+  const raised = engine.peerView.incarnationToTake();
+  if (raised === null) return;
   const before = engine.incarnation;
   const detail =
-    `this daemon raises its start number from ${before} to ${life}. Otherwise the ` +
+    `this daemon raises its start number from ${before} to ${raised}. Otherwise the ` +
     'other nodes would ignore this daemon, because they have already seen start number ' +
-    `${life - 1} from ${engine.node}. This node's clock may be behind. To check it, type: date`;
+    `${raised - 1} from ${engine.node}. This node's clock may be behind. To check it, type: date`;
   const why = cause('duplicate-node', detail);
-  record(engine, {kind: 'daemon', service: null, cause: why, data: {incarnation: life, before}});
+  record(engine, {kind: 'daemon', service: null, cause: why, data: {incarnation: raised, before}});
   notice(engine, 'warning', null, why);
-  engine.incarnation = life;
-  engine.peerView.takeLife(life);
+  engine.incarnation = raised;
+  engine.peerView.takeIncarnation(raised);
   // The peers' acknowledgements refer to our old incarnation, so they are discarded.
   for (const peer of engine.peers.values()) peer.ackSequence = 0;
-  remember(engine, {life});
+  remember(engine, {life: raised});
   engine.announce = true;
   markAllDirty(engine);
 }

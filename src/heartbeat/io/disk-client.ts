@@ -238,13 +238,13 @@ export class DiskClient {
     if (message.type === 'done') {
       this.#round = null;
       this.#restarts = 0;
-      this.#tell(round, 'read', null);
+      this.#report(round, 'read', null);
       this.#next();
       return;
     }
     round.timer = this.#stuckTimer();
-    if (message.type === 'wrote') this.#tell(round, 'write', null, message.isAsked);
-    else if (message.type === 'failed') this.#tell(round, message.action, message.text);
+    if (message.type === 'wrote') this.#report(round, 'write', null, message.isAsked);
+    else if (message.type === 'failed') this.#report(round, message.action, message.text);
     else {
       const bytes = new Uint8Array(unpackSlot(message.packed, this.#task.own.lengthBytes));
       this.#options.onSlot(message.node as NodeName, bytes, round.issuedMs);
@@ -256,7 +256,7 @@ export class DiskClient {
    * not count as a result: if an operation finishes after its timeout was reported, its result is
    * still reported here.
    */
-  #tell(round: Round, action: DiskAction, text: string | null, isAsked = false): void {
+  #report(round: Round, action: DiskAction, text: string | null, isAsked = false): void {
     if (!round.actions.includes(action)) return;
     round.actions = round.actions.filter((other) => other !== action);
     const {issuedMs, sequence} = round;

@@ -42,7 +42,7 @@ export class InterfaceWatch {
   constructor(options: InterfaceWatchOptions) {
     this.#options = options;
     this.#state = findAddress(options, interfaces(), null);
-    this.#unfollow = followInterfaces(() => this.#look());
+    this.#unfollow = followInterfaces(() => this.#check());
   }
 
   get state(): InterfaceState {
@@ -55,7 +55,7 @@ export class InterfaceWatch {
   }
 
   /** True if the interface is known to work. */
-  async #look(): Promise<boolean> {
+  async #check(): Promise<boolean> {
     const found = findAddress(this.#options, interfaces(), this.#state.address);
     // The system does not list an interface that has no carrier. So if our address was not found,
     // the cause may be a lost carrier. To find out, check the interface that last had the address.

@@ -92,7 +92,7 @@ export class UdpLink {
     this.#senders =
       link.kind === 'unicast' ? this.#listeners : copyPorts.map((port) => this.#openSender(port));
     this.#rejoinTimer = setInterval(() => this.#rejoin(), rejoinMs);
-    this.#tellFault();
+    this.#reportFault();
   }
 
   /** The fault of the link on this node, or null. */
@@ -150,7 +150,7 @@ export class UdpLink {
       onPacket: (bytes, from) => this.#receive({bytes, from, isListened: true}),
       onFault: (fault) => {
         this.#listenFaults[index] = fault;
-        this.#tellFault();
+        this.#reportFault();
       },
     });
   }
@@ -192,7 +192,7 @@ export class UdpLink {
   #sent(index: number, errorCode: string | null): void {
     if (this.#sendErrors[index] === errorCode) return;
     this.#sendErrors[index] = errorCode;
-    this.#tellFault();
+    this.#reportFault();
   }
 
   #interfaceChanged(now: InterfaceState, before: InterfaceState): void {
@@ -203,7 +203,7 @@ export class UdpLink {
     if (moved && now.address !== null) {
       this.#each('opening a socket again', (socket) => socket.reopen());
     } else if (now.fault === null) this.#rejoin();
-    this.#tellFault();
+    this.#reportFault();
   }
 
   #rejoin(): void {
@@ -221,7 +221,7 @@ export class UdpLink {
    * Calls `onFault` if the link's fault has changed. Of several faults, the most basic one is
    * reported: first a fault of the interface, then of a receiving socket, then a send error.
    */
-  #tellFault(): void {
+  #reportFault(): void {
     if (this.#closed) return;
     const {sendTo} = this.#end;
     const failed = sendTo.length > 0 && this.#sendErrors.every((errorCode) => errorCode !== null);

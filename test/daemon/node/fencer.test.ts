@@ -175,7 +175,7 @@ case $HA_ACTION in status) [ ! -e $dark ] || exit 2;; off) ${off};; esac`,
     );
     const method = {kind: 'agent', agent, parameters: new Map(), passwordFile: null} as const;
     made.fences[0] = {...made.fences[0]!, method, retries: 2};
-    made.fencer.begin({node, attempt: 1, looksAgain: {trusted: []}});
+    made.fencer.begin({node, attempt: 1, rechecks: {trusted: []}});
     await eventually(() => expect(made.given).toMatchObject([{type: 'fence-ready', level: 1}]));
     const say = (word: 'go' | 'stop'): void => made.fencer.hear({node, attempt: 1, word});
     const calls = async () => (await folder.read(`${name}.calls`)).trim().split('\n');

@@ -39,7 +39,7 @@ const none = {
   plans: [],
   moves: new Map(),
   stays: new Map(),
-  heirs: new Map(),
+  successors: new Map(),
   staying: [],
 };
 
@@ -57,7 +57,7 @@ const told = (
     configs: [web],
     services: [service(web.name)],
     driverFor: () => driver as Driver,
-    startThere: async (heir, names) => `start ${names.join(' then ')} by ${heir}`,
+    startThere: async (successor, names) => `start ${names.join(' then ')} by ${successor}`,
     ...more,
   });
 
@@ -190,9 +190,9 @@ describe('a dry run of an order for a node', () => {
   it('names what is stopped, who goes on with it, and what is left as it is', async () => {
     const stays = new Map([[serviceName('pg'), 'FROZEN_START' as const]]);
     const shutdown = {verb: 'shutdown', keep: false, keepMs: 0} as const;
-    const heads = async (heir: NodeName | {refusal: string}): Promise<readonly string[]> => {
-      const heirs = new Map([[web.name, heir]]);
-      const {text} = await told(shutdown, {plans: [planOf(whole)], stays, heirs});
+    const heads = async (successor: NodeName | {refusal: string}): Promise<readonly string[]> => {
+      const successors = new Map([[web.name, successor]]);
+      const {text} = await told(shutdown, {plans: [planOf(whole)], stays, successors});
       return text.split('\n').filter((line) => !line.startsWith(' '));
     };
     expect(await heads(nodeName('node2'))).toMatchSnapshot();

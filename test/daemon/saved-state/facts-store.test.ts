@@ -4,7 +4,7 @@ import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {formatFacts, parseFacts} from '../../../src/daemon/saved-state/facts-format.ts';
 import {FactsStore, readFacts} from '../../../src/daemon/saved-state/facts-store.ts';
-import {nextIncarnation} from '../../../src/heartbeat/next-life.ts';
+import {nextIncarnation} from '../../../src/heartbeat/next-incarnation.ts';
 import {sha256Text} from '../../../src/journal/io/journal-directory.ts';
 import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
 import type {StoredFacts} from '../../../src/daemon/saved-state/facts-format.ts';

@@ -239,8 +239,8 @@ describe('a section that goes to another service', () => {
     const numbers = Array.from({length: 30}, (_, index) => index + 10);
     const all = numbers.map((one) => ip(one, one)).join('');
     const pair = new Pair(files({shop: all}));
-    const heirs = numbers.map((one) => [`s${one}`, ip(1, one) + app(1, `a${one}`)] as const);
-    pair.apply(files(Object.fromEntries(heirs)));
+    const successors = numbers.map((one) => [`s${one}`, ip(1, one) + app(1, `a${one}`)] as const);
+    pair.apply(files(Object.fromEntries(successors)));
     expect(pair.two.things).toBe('');
     pair.one.type({verb: 'stop'}, 'shop');
     expect([pair.run().two.up.size, pair.twice]).toEqual([60, new Set()]);

@@ -8,7 +8,7 @@ import type {Engine} from '../../../src/state/state.ts';
 function forecastAfter(timesMs: readonly number[]): ReturnType<typeof lastCalls> {
   const calls = timesMs.map((tookMs, askedMs) => ({askedMs, tookMs}));
   const engine = {ownDevice: {calls}};
-  const peer = {fence: {look: {calls}}, storesClaims: true, incarnation: 1};
+  const peer = {fence: {power: {calls}}, storesClaims: true, incarnation: 1};
   return lastCalls(engine as Engine, peer as PeerRuntime);
 }
 

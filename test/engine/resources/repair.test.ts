@@ -3,7 +3,7 @@
 import {describe, expect, it} from 'vitest';
 import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {MonitorAction, ResourceConfig, ServiceConfig} from '../../../src/config/types.ts';
-import {lastLook} from '../../../src/engine/index.ts';
+import {lastProbe} from '../../../src/engine/index.ts';
 import type {ResourceProbe} from '../../../src/failover/types.ts';
 import {resourceId} from '../../../src/base/common/ids.ts';
 import {Desk, clusterConfig, exchange, node1, node2, startedHere, web} from '../rig.ts';
@@ -119,7 +119,7 @@ describe('a dead resource', () => {
     const desk = running({restarts: 1});
     probe(desk, {a: down});
     desk.stepDone('a', {state: 'up', verifiable: true, detail: 'process 7'});
-    const {resources} = lastLook(desk.engine, web)!;
+    const {resources} = lastProbe(desk.engine, web)!;
     expect(resources.map(({rid, detail}) => `${rid}: ${detail}`)).toEqual([
       'a: process 7',
       'b: b as told',

@@ -94,9 +94,11 @@ cases('a start lacks the watchdog', (s) => lacksWatchdog(s.engine, s.service), g
   'not for a weaker class': [null, {web: {serviceClass: 'exclusive'}}],
 });
 
-const heldHere = (scope: 'cluster' | 'node', heir = web): Twist =>
+const heldHere = (scope: 'cluster' | 'node', successor = web): Twist =>
   own({
-    holds: [{holder: db, rid: resourceId('ip#1'), thing: {id: 'a', text: 'port 80', scope}, heir}],
+    holds: [
+      {holder: db, rid: resourceId('ip#1'), thing: {id: 'a', text: 'port 80', scope}, successor},
+    ],
   });
 const heldThere = (hold: Partial<HoldElsewhere> = {holder: db}): Twist =>
   saved({holds: [{node: node2, heir: web, ...hold}]});

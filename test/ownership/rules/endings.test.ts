@@ -189,12 +189,12 @@ cases(
   three,
   {
     'ends a confirmation': ['spared dirty', confirmed(), hearsay],
-    'ends a fencing that was told': ['due dirty', fenced, fence({toldBy: node3}), hearsay],
+    'ends a fencing that was told': ['due dirty', fenced, fence({reportedBy: node3}), hearsay],
     'ends no fencing that was seen': ['fenced', fenced, hearsay],
     'ends only the confirmation beside a failed fencing': [
       'spared dirty',
       confirmed(),
-      fence({toldBy: node3}),
+      fence({reportedBy: node3}),
       hearsay,
     ],
     'ends nothing without news': ['confirmed', confirmed()],

@@ -131,13 +131,13 @@ it.each([
   expect(about(sceneOf(witness, twist)).arbiter!.fault).toMatchSnapshot();
 });
 
-const lifeAgo = (ms: number): Twist => etcd({lifeMs: new Map([[node2, ago(ms)]])});
+const lifeAgo = (ms: number): Twist => etcd({lastSignMs: new Map([[node2, ago(ms)]])});
 
 cases('a lease in etcd is', (s) => leaseOf(s.engine, s.peer), witness, {
   'held': ['held'],
   'held for two of its times': ['held', lifeAgo(20_000)],
   'renewed after that': ['renewed', lifeAgo(20_001)],
-  'renewed if the peer was never heard': ['renewed', etcd({lifeMs: new Map()})],
+  'renewed if the peer was never heard': ['renewed', etcd({lastSignMs: new Map()})],
   'gone': [null, row({present: null})],
   'unknown without a row': [null, etcd({rows: new Map()})],
   'unknown without etcd': [null, {etcd: undefined as never}],

@@ -92,7 +92,7 @@ cases('a silent peer', passed, silent(), {
     'arbiter-wait',
     witness,
     row({present: {life: 1}}),
-    etcd({lifeMs: new Map()}),
+    etcd({lastSignMs: new Map()}),
   ],
   'is marked there': [['node2 P2'], witness, marked()],
   'has said there that it goes on': ['peer-frozen', witness, marked(), member({held: [web]})],

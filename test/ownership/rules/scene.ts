@@ -156,7 +156,7 @@ function joinArbiter({arbiter, peers}: Engine): void {
   arbiter.lease.acquire('1', now + 8_000);
   arbiter.answeredMs = now - 100;
   arbiter.rows = new Map([...peers.keys()].map((node) => [node, rowOf(node)]));
-  for (const node of peers.keys()) arbiter.lifeMs.set(node, now - 100);
+  for (const node of peers.keys()) arbiter.lastSignMs.set(node, now - 100);
 }
 
 /**

@@ -22,7 +22,7 @@ export class BucketFault extends Error {
 }
 
 const commandMs = 20_000;
-/** So long they are used without a new look, if they do not say when they expire. */
+/** So long they are used without a new check, if they do not say when they expire. */
 const keptMs = {file: 60_000, command: 900_000};
 const aheadMs = 300_000;
 /** After a refusal or a failure they are not fetched more often. */

@@ -8,13 +8,13 @@
 
 import type {Frame} from './types.ts';
 
-export interface OwnLife {
+export interface OwnIncarnation {
   /** The hash of our name. */
   readonly hash: number;
   readonly incarnation: number;
 }
 
-export class LaterLife {
+export class LaterIncarnation {
   /**
    * Other nodes can report a second daemon with our node name and a higher incarnation than ours.
    * If no node has heard that daemon for this many ms, we assume that it has exited.
@@ -39,7 +39,7 @@ export class LaterLife {
   /**
    * Checks whether a valid heartbeat of another node reports a higher incarnation for this node.
    */
-  hear({sender, heard}: Frame, own: OwnLife, nowMs: number): void {
+  hear({sender, heard}: Frame, own: OwnIncarnation, nowMs: number): void {
     let incarnation = own.incarnation;
     let sequence = 0;
     for (const entry of heard) {
@@ -77,7 +77,7 @@ export class LaterLife {
    * one. Returns null if no higher number was reported, or if the daemon with that number might
    * still be running.
    */
-  next({incarnation}: OwnLife): number | null {
+  next({incarnation}: OwnIncarnation): number | null {
     if (this.#incarnation <= incarnation) return null;
     return this.#namedMs - this.#aliveMs < this.#silenceMs ? null : this.#incarnation + 1;
   }

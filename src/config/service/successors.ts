@@ -7,8 +7,8 @@ import type {ClusterConfig, ServiceConfig} from '../types.ts';
 import {meet, namesOf, startedOf} from './as-started.ts';
 
 /** A service that must wait for a thing. With the scope `node` it waits only where that is up. */
-export interface Heir {
-  readonly heir: ServiceName;
+export interface Successor {
+  readonly successor: ServiceName;
   readonly thing: Thing;
 }
 
@@ -103,22 +103,26 @@ interface Holding {
  * The services to which `config` gives a thing that its holder claims no more. Sharers keep what
  * they rightly had: a script, a unit on another node, or the `/dev/sdb` of other machines.
  */
-export function heirsOf(config: ClusterConfig, thing: Thing, holding: Holding): readonly Heir[] {
+export function successorsOf(
+  config: ClusterConfig,
+  thing: Thing,
+  holding: Holding,
+): readonly Successor[] {
   const {holder, isRetired} = holding;
   const next = claimants(config, thing);
   if (next.some(({name}) => name === holder.name)) return [];
   const sharers = new Set(holding.sharers().map(({service, rid = ''}) => `${service} ${rid}`));
-  const exact = next.flatMap(({name: heir, nodes}): readonly Heir[] => {
-    if (!sharers.has(`${heir} `)) return [{heir, thing}];
+  const exact = next.flatMap(({name: successor, nodes}): readonly Successor[] => {
+    if (!sharers.has(`${successor} `)) return [{successor, thing}];
     const isApart = thing.isUnique !== true && !nodes.some((node) => holder.nodes.includes(node));
     if (thing.scope === 'service' || thing.sharedAs !== undefined || isApart) return [];
-    return [{heir, thing: thing.isOfNode === true ? {...thing, scope: 'node'} : thing}];
+    return [{successor, thing: thing.isOfNode === true ? {...thing, scope: 'node'} : thing}];
   });
   const kin = claimsNamed(config, [isRetired ? thing.program : undefined])
     .filter(({service, rid}) => !next.includes(service) && !sharers.has(`${service.name} ${rid}`))
     .map(({service}) => service.name)
     .filter((name) => name !== holder.name);
-  return [...exact, ...[...new Set(kin)].map((heir) => ({heir, thing}))];
+  return [...exact, ...[...new Set(kin)].map((successor) => ({successor, thing}))];
 }
 
 interface Change {
@@ -129,16 +133,16 @@ interface Change {
 }
 
 /** For each resource of a service: who will wait for it after the change, if it is up. */
-export function heirsAfter(
+export function successorsAfter(
   was: ServiceConfig,
   now: ServiceConfig | undefined,
   {before, after, nameOf = (name) => name}: Change,
-): readonly (Heir & {readonly rid: ResourceId})[] {
+): readonly (Successor & {readonly rid: ResourceId})[] {
   const holder = {name: nameOf(was.name), nodes: was.nodes};
   return claimsOf(was, before).flatMap(({rid, thing}) => {
     const isRetired = now?.resources.some((one) => one.rid === rid && !one.disabled) !== true;
     const sharers = () =>
       sharersOf(before, thing).map((one) => ({...one, service: nameOf(one.service)}));
-    return heirsOf(after, thing, {holder, isRetired, sharers}).map((one) => ({...one, rid}));
+    return successorsOf(after, thing, {holder, isRetired, sharers}).map((one) => ({...one, rid}));
   });
 }

@@ -1,6 +1,6 @@
 /**
- * When the short lease of a silent node has ended, this node looks at once whether it has asked for
- * the long one: it reads the disks, and asks the other nodes what they have heard.
+ * When the short lease of a silent node has ended, this node checks at once whether it has asked
+ * for the long one: it reads the disks, and asks the other nodes what they have heard.
  */
 
 import {isLeasedByMajority} from '../../config/times/inequalities.ts';
@@ -9,24 +9,24 @@ import {shortEndMs, shortEvidence} from '../../ownership/short-lease.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
 
-export function lookForRequests(engine: Engine): void {
+export function checkForRequests(engine: Engine): void {
   if (!hasShortLease(engine.config)) return;
   for (const peer of engine.peers.values()) {
     if (engine.nowMs < dueMs(engine, peer)) continue;
-    peer.lookedMs = engine.nowMs;
+    peer.checkedMs = engine.nowMs;
     engine.announce = engine.readsAgain = true;
     markAllDirty(engine);
   }
 }
 
-export function lookDueMs(engine: Engine): number {
+export function checkDueMs(engine: Engine): number {
   if (!hasShortLease(engine.config)) return Infinity;
   return Math.min(...[...engine.peers.values()].map((peer) => dueMs(engine, peer)));
 }
 
 function dueMs(engine: Engine, peer: PeerRuntime): number {
   const endMs = shortEndMs(engine, peer);
-  return peer.lookedMs < endMs ? endMs : Infinity;
+  return peer.checkedMs < endMs ? endMs : Infinity;
 }
 
 /** True if our heartbeats are to ask the other nodes for an answer. */
@@ -34,7 +34,7 @@ export function awaitsReports(engine: Engine): boolean {
   const {config, peers, nowMs} = engine;
   if (!isLeasedByMajority(config)) return false;
   const isAwaited = (peer: PeerRuntime): boolean =>
-    nowMs < peer.lookedMs + config.timing.beatMs &&
+    nowMs < peer.checkedMs + config.timing.beatMs &&
     shortEvidence(engine, peer).short?.byMajority === false;
   return [...peers.values()].some(isAwaited);
 }

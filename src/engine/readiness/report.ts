@@ -1,4 +1,4 @@
-/** Makes one word of the checks of a service, tells it to the other nodes, and hears theirs. */
+/** Makes one word of the checks of a service, sends it to the other nodes, and hears theirs. */
 
 import {plainPlacement} from '../../config/options/placement.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
@@ -64,8 +64,8 @@ export function hearReady(
   const {heard} = service.ready;
   const known = heard.get(node);
   if (known?.claim === claim) return;
-  const told = ['word', 'isUnproved', 'loses'] as const;
-  const isSameWord = told.every((key) => known?.claim[key] === claim?.[key]);
+  const keys = ['word', 'isUnproved', 'loses'] as const;
+  const isSameWord = keys.every((key) => known?.claim[key] === claim?.[key]);
   if (claim === undefined) heard.delete(node);
   else heard.set(node, {checks: [], atMs: engine.nowMs, ...(isSameWord && known), claim});
   if (!isSameWord) engine.readyNewsCount += 1;

@@ -1,6 +1,6 @@
 /**
  * Tells the other nodes which nodes a fence device has shown to be off, and learns that from them.
- * A node only tells its own proofs, so none goes round after its end.
+ * A node only sends its own proofs, so none goes round after its end.
  *
  * A proof is only learned if it was made while this daemon was running. An older one may be about a
  * node that has come back since, has found this node off, and has taken its services.
@@ -19,8 +19,8 @@ export function offReports(engine: Engine): Pick<Frame, 'off'> {
   if (engine.peers.size < 2) return {};
   const off: OffReport[] = [];
   for (const peer of engine.peers.values()) {
-    const {state, toldBy, begunMs} = peer.fence;
-    if (state !== 'confirmed' || toldBy !== null || off.length >= offReportsMax) continue;
+    const {state, reportedBy, begunMs} = peer.fence;
+    if (state !== 'confirmed' || reportedBy !== null || off.length >= offReportsMax) continue;
     off.push({
       node: peer.hash,
       incarnation: lastIncarnation(engine, peer),
@@ -43,7 +43,7 @@ export function hearOff(engine: Engine, teller: PeerRuntime, {off = []}: Frame):
     const isHeard = !isAlive(peer) && whyNotSilent(engine, peer) !== null;
     if (begunMs < engine.startedMs || isHeard) continue;
     const detail = `${teller.name} has verified it`;
-    noteOff(engine, peer, {begunMs, detail, toldBy: teller.name});
+    noteOff(engine, peer, {begunMs, detail, reportedBy: teller.name});
     const why = cause('fenced', `${peer.name} is off: ${detail}`);
     const data = {over: peer.name, off: true, found: true, by: teller.name, incarnation};
     record(engine, {kind: 'fence', service: null, cause: why, data});
