@@ -65,7 +65,7 @@ describe('libraries', () => {
     ['dgram only in heartbeat/io', 'src/daemon/a.ts', "import {x} from 'node:dgram';"],
     ['children only in host', 'src/cli/a.ts', "import {x} from 'node:child_process';"],
     ['koffi only in host', 'src/daemon/a.ts', "await import('koffi');"],
-    ['xstate only in fsm and engine', 'src/sim/a.ts', "import {x} from 'xstate';"],
+    ['xstate only in fsm and engine', 'src/tools/sim/a.ts', "import {x} from 'xstate';"],
     ['pino only in daemon and io', 'src/cli/a.ts', "import {x} from 'pino';"],
     ['no package that is not listed', 'src/cli/a.ts', "import {x} from 'left-pad';"],
     ['the ending is written', 'src/cli/a.ts', "import {x} from './b.js';"],

@@ -7,7 +7,7 @@ import {readFileSync} from 'node:fs';
 import {get} from 'node:http';
 import {setTimeout as delay} from 'node:timers/promises';
 import {childrenOf, usageOf} from './daemon-bench.ts';
-import {freePorts} from '../../src/cli/demo/demo.ts';
+import {freePorts} from '../../src/tools/demo/demo.ts';
 import {row, spreadOf, type Row} from './measure.ts';
 import {startTwoDaemons} from './two-daemons.ts';
 

@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest';
-import {Poller} from '../../src/cli/drill/poller.ts';
+import {Poller} from '../../src/tools/drill/poller.ts';
 import {eventually} from '../eventually.ts';
 import {healthy, holding, local, node1, node2, other, own, service} from '../status/views.ts';
 

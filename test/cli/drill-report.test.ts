@@ -1,7 +1,7 @@
 /** The report of `ha drill --all`. */
 
 import {expect, test} from 'vitest';
-import {reportHtml, reportText, type DrillReport} from '../../src/cli/drill/series-report.ts';
+import {reportHtml, reportText, type DrillReport} from '../../src/tools/drill/series-report.ts';
 
 const report: DrillReport = {
   cluster: 'blue',

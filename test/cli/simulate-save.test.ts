@@ -1,10 +1,10 @@
 /** What `ha simulate --save` writes of a seed that breaks a rule. */
 
 import {describe, expect, it} from 'vitest';
-import {scenarioOf} from '../../src/cli/verbs/simulate.ts';
-import {parseScenario} from '../../src/sim/scenario.ts';
-import {formatSchedule} from '../../src/sim/schedule.ts';
-import {drawSchedule} from '../../src/sim/swarm.ts';
+import {scenarioOf} from '../../src/tools/simulate/simulate.ts';
+import {parseScenario} from '../../src/tools/sim/scenario.ts';
+import {formatSchedule} from '../../src/tools/sim/schedule.ts';
+import {drawSchedule} from '../../src/tools/sim/swarm.ts';
 
 describe('the scenario', () => {
   it('plays the schedule of a seed to the same end', () => {

@@ -3,11 +3,11 @@
 import {readFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {beforeEach, describe, expect, test, vi} from 'vitest';
-import type {Violation} from '../../src/sim/checks/index.ts';
-import {runSchedule, shrink} from '../../src/sim/explore.ts';
+import type {Violation} from '../../src/tools/sim/checks/index.ts';
+import {runSchedule, shrink} from '../../src/tools/sim/explore.ts';
 import {Place} from './cli.ts';
 
-vi.mock('../../src/sim/explore.ts', {spy: true});
+vi.mock('../../src/tools/sim/explore.ts', {spy: true});
 
 const broken = new Map<number, Violation['rule']>([
   [12, 'L6'],

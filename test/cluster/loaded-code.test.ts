@@ -32,7 +32,7 @@ const notLoaded = [
   /^drivers\/(?:array|copy|share|fence)\//,
   /^drivers\/ip\/address\/claim\//,
   /^base\/os\/(?:freebsd|illumos)\//,
-  /^(?:cli|sim|witness|operator\/(?:forecast|import|join|selftest))\//,
+  /^(?:cli|tools|witness|operator\/(?:forecast|join))\//,
 ];
 const dist = join(projectRoot, 'dist/');
 

@@ -3,7 +3,7 @@
 import {existsSync, readdirSync, readFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {expect, it} from 'vitest';
-import {readKeepalived} from '../../src/operator/import/io/read-keepalived.ts';
+import {readKeepalived} from '../../src/tools/import/io/read-keepalived.ts';
 import {accepted, imported, notesOf, textsOf} from '../import/kit.ts';
 
 // Small installations leave out /usr/share/doc, but they have the sample in /etc.

@@ -5,8 +5,8 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {afterAll, describe, expect, it} from 'vitest';
-import {readPacemaker} from '../../src/operator/import/io/read-pacemaker.ts';
-import type {Imported} from '../../src/operator/import/types.ts';
+import {readPacemaker} from '../../src/tools/import/io/read-pacemaker.ts';
+import type {Imported} from '../../src/tools/import/types.ts';
 import {must} from '../cluster/harness/command.ts';
 import {accepted, notesOf, textsOf} from '../import/kit.ts';
 

@@ -11,7 +11,7 @@ import {join} from 'node:path';
 import {afterAll, afterEach, beforeAll, describe, expect, test} from 'vitest';
 import {controlSocketPath} from '../../src/operator/control/paths.ts';
 import {Chance} from '../../src/base/common/chance.ts';
-import {forge} from '../../src/sim/forgery.ts';
+import {forge} from '../../src/tools/sim/forgery.ts';
 import {eventually, until} from '../eventually.ts';
 import {patient, Site, type TestDaemon} from './harness.ts';
 

@@ -16,11 +16,11 @@ import {
 import {ocfCodes} from '../../src/drivers/app/ocf/codes.ts';
 import {rulesOf} from '../../src/fsm/service-machine.ts';
 import * as layout from '../../src/heartbeat/layout.ts';
-import {excusesOf} from '../../src/sim/checks/index.ts';
-import {holds} from '../../src/sim/checks/needs-operator.ts';
-import {excuses} from '../../src/sim/checks/excuses.ts';
-import {outageExcuses, staysDown} from '../../src/sim/checks/outage-excuses.ts';
-import {fenceExcuses, resetExcuses} from '../../src/sim/checks/needless-fence.ts';
+import {excusesOf} from '../../src/tools/sim/checks/index.ts';
+import {holds} from '../../src/tools/sim/checks/needs-operator.ts';
+import {excuses} from '../../src/tools/sim/checks/excuses.ts';
+import {outageExcuses, staysDown} from '../../src/tools/sim/checks/outage-excuses.ts';
+import {fenceExcuses, resetExcuses} from '../../src/tools/sim/checks/needless-fence.ts';
 import {metrics} from '../../src/operator/status/metrics.ts';
 import {expectTable} from './made.ts';
 import {sectionOf} from './pages.ts';
@@ -91,7 +91,7 @@ test('docs/internals/safety-evidence.md has each other exception of each rule', 
 });
 
 test('each exception in the source of the checks belongs to a rule, and so is printed', () => {
-  const folder = new URL('../../src/sim/checks/', import.meta.url);
+  const folder = new URL('../../src/tools/sim/checks/', import.meta.url);
   const source = readdirSync(folder).map((name) => readFileSync(new URL(name, folder), 'utf8'));
   const written = source.join('').match(/(?<!readonly )\bcovers: /g) ?? [];
   const listed = [...new Set(Object.values(excusesOf).flat())].filter((one) => 'covers' in one);

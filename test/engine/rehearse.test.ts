@@ -3,7 +3,7 @@
 import {describe, expect, it} from 'vitest';
 import type {Effect} from '../../src/engine/index.ts';
 import {rehearse} from '../../src/engine/rehearse.ts';
-import {parseCommand} from '../../src/sim/operator.ts';
+import {parseCommand} from '../../src/tools/sim/operator.ts';
 import {Stage} from '../sim/stage.ts';
 import {naming} from '../naming.ts';
 

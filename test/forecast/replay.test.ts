@@ -3,11 +3,11 @@ import {questionVersion} from '../../src/arbitration/kept-question.ts';
 import {replayVerdict} from '../../src/operator/forecast/replay.ts';
 import type {VerdictRecord} from '../../src/operator/forecast/replay.ts';
 import {serviceClasses} from '../../src/config/types.ts';
-import {defaultService, defaultShape} from '../../src/sim/shape.ts';
-import type {ClusterShape} from '../../src/sim/shape.ts';
-import {World} from '../../src/sim/world.ts';
-import type {Observer} from '../../src/sim/observer.ts';
-import type {Action} from '../../src/sim/actions.ts';
+import {defaultService, defaultShape} from '../../src/tools/sim/shape.ts';
+import type {ClusterShape} from '../../src/tools/sim/shape.ts';
+import {World} from '../../src/tools/sim/world.ts';
+import type {Observer} from '../../src/tools/sim/observer.ts';
+import type {Action} from '../../src/tools/sim/actions.ts';
 import {naming} from '../naming.ts';
 
 /** Collects what became durable, as the journal gives it back. */

@@ -14,10 +14,10 @@ import type {FaultForecast} from '../../src/operator/forecast/types.ts';
 import {Chance} from '../../src/base/common/chance.ts';
 import {lastStepsMs} from '../../src/base/common/ending.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
-import type {Action} from '../../src/sim/actions.ts';
-import {configOf, defaultService, defaultShape} from '../../src/sim/shape.ts';
-import type {ClusterShape} from '../../src/sim/shape.ts';
-import {World} from '../../src/sim/world.ts';
+import type {Action} from '../../src/tools/sim/actions.ts';
+import {configOf, defaultService, defaultShape} from '../../src/tools/sim/shape.ts';
+import type {ClusterShape} from '../../src/tools/sim/shape.ts';
+import {World} from '../../src/tools/sim/world.ts';
 
 const node1 = 'node1';
 const node2 = nodeName('node2');

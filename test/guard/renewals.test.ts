@@ -8,7 +8,7 @@ import {GuardProcess} from '../../src/guard/process.ts';
 import {sharedSize, type SharedMemory} from '../../src/guard/renewals.ts';
 import {Supervisor, type Line} from '../../src/guard/supervisor.ts';
 import type {FoundHold, Term} from '../../src/guard/types.ts';
-import {memoryOf} from '../../src/sim/guard/guard.ts';
+import {memoryOf} from '../../src/tools/sim/guard/guard.ts';
 import {clusterConfig} from '../engine/rig.ts';
 import {program, web} from './rig.ts';
 

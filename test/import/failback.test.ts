@@ -1,9 +1,9 @@
 /** A service fails back after the import if it did before. */
 
 import {describe, expect, it} from 'vitest';
-import {readHeartbeat} from '../../src/operator/import/io/read-heartbeat.ts';
-import {readPacemaker} from '../../src/operator/import/io/read-pacemaker.ts';
-import type {Imported} from '../../src/operator/import/types.ts';
+import {readHeartbeat} from '../../src/tools/import/io/read-heartbeat.ts';
+import {readPacemaker} from '../../src/tools/import/io/read-pacemaker.ts';
+import type {Imported} from '../../src/tools/import/types.ts';
 import {naming} from '../naming.ts';
 import {accepted, imported, notesOf, textsOf} from './kit.ts';
 

@@ -1,9 +1,9 @@
 /** ha.cf and haresources of heartbeat become a cluster and its services. */
 
 import {describe, expect, it} from 'vitest';
-import {readHeartbeat} from '../../src/operator/import/io/read-heartbeat.ts';
-import {importLines} from '../../src/cli/output/import-lines.ts';
-import type {Imported} from '../../src/operator/import/types.ts';
+import {readHeartbeat} from '../../src/tools/import/io/read-heartbeat.ts';
+import {importLines} from '../../src/tools/import/command/import-lines.ts';
+import type {Imported} from '../../src/tools/import/types.ts';
 import {naming} from '../naming.ts';
 import {accepted, imported, notesOf, refusedOr, textsOf, type Files} from './kit.ts';
 

@@ -1,7 +1,7 @@
 /** What users of keepalived rely on means the same after the import, or the import says so. */
 
 import {describe, expect, it} from 'vitest';
-import {readKeepalived} from '../../src/operator/import/io/read-keepalived.ts';
+import {readKeepalived} from '../../src/tools/import/io/read-keepalived.ts';
 import {naming} from '../naming.ts';
 import {accepted, folderOf, imported, notesOf, textsOf} from './kit.ts';
 

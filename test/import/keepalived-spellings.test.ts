@@ -4,7 +4,7 @@
  */
 
 import {expect, it} from 'vitest';
-import {readKeepalived} from '../../src/operator/import/io/read-keepalived.ts';
+import {readKeepalived} from '../../src/tools/import/io/read-keepalived.ts';
 import {accepted, chanceOf, imported, textsOf, type Files} from './kit.ts';
 
 const filesOfRun = 150;

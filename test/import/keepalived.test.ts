@@ -1,9 +1,9 @@
 /** keepalived.conf, as its manual allows it, becomes a cluster and its services. */
 
 import {describe, expect, it} from 'vitest';
-import {commandValue} from '../../src/operator/import/commands.ts';
-import {readKeepalived} from '../../src/operator/import/io/read-keepalived.ts';
-import type {Imported} from '../../src/operator/import/types.ts';
+import {commandValue} from '../../src/tools/import/commands.ts';
+import {readKeepalived} from '../../src/tools/import/io/read-keepalived.ts';
+import type {Imported} from '../../src/tools/import/types.ts';
 import {naming} from '../naming.ts';
 import {accepted, imported, notesOf, refusedOr, textsOf, type Around, type Files} from './kit.ts';
 

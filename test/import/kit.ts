@@ -5,9 +5,9 @@ import {tmpdir} from 'node:os';
 import {dirname, join} from 'node:path';
 import {afterAll} from 'vitest';
 import type {ClusterConfig} from '../../src/config/types.ts';
-import type {SourceOptions} from '../../src/operator/import/io/source.ts';
-import {textOfBundle} from '../../src/operator/import/plan.ts';
-import type {Imported} from '../../src/operator/import/types.ts';
+import type {SourceOptions} from '../../src/tools/import/io/source.ts';
+import {textOfBundle} from '../../src/tools/import/plan.ts';
+import type {Imported} from '../../src/tools/import/types.ts';
 import type {Result} from '../../src/base/common/result.ts';
 import {accept} from '../config/support.ts';
 

@@ -4,11 +4,11 @@ import {mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync
 import {tmpdir} from 'node:os';
 import {dirname, join} from 'node:path';
 import {afterAll, describe, expect, it} from 'vitest';
-import {importLines} from '../../src/cli/output/import-lines.ts';
-import {readOpensvc} from '../../src/operator/import/io/read-opensvc.ts';
-import {writeImported} from '../../src/cli/first-steps/write-imported.ts';
-import {textOfBundle} from '../../src/operator/import/plan.ts';
-import type {Imported} from '../../src/operator/import/types.ts';
+import {importLines} from '../../src/tools/import/command/import-lines.ts';
+import {readOpensvc} from '../../src/tools/import/io/read-opensvc.ts';
+import {writeImported} from '../../src/tools/import/command/write-imported.ts';
+import {textOfBundle} from '../../src/tools/import/plan.ts';
+import type {Imported} from '../../src/tools/import/types.ts';
 import {naming} from '../naming.ts';
 
 const made: string[] = [];

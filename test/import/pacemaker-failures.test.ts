@@ -7,7 +7,7 @@
 import {existsSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect, it} from 'vitest';
-import {readPacemaker} from '../../src/operator/import/io/read-pacemaker.ts';
+import {readPacemaker} from '../../src/tools/import/io/read-pacemaker.ts';
 import {folderOf, imported} from './kit.ts';
 import {crmSimulate, failByPacemaker, placeByPacemaker} from './placement/by-pacemaker.ts';
 import {failBySimulator} from './placement/by-simulator.ts';

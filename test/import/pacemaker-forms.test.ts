@@ -1,8 +1,8 @@
 /** Less common forms that the manuals of Pacemaker and crm allow, and half-finished clusters. */
 
 import {describe, expect, it} from 'vitest';
-import {readPacemaker} from '../../src/operator/import/io/read-pacemaker.ts';
-import type {Imported} from '../../src/operator/import/types.ts';
+import {readPacemaker} from '../../src/tools/import/io/read-pacemaker.ts';
+import type {Imported} from '../../src/tools/import/types.ts';
 import {naming} from '../naming.ts';
 import {accepted, imported, notesOf, textsOf} from './kit.ts';
 

@@ -5,7 +5,7 @@
 
 import {existsSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
-import type {Difference} from '../../src/operator/import/types.ts';
+import type {Difference} from '../../src/tools/import/types.ts';
 import {folderOf} from './kit.ts';
 import {crmSimulate} from './placement/by-pacemaker.ts';
 import {compare} from './placement/compare.ts';

@@ -2,8 +2,8 @@
 
 import {describe, expect, it} from 'vitest';
 import {policyOf, type RepairPolicy} from '../../src/config/service/repair-policy.ts';
-import {readPacemaker} from '../../src/operator/import/io/read-pacemaker.ts';
-import type {Imported} from '../../src/operator/import/types.ts';
+import {readPacemaker} from '../../src/tools/import/io/read-pacemaker.ts';
+import type {Imported} from '../../src/tools/import/types.ts';
 import {naming} from '../naming.ts';
 import {accepted, imported, notesOf} from './kit.ts';
 

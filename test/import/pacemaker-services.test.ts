@@ -2,8 +2,8 @@
 
 import {describe, expect, it} from 'vitest';
 import type {ServiceConfig} from '../../src/config/types.ts';
-import {readPacemaker} from '../../src/operator/import/io/read-pacemaker.ts';
-import type {Imported} from '../../src/operator/import/types.ts';
+import {readPacemaker} from '../../src/tools/import/io/read-pacemaker.ts';
+import type {Imported} from '../../src/tools/import/types.ts';
 import {naming} from '../naming.ts';
 import {accepted, imported, notesOf, textsOf} from './kit.ts';
 import {placeBySimulator} from './placement/by-simulator.ts';

@@ -1,8 +1,8 @@
 /** What `crm configure show` and `pcs config` print in their own words, or as XML. */
 
 import {describe, expect, it} from 'vitest';
-import {readPacemaker} from '../../src/operator/import/io/read-pacemaker.ts';
-import type {Imported} from '../../src/operator/import/types.ts';
+import {readPacemaker} from '../../src/tools/import/io/read-pacemaker.ts';
+import type {Imported} from '../../src/tools/import/types.ts';
 import {accepted, imported, notesOf, textsOf} from './kit.ts';
 
 const read = (text: string): Promise<Imported> => imported(readPacemaker, {'cib.xml': text});

@@ -2,18 +2,13 @@
 
 import {readFileSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
-import {Notes} from '../../src/operator/import/notes.ts';
-import {isIdle} from '../../src/operator/import/pacemaker/audit.ts';
-import {Cib} from '../../src/operator/import/pacemaker/cib.ts';
-import {planOf} from '../../src/operator/import/pacemaker/convert.ts';
-import {
-  attribute,
-  below,
-  readCibXml,
-  type Element,
-} from '../../src/operator/import/pacemaker/xml.ts';
-import {filesOf} from '../../src/operator/import/plan.ts';
-import type {Imported} from '../../src/operator/import/types.ts';
+import {Notes} from '../../src/tools/import/notes.ts';
+import {isIdle} from '../../src/tools/import/pacemaker/audit.ts';
+import {Cib} from '../../src/tools/import/pacemaker/cib.ts';
+import {planOf} from '../../src/tools/import/pacemaker/convert.ts';
+import {attribute, below, readCibXml, type Element} from '../../src/tools/import/pacemaker/xml.ts';
+import {filesOf} from '../../src/tools/import/plan.ts';
+import type {Imported} from '../../src/tools/import/types.ts';
 import {accepted, notesOf, textsOf} from './kit.ts';
 
 const text = readFileSync(new URL('pacemaker/everything.xml', import.meta.url), 'utf8');

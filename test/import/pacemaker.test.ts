@@ -2,8 +2,8 @@
 
 import {readFileSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
-import {readPacemaker} from '../../src/operator/import/io/read-pacemaker.ts';
-import type {Imported} from '../../src/operator/import/types.ts';
+import {readPacemaker} from '../../src/tools/import/io/read-pacemaker.ts';
+import type {Imported} from '../../src/tools/import/types.ts';
 import {naming} from '../naming.ts';
 import {accepted, imported, notesOf, refusedOr, textsOf, type Files} from './kit.ts';
 

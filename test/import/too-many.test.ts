@@ -1,9 +1,9 @@
 /** What an importer leaves out because of a limit is named. */
 
 import {expect, test} from 'vitest';
-import {readHeartbeat} from '../../src/operator/import/io/read-heartbeat.ts';
-import {readKeepalived} from '../../src/operator/import/io/read-keepalived.ts';
-import {readPacemaker} from '../../src/operator/import/io/read-pacemaker.ts';
+import {readHeartbeat} from '../../src/tools/import/io/read-heartbeat.ts';
+import {readKeepalived} from '../../src/tools/import/io/read-keepalived.ts';
+import {readPacemaker} from '../../src/tools/import/io/read-pacemaker.ts';
 import {naming} from '../naming.ts';
 import {accepted, imported, notesOf} from './kit.ts';
 

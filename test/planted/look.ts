@@ -5,7 +5,7 @@
 
 import {readFileSync} from 'node:fs';
 import {pathToFileURL} from 'node:url';
-import * as ours from '../../src/sim/scenario.ts';
+import * as ours from '../../src/tools/sim/scenario.ts';
 import type {Outcome} from './scratch.ts';
 
 const [tree = '', scenarioName = '', firstSeed = '', seedCount = ''] = process.argv.slice(2);
@@ -16,14 +16,17 @@ async function load<T>(path: string): Promise<T> {
 }
 
 async function swarm(from: number, seeds: number): Promise<Outcome> {
-  const {drawSchedule} = await load<typeof import('../../src/sim/swarm.ts')>('sim/swarm.ts');
+  const {drawSchedule} =
+    await load<typeof import('../../src/tools/sim/swarm.ts')>('tools/sim/swarm.ts');
   const {drawEdits, isEditSeed} =
-    await load<typeof import('../../src/sim/edits/draw.ts')>('sim/edits/draw.ts');
-  const {runSchedule} = await load<typeof import('../../src/sim/explore.ts')>('sim/explore.ts');
-  const {drawCopies, isCopySeed} =
-    await load<typeof import('../../src/sim/copy-faults.ts')>('sim/copy-faults.ts');
+    await load<typeof import('../../src/tools/sim/edits/draw.ts')>('tools/sim/edits/draw.ts');
+  const {runSchedule} =
+    await load<typeof import('../../src/tools/sim/explore.ts')>('tools/sim/explore.ts');
+  const {drawCopies, isCopySeed} = await load<typeof import('../../src/tools/sim/copy-faults.ts')>(
+    'tools/sim/copy-faults.ts',
+  );
   const {drawMeddling, isMeddlingSeed} =
-    await load<typeof import('../../src/sim/meddling.ts')>('sim/meddling.ts');
+    await load<typeof import('../../src/tools/sim/meddling.ts')>('tools/sim/meddling.ts');
   const kinds = [
     [isCopySeed, drawCopies],
     [isEditSeed, drawEdits],
@@ -41,7 +44,7 @@ async function swarm(from: number, seeds: number): Promise<Outcome> {
 
 /** The transcript must differ from the one of the sound tree, whatever the golden text says. */
 async function play(name: string): Promise<Outcome> {
-  const defective = await load<typeof ours>('sim/scenario.ts');
+  const defective = await load<typeof ours>('tools/sim/scenario.ts');
   const path = new URL(`../scenarios/${name}.txt`, import.meta.url);
   const source = readFileSync(path, 'utf8').split('----\n')[0]!;
   const played = transcript(defective, source);

@@ -112,7 +112,7 @@ export const memory: readonly Defect[] = [
   },
   {
     name: 'what was begun is entered below /run, and goes with the daemon',
-    file: 'sim/resource.ts',
+    file: 'tools/sim/resource.ts',
     find: "= {place: 'state'};",
     replace: "= {place: 'run'};",
     by: {scenario: 'start-outlives-daemon-and-limit'},

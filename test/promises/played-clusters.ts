@@ -9,8 +9,8 @@ import {view, type Engine, type EngineView, type RecordEntry} from '../../src/en
 import type {CopyView} from '../../src/base/common/copy-view.ts';
 import type {NodeName} from '../../src/base/common/ids.ts';
 import type {TaskView} from '../../src/base/common/schedule/types.ts';
-import {parseScenario} from '../../src/sim/scenario.ts';
-import {World} from '../../src/sim/world.ts';
+import {parseScenario} from '../../src/tools/sim/scenario.ts';
+import {World} from '../../src/tools/sim/world.ts';
 
 const texts: readonly string[] = [
   `cluster watchdog=3s ping=yes

@@ -7,12 +7,12 @@
 import {Chance} from '../../src/base/common/chance.ts';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {findCommand} from '../../src/cli/command-table/commands.ts';
-import {drawCopies} from '../../src/sim/copy-faults.ts';
-import {drawEdits} from '../../src/sim/edits/draw.ts';
-import {drawMeddling} from '../../src/sim/meddling.ts';
-import {formatSchedule, type Schedule} from '../../src/sim/schedule.ts';
-import {drawSchedule} from '../../src/sim/swarm.ts';
-import {drawWorkday} from '../../src/sim/workday.ts';
+import {drawCopies} from '../../src/tools/sim/copy-faults.ts';
+import {drawEdits} from '../../src/tools/sim/edits/draw.ts';
+import {drawMeddling} from '../../src/tools/sim/meddling.ts';
+import {formatSchedule, type Schedule} from '../../src/tools/sim/schedule.ts';
+import {drawSchedule} from '../../src/tools/sim/swarm.ts';
+import {drawWorkday} from '../../src/tools/sim/workday.ts';
 import {Stage} from '../sim/stage.ts';
 import {Console} from './console.ts';
 

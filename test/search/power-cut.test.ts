@@ -1,9 +1,9 @@
 /** Rule L14. `POWER_CUTS=1000` tries more seeds. */
 
 import {expect, it} from 'vitest';
-import {formatSchedule} from '../../src/sim/schedule.ts';
-import {drawSchedule} from '../../src/sim/swarm.ts';
-import {drawWorkday} from '../../src/sim/workday.ts';
+import {formatSchedule} from '../../src/tools/sim/schedule.ts';
+import {drawSchedule} from '../../src/tools/sim/swarm.ts';
+import {drawWorkday} from '../../src/tools/sim/workday.ts';
 import {tryPowerCut} from './power-cut.ts';
 
 const seeds = Number(process.env['POWER_CUTS'] ?? 30);

@@ -11,10 +11,10 @@ import type {NodeName} from '../../src/base/common/ids.ts';
 import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import {headline} from '../../src/operator/status/headline.ts';
 import {unguarded} from '../../src/operator/status/unguarded.ts';
-import type {Violation} from '../../src/sim/checks/index.ts';
-import {guarded} from '../../src/sim/explore.ts';
-import type {Schedule, TimedAction} from '../../src/sim/schedule.ts';
-import {World} from '../../src/sim/world.ts';
+import type {Violation} from '../../src/tools/sim/checks/index.ts';
+import {guarded} from '../../src/tools/sim/explore.ts';
+import type {Schedule, TimedAction} from '../../src/tools/sim/schedule.ts';
+import {World} from '../../src/tools/sim/world.ts';
 
 /** Longer than the longest default interval of a check, which is that of a fence device. */
 const roundMs = 330_000;

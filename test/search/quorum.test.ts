@@ -8,11 +8,11 @@ import {describe, expect, it} from 'vitest';
 import {step as engineStep} from '../../src/engine/index.ts';
 import type {Engine} from '../../src/engine/index.ts';
 import {Chance} from '../../src/base/common/chance.ts';
-import type {StepFunction} from '../../src/sim/daemon-ports.ts';
-import {runSchedule} from '../../src/sim/explore.ts';
-import type {Schedule, TimedAction} from '../../src/sim/schedule.ts';
-import {defaultService, defaultShape} from '../../src/sim/shape.ts';
-import type {ClusterShape} from '../../src/sim/shape.ts';
+import type {StepFunction} from '../../src/tools/sim/daemon-ports.ts';
+import {runSchedule} from '../../src/tools/sim/explore.ts';
+import type {Schedule, TimedAction} from '../../src/tools/sim/schedule.ts';
+import {defaultService, defaultShape} from '../../src/tools/sim/shape.ts';
+import type {ClusterShape} from '../../src/tools/sim/shape.ts';
 
 const soundSeeds = 20;
 const seedsForPlanted = 30;

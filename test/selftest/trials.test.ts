@@ -4,11 +4,11 @@ import {randomBytes} from 'node:crypto';
 import {mkdirSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect, test} from 'vitest';
-import {shareable} from '../../src/cli/verbs/report-platform.ts';
+import {shareable} from '../../src/tools/selftest/report-platform.ts';
 import {system} from '../../src/base/os/system.ts';
-import {programTrials} from '../../src/operator/selftest/programs.ts';
-import {systemTrials} from '../../src/operator/selftest/system.ts';
-import {ask, tryOne, verdict, type Host, type Trial} from '../../src/operator/selftest/trial.ts';
+import {programTrials} from '../../src/tools/selftest/programs.ts';
+import {systemTrials} from '../../src/tools/selftest/system.ts';
+import {ask, tryOne, verdict, type Host, type Trial} from '../../src/tools/selftest/trial.ts';
 import {Place} from '../cli/cli.ts';
 
 /** The beginning of a command, and its answer. The first match counts. */

@@ -3,7 +3,7 @@
 import {expect, onTestFinished, test, vi} from 'vitest';
 import * as hidden from '../../src/operator/status/hidden.ts';
 import {Teller} from '../../src/operator/alerts/teller.ts';
-import {parseScenario, playScenario} from '../../src/sim/scenario.ts';
+import {parseScenario, playScenario} from '../../src/tools/sim/scenario.ts';
 
 const story = `cluster links=2 disks=1
 service web start=4s

@@ -3,10 +3,10 @@
 import {describe, expect, it} from 'vitest';
 import {step as engineStep} from '../../src/engine/index.ts';
 import type {ServiceRuntime} from '../../src/state/service.ts';
-import type {StepFunction} from '../../src/sim/daemon-ports.ts';
-import {runSchedule} from '../../src/sim/explore.ts';
-import type {Schedule, TimedAction} from '../../src/sim/schedule.ts';
-import {defaultService, defaultShape} from '../../src/sim/shape.ts';
+import type {StepFunction} from '../../src/tools/sim/daemon-ports.ts';
+import {runSchedule} from '../../src/tools/sim/explore.ts';
+import type {Schedule, TimedAction} from '../../src/tools/sim/schedule.ts';
+import {defaultService, defaultShape} from '../../src/tools/sim/shape.ts';
 import {writable} from '../../src/state/state.ts';
 
 const boot: readonly TimedAction[] = [1, 2].map((number) => ({

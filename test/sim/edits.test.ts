@@ -2,10 +2,10 @@
 
 import {describe, expect, it} from 'vitest';
 import {kindList} from '../../src/drivers/types.ts';
-import {heldBy, numbered, samples} from '../../src/sim/texts/samples.ts';
-import {ownKeysOf, serviceKeys, sharedKeys, valuesOf} from '../../src/sim/texts/values.ts';
-import {edited, firstFiles, type Files} from '../../src/sim/files.ts';
-import {defaultService, defaultShape} from '../../src/sim/shape.ts';
+import {heldBy, numbered, samples} from '../../src/tools/sim/texts/samples.ts';
+import {ownKeysOf, serviceKeys, sharedKeys, valuesOf} from '../../src/tools/sim/texts/values.ts';
+import {edited, firstFiles, type Files} from '../../src/tools/sim/files.ts';
+import {defaultService, defaultShape} from '../../src/tools/sim/shape.ts';
 import type {KeyTable} from '../../src/config/read/key-spec.ts';
 import type {ResourceConfig} from '../../src/config/types.ts';
 

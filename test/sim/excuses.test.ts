@@ -4,10 +4,10 @@ import {describe, expect, it} from 'vitest';
 import {plainPlacement} from '../../src/config/options/placement.ts';
 import {step as engineStep} from '../../src/engine/index.ts';
 import {cedeOwnership} from '../../src/ownership/epoch.ts';
-import type {StepFunction} from '../../src/sim/daemon-ports.ts';
-import {runSchedule} from '../../src/sim/explore.ts';
-import {parseScenario} from '../../src/sim/scenario.ts';
-import type {TimedAction} from '../../src/sim/schedule.ts';
+import type {StepFunction} from '../../src/tools/sim/daemon-ports.ts';
+import {runSchedule} from '../../src/tools/sim/explore.ts';
+import {parseScenario} from '../../src/tools/sim/scenario.ts';
+import type {TimedAction} from '../../src/tools/sim/schedule.ts';
 import {writable} from '../../src/state/state.ts';
 
 interface Played {

@@ -3,13 +3,13 @@
 import {describe, expect, it} from 'vitest';
 import {step as engineStep} from '../../src/engine/index.ts';
 import type {ServiceRuntime} from '../../src/state/service.ts';
-import type {StepFunction} from '../../src/sim/daemon-ports.ts';
-import {runSchedule} from '../../src/sim/explore.ts';
-import type {Schedule, TimedAction} from '../../src/sim/schedule.ts';
-import {failbackSeedMin} from '../../src/sim/shape-failback.ts';
-import {defaultService, defaultShape} from '../../src/sim/shape.ts';
-import {drawSchedule} from '../../src/sim/swarm.ts';
-import {drawWorkday} from '../../src/sim/workday.ts';
+import type {StepFunction} from '../../src/tools/sim/daemon-ports.ts';
+import {runSchedule} from '../../src/tools/sim/explore.ts';
+import type {Schedule, TimedAction} from '../../src/tools/sim/schedule.ts';
+import {failbackSeedMin} from '../../src/tools/sim/shape-failback.ts';
+import {defaultService, defaultShape} from '../../src/tools/sim/shape.ts';
+import {drawSchedule} from '../../src/tools/sim/swarm.ts';
+import {drawWorkday} from '../../src/tools/sim/workday.ts';
 import {writable} from '../../src/state/state.ts';
 
 const at = (atS: number, verb: 'boot' | 'crash', node: string): TimedAction => ({

@@ -3,9 +3,14 @@
 import {expect, test} from 'vitest';
 import {Chance} from '../../src/base/common/chance.ts';
 import type {NodeName} from '../../src/base/common/ids.ts';
-import type {BmcMode} from '../../src/sim/bmc.ts';
-import {configOf, defaultService, defaultShape, type ClusterShape} from '../../src/sim/shape.ts';
-import {World} from '../../src/sim/world.ts';
+import type {BmcMode} from '../../src/tools/sim/bmc.ts';
+import {
+  configOf,
+  defaultService,
+  defaultShape,
+  type ClusterShape,
+} from '../../src/tools/sim/shape.ts';
+import {World} from '../../src/tools/sim/world.ts';
 
 const modes: readonly BmcMode[] = ['ok', 'ok', 'ok', 'slow', 'slow', 'hang', 'refuse'];
 const rounds = 200;

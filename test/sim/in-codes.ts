@@ -2,8 +2,8 @@
 
 import type {RecordEntry} from '../../src/state/types.ts';
 import {serviceStates} from '../../src/base/common/words.ts';
-import type {Turn} from '../../src/sim/observer.ts';
-import type {Wording} from '../../src/sim/transcript.ts';
+import type {Turn} from '../../src/tools/sim/observer.ts';
+import type {Wording} from '../../src/tools/sim/transcript.ts';
 
 export const inCodes: Wording = (effect, turn) => {
   switch (effect.type) {

@@ -3,10 +3,10 @@
 import {isDeepStrictEqual} from 'node:util';
 import {expect, it} from 'vitest';
 import {step} from '../../src/engine/index.ts';
-import type {StepFunction} from '../../src/sim/daemon-ports.ts';
-import {runSchedule} from '../../src/sim/explore.ts';
-import type {Schedule} from '../../src/sim/schedule.ts';
-import {drawSchedule} from '../../src/sim/swarm.ts';
+import type {StepFunction} from '../../src/tools/sim/daemon-ports.ts';
+import {runSchedule} from '../../src/tools/sim/explore.ts';
+import type {Schedule} from '../../src/tools/sim/schedule.ts';
+import {drawSchedule} from '../../src/tools/sim/swarm.ts';
 import {tendGuard} from '../../src/engine/proof/guard.ts';
 import {Reading} from '../../src/ownership/evidence.ts';
 

@@ -1,12 +1,12 @@
 /** The random runs with clones, roles and parents. */
 
 import {describe, expect, it} from 'vitest';
-import {runSchedule} from '../../src/sim/explore.ts';
-import {parseScenario} from '../../src/sim/scenario.ts';
-import {formatShape} from '../../src/sim/shape-text.ts';
-import type {ClusterShape} from '../../src/sim/shape.ts';
-import {drawSchedule} from '../../src/sim/swarm.ts';
-import {drawWorkday} from '../../src/sim/workday.ts';
+import {runSchedule} from '../../src/tools/sim/explore.ts';
+import {parseScenario} from '../../src/tools/sim/scenario.ts';
+import {formatShape} from '../../src/tools/sim/shape-text.ts';
+import type {ClusterShape} from '../../src/tools/sim/shape.ts';
+import {drawSchedule} from '../../src/tools/sim/swarm.ts';
+import {drawWorkday} from '../../src/tools/sim/workday.ts';
 
 const first = 2_000_000;
 const words = ['flex', 'promotable', 'parents', 'softParents'];

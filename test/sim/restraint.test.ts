@@ -7,11 +7,11 @@ import type {Effect} from '../../src/engine/index.ts';
 import {isAlive} from '../../src/state/peer.ts';
 import type {Engine} from '../../src/state/state.ts';
 import {serviceName} from '../../src/base/common/ids.ts';
-import type {StepFunction} from '../../src/sim/daemon-ports.ts';
-import {runSchedule} from '../../src/sim/explore.ts';
-import {parseScenario} from '../../src/sim/scenario.ts';
-import type {Schedule, TimedAction} from '../../src/sim/schedule.ts';
-import {drawSchedule} from '../../src/sim/swarm.ts';
+import type {StepFunction} from '../../src/tools/sim/daemon-ports.ts';
+import {runSchedule} from '../../src/tools/sim/explore.ts';
+import {parseScenario} from '../../src/tools/sim/scenario.ts';
+import type {Schedule, TimedAction} from '../../src/tools/sim/schedule.ts';
+import {drawSchedule} from '../../src/tools/sim/swarm.ts';
 
 /** A golden scenario as a schedule: a defect can be planted into its engines. */
 function scheduleOf(name: string): Schedule {

@@ -1,7 +1,7 @@
 /** A scenario of release 0.3 could give a node an older release. It is still played. */
 
 import {expect, test} from 'vitest';
-import {parseScenario, playScenario} from '../../src/sim/scenario.ts';
+import {parseScenario, playScenario} from '../../src/tools/sim/scenario.ts';
 import {naming} from '../naming.ts';
 
 function play(cluster: string, action: string): readonly string[] {

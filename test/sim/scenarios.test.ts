@@ -6,14 +6,14 @@
 
 import {readFileSync, readdirSync, writeFileSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
-import {formatAction} from '../../src/sim/actions.ts';
-import {drawCopies} from '../../src/sim/copy-faults.ts';
-import {drawHiccups} from '../../src/sim/hiccups.ts';
-import {drawMeddling} from '../../src/sim/meddling.ts';
-import {parseAction} from '../../src/sim/parse-action.ts';
-import {parseScenario, playScenario} from '../../src/sim/scenario.ts';
-import {drawSchedule} from '../../src/sim/swarm.ts';
-import {drawWorkday} from '../../src/sim/workday.ts';
+import {formatAction} from '../../src/tools/sim/actions.ts';
+import {drawCopies} from '../../src/tools/sim/copy-faults.ts';
+import {drawHiccups} from '../../src/tools/sim/hiccups.ts';
+import {drawMeddling} from '../../src/tools/sim/meddling.ts';
+import {parseAction} from '../../src/tools/sim/parse-action.ts';
+import {parseScenario, playScenario} from '../../src/tools/sim/scenario.ts';
+import {drawSchedule} from '../../src/tools/sim/swarm.ts';
+import {drawWorkday} from '../../src/tools/sim/workday.ts';
 import {inCodes} from './in-codes.ts';
 import {naming} from '../naming.ts';
 

@@ -1,6 +1,6 @@
 /** A simulated cluster in the middle of a scenario: what its nodes say now, and orders to them. */
 
-import type {Action} from '../../src/sim/actions.ts';
+import type {Action} from '../../src/tools/sim/actions.ts';
 import type {ClusterConfig} from '../../src/config/types.ts';
 import type {
   Answer,
@@ -14,15 +14,15 @@ import type {
 import {view} from '../../src/engine/index.ts';
 import {isRunning} from '../../src/engine/service/check-times.ts';
 import {nodeName, type ServiceName} from '../../src/base/common/ids.ts';
-import {createChecks, type Checks} from '../../src/sim/checks/index.ts';
-import {isHonest, parseCommand} from '../../src/sim/operator.ts';
-import {wallOffsetMs} from '../../src/sim/daemon.ts';
-import type {Observer} from '../../src/sim/observer.ts';
-import {parseAction} from '../../src/sim/parse-action.ts';
-import {parseScenario} from '../../src/sim/scenario.ts';
-import {configOf} from '../../src/sim/shape.ts';
-import {Transcript} from '../../src/sim/transcript.ts';
-import {World} from '../../src/sim/world.ts';
+import {createChecks, type Checks} from '../../src/tools/sim/checks/index.ts';
+import {isHonest, parseCommand} from '../../src/tools/sim/operator.ts';
+import {wallOffsetMs} from '../../src/tools/sim/daemon.ts';
+import type {Observer} from '../../src/tools/sim/observer.ts';
+import {parseAction} from '../../src/tools/sim/parse-action.ts';
+import {parseScenario} from '../../src/tools/sim/scenario.ts';
+import {configOf} from '../../src/tools/sim/shape.ts';
+import {Transcript} from '../../src/tools/sim/transcript.ts';
+import {World} from '../../src/tools/sim/world.ts';
 import type {EventRecord} from '../../src/operator/status/events.ts';
 
 /** Orders that were given to a daemon directly have numbers above those of the scenario. */

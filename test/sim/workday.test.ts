@@ -2,10 +2,10 @@
 
 import {describe, expect, it} from 'vitest';
 import {step as engineStep} from '../../src/engine/index.ts';
-import type {StepFunction} from '../../src/sim/daemon-ports.ts';
-import {runSchedule} from '../../src/sim/explore.ts';
-import {formatSchedule} from '../../src/sim/schedule.ts';
-import {drawWorkday} from '../../src/sim/workday.ts';
+import type {StepFunction} from '../../src/tools/sim/daemon-ports.ts';
+import {runSchedule} from '../../src/tools/sim/explore.ts';
+import {formatSchedule} from '../../src/tools/sim/schedule.ts';
+import {drawWorkday} from '../../src/tools/sim/workday.ts';
 import {Stage} from './stage.ts';
 
 function staged(text: string): Stage {

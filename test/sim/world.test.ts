@@ -3,12 +3,12 @@
 import {describe, expect, it} from 'vitest';
 import {view} from '../../src/engine/index.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
-import type {Action} from '../../src/sim/actions.ts';
-import {checkLiveness} from '../../src/sim/checks/liveness.ts';
-import {parseAction} from '../../src/sim/parse-action.ts';
-import {defaultService, defaultShape} from '../../src/sim/shape.ts';
-import type {ClusterShape} from '../../src/sim/shape.ts';
-import {World} from '../../src/sim/world.ts';
+import type {Action} from '../../src/tools/sim/actions.ts';
+import {checkLiveness} from '../../src/tools/sim/checks/liveness.ts';
+import {parseAction} from '../../src/tools/sim/parse-action.ts';
+import {defaultService, defaultShape} from '../../src/tools/sim/shape.ts';
+import type {ClusterShape} from '../../src/tools/sim/shape.ts';
+import {World} from '../../src/tools/sim/world.ts';
 import {naming} from '../naming.ts';
 
 /** Two nodes that have run for a minute. */

@@ -2,8 +2,8 @@
 
 import {describe, expect, test} from 'vitest';
 import {nodeName, serviceName} from '../../src/base/common/ids.ts';
-import {forecastDrill} from '../../src/cli/drill/forecast.ts';
-import {isWell} from '../../src/cli/drill/verdict.ts';
+import {forecastDrill} from '../../src/tools/drill/forecast.ts';
+import {isWell} from '../../src/tools/drill/verdict.ts';
 import {ownChecks} from '../../src/engine/index.ts';
 import type {ProbeOutcome} from '../../src/failover/types.ts';
 import {readChecks} from '../../src/operator/control/parse-checks.ts';

@@ -14,7 +14,8 @@ export const checkCircles: Check = (files) => circlesIn(importGraph(files));
 
 /**
  * The same for the folders and files that lie side by side in a folder of src. What the project
- * `config` takes from the folder of a type counts as a part of `src/config`.
+ * `config` takes from the folder of a type counts as a part of `src/config`. The project `cli`,
+ * with the table of commands, counts as a folder of its own.
  */
 export const checkFolderCircles: Check = (files) => {
   const sources = importGraph(files.filter(({path}) => path.startsWith('src/')));
@@ -30,11 +31,17 @@ export const checkFolderCircles: Check = (files) => {
   return circlesIn(graph);
 };
 
-const {include} = JSON.parse(readFiles('projects/config.json')[0]!.text) as {include: string[]};
+function memberOf(project: string): (path: string) => boolean {
+  const {text} = readFiles(`projects/${project}.json`)[0]!;
+  const globs = (JSON.parse(text) as {include: string[]}).include;
+  return (path) => globs.some((glob) => posix.matchesGlob(path, posix.join('projects', glob)));
+}
+
+const [isConfig, isTable] = [memberOf('config'), memberOf('cli')];
 
 function placeOf(path: string): readonly string[] {
-  const isConfig = include.some((glob) => posix.matchesGlob(path, posix.join('projects', glob)));
-  return (isConfig ? path.replace('src/drivers/', 'src/config/(types)/') : path).split('/');
+  if (isTable(path)) return path.replace('src/cli/', 'src/(cli)/').split('/');
+  return (isConfig(path) ? path.replace('src/drivers/', 'src/config/(types)/') : path).split('/');
 }
 
 /** Each circle once, as the shortest way from a file back to itself. */

@@ -49,7 +49,7 @@ function named({path, text}: TextFile): readonly string[] {
 
 /** A driver for what only one system has, its check and its self-test may use that folder. */
 function imported({path, text}: TextFile): readonly string[] {
-  if (/^src\/(?:drivers|base\/host|config\/io|operator\/selftest)\//.test(path)) return [];
+  if (/^src\/(?:drivers|base\/host|config\/io|tools\/selftest)\//.test(path)) return [];
   return importsOf(text)
     .filter(({specifier}) => /\/os\/(?:linux|freebsd|illumos)\//.test(specifier))
     .map(({specifier, line}) => `${path}:${line}: ask the port instead of ${specifier}`);

@@ -84,7 +84,7 @@ export function checkReach(
 }
 
 /** Rooms that the client must not load unless a command needs them: its start-up time is felt. */
-const heavyRooms = /^src\/(?:sim|engine|daemon|drivers|web)\//;
+const heavyRooms = /^src\/(?:tools|engine|daemon|drivers|web)\//;
 
 /** Files that every call of the client would load although most calls do not need them. */
 export const checkHotPath: Check = (files) => {

@@ -15,9 +15,9 @@ const pure = [
   'guard',
   'engine',
   'operator/status',
-  'sim',
+  'tools/sim',
 ];
-const impure = ['base/host', 'guard/io', 'drivers/fs', 'daemon', 'cli'];
+const impure = ['base/host', 'guard/io', 'drivers/fs', 'daemon', 'cli/verbs', 'tools/drill', 'cli'];
 
 const outside = [
   'export const nowMs: number = Date.now();',
@@ -42,10 +42,13 @@ const crossings = [
   ['ownership', 'base/host'],
   ['ownership', 'guard/io'],
   ['engine', 'drivers/fs'],
-  ['sim', 'daemon'],
+  ['tools/sim', 'daemon'],
   ['drivers/fs', 'engine'],
-  ['daemon', 'sim'],
-  ['daemon', 'cli'],
+  ['daemon', 'tools/sim'],
+  ['daemon', 'cli/verbs'],
+  ['cli/verbs', 'tools/sim'],
+  ['cli/verbs', 'tools/drill'],
+  ['tools/drill', 'cli'],
 ] as const;
 
 const wrong = [

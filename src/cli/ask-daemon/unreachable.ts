@@ -2,7 +2,7 @@
 
 import {statSync} from 'node:fs';
 import {controlSocketPath} from '../../operator/control/paths.ts';
-import {importCommand} from '../../operator/import/io/places.ts';
+import {importCommand} from '../../base/host/other-products.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {HaError} from '../../base/common/result.ts';
 import {shellWord} from '../../base/common/shell-word.ts';

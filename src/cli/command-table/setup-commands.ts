@@ -117,7 +117,7 @@ export const setupCommands: readonly CommandSpec[] = [
       ['ha import openha', 'convert the files of OpenHA'],
       ['ha import keepalived --nodes node1,node2', 'convert /etc/keepalived/keepalived.conf'],
     ],
-    load: async () => (await import('../verbs/import.ts')).importFrom,
+    load: async () => (await import('../../tools/import/command/import.ts')).importFrom,
   },
   {
     name: 'check',
@@ -277,7 +277,7 @@ export const setupCommands: readonly CommandSpec[] = [
       ['ha demo', 'watch a takeover, then try commands yourself'],
       ['ha demo --once', 'run the demo and exit; the exit code is 0 only if every step worked'],
     ],
-    load: async () => (await import('../demo/demo.ts')).demo,
+    load: async () => (await import('../../tools/demo/demo.ts')).demo,
   },
   {
     name: 'carp',
@@ -320,7 +320,10 @@ export const setupCommands: readonly CommandSpec[] = [
       ['ha report > node1.txt', 'run this on each node, and send the files to support'],
       ['ha report --platform', 'test what ha reads from this system; it changes nothing'],
     ],
-    load: async (program) => (await import('../verbs/report.ts')).reportBy(program),
+    load: async (program) => async (invocation) =>
+      invocation.flags['platform'] === true
+        ? (await import('../../tools/selftest/report-platform.ts')).reportPlatform(invocation)
+        : (await import('../verbs/report.ts')).reportBy(program)(invocation),
   },
   {
     name: 'completion',
@@ -374,7 +377,7 @@ export const setupCommands: readonly CommandSpec[] = [
       ['ha simulate --save seed.txt', 'if a random run breaks a rule, save its faults to seed.txt'],
       ['ha simulate night.txt', 'simulate your own scenario'],
     ],
-    load: async () => (await import('../verbs/simulate.ts')).simulate,
+    load: async () => (await import('../../tools/simulate/simulate.ts')).simulate,
   },
   {
     name: 'drill',
@@ -397,7 +400,7 @@ export const setupCommands: readonly CommandSpec[] = [
       ],
       ['ha drill --all', 'cause a series of faults, one at a time, and write a report'],
     ],
-    load: async () => (await import('../verbs/drill.ts')).drill,
+    load: async () => (await import('../../tools/drill/drill.ts')).drill,
   },
   {
     name: 'replay',

@@ -12,7 +12,7 @@ import {asKnown} from '../../operator/forecast/guard-known.ts';
 import {scenariosOf, type Scenario} from '../../operator/forecast/scenarios.ts';
 import {weakWatchdogs} from '../../operator/forecast/weak-watchdogs.ts';
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
-import {importCommand} from '../../operator/import/io/places.ts';
+import {importCommand} from '../../base/host/other-products.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {blank, paragraph, type Line} from '../../operator/status/lines.ts';

@@ -24,9 +24,6 @@ const width = 100;
 export function reportBy(program: Program): Verb {
   return async (invocation) => {
     const {world, flags, command} = invocation;
-    if (flags['platform'] === true) {
-      return (await import('./report-platform.ts')).reportPlatform(invocation);
-    }
     if (flags['json'] === true) return misuse(world, command, '--json needs --platform');
     return report(invocation, program);
   };

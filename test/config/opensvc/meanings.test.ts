@@ -2,8 +2,8 @@
 
 import {expect, it} from 'vitest';
 import {meaningFindings} from '../../../src/config/check/opensvc-meanings.ts';
-import {readOpensvc} from '../../../src/operator/import/io/read-opensvc.ts';
-import {textOfBundle} from '../../../src/operator/import/plan.ts';
+import {readOpensvc} from '../../../src/tools/import/io/read-opensvc.ts';
+import {textOfBundle} from '../../../src/tools/import/plan.ts';
 import {folderOf} from '../../import/kit.ts';
 import {accept, filesOf, twoLinks} from '../support.ts';
 

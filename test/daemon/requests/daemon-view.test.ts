@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest';
 import {daemonView} from '../../../src/daemon/requests/daemon-view.ts';
-import {configOf, defaultShape} from '../../../src/sim/shape.ts';
+import {configOf, defaultShape} from '../../../src/tools/sim/shape.ts';
 import {healthy, takeoverWaiting} from '../../status/views.ts';
 
 test('the alarms of another node are shown only while it is heard', () => {

@@ -9,10 +9,10 @@ import {placementOrder} from '../../../src/engine/placement/placement.ts';
 import {mix32} from '../../../src/base/common/hash.ts';
 import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
 import type {NodeName} from '../../../src/base/common/ids.ts';
-import type {StepFunction} from '../../../src/sim/daemon-ports.ts';
-import {runSchedule} from '../../../src/sim/explore.ts';
-import {drawSchedule} from '../../../src/sim/swarm.ts';
-import type {Schedule, TimedAction} from '../../../src/sim/schedule.ts';
+import type {StepFunction} from '../../../src/tools/sim/daemon-ports.ts';
+import {runSchedule} from '../../../src/tools/sim/explore.ts';
+import {drawSchedule} from '../../../src/tools/sim/swarm.ts';
+import type {Schedule, TimedAction} from '../../../src/tools/sim/schedule.ts';
 
 const all = ['a', 'b', 'c', 'd'].map(nodeName);
 const ask = (

@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest';
-import {parseScenario, playScenario} from '../../../src/sim/scenario.ts';
+import {parseScenario, playScenario} from '../../../src/tools/sim/scenario.ts';
 
 /** The starts and stops after the first 20 s, as `node1 stop web affinity`. */
 function moves(services: readonly string[], actions: readonly string[]): readonly string[] {

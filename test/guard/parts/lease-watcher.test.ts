@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest';
 import {recordBytes} from '../../../src/heartbeat/layout.ts';
 import {slotKey, watchLeases, watchOf} from '../../../src/guard/lease-watcher.ts';
 import type {DiskListener, WatcherPorts} from '../../../src/guard/lease-watcher.ts';
-import {configOf, defaultShape, type ClusterShape} from '../../../src/sim/shape.ts';
+import {configOf, defaultShape, type ClusterShape} from '../../../src/tools/sim/shape.ts';
 import {clusterConfig, Desk, node1, node2} from '../../engine/rig.ts';
 import {machine} from './host.ts';
 

@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest';
 import {serviceName} from '../../../src/base/common/ids.ts';
 import {RenewalReader, RenewalWriter, sharedSize} from '../../../src/guard/renewals.ts';
 import type {GuardOrder, Term} from '../../../src/guard/types.ts';
-import {memoryOf} from '../../../src/sim/guard/guard.ts';
+import {memoryOf} from '../../../src/tools/sim/guard/guard.ts';
 import {web} from '../rig.ts';
 import {orderAt} from './host.ts';
 

@@ -1,7 +1,7 @@
 /** Asks Pacemaker's own scheduler where the resources of a CIB run. It only uses files. */
 
 import {readFileSync, writeFileSync} from 'node:fs';
-import {attribute, below, readCibXml} from '../../../src/operator/import/pacemaker/xml.ts';
+import {attribute, below, readCibXml} from '../../../src/tools/import/pacemaker/xml.ts';
 import {must, runCommand} from '../../cluster/harness/command.ts';
 import {placesOf, resourceOf, type Aftermath, type Failure, type Places} from './compare.ts';
 

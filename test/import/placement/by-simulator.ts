@@ -1,11 +1,11 @@
 /** Runs imported files in our simulator, and looks where the resources really are. */
 
 import {nodeName} from '../../../src/base/common/ids.ts';
-import {textOfBundle} from '../../../src/operator/import/plan.ts';
-import type {Imported} from '../../../src/operator/import/types.ts';
-import type {Action} from '../../../src/sim/actions.ts';
-import {defaultShape} from '../../../src/sim/shape.ts';
-import {World} from '../../../src/sim/world.ts';
+import {textOfBundle} from '../../../src/tools/import/plan.ts';
+import type {Imported} from '../../../src/tools/import/types.ts';
+import type {Action} from '../../../src/tools/sim/actions.ts';
+import {defaultShape} from '../../../src/tools/sim/shape.ts';
+import {World} from '../../../src/tools/sim/world.ts';
 import {accept} from '../../config/support.ts';
 import {placesOf, resourceOf, type Aftermath, type Failure, type Places} from './compare.ts';
 

@@ -1,6 +1,6 @@
 /** Decides whether the report of an import names each difference between two placements. */
 
-import type {Difference, Imported} from '../../../src/operator/import/types.ts';
+import type {Difference, Imported} from '../../../src/tools/import/types.ts';
 
 /** The nodes of each primitive that runs. `ID:primary` has the node where it is promoted. */
 export type Places = ReadonlyMap<string, readonly string[]>;

@@ -2,7 +2,7 @@
 
 import {writeFileSync} from 'node:fs';
 import {join} from 'node:path';
-import {readPacemaker} from '../../../src/operator/import/io/read-pacemaker.ts';
+import {readPacemaker} from '../../../src/tools/import/io/read-pacemaker.ts';
 import {placeByPacemaker} from './by-pacemaker.ts';
 import {placeBySimulator} from './by-simulator.ts';
 import {compare, toldIn, type Comparison} from './compare.ts';

@@ -3,7 +3,7 @@
 import {once} from 'node:events';
 import {connect, type Socket} from 'node:net';
 import {fileURLToPath} from 'node:url';
-import {readFaults} from '../../../src/cli/drill/fault-options.ts';
+import {readFaults} from '../../../src/tools/drill/fault-options.ts';
 import {packAnswer} from '../../../src/operator/control/io/packed-answer.ts';
 import type {Exchange, RequestHandler} from '../../../src/operator/control/io/session.ts';
 import {listenUnix} from '../../../src/operator/control/io/unix-server.ts';

@@ -1,8 +1,8 @@
 /** Plays a scenario in the simulator, and keeps the journals that the real engine writes. */
 
 import {view, type Engine} from '../../../src/engine/index.ts';
-import {parseScenario} from '../../../src/sim/scenario.ts';
-import {World} from '../../../src/sim/world.ts';
+import {parseScenario} from '../../../src/tools/sim/scenario.ts';
+import {World} from '../../../src/tools/sim/world.ts';
 import type {EventRecord} from '../../../src/operator/status/events.ts';
 import {presentOf} from '../../../src/operator/status/history/lanes.ts';
 import type {Present} from '../../../src/operator/status/history/stretches.ts';

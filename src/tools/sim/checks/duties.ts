@@ -1,0 +1,146 @@
+/** What the rules with a time limit share: the limit, and what may keep a node from its duty. */
+
+import type {NodeName} from '../../../base/common/ids.ts';
+import type {ServiceConfig} from '../../../config/types.ts';
+import {isPlain} from '../../../config/options/placement.ts';
+import {view} from '../../../engine/index.ts';
+import type {World} from '../world.ts';
+import type {Contact} from './contact.ts';
+import type {Ledger} from './ledger.ts';
+import {isExcused, type Excuse, type Report, type Violation} from './rule.ts';
+
+export interface Duty extends Omit<Violation, 'atMs'> {
+  /** For how long it may stay open. Default: six dead times and three grace times. */
+  readonly limitMs?: number;
+}
+
+const checkEveryMs = 1_000;
+
+/** Asks each second which duties are open, and reports one that has been for too long. */
+export function watchDuties(world: World, open: () => readonly Duty[], report: Report): void {
+  const {clock} = world;
+  const check = (before: ReadonlyMap<string, number>): void => {
+    const nowMs = clock.nowMs();
+    const {deadMs, graceMs} = world.config.timing;
+    const since = new Map<string, number>();
+    for (const {limitMs = 6 * deadMs + 3 * graceMs, ...duty} of open()) {
+      const key = `${duty.rule}/${duty.node}/${duty.service}`;
+      const sinceMs = before.get(key) ?? nowMs;
+      if (nowMs - sinceMs > limitMs) report(duty);
+      else since.set(key, sinceMs);
+    }
+    clock.at(nowMs + checkEveryMs, () => check(since));
+  };
+  clock.at(checkEveryMs, () => check(new Map()));
+}
+
+export interface AtNode {
+  readonly ledger: Ledger;
+  readonly node: NodeName;
+}
+
+export interface AtService extends AtNode {
+  readonly service: ServiceConfig;
+}
+
+export const cloned: Excuse<Pick<AtNode, 'ledger'>> = {
+  when: 'Two machines use one name, or a node has heard both within `hold_down` and a dead time.',
+  covers: ({ledger}) => ledger.isCloneRemembered(),
+};
+
+export const storageFaulty: Excuse<AtNode> = {
+  when: 'The state directory of the node is full or slow.',
+  covers: ({ledger, node}) => ledger.world.machine(node).storage.mode !== 'ok',
+};
+
+export const oldFiles: Excuse<AtNode> = {
+  when: 'Not all nodes have the newest files in force.',
+  covers: ({ledger: {world}}) =>
+    world.nodes.some((one) => world.configured(one).config !== world.config),
+};
+
+export const otherVersion: Excuse<AtNode> = {
+  when: 'The node sends frames of another version.',
+  covers: ({ledger, node}) => ledger.world.version(node) !== 'same',
+};
+
+export const drained: Excuse<AtNode> = {
+  when: 'The node is drained.',
+  covers: ({ledger, node}) => ledger.world.machine(node).storage.facts().node.drained !== null,
+};
+
+export const unsettled: Excuse<AtNode> = {
+  when: 'The node sees a node that is shutting down, or that has another configuration.',
+  covers: ({ledger, node}) => {
+    const engine = ledger.world.daemon(node)?.engine;
+    const nodes = engine === undefined ? [] : view(engine, engine.nowMs).nodes;
+    return nodes.some(({configSkew, leaving}) => configSkew || leaving);
+  },
+};
+
+export const notAutomatic: Excuse<AtService> = {
+  when: 'The service lacks `orchestrate = ha`.',
+  covers: ({service}) => service.orchestrate !== 'ha',
+};
+
+export const manualTakeover: Excuse<AtNode> = {
+  when: 'The cluster has `takeover = manual`.',
+  covers: ({ledger}) => ledger.world.config.takeover !== 'proven',
+};
+
+export const tied: Excuse<AtService> = {
+  when: 'The service has parents, affinities or a `placement`.',
+  covers: ({service}) => !isPlain(service.placement),
+};
+
+export const noInstance: Excuse<AtService> = {
+  when: 'The instance that the node would promote is down.',
+  covers: ({ledger, node, service}) => ledger.world.machine(node).lacksInstance(service.name),
+};
+
+export const unclearProbe: Excuse<AtService> = {
+  when: 'The last probe of the service gave no clear answer on one of its nodes.',
+  covers: ({ledger, service}) =>
+    service.nodes.some((node) => {
+      const probe = ledger.world.daemon(node)?.engine.byName.get(service.name)?.probe;
+      return probe?.state === 'unknown' && probe.verifiable && !probe.partial;
+    }),
+};
+
+/** What keeps a node from every duty. */
+export const unable: readonly Excuse<AtNode>[] = [
+  {
+    when: 'The daemon of the node is paused or dead.',
+    covers: ({ledger, node}) => ledger.world.daemon(node)?.paused !== false,
+  },
+  {
+    when: 'The node or the cluster is frozen.',
+    covers: ({ledger, node}) => ledger.isNodeFrozen(node),
+  },
+  storageFaulty,
+  cloned,
+];
+
+export const outOfStep: readonly Excuse<AtNode>[] = [
+  ...unable,
+  otherVersion,
+  oldFiles,
+  {
+    when: 'The daemon of the node is leaving with `--keep`.',
+    covers: ({ledger, node}) => ledger.world.daemon(node)?.engine.leaving === 'keeping',
+  },
+];
+
+/** True if these nodes have heard each other well for two dead times, and none has an excuse. */
+export function areInStep(ledger: Ledger, contact: Contact, nodes: readonly NodeName[]): boolean {
+  return nodes.every(
+    (node, index) =>
+      !isExcused(outOfStep, {ledger, node}) &&
+      contact.contactMs(node, nodes.slice(index + 1)) >= 2 * ledger.world.config.timing.deadMs,
+  );
+}
+
+export function hasFaultyStart({ledger, node, service}: AtService): boolean {
+  const resources = ledger.world.machine(node).resourcesOf(service.name);
+  return resources.some(({behaviour}) => behaviour.start !== 'ok');
+}

@@ -1,0 +1,98 @@
+/**
+ * Checks safety rule S5: if a node takes over because a peer's lease has expired, that lease must
+ * really have expired (inequality I5 in docs/reference/rules.md). The clocks of the nodes drift
+ * apart, so the check measures the lease on the peer's clock. That clock is the one that matters,
+ * because the peer uses it to decide when to stop its services.
+ */
+
+import {isLeased, NodeLease} from '../../../ownership/node-lease.ts';
+import type {ClusterConfig, ServiceConfig} from '../../../config/types.ts';
+import type {NodeName} from '../../../base/common/ids.ts';
+import type {Observer, ScriptCall} from '../observer.ts';
+import type {Circumstances, Sight} from './circumstances.ts';
+import type {Ledger} from './ledger.ts';
+import {flexService, isExcused, startsService, type Excuse, type Report} from './rule.ts';
+
+const leaseReasons: ReadonlySet<string> = new Set([
+  'disk-lease-expired',
+  'arbiter-granted',
+  'quorum-granted',
+]);
+
+interface Holder {
+  readonly ledger: Ledger;
+  readonly service: ServiceConfig;
+  readonly node: NodeName;
+  /** How the starting node saw it. */
+  readonly sight: Sight | undefined;
+}
+
+/** Rule S1 judges what comes of these. */
+export const earlyStart: readonly Excuse<Holder>[] = [
+  flexService,
+  {
+    when: 'The daemon of the owner was paused or dead within the last lease and its wait.',
+    covers: ({ledger, node}) =>
+      ledger.blind(node).untilMs > ledger.world.clock.nowMs() - returnMs(ledger.world.config),
+  },
+  {
+    when: 'One of the nodes has a copy of the shared disk, and there was no time to notice that.',
+    covers: ({sight}) => sight?.hasUnseenCopy === true,
+  },
+  {
+    when: 'The owner was told that the starting node is dead, and they do not hear each other.',
+    covers: ({sight}) => sight?.believesUsDead === true && !sight.isHeard,
+  },
+];
+
+export class LeaseMonotony implements Observer {
+  readonly #ledger: Ledger;
+  readonly #circumstances: Circumstances;
+  readonly #report: Report;
+
+  constructor(ledger: Ledger, circumstances: Circumstances, report: Report) {
+    this.#circumstances = circumstances;
+    this.#ledger = ledger;
+    this.#report = report;
+  }
+
+  onScript(call: ScriptCall): void {
+    const {node, plan} = call;
+    if (call.action !== 'start' || !startsService(plan)) return;
+    const verdicts = this.#ledger.verdicts(node, plan.service);
+    for (const verdict of verdicts) {
+      if (verdict.epoch !== plan.epoch || !leaseReasons.has(verdict.reason)) continue;
+      this.#checkHolder(call, verdict.over as NodeName);
+    }
+  }
+
+  #checkHolder(call: ScriptCall, holder: NodeName): void {
+    const {world} = this.#ledger;
+    const machine = world.machine(holder);
+    const engine = world.daemon(holder)?.engine;
+    const service = engine?.byName.get(call.plan.service);
+    if (engine === undefined || service === undefined) return;
+    if (!machine.isActive(call.plan.service) || !isLeased(engine, service)) return;
+    const state = this.#ledger.state(holder, call.plan.service)?.state;
+    if (state !== 'STARTED' && state !== 'STARTING') return;
+    const start = this.#circumstances.start(world.machine(call.node), call.plan.service);
+    const sight = start?.sights.get(machine);
+    const found = {ledger: this.#ledger, service: service.config, node: holder, sight};
+    if (isExcused(earlyStart, found)) return;
+    const restMs = machine.virtualMs(new NodeLease(engine).untilMs(service)) - call.atMs;
+    if (restMs <= 0) return;
+    this.#report({
+      rule: 'S5',
+      node: call.node,
+      service: call.plan.service,
+      text:
+        `the service was started too early (action ${call.plan.id}): ${holder} is still allowed ` +
+        `to run it for another ${Math.round(restMs)} ms`,
+    });
+  }
+}
+
+function returnMs({disks, arbiter, quorum}: ClusterConfig): number {
+  const ttlMs = Math.max(arbiter?.ttlMs ?? 0, quorum?.leaseMs ?? 0);
+  return Math.max(2 * ttlMs, ...disks.map((disk) => disk.leaseMs + disk.waitMs));
+}

@@ -1,0 +1,159 @@
+/**
+ * Checks the cluster at the end of a run, some time after all faults were repaired.
+ * - L2: no service runs twice.
+ * - L4: all nodes report the same state, and that state matches what really runs.
+ */
+
+import {view} from '../../../engine/index.ts';
+import type {EngineView, InstanceView} from '../../../state/view.ts';
+import type {ServiceConfig} from '../../../config/types.ts';
+import type {NodeName} from '../../../base/common/ids.ts';
+import type {World} from '../world.ts';
+import {flexService, isExcused, type Excuse, type Report} from './rule.ts';
+
+type Views = ReadonlyMap<NodeName, EngineView>;
+
+export const unheard: readonly Excuse<{readonly world: World; readonly node: NodeName}>[] = [
+  {
+    when: 'A node is off, in a cluster with fencing. The other nodes are still checked.',
+    covers: ({world, node}) => !world.machine(node).powered && world.config.fences.length > 0,
+  },
+];
+
+export const untrue: readonly Excuse<{
+  readonly service: ServiceConfig;
+  readonly seen: EngineView;
+  readonly isActive: boolean;
+}>[] = [
+  {
+    when: 'A resource has no probe, so the node can not know whether it runs.',
+    covers: ({service}) =>
+      service.resources.some((one) => one.type === 'script' && one.probe === 'none'),
+  },
+  {
+    when: 'A resource has died on a frozen node, which still says STARTED.',
+    covers: ({seen, isActive}) =>
+      !isActive &&
+      (seen.clusterFrozen !== null || seen.nodes.some(({local, frozen}) => local && frozen)),
+  },
+];
+
+export function checkLiveness(world: World, report: Report): void {
+  const views = new Map<NodeName, EngineView>();
+  for (const node of world.config.nodes) {
+    const daemon = world.daemon(node);
+    if (isExcused(unheard, {world, node})) continue;
+    if (daemon === null) {
+      report({
+        rule: 'L4',
+        node,
+        service: null,
+        text: "this node's daemon is not running at the end of the simulation",
+      });
+      return;
+    }
+    views.set(node, view(daemon.engine, daemon.nowMs()));
+  }
+  checkNodes(views, report);
+  for (const service of world.config.services) {
+    checkConverged(views, service, report);
+    checkTrue(world, views, {service, report});
+    if (!flexService.covers({service})) checkOnce(views, service, report);
+    checkMoves(views, service, report);
+  }
+}
+
+/**
+ * Checks rule L5: a start or stop must finish within about twice the total timeout of its scripts.
+ */
+function checkMoves(views: Views, service: ServiceConfig, report: Report): void {
+  const mostMs =
+    2 *
+    service.resources.reduce(
+      (sum, one) => sum + one.startMs + 2 * one.stopMs + 4 * one.probeMs,
+      10_000,
+    );
+  for (const [node, seen] of views) {
+    const own = instance(seen, service, node);
+    const moves = own?.state === 'STARTING' || own?.state === 'STOPPING';
+    if (own === undefined || !moves || own.stateAgeMs <= mostMs) continue;
+    const text = `the service has been ${own.state} for ${Math.round(own.stateAgeMs)} ms`;
+    report({rule: 'L5', node, service: service.name, text});
+  }
+}
+
+/** Every node must see every other running node as alive. */
+function checkNodes(views: Views, report: Report): void {
+  for (const [node, seen] of views) {
+    for (const other of seen.nodes) {
+      if (other.state === 'alive' || !views.has(other.name)) continue;
+      const rest = 'though all faults have ended';
+      const text = `${node} still sees ${other.name} as ${other.state}, ${rest}`;
+      report({rule: 'L4', node, service: null, text});
+    }
+  }
+}
+
+function checkConverged(views: Views, service: ServiceConfig, report: Report): void {
+  for (const [node, seen] of views) {
+    for (const [other, own] of views) {
+      const believed = instance(seen, service, other);
+      const true_ = instance(own, service, other);
+      if (believed === undefined || true_ === undefined) continue;
+      const same =
+        believed.state === true_.state &&
+        believed.epoch === true_.epoch &&
+        believed.owner === true_.owner;
+      if (same) continue;
+      const text =
+        `this node sees the service on ${other} as ${describe(believed)}, ` +
+        `but ${other} reports ${describe(true_)}`;
+      report({rule: 'L4', node, service: service.name, text});
+    }
+  }
+}
+
+/** The reported state must match what really runs, if the resources can be probed. */
+function checkTrue(
+  world: World,
+  views: Views,
+  asked: {readonly service: ServiceConfig; readonly report: Report},
+): void {
+  const {service, report} = asked;
+  for (const [node, seen] of views) {
+    const state = instance(seen, service, node)?.state;
+    const onHost = world.daemon(node)!.service(service.name) ?? service;
+    const active = world.machine(node).isActive(onHost.name);
+    const wrong =
+      (state === 'STARTED' && !active) ||
+      ((state === 'STOPPED' || state === 'START_FAILED' || state === 'START_READY') && active);
+    if (!wrong || isExcused(untrue, {service, seen, isActive: active})) continue;
+    const text =
+      `the daemon reports the service as ${state}, ` +
+      `but its resources are ${active ? 'active' : 'down'}`;
+    report({rule: 'L4', node, service: service.name, text});
+  }
+}
+
+function checkOnce(views: Views, service: ServiceConfig, report: Report): void {
+  const running = [...views].filter(
+    ([node, seen]) => instance(seen, service, node)?.state === 'STARTED',
+  );
+  if (running.length < 2) return;
+  const text = `runs twice: ${running.map(([node]) => node).join(', ')}`;
+  report({rule: 'L2', node: null, service: service.name, text});
+}
+
+function instance(
+  seen: EngineView,
+  service: Pick<ServiceConfig, 'name'>,
+  node: NodeName,
+): InstanceView | undefined {
+  return seen.services
+    .find((one) => one.name === service.name)
+    ?.instances.find((one) => one.node === node);
+}
+
+function describe({state, epoch, owner}: InstanceView): string {
+  return `${state} epoch ${epoch}${owner ? ' owner' : ''}`;
+}

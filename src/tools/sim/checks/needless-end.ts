@@ -1,0 +1,204 @@
+/**
+ * Checks that a lease does no needless harm.
+ * - S17: no service that may run is suspended or ended. That is so if all nodes hear each other
+ *   well, if the node could renew its lease all along, apart from one short absence of its daemon,
+ *   or if all others know of a freeze or `--keep`.
+ * - S18: the guard resets a node only if something of the service is left, or was not seen to end.
+ */
+
+import {leasesOf} from '../../../config/times/inequalities.ts';
+import type {Command} from '../../../state/types.ts';
+import type {GuardNews} from '../../../guard/types.ts';
+import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
+import type {Action} from '../actions.ts';
+import type {DaemonEvent, Observer, Turn} from '../observer.ts';
+import type {Contact} from './contact.ts';
+import {cloned, oldFiles, storageFaulty, type AtNode} from './duties.ts';
+import type {Ledger} from './ledger.ts';
+import {isExcused, type Excuse, type Report} from './rule.ts';
+
+/** The actions that disturb a lease for a moment, and leave no lasting fault. */
+const jolts: ReadonlySet<Action['verb']> = new Set(['rollback', 'disk', 'etcd-members', 'clone']);
+/** A daemon may be absent for this share of the shortest lease or dead time. */
+const absenceShare = 1 / 8;
+/** Every node knows what another has said for this many beats. */
+const toldBeats = 4;
+/** The time in which the guard learns of a stop that has succeeded, ms. */
+const learnMs = 3_000;
+
+export const doubtfulLease: readonly Excuse<AtNode>[] = [
+  storageFaulty,
+  oldFiles,
+  cloned,
+  {
+    when: 'The cluster has a quorum, and the nodes do not all hear each other well.',
+    covers: ({ledger}) => ledger.world.config.quorum !== null,
+  },
+  {
+    when:
+      'The only lease is in etcd, which has a takeover claim against the node, and not all other ' +
+      'nodes can acknowledge it.',
+    covers: ({ledger, node}) =>
+      ledger.world.disks.length === 0 &&
+      ledger.world.etcd?.isClaimed(node) === true &&
+      ledger.world.nodes.some((other) => other !== node && ledger.contactMs(node, other) === 0),
+  },
+];
+
+export const unleased: readonly Excuse<Pick<GuardNews, 'kind'>>[] = [
+  {
+    when: 'The guard only removes the addresses of class `address`, which has no lease.',
+    covers: ({kind}) => kind === 'unplugged',
+  },
+];
+
+export class NeedlessEnd implements Observer {
+  readonly #ledger: Ledger;
+  readonly #contact: Contact;
+  readonly #report: Report;
+  /** When the lease of each node was last in doubt. */
+  readonly #troubledMs = new Map<NodeName, number>();
+  readonly #returnedMs = new Map<NodeName, number>();
+  /** The frozen services that all have heard of, as `node/service`. */
+  readonly #frozen = new Set<string>();
+  readonly #keeping = new Set<number>();
+  readonly #kept = new Set<NodeName>();
+
+  constructor(ledger: Ledger, contact: Contact, report: Report) {
+    this.#contact = contact;
+    this.#ledger = ledger;
+    this.#report = report;
+  }
+
+  /** Faults change only by actions, so it is enough to look before each. */
+  onAction(atMs: number, {verb}: Action): void {
+    const {world} = this.#ledger;
+    for (const node of world.nodes) {
+      if (jolts.has(verb) || !this.#hasLease(node)) this.#troubledMs.set(node, atMs);
+      for (const {name} of world.config.services) this.#noteFreeze(node, name, atMs);
+    }
+  }
+
+  onAsked(node: NodeName, id: number, command: Command): void {
+    const isKeep = command.verb === 'shutdown' && command.keep;
+    if (isKeep && this.#isHeard(node)) this.#keeping.add(id);
+  }
+
+  onReply(node: NodeName, id: number, exit: number): void {
+    if (this.#keeping.delete(id) && exit === 0 && this.#isHeard(node)) this.#kept.add(node);
+  }
+
+  onDaemon(node: NodeName, event: DaemonEvent, atMs: number): void {
+    if (event === 'power-off') this.#troubledMs.set(node, atMs);
+    if (event !== 'up' && event !== 'resumed') return;
+    const {sinceMs} = this.#ledger.blind(node);
+    const isShort = this.#kept.delete(node) || this.#isShort(node, sinceMs, atMs);
+    if (!isShort) this.#troubledMs.set(node, atMs);
+    this.#returnedMs.set(node, atMs);
+  }
+
+  onGuard(node: NodeName, {service, kind}: GuardNews, atMs: number): void {
+    if (kind === 'reset') this.#checkReset(node, service, atMs);
+    if (kind === 'stopped' || kind === 'resumed') return;
+    if (isExcused(unleased, {kind})) return;
+    const why = this.#whyMayRun(node, service, atMs);
+    if (why === null) return;
+    this.#report({rule: 'S17', node, service, text: `the guard acts (${kind}) although ${why}`});
+  }
+
+  onDecision({node, effects}: Turn): void {
+    for (const effect of effects) {
+      if (effect.type !== 'record' || effect.entry.kind !== 'transition') continue;
+      const {service, cause} = effect.entry;
+      const isLost = cause.reason === 'lease-lost' || cause.reason === 'guard-suspended';
+      if (isLost && service !== null) this.#checkContact(node, service);
+    }
+  }
+
+  #checkContact(node: NodeName, name: ServiceName): void {
+    const {config} = this.#ledger.world;
+    const service = config.services.find((one) => one.name === name);
+    const others = service?.nodes.filter((other) => other !== node) ?? [];
+    const contactMs = this.#contact.contactMs(node, others);
+    if (others.length === 0 || contactMs < 2 * config.timing.deadMs) return;
+    if (cloned.covers({ledger: this.#ledger})) return;
+    const text = 'the service is given up for a lost lease, although all nodes hear each other';
+    this.#report({rule: 'S17', node, service: name, text});
+  }
+
+  #whyMayRun(node: NodeName, service: ServiceName, atMs: number): string | null {
+    if (this.#kept.has(node)) return 'all nodes know of --keep';
+    this.#noteFreeze(node, service, atMs);
+    if (this.#frozen.has(`${node}/${service}`)) return 'all nodes know of the freeze';
+    const {sinceMs, untilMs} = this.#ledger.blind(node);
+    const troubledMs = Math.max(
+      this.#troubledMs.get(node) ?? -Infinity,
+      this.#ledger.world.configured(node).sinceMs,
+    );
+    const isCalm = this.#hasLease(node) && atMs - troubledMs > this.#calmMs(node);
+    const isThere = untilMs < Infinity || this.#isShort(node, sinceMs, atMs);
+    return isCalm && isThere ? 'the node could renew its lease' : null;
+  }
+
+  #checkReset(node: NodeName, service: ServiceName, atMs: number): void {
+    const resources = this.#ledger.world.machine(node).resourcesOf(service);
+    const isGone = resources.every(
+      (one) =>
+        !one.active &&
+        !one.survivesKill &&
+        one.stoppedMs < atMs - learnMs &&
+        one.unaskableUntilMs < one.stoppedMs,
+    );
+    if (!isGone) return;
+    this.#report({rule: 'S18', node, service, text: 'the guard resets the node for nothing'});
+  }
+
+  #noteFreeze(node: NodeName, service: ServiceName, atMs: number): void {
+    const ledger = this.#ledger;
+    const key = `${node}/${service}`;
+    const known = ledger.state(node, service);
+    const {beatMs} = ledger.world.config.timing;
+    const isSaved = (ledger.facts(node, service)?.frozen ?? null) !== null;
+    if (!isSaved || (known !== undefined && known.state !== 'FROZEN_START'))
+      this.#frozen.delete(key);
+    else if (known !== undefined && atMs - known.sinceMs > toldBeats * beatMs) {
+      if (this.#isHeard(node)) this.#frozen.add(key);
+    }
+  }
+
+  #isHeard(node: NodeName): boolean {
+    const ledger = this.#ledger;
+    const toldMs = toldBeats * ledger.world.config.timing.beatMs;
+    return ledger.world.nodes.every(
+      (other) =>
+        !isExcused([storageFaulty, oldFiles], {ledger, node: other}) &&
+        (other === node || ledger.contactMs(node, other) > toldMs),
+    );
+  }
+
+  /** True if nothing keeps a daemon on the node from renewing a lease on the disks or in etcd. */
+  #hasLease(node: NodeName): boolean {
+    const {world} = this.#ledger;
+    const {disks, etcd} = world;
+    const writes = disks.every((disk) => disk.mode(node) === 'ok' && !disk.isCopy(node));
+    return (
+      !isExcused(doubtfulLease, {ledger: this.#ledger, node}) &&
+      (disks.length > 0 ? writes : etcd?.serves(node) === true)
+    );
+  }
+
+  #isShort(node: NodeName, sinceMs: number, untilMs: number): boolean {
+    const leasesMs = this.#leasesMs(node);
+    const isFirst = sinceMs - (this.#returnedMs.get(node) ?? -Infinity) > this.#calmMs(node);
+    return isFirst && untilMs - sinceMs < absenceShare * Math.min(...leasesMs);
+  }
+
+  /** After this time an earlier trouble has no effect any more. */
+  #calmMs(node: NodeName): number {
+    return 3 * Math.max(0, ...this.#leasesMs(node));
+  }
+
+  #leasesMs(node: NodeName): readonly number[] {
+    return leasesOf(this.#ledger.world.configured(node).config).map(({leaseMs}) => leaseMs);
+  }
+}

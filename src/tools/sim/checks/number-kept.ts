@@ -1,0 +1,87 @@
+/**
+ * Checks rule L17: a flex service comes back to `flex_target` instances, as far as
+ * there are nodes for them. If it needs no proof, that also holds while nodes are without power.
+ */
+
+import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
+import {parentOf} from '../../../config/options/placement.ts';
+import type {ServiceConfig} from '../../../config/types.ts';
+import {isDown} from '../../../state/claims.ts';
+import type {Command} from '../../../state/types.ts';
+import type {Observer} from '../observer.ts';
+import type {Contact} from './contact.ts';
+import {areInStep, drained, hasFaultyStart, notAutomatic, unclearProbe} from './duties.ts';
+import type {AtService, Duty} from './duties.ts';
+import type {Ledger} from './ledger.ts';
+import {isExcused, type Excuse} from './rule.ts';
+
+export const uncounted = [notAutomatic, unclearProbe];
+
+export const noPlace: readonly Excuse<AtService>[] = [
+  drained,
+  {when: 'A start script of the service is faulty on the node.', covers: hasFaultyStart},
+  {
+    when: 'Parents or hard affinities keep the instance from the node, or it awaits a soft parent.',
+    covers: ({ledger, node, service: {name, placement}}) => {
+      const runs = (service: ServiceName, on: NodeName | null): boolean =>
+        (on === null ? ledger.world.nodes : [on]).some(
+          (one) => ledger.state(one, service)?.state === 'STARTED',
+        );
+      return (
+        (ledger.state(node, name)?.state === 'START_READY' &&
+          placement.softParents !== undefined) ||
+        placement.hardAntiAffinity.some((foe) => !isDown(ledger.state(node, foe)?.state)) ||
+        placement.hardAffinity.some((friend) => !runs(friend, node)) ||
+        placement.parents.map(parentOf).some((parent) => !runs(parent.service, parent.node))
+      );
+    },
+  },
+];
+
+export class NumberKept implements Observer {
+  readonly #ledger: Ledger;
+  readonly #contact: Contact;
+  /** After a freeze or `--keep`, an instance may keep its place on a node that is gone. */
+  #mayBeKept = false;
+
+  constructor(ledger: Ledger, contact: Contact) {
+    this.#ledger = ledger;
+    this.#contact = contact;
+  }
+
+  onAsked(_node: NodeName, _id: number, command: Command): void {
+    const isKeep = command.verb === 'shutdown' && command.keep;
+    this.#mayBeKept ||= isKeep || command.verb.startsWith('freeze');
+  }
+
+  duties(): readonly Duty[] {
+    return this.#ledger.world.config.services.flatMap((one) => this.#open(one));
+  }
+
+  #open(service: ServiceConfig): readonly Duty[] {
+    const {name, flex, nodes, serviceClass} = service;
+    const ledger = this.#ledger;
+    const {world} = ledger;
+    if (flex === undefined || isExcused(uncounted, {ledger, node: nodes[0]!, service})) return [];
+    const isFree =
+      serviceClass === 'none' &&
+      flex.max === nodes.length &&
+      world.config.takeover === 'proven' &&
+      !this.#mayBeKept;
+    const living = world.nodes.filter((node) => !isFree || world.machine(node).powered);
+    if (!areInStep(this.#ledger, this.#contact, living)) return [];
+    const own = nodes.filter((node) => living.includes(node));
+    const states = own.map((node) => this.#ledger.state(node, name)?.state);
+    const duty = {rule: 'L17', service: name} as const;
+    if (states.filter((state) => state === 'STARTED').length > flex.target) {
+      return [{...duty, node: null, text: 'the service keeps more instances than flex_target'}];
+    }
+    if (states.filter((state) => !isDown(state) && state !== 'START_READY').length >= flex.target)
+      return [];
+    const text = 'the service lacks an instance, although this node could run it';
+    return own
+      .filter((_, index) => states[index] === 'STOPPED' || states[index] === 'START_READY')
+      .filter((node) => !isExcused(noPlace, {ledger, node, service}))
+      .map((node) => ({...duty, node, text}));
+  }
+}

@@ -1,0 +1,223 @@
+/**
+ * Checks the rules about a service with copies, by what its client is told.
+ * - S23: no confirmed write is lost without `--force`.
+ * - L19: when all faults are gone, writes are confirmed again without an operator.
+ * - L20: a writer that has its disk or its witness goes on, whatever becomes of its only standby.
+ */
+
+import type {NodeName} from '../../../base/common/ids.ts';
+import type {Command} from '../../../state/types.ts';
+import type {Action} from '../actions.ts';
+import type {Copy} from '../copies/copy.ts';
+import {commonOf, lackOf, origin, type Point} from '../copies/history.ts';
+import type {Client, Replication} from '../replication.ts';
+import type {DaemonEvent, Observer} from '../observer.ts';
+import type {World} from '../world.ts';
+import {ByHand} from './by-hand.ts';
+import {Circumstances} from './circumstances.ts';
+import {Ledger} from './ledger.ts';
+import {checkLiveness} from './liveness.ts';
+import {Orders} from './orders.ts';
+import {checkRecovery} from './recovery.ts';
+import {Restless} from './restless.ts';
+import {isExcused, type Excuse, type Report} from './rule.ts';
+import {SingleEffect} from './single-effect.ts';
+
+/** The longest pause before a start is repeated, and the damping of takeovers. */
+const patienceMs = 15 * 60_000;
+/** How long the commits of a healthy writer may wait. */
+const stallMsMax = 40_000;
+const lookMs = 1_000;
+
+/** How long the operator waits before a start by force. */
+const forceMs = 60_000;
+
+const switchedOff: Excuse<World> = {
+  when: 'Fencing has switched a node off since the repair.',
+  covers: (world) => world.nodes.some((node) => !world.machine(node).powered),
+};
+
+const forgotten: Excuse<ReadonlySet<NodeName>> = {
+  when:
+    'The last writer, or a copy that it awaits, has lost its state directory or got an old one, ' +
+    'or its daemon has ended while that was full. `ha start --force` on that writer must then ' +
+    'help.',
+  covers: (nodes) => nodes.size > 0,
+};
+
+type Loss = 'old' | 'empty' | undefined;
+
+interface Traces {
+  readonly writer: Loss;
+  readonly heir: Loss;
+  /** True if the promoted node can not have noticed the last rollback of the disk or witness. */
+  readonly isUnaware: boolean;
+}
+
+export const untraced: readonly Excuse<Traces>[] = [
+  {
+    when:
+      'The node that confirmed the write has since got an old state directory, or both it and ' +
+      'the promoted node have lost theirs. No trace of that write may be left.',
+    covers: ({writer, heir}) => writer === 'old' || (writer !== undefined && heir !== undefined),
+  },
+  {
+    when:
+      'The disk or witness was restored from a backup that is as new as what the promoted node ' +
+      'had last read there.',
+    covers: ({isUnaware}) => isUnaware,
+  },
+];
+
+export const unwritten = [switchedOff, forgotten];
+
+/** The other rules take each node to be able to start the service. */
+export function checksOfCopies(world: World, replication: Replication, report: Report) {
+  const ledger = new Ledger(world);
+  const witnesses = {ledger, byHand: new ByHand(ledger), circumstances: new Circumstances(ledger)};
+  const orders = new Orders(ledger, report);
+  const writes = new Writes(world, replication, report);
+  const once = new SingleEffect(witnesses, report);
+  return {
+    observers: [...Object.values(witnesses), once, new Restless(world, report), orders, writes],
+    checkEnd(quietMs: number): void {
+      if (quietMs === 0 || !writes.checkEnd()) return;
+      checkRecovery(world, report);
+      orders.checkEnd(quietMs);
+      checkLiveness(world, report);
+    },
+  };
+}
+
+class Writes implements Observer, Client {
+  readonly #world: World;
+  readonly #replication: Replication;
+  readonly #report: Report;
+  #confirmed: Point = origin;
+  #confirmedBy: NodeName | null = null;
+  #confirmedMs = 0;
+  #isForceGiven = false;
+  #isMediumLost = false;
+  #writer: Copy | null = null;
+  /** What has become of the state directory of a node since it last confirmed a write. */
+  readonly #losses = new Map<NodeName | null, Loss>();
+  readonly #forgetful = new Set<NodeName>();
+  /** When each node last was no healthy writer. */
+  readonly #unfitMs = new Map<NodeName, number>();
+
+  constructor(world: World, replication: Replication, report: Report) {
+    this.#world = world;
+    this.#replication = replication;
+    this.#report = report;
+    replication.client = this;
+    this.#watch();
+  }
+
+  onAsked(_node: NodeName, _id: number, command: Command): void {
+    if ('force' in command && command.force) this.#isForceGiven = true;
+  }
+
+  onAction(_atMs: number, action: Action): void {
+    this.#isMediumLost ||=
+      action.verb === 'rollback' ||
+      (action.verb === 'etcd-members' && action.state === 'empty') ||
+      (action.verb === 'edit' && ['disks', 'no-media'].includes(action.edit.key));
+  }
+
+  onStateReplaced(node: NodeName): void {
+    const isEmpty = this.#world.machine(node).storage.accepted === null;
+    this.#losses.set(node, isEmpty ? 'empty' : 'old');
+    if (this.#needs(node)) this.#forgetful.add(node);
+  }
+
+  /** What the daemon could not save is lost, and the next one can not tell that from a restore. */
+  onDaemon(node: NodeName, event: DaemonEvent): void {
+    const isUnsaved = event === 'down' && this.#world.machine(node).storage.mode === 'full';
+    if (isUnsaved && this.#needs(node)) this.#forgetful.add(node);
+  }
+
+  onPromoted(copy: Copy): void {
+    this.#writer = copy;
+    this.#forgetful.clear();
+    if (!copy.isForced || !this.#isForceGiven) this.#check(copy, 'is promoted');
+    this.#confirmed = commonOf(copy.head, this.#confirmed);
+  }
+
+  onConfirmed(copy: Copy, point: Point): void {
+    this.#check(copy, 'confirms a write');
+    for (const node of this.#forgetful) if (!this.#needs(node)) this.#forgetful.delete(node);
+    this.#losses.delete(copy.node);
+    this.#confirmed = point;
+    this.#confirmedBy = copy.node;
+    this.#confirmedMs = this.#world.clock.nowMs();
+  }
+
+  /** Lets time pass until a write is confirmed. False if none is. */
+  checkEnd(): boolean {
+    const world = this.#world;
+    const fromMs = world.clock.nowMs();
+    while (this.#confirmedMs < fromMs) {
+      if (switchedOff.covers(world)) return false;
+      if (world.clock.nowMs() >= fromMs + patienceMs) {
+        this.#complain('L19', null, 'no write is confirmed, though all faults have ended');
+        return false;
+      }
+      if (world.clock.nowMs() === fromMs + forceMs && forgotten.covers(this.#forgetful)) {
+        const command = `start ${world.config.services[0]!.name} --force`;
+        world.apply({verb: 'ha', node: this.#writer!.node, command});
+      }
+      world.runUntil(world.clock.nowMs() + lookMs);
+    }
+    return true;
+  }
+
+  #needs(node: NodeName): boolean {
+    return this.#writer?.node === node || this.#writer?.awaited.copies.includes(node) === true;
+  }
+
+  #check(copy: Copy, deed: string): void {
+    const lack = lackOf(copy.head, this.#confirmed);
+    if (lack === 0) return;
+    const {disks, etcd} = this.#world;
+    const traces = {
+      writer: this.#losses.get(this.#confirmedBy),
+      heir: this.#losses.get(copy.node),
+      isUnaware: [...disks, etcd].some((medium) => medium?.unaware.includes(copy.node) === true),
+    };
+    if (isExcused(untraced, traces)) return;
+    const lacked = `${lack} writes that ${this.#confirmedBy} has confirmed`;
+    const text = `${copy.node} ${deed}, and lacks ${lacked}`;
+    this.#complain('S23', copy.node, text);
+  }
+
+  #watch(): void {
+    const {clock} = this.#world;
+    const nowMs = clock.nowMs();
+    for (const copy of this.#replication.copies) {
+      const sinceMs = Math.max(this.#unfitMs.get(copy.node) ?? 0, this.#confirmedMs);
+      const isFit = this.#isFit(copy);
+      if (!isFit || nowMs - sinceMs > stallMsMax) this.#unfitMs.set(copy.node, nowMs);
+      if (!isFit || nowMs - sinceMs <= stallMsMax) continue;
+      const awaited = copy.awaited.copies.join(' and ');
+      this.#complain('L20', copy.node, `the commits of ${copy.node} still wait for ${awaited}`);
+    }
+    clock.at(nowMs + lookMs, () => this.#watch());
+  }
+
+  /** True for the writer of a pair, if it has a daemon, its state directory and a lease. */
+  #isFit({kind, node, isPromoted, answers}: Copy): boolean {
+    const world = this.#world;
+    if (kind !== 'postgresql' && kind !== 'script') return false;
+    if (world.nodes.length > 2 || this.#isMediumLost || !isPromoted || !answers) return false;
+    if (world.daemon(node)?.paused !== false || world.machine(node).storage.mode === 'full') {
+      return false;
+    }
+    const media = world.disks.map((disk) => disk.mode(node) === 'ok');
+    if (world.etcd !== null) media.push(world.etcd.serves(node));
+    return media.length > 0 && media.every(Boolean);
+  }
+
+  #complain(rule: 'S23' | 'L19' | 'L20', node: NodeName | null, text: string): void {
+    this.#report({rule, node, service: this.#replication.service, text});
+  }
+}

@@ -1,0 +1,41 @@
+/** The writes in a copy of the data. Each promotion begins a line, which forks off an older one. */
+
+import type {NodeName} from '../../../base/common/ids.ts';
+
+interface Line {
+  /** Later lines have higher numbers. */
+  readonly number: number;
+  readonly writer: NodeName | null;
+  readonly fork: Point | null;
+}
+
+/** The first `at` writes of a line, those before its fork included. */
+export interface Point {
+  readonly line: Line;
+  readonly at: number;
+}
+
+export const origin: Point = {line: {number: 0, writer: null, fork: null}, at: 0};
+
+/** The writes that both have. */
+export function commonOf(one: Point, other: Point): Point {
+  if (one.line === other.line) return one.at <= other.at ? one : other;
+  const [later, earlier] = one.line.number > other.line.number ? [one, other] : [other, one];
+  return commonOf(upTo(later.line.fork!, later.at), earlier);
+}
+
+export function isLater(one: Point, other: Point): boolean {
+  return (one.line.number - other.line.number || one.at - other.at) > 0;
+}
+
+/** How many writes of `wanted` are not in `copy`. */
+export function lackOf(copy: Point, wanted: Point): number {
+  return wanted.at - commonOf(copy, wanted).at;
+}
+
+/** The first `at` writes, or all if there are fewer. */
+export function upTo(point: Point, at: number): Point {
+  if (at >= point.at) return point;
+  const {fork} = point.line;
+  return fork !== null && at <= fork.at ? upTo(fork, at) : {line: point.line, at};
+}

@@ -1,0 +1,67 @@
+/** Actions on the links, the disks and the arbiter. */
+
+import type {ClusterConfig} from '../../config/types.ts';
+import {nodeName, type NodeName} from '../../base/common/ids.ts';
+import type {Action} from './actions.ts';
+import type {SimEtcd} from './arbiter.ts';
+import type {SharedDisk} from './disk.ts';
+import type {Network} from './network.ts';
+
+export function applyToNetwork(
+  network: Network,
+  {links, nodes}: ClusterConfig,
+  action: Action & {readonly verb: 'cut' | 'heal' | 'weather'},
+): void {
+  const {from, to} = 'from' in action ? action : {from: '*', to: '*'};
+  for (const link of links) {
+    if (action.link !== '*' && link.id !== action.link) continue;
+    for (const [left, right] of pairs(nodes, from, to)) {
+      const path = network.path(link.id, left, right);
+      if (action.verb !== 'weather') path.cut = action.verb === 'cut';
+      else {
+        const {lossPercent, duplicatePercent, delayMs, jitterMs} = action;
+        Object.assign(path, {lossPercent, duplicatePercent, delayMs, jitterMs});
+      }
+    }
+  }
+}
+
+export function applyToDisks(
+  {disks, etcd}: {readonly disks: readonly SharedDisk[]; readonly etcd: SimEtcd | null},
+  action: Action & {readonly verb: 'disk' | 'rollback'},
+): void {
+  if (action.verb === 'rollback' && action.disk === 'etcd') etcd?.rollBack(action.ageMs);
+  for (const disk of disks) {
+    if (action.disk !== '*' && disk.config.id !== action.disk) continue;
+    if (action.verb === 'rollback') disk.rollBack(action.ageMs);
+    else if (action.mode === 'tear') disk.tearNextWrite(nodeName(action.node));
+    else disk.setMode(nodeName(action.node), action.mode);
+  }
+}
+
+export function applyToEtcd(
+  etcd: SimEtcd | null,
+  nodes: readonly NodeName[],
+  action: Action & {readonly verb: 'etcd' | 'etcd-members'},
+): void {
+  if (action.verb === 'etcd') {
+    for (const node of nodes) {
+      if (action.node === '*' || action.node === node) etcd?.setMode(node, action.mode);
+    }
+  } else if (action.state === 'new-leader') etcd?.changeLeader();
+  else if (action.state === 'empty') etcd?.rollBack();
+  else etcd?.setMajority(action.state === 'majority');
+}
+
+function pairs(
+  nodes: readonly NodeName[],
+  from: string,
+  to: string,
+): readonly (readonly [NodeName, NodeName])[] {
+  return nodes
+    .flatMap((left) => nodes.map((right) => [left, right] as const))
+    .filter(
+      ([left, right]) =>
+        left !== right && (from === '*' || left === from) && (to === '*' || right === to),
+    );
+}
