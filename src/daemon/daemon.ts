@@ -11,7 +11,7 @@ import {renamesBetween} from '../config/service/renames.ts';
 import type {ClusterConfig, WatchdogConfig} from '../config/types.ts';
 import {apart} from '../base/host/faults.ts';
 import {admit, newNames, nextDueMs, step, view} from '../engine/index.ts';
-import {hasStalled} from '../engine/serving.ts';
+import {hasStalled} from '../engine/turn/stall.ts';
 import {proposalView} from '../engine/status/change-view.ts';
 import type {Effect, Engine, Input} from '../engine/index.ts';
 import type {GuardReport} from '../guard/types.ts';

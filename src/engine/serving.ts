@@ -13,13 +13,7 @@ import {ordersAbout} from '../state/order-record.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 import {keepingMsMax} from './turn/peer-memory.ts';
-import {isInGrace, isReviewing} from './turn/stall.ts';
-
-/** True from the moment at which a stalled daemon wakes until it knows what has happened. */
-export function hasStalled(engine: Engine, nowMs = engine.nowMs): boolean {
-  const isUnnoticed = nowMs - engine.dueMs > engine.config.timing.stallMs;
-  return isUnnoticed || isReviewing(engine) || isInGrace(engine);
-}
+import {hasStalled} from './turn/stall.ts';
 
 /** No node counts this one as silent sooner than this after its last heartbeat. */
 export function shortestDeadMs({timing, links}: ClusterConfig): number {

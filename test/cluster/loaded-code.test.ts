@@ -23,7 +23,7 @@ const notLoaded = [
   /^drivers\/(?:types|.*\/type)$/,
   /^daemon\/apply\/(?:lead|steps|check-staged|stage-offer)$/,
   /^daemon\/(?:files\/(?:stage|install|owners)|sync\/send-files)$/,
-  /^daemon\/patch\/patch/,
+  /^daemon\/(?:patch\/patch|beside\/)/,
   /^(?:engine\/rehearse|daemon\/requests\/(?:plan-answer|follow-events)|arbitration\/io\/pinger)$/,
   /^(?:base\/common\/xml|drivers\/ip\/inside)$/,
   /^daemon\/sync\/(?:receive-files|replicas|data-copies|array-copies|copy-fence)$/,

@@ -1,7 +1,8 @@
 /** Until when the HTTP port may say 200 without its daemon. */
 
 import {expect, it} from 'vitest';
-import {hasStalled, servingNow} from '../../src/engine/serving.ts';
+import {servingNow} from '../../src/engine/serving.ts';
+import {hasStalled} from '../../src/engine/turn/stall.ts';
 import type {Serving} from '../../src/base/common/serving.ts';
 import {clusterConfig, Desk, disk, node2, run, startedHere, web} from './rig.ts';
 

@@ -29,3 +29,6 @@ export function withGrant(list: ServingList, {askedMs, atMs, untilMs}: ServingGr
     askedMs >= (one.shortMs ?? Infinity) && atMs < one.untilMs && one.untilMs < untilMs;
   return {...list, services: list.services.map((one) => (counts(one) ? {...one, untilMs} : one))};
 }
+
+/** The file in which the daemon lists the healthy services for its HTTP port. */
+export const servingPath = (run: string): string => `${run}/serving`;

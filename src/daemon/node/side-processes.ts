@@ -1,5 +1,7 @@
 /** Starts and ends the HTTP port and the alerts, as the configuration wants them. */
 
+import {rm} from 'node:fs/promises';
+import {servingPath} from '../../base/common/serving.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {AlarmView, Effect, Engine} from '../../engine/index.ts';
@@ -9,7 +11,7 @@ import type {Log} from '../log/log.ts';
 import {alertCode, webCode} from '../process/optional-code.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import type {Alerts} from '../beside/alerts.ts';
-import {ServingWriter} from './serving-writer.ts';
+import type {ServingWriter} from '../beside/serving-writer.ts';
 import type {WebProcess} from '../beside/web-process.ts';
 
 interface Ports {
@@ -22,21 +24,29 @@ interface Ports {
 
 export class SideProcesses {
   readonly #ports: Ports;
-  readonly #serving: ServingWriter;
+  readonly #bootId: string;
+  #serving: ServingWriter | null = null;
   #web: WebProcess | null = null;
   #alerts: Alerts | null = null;
 
   constructor(ports: Ports, bootId: string) {
-    const {log, options, engine} = ports;
-    const warn = (line: string): void => log.warn(line);
     this.#ports = ports;
-    this.#serving = new ServingWriter({run: options.run, bootId, engine, warn});
+    this.#bootId = bootId;
   }
 
   /** Takes over what the previous daemon has told its port. Call this before the engine starts. */
   open(config: ClusterConfig): Promise<void> {
-    const hasPort = config.web?.has(this.#ports.node) === true;
-    return hasPort ? this.#serving.open(config) : this.#serving.remove();
+    const {node, log, options, engine} = this.#ports;
+    if (config.web?.has(node) !== true) return this.#removeServing();
+    const ports = {run: options.run, bootId: this.#bootId, engine};
+    this.#serving ??= new (webCode.get().ServingWriter)({...ports, warn: (line) => log.warn(line)});
+    return this.#serving.open(config);
+  }
+
+  /** This also ends a port that an earlier daemon has left. */
+  async #removeServing(): Promise<void> {
+    await this.#serving?.leave();
+    await rm(servingPath(this.#ports.options.run), {force: true});
   }
 
   async apply(config: ClusterConfig): Promise<void> {
@@ -63,7 +73,7 @@ export class SideProcesses {
   }
 
   heed(effects: readonly Effect[]): void {
-    this.#serving.heed(effects);
+    this.#serving?.heed(effects);
     if (this.#alerts !== null && effects.some(({type}) => type === 'record')) this.#alerts.heed();
   }
 
@@ -74,8 +84,8 @@ export class SideProcesses {
   /** The port stays if the services stay. */
   async close(): Promise<void> {
     this.#alerts?.close();
-    if (this.#ports.engine().leaving === 'keeping') return this.#serving.leave();
+    if (this.#ports.engine().leaving === 'keeping') return this.#serving?.leave();
     this.#web?.close();
-    await this.#serving.remove();
+    await this.#removeServing();
   }
 }

@@ -11,7 +11,10 @@ export const diskCode = lazy(
 );
 export const fenceCode = lazy('the code for fencing', () => import('../../drivers/fence/fence.ts'));
 export const pingCode = lazy('the code for pings', () => import('../../arbitration/io/pinger.ts'));
-export const webCode = lazy('the code for HTTP', () => import('../beside/web-process.ts'));
+export const webCode = lazy('the code for HTTP', async () => ({
+  ...(await import('../beside/web-process.ts')),
+  ...(await import('../beside/serving-writer.ts')),
+}));
 export const alertCode = lazy('the code for alerts', () => import('../beside/alerts.ts'));
 const lossCode = lazy(
   'the code that compares configurations',

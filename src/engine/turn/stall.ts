@@ -88,3 +88,9 @@ export function endGraceEarly(engine: Engine): void {
 export function isReviewing(engine: Engine): boolean {
   return engine.stall.isDraining || engine.reviewLeft > 0;
 }
+
+/** True from the moment at which a stalled daemon wakes until it knows what has happened. */
+export function hasStalled(engine: Engine, nowMs = engine.nowMs): boolean {
+  const isUnnoticed = nowMs - engine.dueMs > engine.config.timing.stallMs;
+  return isUnnoticed || isReviewing(engine) || isInGrace(engine);
+}

@@ -84,7 +84,7 @@ function isAtWork({work = []}: DaemonView, {name, instances}: ServiceView): bool
   return isActing || work.some(({service}) => service === name);
 }
 
-/** Without a node, `ha restart SVC` begins with the standbys, in the order that a database needs. */
+/** Without a node, `ha restart SVC` begins with the standbys, as a database needs it. */
 function sparesStandbys({alarms, node: here}: DaemonView, service: ServiceView): boolean {
   if (service.instances.every(({role}) => role === undefined)) return false;
   return !alarms.some(
@@ -120,7 +120,7 @@ function afterUnfreeze(view: DaemonView, thawed: string): string | null {
     return `This lets ${someOf(broken)} be repaired, which may interrupt clients.`;
   const isAlone = view.nodes.some(({state}) => state === 'silent');
   if (running.length === 0 || !isAlone) return null;
-  return `A node is silent, so ${someOf(running)} may have to stop then, which would interrupt clients.`;
+  return `A node is silent, so this may stop ${someOf(running)}, and interrupt clients.`;
 }
 
 /** One note for each service with an order at work. Its steps are in the other items. */

@@ -69,8 +69,8 @@ export const programs: readonly Defect[] = [
   {
     name: 'a look that fails after a stall ends the daemon',
     file: 'failover/run/runner.ts',
-    find: "this.#apart('discarding old results of checks after a stall', () => this.#prober.doubt());",
-    replace: 'this.#prober.doubt();',
+    find: "#apart('discarding old results of checks after a stall', () => this.#prober.doubt());",
+    replace: '#prober.doubt();',
     by: {test: 'test/daemon/process/boundary.test.ts', title: 'the daemon stood still'},
   },
 ];

@@ -7,10 +7,10 @@
  */
 
 import {closeSync, constants, fstatSync, openSync, readSync, writeFileSync} from 'node:fs';
-import {readFile, rm, truncate, writeFile} from 'node:fs/promises';
+import {readFile, truncate, writeFile} from 'node:fs/promises';
 import {crc32} from 'node:zlib';
 import {number, parseJson, object, readOrNull} from '../../../base/common/fields.ts';
-import {grantName, withGrant, type ServingList} from '../../../base/common/serving.ts';
+import {grantName, servingPath, withGrant, type ServingList} from '../../../base/common/serving.ts';
 
 type Stored = ServingList & {readonly bootId: string};
 
@@ -18,8 +18,6 @@ const nothing: ServingList = {services: [], closeMs: -Infinity};
 const offsetMs = Number(process.hrtime.bigint() / 1_000n) / 1_000 - performance.now();
 /** A reader uses what it has read for this many ms. */
 const againMs = 20;
-
-const pathIn = (run: string): string => `${run}/serving`;
 
 /**
  * If this fails, the file is emptied, so that it does not name a service that has stopped.
@@ -35,26 +33,22 @@ export async function writeServing(
   const flag = constants.O_WRONLY | constants.O_CREAT;
   try {
     const line = `${crc32(text)} ${text}\n`;
-    if (!isAtOnce) return await writeFile(pathIn(run), line, {flag, mode: 0o600});
-    const file = openSync(pathIn(run), flag, 0o600);
+    if (!isAtOnce) return await writeFile(servingPath(run), line, {flag, mode: 0o600});
+    const file = openSync(servingPath(run), flag, 0o600);
     try {
       writeFileSync(file, line);
     } finally {
       closeSync(file);
     }
   } catch (error) {
-    await truncate(pathIn(run)).catch(() => undefined);
+    await truncate(servingPath(run)).catch(() => undefined);
     throw error;
   }
 }
 
-export function removeServing(run: string): Promise<void> {
-  return rm(pathIn(run), {force: true});
-}
-
 /** Returns what the previous daemon has left, unless the machine has booted since. */
 export async function leftServing(run: string, bootId: string): Promise<ServingList> {
-  const stored = storedIn(await readFile(pathIn(run), 'utf8').catch(() => ''));
+  const stored = storedIn(await readFile(servingPath(run), 'utf8').catch(() => ''));
   const grant = await readFile(`${run}/${grantName}`, 'utf8').catch(() => '');
   return stored?.bootId === bootId ? shifted(granted(stored, grant), -offsetMs) : nothing;
 }
@@ -62,7 +56,7 @@ export async function leftServing(run: string, bootId: string): Promise<ServingL
 /** Opens the file for the life of this process. Returns a function that reads it. */
 export function followServing(run: string): () => ServingList {
   const open = (path: string) => openSync(path, constants.O_RDONLY | constants.O_CREAT, 0o600);
-  const [file, grantFile] = [open(pathIn(run)), open(`${run}/${grantName}`)];
+  const [file, grantFile] = [open(servingPath(run)), open(`${run}/${grantName}`)];
   let list = nothing;
   let readMs = -Infinity;
   return () => {

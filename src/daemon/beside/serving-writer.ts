@@ -3,7 +3,7 @@
 import {statfs} from 'node:fs/promises';
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {ClusterConfig} from '../../config/types.ts';
-import {leftServing, removeServing, writeServing} from '../../operator/control/io/serving-file.ts';
+import {leftServing, writeServing} from '../../operator/control/io/serving-file.ts';
 import {apart} from '../../base/host/faults.ts';
 import {isTmpfs} from '../../base/os/tmpfs.ts';
 import type {Effect, Engine} from '../../engine/index.ts';
@@ -68,12 +68,6 @@ export class ServingWriter {
   async leave(): Promise<void> {
     this.#isOn = false;
     await this.#work;
-  }
-
-  /** This also ends a port that an earlier daemon has left. */
-  async remove(): Promise<void> {
-    await this.leave();
-    await removeServing(this.#ports.run);
   }
 
   async #renew(): Promise<void> {
