@@ -15,7 +15,7 @@ const exempt: Readonly<Record<string, readonly RegExp[]>> = {
     /^src\/operator\/status\/explain.*const (?:epoch|numbers) =/,
   ],
   'ha simulate, ha replay and the metrics': [
-    /^src\/sim\//,
+    /^src\/tools\/sim\//,
     /^src\/cli\/output\/replay-lines/,
     /^src\/operator\/status\/metrics/,
   ],
@@ -30,7 +30,7 @@ const exempt: Readonly<Record<string, readonly RegExp[]>> = {
     /^src\/engine\/service\/orders.*FROZEN_STOP/,
   ],
   'the words of other products': [
-    /^src\/operator\/import\/opensvc\/cluster.*OpenSVC arbitrators/,
+    /^src\/tools\/import\/opensvc\/cluster.*OpenSVC arbitrators/,
     /^src\/drivers\/ip\/address\/conflict.*arp probe/,
   ],
   'no message': [
@@ -39,7 +39,7 @@ const exempt: Readonly<Record<string, readonly RegExp[]>> = {
     /^src\/drivers\/app\/postgresql\/.*extract\(epoch/,
     /^src\/engine\/proof\/verdict-log.*clauses\.join/,
     /^src\/heartbeat\/peer-view.*must be higher/,
-    /^src\/operator\/import\/pacemaker\/audit.*admin_epoch/,
+    /^src\/tools\/import\/pacemaker\/audit.*admin_epoch/,
   ],
 };
 
