@@ -23,7 +23,7 @@ export function previewText({result, files, services, notCarried, warnings}: App
   const reasons = Map.groupBy(notCarried, ({why}) => why);
   const left = [...reasons].map(([why, all]) => {
     const paths = all.map(({path}) => path);
-    return `not carried: ${someOf(paths, namesMax)} (${why})`;
+    return `not copied: ${someOf(paths, namesMax)} (${why})`;
   });
   return toText([
     ...files.flatMap(fileLines),

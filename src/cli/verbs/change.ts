@@ -235,7 +235,7 @@ function actOnPart(
 ): Promise<number> {
   const force = invocation.flags['force'] === true ? {force: true} : {};
   const command = {verb, service: service.name, select, ...force};
-  const title = `${verb} a part of ${service.name} on ${node}`;
+  const title = `${verb} ${select.rid ?? 'some resources'} of ${service.name} on ${node}`;
   return runSteps(invocation, [{node, command, title, duty: 'needed'}]);
 }
 

@@ -264,6 +264,7 @@ export function lookText(seen: ProbeOutcome): string {
 function saidAndSeen({resource}: Actor, seen: ProbeOutcome): string {
   const isScript = traitsOf(resource).isScript === true;
   const said = isScript ? 'its script exited 0' : 'its commands succeeded';
+  if (seen.broken === true) return `${said}, but its check fails`;
   const isClear = seen.state === 'up' || seen.state === 'down';
   return `${said}, but ${isClear ? `its check says ${seen.state}` : 'its state is unknown'}`;
 }

@@ -56,7 +56,7 @@ function rowsOf(check: AgedCheck, width: number): readonly (readonly Piece[])[] 
 function originTexts({writer, isWhole, lacks, isDiverged}: CopyOrigin): readonly string[] {
   const whole = isWhole === null ? 'unknown' : isWhole ? 'yes' : 'no';
   return [
-    `last writer: ${writer ?? 'unknown'}; whole: ${whole}${isDiverged ? '; diverged' : ''}`,
+    `last written on: ${writer ?? 'unknown'}; intact: ${whole}${isDiverged ? '; diverged' : ''}`,
     `would be lost: ${lacks === null ? 'unknown' : (lackText(lacks) ?? 'nothing')}`,
   ];
 }

@@ -135,7 +135,7 @@ function nodeCell(node: NodeView): Piece {
   const notes = [
     node.frozen ? 'frozen' : '',
     node.drained ? 'drained' : '',
-    node.leaving && node.state !== 'left' ? 'leaving' : '',
+    node.leaving && !node.keeping && node.state !== 'left' ? 'leaving' : '',
     node.keeping ? 'maintenance' : '',
   ].filter((note) => note !== '');
   const text = [node.state, ...notes].join(', ');
@@ -152,8 +152,8 @@ function isUnverified(instance: InstanceView): boolean {
 }
 
 /**
- * Formats a state such as `STARTED`, `STARTING 2/4` or `STOPPED, unverified`. Returns `-` if the
- * service is not configured for the node.
+ * Formats a state such as `STARTED`, `STARTING (step 2 of 4)` or `STOPPED, unverified`. Returns
+ * `-` if the service is not configured for the node.
  */
 export function instanceCell(
   view: Pick<DaemonView, 'nodes'>,
@@ -166,7 +166,7 @@ export function instanceCell(
   const words = stateWords(instance, {node, isOff: isOff(view, node), orders});
   const tone = words === 'off' ? 'plain' : stateTones[instance.state];
   const progress = instance.local?.progress ?? null;
-  const step = progress === null ? '' : ` ${progress.step}/${progress.steps}`;
+  const step = progress === null ? '' : ` (step ${progress.step} of ${progress.steps})`;
   const doubt = isUnverified(instance) ? ', unverified' : '';
   const role = roleWord(instance.role, words);
   return {text: `${words}${step}${role === null ? doubt : `, ${role}`}`, tone};

@@ -26,7 +26,8 @@ export function repairSentences(local: LocalInstanceView | null): readonly strin
       ...(failedChecks > 0 ? [checks] : []),
       ...(restarts > 0 ? [`${plural(restarts, 'restart')} of ${restartsMax}${fades}`] : []),
     ];
-    const when = isFailed ? 'Next' : 'At the next failure';
+    const isStaying = local?.waiting?.reason === 'check-fails';
+    const when = isStaying ? 'Now and then' : isFailed ? 'Next' : 'At the next failure';
     return `${rid}: ${past.join('; ') || 'no restart counts'}. ${when}, ${nextTexts[one.next]}.`;
   });
 }
