@@ -62,7 +62,9 @@ export function matrix(view: DaemonView, options: {readonly all: boolean}): read
   const rest = view.services.length - shown.length;
   if (rest > 0)
     lines.push([dim(`and ${rest} more without problems; to list them: ha status --all`)]);
-  const summaries = [...shown.flatMap(instanceLines), ...(options.all ? leaseLines(view) : [])];
+  const isTroubled = view.alarms.length > 0 || view.media.some(({fault}) => fault !== null);
+  const leases = options.all || isTroubled ? leaseLines(view) : [];
+  const summaries = [...shown.flatMap(instanceLines), ...leases];
   return summaries.length === 0 ? lines : [...lines, blank, ...summaries];
 }
 
