@@ -149,7 +149,7 @@ describe('without its record, an effect', () => {
   test.each([
     ['a refusal', {exit: 6, text: 'web is frozen'}, undefined, 'end 6 web is frozen'],
     ['what names the cause', {exit: 1, text: 'not: no space'}, undefined, 'end 1 not: no space'],
-    ['what nobody could forget', {exit: 0, text: 'checking web'}, 'same', 'end 0 probing web'],
+    ['what nobody could forget', {exit: 0, text: 'checking web'}, 'same', 'end 0 checking web'],
     [
       'a yes that must be written first',
       {exit: 0, text: 'node2 is out'},
