@@ -141,7 +141,7 @@ function wrapped(
     const held = tracked?.track(whole, resource) ?? whole;
     const proved = evidence?.demand(held, resource) ?? held;
     const asked = byKernel(url?.outer(proved) ?? proved, resource, host.held!);
-    return guardedDriver(withTags(replaced.watch(asked, resource), resource), resource);
+    return guardedDriver(withTags(replaced.watch(asked), resource), resource);
   };
 }
 

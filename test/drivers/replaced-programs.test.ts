@@ -46,7 +46,7 @@ test('its probe asks for a restart, until it was started again', async () => {
     killTarget: () => Promise.resolve({processes: [{marks: [], leader: {pid}}]}),
   } as unknown as Driver;
   let checks = 0;
-  const driver = new ReplacedPrograms(new HeldProcesses(() => (checks += 1))).watch(plain, one);
+  const driver = new ReplacedPrograms(new HeldProcesses(() => (checks += 1))).watch(plain);
   const pending = async () => (await driver.probe(one, contextFor(one))).pendingRestart;
   await upgrade();
   expect(await pending()).toBeUndefined();

@@ -34,10 +34,8 @@ export class ReplacedPrograms {
     this.#held = held;
   }
 
-  watch(driver: Driver, config: ResourceConfig): Driver {
-    // The packages of this node replace nothing inside of a container.
-    const isInside = config.encap || traitsOf(config).encloses === true;
-    if (driver.killTarget === undefined || isInside || config.part === 'primary') return driver;
+  watch(driver: Driver): Driver {
+    if (driver.killTarget === undefined) return driver;
     const anew =
       (action: 'start' | 'stop'): Driver['start'] =>
       (resource, context) => {
@@ -46,7 +44,8 @@ export class ReplacedPrograms {
       };
     const probe: Driver['probe'] = async (resource, context) => {
       const seen = await driver.probe(resource, context);
-      const paths = seen.state === 'up' ? this.#found(driver, {resource, context}) : [];
+      const paths =
+        seen.state === 'up' && isOnHost(resource) ? this.#found(driver, {resource, context}) : [];
       if (paths.length === 0 || seen.pendingRestart !== undefined) return seen;
       return {...seen, pendingRestart: `replaced on disk: ${someOf(paths)}`};
     };
@@ -68,6 +67,11 @@ export class ReplacedPrograms {
     Object.assign(search, {dueMs: performance.now() + searchEveryMs, paths});
     if (isNews) this.#held.checkNow(order);
   }
+}
+
+/** The packages of this node replace nothing inside of a container. A primary has no processes. */
+function isOnHost(resource: ResourceConfig): boolean {
+  return !resource.encap && traitsOf(resource).encloses !== true && resource.part !== 'primary';
 }
 
 async function replacedIn(driver: Driver, {resource, context}: Order): Promise<readonly string[]> {
