@@ -12,17 +12,47 @@ const move = {verb: 'switch', to: null};
 
 describe('an edit of a running service', () => {
   it.each([
-    ['a changed script', ip(1, 1) + app(1, 'new'), '.1 new', 'old settings'],
-    ['a changed address', ip(1, 2) + app(1, 'web'), '.2 web', 'old settings'],
-    ['a disabled section', ip(1, 1) + app(1, 'web', 'disable = yes'), '.1', 'was disabled'],
-    ['a removed section', ip(1, 1), '.1', 'was removed'],
-    ['a renumbered section', ip(1, 1) + app(2, 'web'), '.1 web', 'old settings'],
-    ['a renumbered and edited one', ip(1, 1) + app(2, 'web', 'user = www'), '.1 web', 'removed'],
-    ['another user', ip(1, 1) + app(1, 'web', 'user = www'), '.1 web', 'old settings'],
+    [
+      'a changed script',
+      ip(1, 1) + app(1, 'new'),
+      '.1 new',
+      ['old settings', '[ha restart shop --rid app#1]'],
+    ],
+    [
+      'a changed address',
+      ip(1, 2) + app(1, 'web'),
+      '.2 web',
+      ['old settings', '[ha restart shop --rid ip#1]'],
+    ],
+    [
+      'a disabled section',
+      ip(1, 1) + app(1, 'web', 'disable = yes'),
+      '.1',
+      ['was disabled', '[ha stop shop --rid app#1]'],
+    ],
+    ['a removed section', ip(1, 1), '.1', ['was removed', '[ha stop shop --rid app#1]']],
+    [
+      'a renumbered section',
+      ip(1, 1) + app(2, 'web'),
+      '.1 web',
+      ['old settings', '[ha restart shop]'],
+    ],
+    [
+      'a renumbered and edited one',
+      ip(1, 1) + app(2, 'web', 'user = www'),
+      '.1 web',
+      ['removed', '[ha restart shop]'],
+    ],
+    [
+      'another user',
+      ip(1, 1) + app(1, 'web', 'user = www'),
+      '.1 web',
+      ['old settings', '[ha restart shop --rid app#1]'],
+    ],
   ])('leaves all running, and the next stop ends it: %s', (_name, shop, after, words) => {
     const pair = new Pair(first).apply(files({shop}));
     expect([pair.things, pair.one.done]).toEqual(['.1 web |', []]);
-    expect(pair.one.alarms).toEqual([naming('RESTART_PENDING', words, 'node1')]);
+    expect(pair.one.alarms).toEqual([naming('RESTART_PENDING', ...words)]);
     pair.one.type(move, 'shop');
     expect(pair.run().things).toBe(`| ${after}`);
     expect([pair.one.alarms, pair.two.alarms, pair.twice]).toEqual([[], [], new Set()]);
