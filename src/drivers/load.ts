@@ -2,12 +2,10 @@
 
 import type {UrlCheck} from '../base/common/check-url.ts';
 import {lazy} from '../base/common/lazy.ts';
-import type {Driver} from '../failover/types.ts';
-import type {DriverHost} from './kit/call.ts';
+import type {DefinedDriver, Driver, DriverHost} from './kit.ts';
 import type {ResourceConfig, ResourceOf} from './types.ts';
 import {insideCode} from './ip/lazy.ts';
 import {urlCode} from './url/lazy.ts';
-import type {DefinedDriver} from './kit/act.ts';
 import {claimCode, routeCode} from './ip/address/lazy.ts';
 
 type TypeName = ResourceConfig['type'];

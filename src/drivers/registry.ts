@@ -1,14 +1,13 @@
 /** The drivers of one node. `loadDrivers` must have loaded those of the resources in use. */
 
 import type {ArrayCopy, DataCopyResource} from './types.ts';
-import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
-import type {Driver, DriverContext, StepOutcome} from '../failover/types.ts';
 import type {StorageIds} from '../base/common/disk-source.ts';
 import type {ServiceProcesses} from '../base/common/process-view.ts';
 import {HeldProcesses} from './kit/held-processes.ts';
 import {byKernel} from './layers/by-kernel.ts';
 import {guardedDriver} from './layers/guarded-driver.ts';
-import type {DriverHost} from './kit/call.ts';
+import type {Driver, DriverContext, DriverHost, ResourceConfig, ServiceConfig} from './kit.ts';
+import type {StepOutcome} from './kit.ts';
 import {insideContainer} from './container/inside.ts';
 import {withCurrentName} from './layers/current-name.ts';
 import type {storageLayers} from './storage/layers.ts';

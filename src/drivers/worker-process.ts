@@ -4,14 +4,13 @@
  * and nothing new begins while the daemon stands still.
  */
 
-import type {StepOutcome} from '../failover/types.ts';
 import type {Progress} from '../base/common/progress.ts';
 import {settled} from '../base/host/faults.ts';
 import {runContainer} from './container/image/run-once.ts';
 import {copyTo as btrfs} from './copy/btrfs/driver.ts';
 import {copyOnce as rsync} from './copy/rsync/driver.ts';
 import {copyTo as zfs} from './copy/zfs/copy-to.ts';
-import type {DriverHost} from './kit/call.ts';
+import {Deadline, type DriverHost, type StepOutcome} from './kit.ts';
 import type {ResourceGroups} from './kit/resource-groups.ts';
 import {callOnce} from './task/driver.ts';
 import {
@@ -22,7 +21,6 @@ import {
   type Question,
   type ToWorker,
 } from './worker/wire.ts';
-import {Deadline} from '../base/os/deadline.ts';
 
 process.title = 'ha-worker';
 

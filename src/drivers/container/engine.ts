@@ -7,9 +7,8 @@
 
 import {readdir} from 'node:fs/promises';
 import type {ImageContainer} from './image/type.ts';
-import {call} from '../kit/call.ts';
+import {call, type Act} from '../kit.ts';
 import {recentChecks} from '../../base/host/recent-checks.ts';
-import type {Act} from '../kit/act.ts';
 
 export type Engine = 'docker' | 'podman';
 

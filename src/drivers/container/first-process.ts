@@ -3,12 +3,9 @@
  * network and files.
  */
 
-import type {ResourceConfig} from '../../config/types.ts';
-import {call} from '../kit/call.ts';
-import {sentence} from '../kit/outcome.ts';
+import {call, sentence, type Act, type ResourceConfig} from '../kit.ts';
 import {containerOf, lxcPlace} from '../kit/enter-container.ts';
 import {engineOf} from './engine.ts';
-import type {Act} from '../kit/act.ts';
 
 /** Returns the host pid of the first process in the resource's container, or an error message. */
 export async function containerPid(act: Act): Promise<number | string> {

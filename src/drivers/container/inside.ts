@@ -4,14 +4,10 @@
  * run in the container.
  */
 
-import type {ResourceConfig} from '../../config/types.ts';
-import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
 import {emptyKillTarget} from '../../base/common/kill-target.ts';
-import {refused, timed} from '../kit/outcome.ts';
-import {answer} from '../kit/verdict.ts';
+import {answer, begun, refused, restOf, timed, unmeasured} from '../kit.ts';
+import type {Driver, DriverContext, ProbeOutcome, ResourceConfig} from '../kit.ts';
 import {containerOf} from '../kit/enter-container.ts';
-import {unmeasured} from '../kit/ready/answers.ts';
-import {begun, restOf} from '../kit/context.ts';
 
 export function insideContainer(
   driver: Driver,

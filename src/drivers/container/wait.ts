@@ -1,8 +1,7 @@
 /** Polls until a check succeeds, for example until a newly started container responds. */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import {formatDuration} from '../../base/common/duration.ts';
-import type {ActContext} from '../kit/context.ts';
+import {formatDuration, type ActContext} from '../kit.ts';
 
 /** The first and the longest pause between two attempts, ms. */
 const pauseMsMin = 50;

@@ -1,10 +1,7 @@
 /** Finds the disks of a volume group or a logical volume, for their checks of readiness. */
 
-import type {Readiness} from '../../base/common/readiness.ts';
-import {call} from '../kit/call.ts';
-import {notReady, unknown} from '../kit/ready/answers.ts';
+import {call, notReady, unknown, type Act, type Readiness} from '../kit.ts';
 import {parsePhysicals, physicalsCommand} from './volume-group.ts';
-import type {Act} from '../kit/act.ts';
 
 /** The answer if LVM has given no report. Only its own "not found" is certain. */
 export function unreported(fault: string): Readiness {

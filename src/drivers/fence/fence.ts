@@ -14,7 +14,6 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import type {SeenOn} from '../../config/times/fence-seen.ts';
 import type {FenceConfig, FenceMethod} from '../../config/types.ts';
 import type {FenceReport, PowerReport, PowerState} from '../../failover/types.ts';
-import {formatDuration} from '../../base/common/duration.ts';
 import {whyNoPower} from '../../base/common/fence-agent.ts';
 import {powerPollMs} from '../../base/common/fence-seconds.ts';
 import {hideSecretWords, isSecretName} from '../../base/common/secret-names.ts';
@@ -22,8 +21,7 @@ import {settled} from '../../base/host/faults.ts';
 import {fenceMetadata} from '../../base/host/fence-metadata.ts';
 import {run, type RunResult} from '../../base/host/run.ts';
 import {readSecret} from '../../base/host/secret-file.ts';
-import {sentence} from '../kit/outcome.ts';
-import {Deadline} from '../../base/os/deadline.ts';
+import {Deadline, formatDuration, sentence} from '../kit.ts';
 
 export interface FencePorts {
   /** Writes lines to the log. They contain no secrets. */

@@ -7,7 +7,7 @@ import type {FsResource} from './mount/type.ts';
 import {containerPid} from '../container/first-process.ts';
 import {mountsOf, rootOf} from '../../base/os/linux/mounts.ts';
 import {readMounts, type MountsRead} from './read-mounts.ts';
-import type {Act} from '../kit/act.ts';
+import type {Act} from '../kit.ts';
 
 export interface MountPlace {
   readonly mounts: () => Promise<MountsRead>;

@@ -8,16 +8,13 @@
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import {call} from '../kit/call.ts';
-import {sentence} from '../kit/outcome.ts';
+import {call, sentence, stepOf, type Act} from '../kit.ts';
 import {forceCommand, unmountCommand} from './commands.ts';
 import type {Holder} from '../../base/os/parts/storage.ts';
 import {holdersOf, holdersText} from './holders.ts';
 import {mountAt, mountsBelow} from '../kit/mount-table.ts';
 import type {MountPlace} from './place.ts';
 import {mountAnswers} from './read-mounts.ts';
-import type {Act} from '../kit/act.ts';
-import {stepOf} from '../kit/context.ts';
 
 export interface Descent extends Act {
   readonly mountPoint: string;

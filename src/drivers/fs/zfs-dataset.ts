@@ -5,9 +5,8 @@
  */
 
 import type {FsResource} from './mount/type.ts';
-import {commandLine} from '../../base/common/shell-word.ts';
 import {mountCommand} from './commands.ts';
-import {runQuery, type Act} from '../kit/act.ts';
+import {commandLine, runQuery, type Act} from '../kit.ts';
 
 export interface Dataset {
   /**

@@ -7,19 +7,14 @@
 import {readFile} from 'node:fs/promises';
 import {fileURLToPath} from 'node:url';
 import type {IpResource} from './address/type.ts';
-import type {ServiceConfig} from '../../config/types.ts';
-import type {ProbeOutcome} from '../../failover/types.ts';
 import {sameAddress, type IpAddress} from '../../base/common/ip-address.ts';
-import {call, type Call} from '../kit/call.ts';
+import {answer, call, lastLine, outcomeOf, refused} from '../kit.ts';
+import type {Act, Call, ProbeOutcome, ServiceConfig, Untimed} from '../kit.ts';
 import {containerPid} from '../container/first-process.ts';
-import {lastLine} from '../../base/host/output.ts';
 import {run} from '../../base/host/run.ts';
-import {outcomeOf, refused, type Untimed} from '../kit/outcome.ts';
-import {answer} from '../kit/verdict.ts';
 import {parseIfInet6} from '../kit/network/read-interfaces.ts';
 import {enterNetwork, netFile} from '../../base/os/linux/network-files.ts';
 import {programUrl} from '../../base/host/start-helper.ts';
-import type {Act} from '../kit/act.ts';
 
 /** The environment variable that tells the helper process what to do, as JSON. */
 export const taskVariable = 'HA_TASK';

@@ -3,15 +3,11 @@
 import {networkInterfaces} from 'node:os';
 import type {IpResource} from './address/type.ts';
 import {parseAddress, sameNetwork} from '../../base/common/ip-address.ts';
-import type {Readiness} from '../../base/common/readiness.ts';
-import {ready, unknown} from '../kit/ready/answers.ts';
-import {withTools} from '../kit/ready/programs.ts';
-import {unlessProvided} from '../kit/ready/provided.ts';
+import {ready, unknown, unlessProvided, withTools, type Act, type Readiness} from '../kit.ts';
 import {recentReads} from '../kit/shared-read.ts';
 import type {Interface} from '../kit/network/interfaces.ts';
 import {listCommand, readInterfaces} from '../kit/network/read-interfaces.ts';
 import {system} from '../../base/os/system.ts';
-import type {Act} from '../kit/act.ts';
 
 const recentInterfaces = recentReads(readInterfaces);
 

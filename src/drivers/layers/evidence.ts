@@ -9,15 +9,13 @@ import type {KillTarget, ProcessId} from '../../base/common/kill-target.ts';
 import {BootFolder} from '../../base/host/boot-folder.ts';
 import {findProcesses, firstOf} from '../../base/host/find-processes.ts';
 import {exists, isSame} from '../../base/host/process-facts.ts';
-import {Deadline} from '../../base/os/deadline.ts';
 import {system} from '../../base/os/system.ts';
-import type {ResourceConfig} from '../../config/types.ts';
-import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../failover/types.ts';
-import type {DriverHost} from '../kit/call.ts';
+import {answer, Deadline} from '../kit.ts';
+import type {Driver, DriverContext, DriverHost, ProbeOutcome, ResourceConfig} from '../kit.ts';
+import type {StepOutcome} from '../kit.ts';
 import {findClient} from '../kit/find-client.ts';
 import {keyOf, marksOf, type ResourceGroups} from '../kit/resource-groups.ts';
 import {outOfSight, Sightings, sightMsMax, type Sighting} from '../kit/sightings.ts';
-import {answer} from '../kit/verdict.ts';
 import {traitsOf} from '../traits.ts';
 import type {TrackedDrivers} from './tracked-driver.ts';
 

@@ -3,18 +3,12 @@
  * means ready, 1 not ready, and 2 behind. The last line of its output says why.
  */
 
-import type {ResourceConfig} from '../../config/types.ts';
-import type {Driver} from '../../failover/types.ts';
-import {weakestOf, type Readiness} from '../../base/common/readiness.ts';
-import {call, type DriverHost} from '../kit/call.ts';
-import {lastLine} from '../../base/host/output.ts';
+import {weakestOf} from '../../base/common/readiness.ts';
+import {actOf, call, lastLine, pathReady, programReady, sentence} from '../kit.ts';
+import type {Act, Driver, DriverHost, Ran, Readiness, ResourceConfig} from '../kit.ts';
 import {wordsBefore} from '../../base/host/run-as.ts';
-import {sentence, type Ran} from '../kit/outcome.ts';
 import {readCopyLine, withOrigin} from '../kit/script-copy.ts';
 import {storedVariables, withStored} from '../kit/stored.ts';
-import {pathReady} from '../kit/ready/paths.ts';
-import {programReady} from '../kit/ready/programs.ts';
-import {actOf, type Act} from '../kit/act.ts';
 
 interface ReadyAct extends Act {
   readonly argv: readonly string[];

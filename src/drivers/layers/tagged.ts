@@ -2,11 +2,8 @@
  * Applies OpenSVC's tags to a driver: `noaction` skips start and stop, `nostatus` skips the probe.
  */
 
-import type {ResourceConfig} from '../../config/types.ts';
-import type {Driver, StepOutcome} from '../../failover/types.ts';
 import {emptyKillTarget} from '../../base/common/kill-target.ts';
-import {neutral} from '../kit/verdict.ts';
-import {unmeasured} from '../kit/ready/answers.ts';
+import {neutral, unmeasured, type Driver, type ResourceConfig, type StepOutcome} from '../kit.ts';
 
 const leftAlone: StepOutcome = {
   kind: 'done',

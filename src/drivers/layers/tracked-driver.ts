@@ -5,21 +5,20 @@
 
 import {existsSync} from 'node:fs';
 import {setImmediate as nextTurn} from 'node:timers/promises';
-import type {ResourceConfig} from '../../config/types.ts';
-import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../failover/types.ts';
 import {
   joinKillTargets,
   noKillTarget,
   type KillTarget,
   type ProcessSet,
 } from '../../base/common/kill-target.ts';
-import type {DriverHost} from '../kit/call.ts';
+import {answer, begun, timed} from '../kit.ts';
+import type {Driver, DriverContext, DriverHost, ProbeOutcome, ResourceConfig} from '../kit.ts';
+import type {StepOutcome} from '../kit.ts';
 import {endProcesses, processesText} from '../kit/end-processes.ts';
 import {BootFolder} from '../../base/host/boot-folder.ts';
 import type {ProcessFacts} from '../../base/os/parts/processes.ts';
 import {findProcesses, processesWith} from '../../base/host/find-processes.ts';
 import {byFreezing} from '../../base/host/freezer.ts';
-import {timed} from '../kit/outcome.ts';
 import {MainProcesses} from '../kit/main-processes.ts';
 import {
   isTracked,
@@ -29,9 +28,7 @@ import {
   type Subject,
 } from '../kit/resource-groups.ts';
 import {endFrozen, frozenVerdict} from '../kit/frozen.ts';
-import {answer} from '../kit/verdict.ts';
 import {instanceOf} from '../../base/common/roles.ts';
-import {begun} from '../kit/context.ts';
 import {traitsOf} from '../traits.ts';
 import {factoryOf, loadDrivers} from '../load.ts';
 import type {SystemdResource} from '../app/systemd/type.ts';

@@ -5,13 +5,9 @@
  */
 
 import type {ScriptResource} from './type.ts';
-import type {ProbeOutcome, StepOutcome} from '../../failover/types.ts';
-import {call, prepareCall, type DriverHost} from '../kit/call.ts';
-import {lastActionCounts, unverifiable, verdictOf} from '../kit/verdict.ts';
-import {allOf} from '../kit/ready/answers.ts';
-import {programReady} from '../kit/ready/programs.ts';
-import {defineDriver, runStep, type Act, type DefinedDriver} from '../kit/act.ts';
-import {stepOf} from '../kit/context.ts';
+import {allOf, call, defineDriver, lastActionCounts, prepareCall, programReady} from '../kit.ts';
+import {runStep, stepOf, unverifiable, verdictOf} from '../kit.ts';
+import type {Act, DefinedDriver, DriverHost, ProbeOutcome, StepOutcome} from '../kit.ts';
 
 export function createScriptDriver(host: DriverHost): DefinedDriver<ScriptResource> {
   return defineDriver(host, {

@@ -1,14 +1,11 @@
 /** Runs a command of a service that belongs to no resource: a `[track#N]` check or `on_passive`. */
 
-import type {DriverContext} from '../../failover/types.ts';
 import type {UrlCheck} from '../../base/common/check-url.ts';
 import type {RunAs} from '../../base/common/run-as.ts';
-import {call, type DriverHost} from '../kit/call.ts';
+import {begun, call, outcomeOf, type DriverContext, type DriverHost} from '../kit.ts';
 import {wordsBefore} from '../../base/host/run-as.ts';
-import {outcomeOf} from '../kit/outcome.ts';
 import {serviceRid} from './triggers.ts';
 import {urlCode} from '../url/lazy.ts';
-import {begun} from '../kit/context.ts';
 
 export interface ServiceCommand {
   /** A check is too frequent to be logged or recorded. */

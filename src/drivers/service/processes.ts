@@ -1,11 +1,9 @@
 /** Lists the processes of a service on this node, from the kill targets of its resources. */
 
-import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
-import type {Driver, DriverContext} from '../../failover/types.ts';
 import type {ProcessView, ServiceProcesses} from '../../base/common/process-view.ts';
 import type {ProcessFacts} from '../../base/os/parts/processes.ts';
 import {system} from '../../base/os/system.ts';
-import type {DriverHost} from '../kit/call.ts';
+import type {Driver, DriverContext, DriverHost, ResourceConfig, ServiceConfig} from '../kit.ts';
 import {findTracking} from '../../base/host/cgroup-place.ts';
 import {findProcesses} from '../../base/host/find-processes.ts';
 

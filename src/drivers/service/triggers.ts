@@ -4,9 +4,9 @@
  * trigger can not be killed, the action fails, because the trigger may still be using a resource.
  */
 
-import type {StepOutcome, TriggerCall} from '../../failover/types.ts';
+import type {TriggerCall} from '../../failover/types.ts';
 import {resourceId} from '../../base/common/ids.ts';
-import type {DriverHost} from '../kit/call.ts';
+import type {DriverHost, StepOutcome} from '../kit.ts';
 import {isStuck, runSide, type Around} from '../kit/triggers.ts';
 
 /** A placeholder resource id for the service's own commands, which belong to no resource. */

@@ -1,9 +1,7 @@
 /** The layers that only disks, file systems and arrays need. They load with the first of these. */
 
-import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
-import type {Driver} from '../../failover/types.ts';
 import {withWritableDisks} from '../array/writable-disks.ts';
-import type {DriverHost} from '../kit/call.ts';
+import type {Driver, DriverHost, ResourceConfig, ServiceConfig} from '../kit.ts';
 import {OwnStorage, storageIdsOf} from './own-storage.ts';
 
 export function storageLayers(host: DriverHost) {

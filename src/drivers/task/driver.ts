@@ -5,24 +5,18 @@
  */
 
 import type {AnyTask} from './type.ts';
-import type {DriverContext, StepOutcome} from '../../failover/types.ts';
 import {ok} from '../../base/common/result.ts';
-import {commandLine} from '../../base/common/shell-word.ts';
 import {wordsBefore} from '../../base/host/run-as.ts';
 import {inWorker, confirmEnd} from '../worker/worker-runs.ts';
 import {removeContainer, runContainer} from '../container/image/run-once.ts';
-import {call, type DriverHost} from '../kit/call.ts';
-import {outcomeOf} from '../kit/outcome.ts';
+import {actOf, call, commandLine, Deadline, defineDriver, neutral, outcomeOf} from '../kit.ts';
+import {stepOf, unmeasured} from '../kit.ts';
+import type {Act, DefinedDriver, DriverContext, DriverHost, StepOutcome} from '../kit.ts';
 import {keyOf} from '../kit/resource-groups.ts';
 import {Runs} from '../kit/runs.ts';
 import {aroundService} from '../service/triggers.ts';
 import {storedVariables, withStored} from '../kit/stored.ts';
 import {actBetween} from '../kit/triggers.ts';
-import {neutral} from '../kit/verdict.ts';
-import {unmeasured} from '../kit/ready/answers.ts';
-import {Deadline} from '../../base/os/deadline.ts';
-import {defineDriver, actOf, type Act, type DefinedDriver} from '../kit/act.ts';
-import {stepOf} from '../kit/context.ts';
 
 export interface TaskDriver extends DefinedDriver<AnyTask> {
   /**

@@ -5,9 +5,7 @@
  */
 
 import {BootFolder} from '../../base/host/boot-folder.ts';
-import {Deadline} from '../../base/os/deadline.ts';
-import type {Driver, ProbeOutcome} from '../../failover/types.ts';
-import type {DriverHost} from '../kit/call.ts';
+import {Deadline, type Driver, type DriverHost, type ProbeOutcome} from '../kit.ts';
 import {keyOf} from '../kit/resource-groups.ts';
 import {askUrl, type Reply} from './ask.ts';
 import {Presence} from './presence.ts';

@@ -6,10 +6,8 @@
 
 import {readFile, rm, writeFile} from 'node:fs/promises';
 import type {BootFolder} from '../../base/host/boot-folder.ts';
-import {Deadline} from '../../base/os/deadline.ts';
-import type {Driver, ProbeOutcome} from '../../failover/types.ts';
 import {keyOf, type ResourceGroups, type Subject} from '../kit/resource-groups.ts';
-import {answer} from '../kit/verdict.ts';
+import {answer, Deadline, type Driver, type ProbeOutcome} from '../kit.ts';
 
 /**
  * What an empty cgroup means. `started`: the work is elsewhere on this node. `held`: it is down,

@@ -1,15 +1,12 @@
 /** The daemon's half of one run in the worker: its action records, its cgroup and its log. */
 
-import type {ResourceConfig} from '../../config/types.ts';
-import type {StepOutcome} from '../../failover/types.ts';
 import type {Progress} from '../../base/common/progress.ts';
 import type {ActionRecord} from '../../base/host/action-records.ts';
 import {attempt, settled} from '../../base/host/faults.ts';
-import type {DriverHost} from '../kit/call.ts';
+import type {ActContext, DriverHost, ResourceConfig, StepOutcome} from '../kit.ts';
 import type {Remains} from './remains.ts';
 import type {News, Order, Question} from './wire.ts';
 import type {Listener, Worker} from './worker.ts';
-import type {ActContext} from '../kit/context.ts';
 
 export interface Job {
   readonly host: DriverHost;

@@ -1,10 +1,9 @@
 /** What the daemon and its worker tell each other, a line each. */
 
 import {deserialize, serialize} from 'node:v8';
-import type {DriverContext, StepOutcome} from '../../failover/types.ts';
 import type {Progress} from '../../base/common/progress.ts';
 import type {ActionFacts} from '../../base/host/action-lines.ts';
-import type {DriverHost} from '../kit/call.ts';
+import type {DriverContext, DriverHost, StepOutcome} from '../kit.ts';
 import type {Role} from '../kit/resource-groups.ts';
 
 export interface Order {

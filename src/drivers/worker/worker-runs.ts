@@ -5,9 +5,8 @@
  * Triggers and snapshots stay with the daemon, so that a paused application is resumed even then.
  */
 
-import type {StepOutcome} from '../../failover/types.ts';
 import {killGraceMs} from '../../base/common/ending.ts';
-import {refused, timed, type Untimed} from '../kit/outcome.ts';
+import {refused, timed, type StepOutcome, type Untimed} from '../kit.ts';
 import {keyOf} from '../kit/resource-groups.ts';
 import {endRemains, type Remains} from './remains.ts';
 import {WorkerRun, type Job} from './run.ts';

@@ -6,30 +6,18 @@
  */
 
 import type {AppResource} from './type.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
 import {keyOf} from '../../kit/resource-groups.ts';
-import {formatDuration} from '../../../base/common/duration.ts';
-import {commandLine} from '../../../base/common/shell-word.ts';
-import {call, prepareCall, type Call, type DriverHost} from '../../kit/call.ts';
+import {allOf, answer, call, commandLine, commandReady, defineDriver} from '../../kit.ts';
+import {formatDuration, lastActionCounts, onOwnStorage, outcomeOf, prepareCall} from '../../kit.ts';
+import {programReady, refusal, refused, stepOf, unlessProvided, unmeasured} from '../../kit.ts';
+import {unverifiable, verdictByCodes, verdictOf} from '../../kit.ts';
+import type {Act, ActContext, Call, DefinedDriver, DriverHost, ProbeOutcome} from '../../kit.ts';
+import type {Readiness, Untimed} from '../../kit.ts';
 import {CalledLaunchers} from '../../../base/host/called-launchers.ts';
 import {readLaunchers, type LaunchersRead} from '../../../base/host/launchers.ts';
-import {outcomeOf, refused, type Untimed} from '../../kit/outcome.ts';
 import {wordsBefore} from '../../../base/host/run-as.ts';
 import {withOthers} from '../../kit/script-copy.ts';
 import {storedVariables, withStored, type StoredVariables} from '../../kit/stored.ts';
-import {
-  answer,
-  lastActionCounts,
-  unverifiable,
-  verdictByCodes,
-  verdictOf,
-} from '../../kit/verdict.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
-import {allOf, refusal, unmeasured} from '../../kit/ready/answers.ts';
-import {commandReady, programReady} from '../../kit/ready/programs.ts';
-import {onOwnStorage, unlessProvided} from '../../kit/ready/provided.ts';
-import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
-import {stepOf, type ActContext} from '../../kit/context.ts';
 import {lstat, readlink} from 'node:fs/promises';
 import {dirname, resolve} from 'node:path';
 import {mountAt} from '../../kit/mount-table.ts';

@@ -4,11 +4,8 @@
  * resource does not mean down, because the resource may still be using a disk or an address.
  */
 
-import type {ProbeOutcome} from '../../../failover/types.ts';
-import {formatDuration} from '../../../base/common/duration.ts';
-import {quotedOutput} from '../../../base/host/output.ts';
-import {sentence, type Ran} from '../../kit/outcome.ts';
-import {answer, unanswered} from '../../kit/verdict.ts';
+import {answer, formatDuration, quotedOutput, sentence, unanswered} from '../../kit.ts';
+import type {ProbeOutcome, Ran} from '../../kit.ts';
 
 interface OcfCode {
   readonly means: string;

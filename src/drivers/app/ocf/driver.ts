@@ -8,24 +8,18 @@ import {intervalOf} from '../../../config/service/repair-policy.ts';
 import {mkdir} from 'node:fs/promises';
 import {keyOf} from '../../kit/resource-groups.ts';
 import type {OcfResource} from './type.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
 import {isSecretName} from '../../../base/common/secret-names.ts';
 import {shellWord} from '../../../base/common/shell-word.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
+import {call, defineDriver, notReady, outcomeOf, programReady, stepOf} from '../../kit.ts';
+import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Ran, Readiness} from '../../kit.ts';
+import type {ServiceConfig, Untimed} from '../../kit.ts';
 import {ocfSentence, ocfUnimplemented, ocfVerdict} from './codes.ts';
-import {outcomeOf, type Ran, type Untimed} from '../../kit/outcome.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
-import {notReady} from '../../kit/ready/answers.ts';
-import {programReady} from '../../kit/ready/programs.ts';
 import {system} from '../../../base/os/system.ts';
 import type {AgentNews, AgentNotice} from '../../../base/common/agent-news.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
-import type {ServiceConfig} from '../../../config/types.ts';
 import type {Action, AgentPorts} from './promotable/agent.ts';
 import {Instance} from './promotable/instance.ts';
 import {cloneVariables, instanceName, meta, type Variables} from './variables.ts';
-import {defineDriver, type DefinedDriver, type Act} from '../../kit/act.ts';
-import {stepOf} from '../../kit/context.ts';
 
 interface OcfDriver extends DefinedDriver<OcfResource> {
   /** Answers the instance of a promotable resource on another node. */

@@ -3,12 +3,10 @@
  * primary is its promotion. `rules/` has the decisions, and the files beside this one the calls.
  */
 
-import {formatDuration} from '../../../base/common/duration.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
-import type {DriverHost} from '../../kit/call.ts';
-import {refused, type Untimed} from '../../kit/outcome.ts';
-import {notReady, refusal, unknown, unmeasured} from '../../kit/ready/answers.ts';
-import {answer} from '../../kit/verdict.ts';
+import {actOf, answer, defineDriver, formatDuration, notReady, refusal} from '../../kit.ts';
+import {refused, unknown, unmeasured} from '../../kit.ts';
+import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness} from '../../kit.ts';
+import type {ServiceConfig, Untimed} from '../../kit.ts';
 import {isLeftAlone, tellStored} from './adopt.ts';
 import {carryApart, tryCarried} from './carry.ts';
 import type {Carried, Tried} from './config/carried.ts';
@@ -23,10 +21,7 @@ import {asTrouble, Server, Trouble} from './server.ts';
 import {readiness, followApart} from './standby.ts';
 import {startInstance, foreignText, restingText} from './start.ts';
 import type {PostgresqlResource} from './type.ts';
-import {actOf, defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
 import type {HandedBack} from '../../../base/common/hand-back.ts';
-import type {ServiceConfig} from '../../../config/types.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
 import {readControl, seemsStandby} from './files.ts';
 import {findPostmaster, isOutdated, survivorsOf, type Postmaster} from './postmaster.ts';
 import {isOpen} from './rules/following.ts';

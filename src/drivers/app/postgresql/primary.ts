@@ -6,8 +6,7 @@
 import {implies, isSameQuorum, type Quorum} from '../../../base/common/copy-record.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import {isAcross} from '../../../config/times/sites.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
-import {answer} from '../../kit/verdict.ts';
+import {answer, Deadline, type ProbeOutcome} from '../../kit.ts';
 import {
   dataFile,
   fullDisk,
@@ -34,7 +33,6 @@ import {asTrouble, Trouble, type Server} from './server.ts';
 import {foreignText} from './start.ts';
 import {keepPrimary} from './upkeep.ts';
 import {watchPrimary} from './watch.ts';
-import {Deadline} from '../../../base/os/deadline.ts';
 
 /** How long a probe waits for a checkpoint or for a standby. The next probe goes on from there. */
 const soonMs = 1_000;

@@ -6,15 +6,13 @@
 import {readFileSync} from 'node:fs';
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {LastRun} from '../../../base/common/copy-readiness.ts';
-import {formatDuration} from '../../../base/common/duration.ts';
 import {nodeName, type NodeName} from '../../../base/common/ids.ts';
 import {NotTried} from '../../../base/host/connect-as.ts';
-import {printable} from '../../../base/host/output.ts';
 import {wordsBefore} from '../../../base/host/run-as.ts';
 import {isAcross} from '../../../config/times/sites.ts';
 import type {OutcomeCode} from '../../../failover/outcome-codes.ts';
-import {call, type Call, type DriverHost} from '../../kit/call.ts';
-import {codeOf, sentence} from '../../kit/outcome.ts';
+import {call, codeOf, Deadline, formatDuration, printable, sentence, stepOf} from '../../kit.ts';
+import type {Act, ActContext, Call, DriverHost} from '../../kit.ts';
 import type {Memory} from './memory.ts';
 import {glanceCommand, lookCommands, readLook, type Look} from './rules/look.ts';
 import type {Site} from './rules/settings.ts';
@@ -23,9 +21,6 @@ import {Route} from './route.ts';
 import {stateOf} from './session.ts';
 import {Sessions, type Place, type Question} from './sessions.ts';
 import type {PostgresqlResource} from './type.ts';
-import {Deadline} from '../../../base/os/deadline.ts';
-import type {Act} from '../../kit/act.ts';
-import {stepOf, type ActContext} from '../../kit/context.ts';
 
 /** Ends an action. driver.ts turns it into an outcome. */
 export class Trouble extends Error {

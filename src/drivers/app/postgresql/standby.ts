@@ -2,9 +2,7 @@
 
 import {copyReadiness} from '../../../base/common/copy-readiness.ts';
 import {allOf, isComplete} from '../../../base/common/copy-record.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
-import {printable} from '../../../base/host/output.ts';
-import {notReady, ready, unknown} from '../../kit/ready/answers.ts';
+import {notReady, printable, ready, unknown, type Readiness} from '../../kit.ts';
 import {admit, askLeader} from './admit.ts';
 import {endAdoption} from './adopt.ts';
 import {candidateOf} from './candidate.ts';

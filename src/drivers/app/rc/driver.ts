@@ -5,15 +5,11 @@
  */
 
 import type {RcResource} from './type.ts';
-import type {ProbeOutcome, StepOutcome} from '../../../failover/types.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
-import {outcomeOf, sentence} from '../../kit/outcome.ts';
-import {answer, lastActionCounts, unverifiable, verdictOf} from '../../kit/verdict.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
-import {notReady, ready, unknown} from '../../kit/ready/answers.ts';
-import {withTools} from '../../kit/ready/programs.ts';
-import {unlessProvided} from '../../kit/ready/provided.ts';
-import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
+import {answer, call, defineDriver, lastActionCounts, notReady, outcomeOf} from '../../kit.ts';
+import {ready, sentence, unknown, unlessProvided, unverifiable, verdictOf} from '../../kit.ts';
+import {withTools} from '../../kit.ts';
+import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness} from '../../kit.ts';
+import type {StepOutcome} from '../../kit.ts';
 
 export function createRcDriver(host: DriverHost): DefinedDriver<RcResource> {
   return defineDriver(host, {

@@ -12,13 +12,13 @@
 
 import {writeFile} from 'node:fs/promises';
 import type {SimpleAppResource} from './type.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
-import {formatDuration} from '../../../base/common/duration.ts';
 import {leftoverGraceMs} from '../../../base/common/ending.ts';
 import type {KillTarget, Leader, ProcessSet} from '../../../base/common/kill-target.ts';
 import {ok, type Result} from '../../../base/common/result.ts';
-import {commandLine} from '../../../base/common/shell-word.ts';
-import {call, environmentOf, type DriverHost} from '../../kit/call.ts';
+import {answer, call, commandLine, commandReady, Deadline, defineDriver} from '../../kit.ts';
+import {environmentOf, formatDuration, outcomeOf, refused, stepOf} from '../../kit.ts';
+import {verdictByCodes, verdictOf} from '../../kit.ts';
+import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Untimed} from '../../kit.ts';
 import {endProcesses, processesText} from '../../kit/end-processes.ts';
 import {BootFolder, faultOf} from '../../../base/host/boot-folder.ts';
 import {familyOf, findProcesses, firstOf, leaderOf} from '../../../base/host/find-processes.ts';
@@ -31,15 +31,9 @@ import {OutputFiles} from '../../../base/host/output-files.ts';
 import {isSame} from '../../../base/host/process-facts.ts';
 import {recentChecks} from '../../../base/host/recent-checks.ts';
 import {startProgram} from '../../../base/host/start-program.ts';
-import {outcomeOf, refused, type Untimed} from '../../kit/outcome.ts';
 import {wordsBefore} from '../../../base/host/run-as.ts';
 import {keyOf, marksOf} from '../../kit/resource-groups.ts';
 import {storedVariables, withStored, type StoredVariables} from '../../kit/stored.ts';
-import {answer, verdictByCodes, verdictOf} from '../../kit/verdict.ts';
-import {commandReady} from '../../kit/ready/programs.ts';
-import {Deadline} from '../../../base/os/deadline.ts';
-import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
-import {stepOf} from '../../kit/context.ts';
 
 interface ProgramAct extends Act<SimpleAppResource> {
   readonly leaders: LeaderRecords;

@@ -7,24 +7,18 @@
 
 import type {SystemdResource} from './type.ts';
 import type {OutcomeCode} from '../../../failover/outcome-codes.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
 import {noKillTarget, type KillTarget, type Leader} from '../../../base/common/kill-target.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
+import {answer, call, codeOf, Deadline, defineDriver, notReady, outcomeOf} from '../../kit.ts';
+import {ready, refused, sentence, unknown, unlessProvided, withTools} from '../../kit.ts';
+import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Ran, Readiness} from '../../kit.ts';
+import type {Untimed} from '../../kit.ts';
 import {tellingLinesMax} from '../../../base/host/output.ts';
 import {findClient} from '../../kit/find-client.ts';
 import {endFrozen, frozenVerdict} from '../../kit/frozen.ts';
-import {codeOf, outcomeOf, sentence, refused, type Ran, type Untimed} from '../../kit/outcome.ts';
 import {loadFault, readUnit, shownProperties, unitText, unitVerdict, type Unit} from './unit.ts';
 import {RestartLoops} from '../../kit/restart-loop.ts';
-import {answer} from '../../kit/verdict.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
-import {notReady, ready, unknown} from '../../kit/ready/answers.ts';
-import {withTools} from '../../kit/ready/programs.ts';
-import {unlessProvided} from '../../kit/ready/provided.ts';
-import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
 import {leaderOf} from '../../../base/host/find-processes.ts';
 import {isSame} from '../../../base/host/process-facts.ts';
-import {Deadline} from '../../../base/os/deadline.ts';
 import {byFreezing} from '../../../base/host/freezer.ts';
 import {shelterName} from '../../../base/host/shelter.ts';
 import {groupAround, pidsAt} from '../../../base/os/linux/foreign-group.ts';

@@ -4,9 +4,7 @@
  * stopped, and no process is left in its control group.
  */
 
-import type {ProbeOutcome} from '../../../failover/types.ts';
-import {printable} from '../../../base/host/output.ts';
-import {answer} from '../../kit/verdict.ts';
+import {answer, printable, type ProbeOutcome} from '../../kit.ts';
 
 export interface Unit {
   readonly name: string;

@@ -5,18 +5,18 @@
  */
 
 import type {ImageContainer} from './type.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
 import type {KillTarget} from '../../../base/common/kill-target.ts';
 import {digestText} from '../../../base/common/hash.ts';
-import {commandLine} from '../../../base/common/shell-word.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
+import {allOf, answer, call, commandLine, defineDriver, neutral, notReady} from '../../kit.ts';
+import {outcomeOf, ready, refused, sentence, unknown, unlessProvided} from '../../kit.ts';
+import {variablesReady, withTools} from '../../kit.ts';
+import type {Act, ActContext, DefinedDriver, DriverHost, ProbeOutcome, Ran} from '../../kit.ts';
+import type {Readiness, Untimed} from '../../kit.ts';
 import {tellingLinesMax} from '../../../base/host/output.ts';
 import type {RunResult} from '../../../base/host/run.ts';
-import {outcomeOf, refused, sentence, type Untimed, type Ran} from '../../kit/outcome.ts';
 import {RestartLoops} from '../../kit/restart-loop.ts';
 import {variableOf} from '../../../base/common/stored-values.ts';
 import {storedVariables, type StoredVariables} from '../../kit/stored.ts';
-import {answer, neutral} from '../../kit/verdict.ts';
 import {endFrozen, frozenVerdict} from '../../kit/frozen.ts';
 import {endProcesses} from '../../kit/end-processes.ts';
 import {engineOf} from '../engine.ts';
@@ -24,12 +24,6 @@ import {runningKillTarget, startingKillTarget, staysDown, type Running} from './
 import {groupAround} from '../../../base/os/linux/foreign-group.ts';
 import {leftOf, leftOfAny, unseenEnd} from '../../../base/os/linux/left-behind.ts';
 import {shutdownSeconds} from '../shutdown.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
-import {allOf, notReady, ready, unknown} from '../../kit/ready/answers.ts';
-import {variablesReady, withTools} from '../../kit/ready/programs.ts';
-import {unlessProvided} from '../../kit/ready/provided.ts';
-import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
-import type {ActContext} from '../../kit/context.ts';
 
 interface ImageAct extends Act<ImageContainer> {
   /** The containers that ran when they were last looked at, by `keyOf`. */

@@ -2,11 +2,10 @@
 
 import type {ImageContainer} from './type.ts';
 import {joinKillTargets, type KillTarget} from '../../../base/common/kill-target.ts';
-import type {DriverHost} from '../../kit/call.ts';
+import type {ActContext, DriverHost} from '../../kit.ts';
 import {callsKillTarget} from '../../kit/calls-kill-target.ts';
 import {byFreezing} from '../../../base/host/freezer.ts';
 import {groupAround, hasOwnNetwork} from '../../../base/os/linux/foreign-group.ts';
-import type {ActContext} from '../../kit/context.ts';
 
 /** What the engine has said of a running container. */
 export interface Running {

@@ -6,16 +6,12 @@
  */
 
 import type {ContainerTaskResource} from '../../task/type.ts';
-import type {StepOutcome} from '../../../failover/types.ts';
-import {call} from '../../kit/call.ts';
-import {outcomeOf, refused, sentence, type Ran} from '../../kit/outcome.ts';
+import {call, Deadline, outcomeOf, refused, sentence, stepOf} from '../../kit.ts';
+import type {Act, ActContext, Ran, StepOutcome} from '../../kit.ts';
 import {storedVariables} from '../../kit/stored.ts';
 import {engineOf} from '../engine.ts';
 import {engineEnvironment as environment, runCommand, sharedNamespaces} from './driver.ts';
 import {untilAnswered} from '../wait.ts';
-import {Deadline} from '../../../base/os/deadline.ts';
-import type {Act} from '../../kit/act.ts';
-import {stepOf, type ActContext} from '../../kit/context.ts';
 
 /** Time limit for removing a container after its run, ms. */
 const removeMsMax = 20_000;

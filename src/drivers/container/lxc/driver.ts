@@ -2,28 +2,19 @@
 
 import {readFile, rm} from 'node:fs/promises';
 import type {LxcResource} from './type.ts';
-import type {ResourceConfig} from '../../../config/types.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
 import type {KillTarget, Leader} from '../../../base/common/kill-target.ts';
-import {commandLine} from '../../../base/common/shell-word.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
+import {answer, call, commandLine, defineDriver, notReady, pathReady} from '../../kit.ts';
+import {printable, ready, refused, runStep, sentence, stepOf, unknown} from '../../kit.ts';
+import {unlessProvided, withTools} from '../../kit.ts';
+import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness} from '../../kit.ts';
+import type {ResourceConfig, Untimed} from '../../kit.ts';
 import {endFrozen, frozenVerdict} from '../../kit/frozen.ts';
 import {byFreezing} from '../../../base/host/freezer.ts';
 import {groupAround, hasOwnNetwork} from '../../../base/os/linux/foreign-group.ts';
-import {printable} from '../../../base/host/output.ts';
-import {refused, sentence, type Untimed} from '../../kit/outcome.ts';
-import {answer} from '../../kit/verdict.ts';
 import {lxcPlace, wordsInside} from '../../kit/enter-container.ts';
 import {shutdownSeconds} from '../shutdown.ts';
 import {untilAnswered} from '../wait.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
-import {notReady, ready, unknown} from '../../kit/ready/answers.ts';
-import {pathReady} from '../../kit/ready/paths.ts';
-import {withTools} from '../../kit/ready/programs.ts';
-import {unlessProvided} from '../../kit/ready/provided.ts';
 import {system} from '../../../base/os/system.ts';
-import {defineDriver, runStep, type Act, type DefinedDriver} from '../../kit/act.ts';
-import {stepOf} from '../../kit/context.ts';
 import {setTimeout as delay} from 'node:timers/promises';
 import {leaderOf, signalOwn} from '../../../base/host/find-processes.ts';
 

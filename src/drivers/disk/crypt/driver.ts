@@ -5,23 +5,15 @@
 
 import {stat} from 'node:fs/promises';
 import type {CryptResource} from './type.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
 import {drbdOfPath} from '../../../base/common/drbd-path.ts';
-import {commandLine} from '../../../base/common/shell-word.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
+import {allOf, answer, call, commandLine, defineDriver, outcomeOf, pathReady} from '../../kit.ts';
+import {ready, refusal, refused, runStep, unlessProvided, withTools} from '../../kit.ts';
+import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness, Untimed} from '../../kit.ts';
 import {identify, type Identity} from '../../kit/device-identity.ts';
 import {inTime} from '../../../base/host/in-time.ts';
 import {accessFault} from '../../../base/host/secret-file.ts';
-import {outcomeOf, refused, type Untimed} from '../../kit/outcome.ts';
-import {answer} from '../../kit/verdict.ts';
 import {readMappedDevices} from '../mapped-devices.ts';
 import {untilFree} from '../../kit/until-free.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
-import {allOf, ready, refusal} from '../../kit/ready/answers.ts';
-import {pathReady} from '../../kit/ready/paths.ts';
-import {withTools} from '../../kit/ready/programs.ts';
-import {unlessProvided} from '../../kit/ready/provided.ts';
-import {defineDriver, runStep, type Act, type DefinedDriver} from '../../kit/act.ts';
 
 /** A file system counts as hung if stat(2) of a file takes longer than this many ms. */
 const statMs = 5_000;

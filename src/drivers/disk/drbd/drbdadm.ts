@@ -6,13 +6,11 @@
 import type {OutcomeCode} from '../../../failover/outcome-codes.ts';
 import {access, readFile} from 'node:fs/promises';
 import type {DrbdDisk} from './type.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
-import {outcomeOf, sentence, type Untimed} from '../../kit/outcome.ts';
+import {call, outcomeOf, sentence, type Act, type DriverHost, type Untimed} from '../../kit.ts';
 import type {DrbdReading} from './reading.ts';
 import {parseStatusJson} from './status-json.ts';
 import {parseStatus} from './status-text.ts';
 import {moduleFolder} from '../../../base/os/linux/in-kernel.ts';
-import type {Act} from '../../kit/act.ts';
 
 /** Exit code of drbdsetup(8) if the resource does not exist. */
 const missingCode = 10;

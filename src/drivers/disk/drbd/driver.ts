@@ -6,22 +6,18 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {DrbdDisk} from './type.ts';
-import type {DriverContext, ProbeOutcome} from '../../../failover/types.ts';
-import {formatDuration} from '../../../base/common/duration.ts';
 import {isSameHost} from '../../../base/common/ids.ts';
 import {proofNeeded, proofRank} from '../../../base/common/proof.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
+import {actOf, answer, call, defineDriver, formatDuration, refused, sentence} from '../../kit.ts';
+import type {Act, DefinedDriver, DriverContext, DriverHost, ProbeOutcome} from '../../kit.ts';
+import type {Readiness, Untimed} from '../../kit.ts';
 import {lastRunOf, isDueToFollow} from '../../kit/last-run.ts';
 import {untilFree} from '../../kit/until-free.ts';
-import {refused, sentence, type Untimed} from '../../kit/outcome.ts';
 import {SyncProgress} from '../sync-progress.ts';
-import {answer} from '../../kit/verdict.ts';
 import {command, lookAt as lookAtAll, refusedByPeer, setUp} from './drbdadm.ts';
 import {isAlone, judgeDrbd, describeDrbd, isConnected} from './judge.ts';
 import {decidePromotion, passing, syncing, type PromotionFacts} from './promotion.ts';
 import {withReplicas, type DrbdPeer, type DrbdReading, type PeerPart} from './reading.ts';
-import {actOf, defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
 import {copyReadiness, type LastRun} from '../../../base/common/copy-readiness.ts';
 import type {CopyFate} from '../../../base/common/copy-fate.ts';
 

@@ -11,25 +11,20 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {HastDisk} from './type.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
-import {formatDuration} from '../../../base/common/duration.ts';
 import {listBytesMax} from '../../../base/common/limits.ts';
 import {Places} from '../../../base/common/places.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
+import {answer, call, defineDriver, formatDuration, refused, sentence} from '../../kit.ts';
+import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness, Untimed} from '../../kit.ts';
 import {isDueToFollow, lastRunOf} from '../../kit/last-run.ts';
-import {refused, sentence, type Untimed} from '../../kit/outcome.ts';
 import {SyncProgress} from '../sync-progress.ts';
-import {answer} from '../../kit/verdict.ts';
 import {FailedWrites} from './failed-writes.ts';
 import {hastctlArgv, lookAt, setRole, workersOf, type HastAct} from './hastctl.ts';
 import {damageOf, isAtRest, judgeSights, type HastSight} from './judge.ts';
 import {SplitBrains} from './split-brain.ts';
 import {usersOf} from './device-users.ts';
-import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
 import type {Hint} from '../../../base/common/hint.ts';
 import {isWhole} from './hastctl-text.ts';
 import {copyReadiness, type LastRun} from '../../../base/common/copy-readiness.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
 
 /**
  * The pauses between two queries, ms. The first ones are short, because hastd usually changes a

@@ -6,12 +6,10 @@
 import {readdir} from 'node:fs/promises';
 import type {HastDisk} from './type.ts';
 import type {Places} from '../../../base/common/places.ts';
-import {call, type Call, type DriverHost} from '../../kit/call.ts';
-import {sentence, type Ran} from '../../kit/outcome.ts';
+import {call, sentence, type Act, type Call, type DriverHost, type Ran} from '../../kit.ts';
 import type {FailedWrites} from './failed-writes.ts';
 import {hastctlTexts, parseHastList, type HastReading, type HastRole} from './hastctl-text.ts';
 import type {HastSight} from './judge.ts';
-import type {Act} from '../../kit/act.ts';
 
 export interface HastAct extends Act<HastDisk> {
   /** Limits the calls of hastctl. All resources of the node share it. */

@@ -1,16 +1,11 @@
 /** A file that is used as a block device (losetup(8)). The kernel lists these loop devices. */
 
 import type {LoopResource} from './type.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
-import {commandLine} from '../../../base/common/shell-word.ts';
-import type {DriverHost} from '../../kit/call.ts';
-import {refused, inTurn, type Untimed} from '../../kit/outcome.ts';
-import {answer} from '../../kit/verdict.ts';
+import {answer, commandLine, defineDriver, inTurn, pathReady, refused, runStep} from '../../kit.ts';
+import {withTools} from '../../kit.ts';
+import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Untimed} from '../../kit.ts';
 import {loopsOver, type Loop} from '../../../base/os/linux/disk-facts.ts';
 import {identify} from '../../kit/device-identity.ts';
-import {pathReady} from '../../kit/ready/paths.ts';
-import {withTools} from '../../kit/ready/programs.ts';
-import {defineDriver, runStep, type Act, type DefinedDriver} from '../../kit/act.ts';
 
 /** The file system counts as hung if stat(2) of the file takes longer than this many ms. */
 const statMs = 5_000;

@@ -5,10 +5,9 @@
  */
 
 import type {LvResource} from './type.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
-import type {DriverHost} from '../../kit/call.ts';
-import {inTurn, refused, type Untimed} from '../../kit/outcome.ts';
-import {answer} from '../../kit/verdict.ts';
+import {answer, defineDriver, inTurn, notReady, refused, runQuery, runStep} from '../../kit.ts';
+import {withTools} from '../../kit.ts';
+import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness, Untimed} from '../../kit.ts';
 import {readMappedDevices} from '../mapped-devices.ts';
 import {untilFree} from '../../kit/until-free.ts';
 import {
@@ -20,12 +19,8 @@ import {
   volumeCommand,
   type LogicalVolume,
 } from '../volume-group.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
-import {notReady} from '../../kit/ready/answers.ts';
-import {withTools} from '../../kit/ready/programs.ts';
 import {FoundDisks} from '../../kit/ready/found-disks.ts';
 import {disksOfGroup, unreported} from '../lvm-ready.ts';
-import {defineDriver, runStep, runQuery, type Act, type DefinedDriver} from '../../kit/act.ts';
 
 export function createLvDriver(host: DriverHost): DefinedDriver<LvResource> {
   const disks = new FoundDisks();

@@ -10,12 +10,11 @@
 import {realpath, access} from 'node:fs/promises';
 import {basename} from 'node:path';
 import type {MdResource} from './type.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
-import {commandLine} from '../../../base/common/shell-word.ts';
 import {plural} from '../../../base/common/plural.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
-import {outcomeOf, refused, sentence, type Untimed} from '../../kit/outcome.ts';
-import {answer} from '../../kit/verdict.ts';
+import {allOf, answer, call, commandLine, Deadline, defineDriver, isFault} from '../../kit.ts';
+import {notReady, outcomeOf, pathReady, refused, runStep, sentence, stepOf} from '../../kit.ts';
+import {unknown, withTools} from '../../kit.ts';
+import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness, Untimed} from '../../kit.ts';
 import {
   parseMdstat,
   parseUuid,
@@ -27,13 +26,6 @@ import {
 import {untilFree} from '../../kit/until-free.ts';
 import {FoundDisks} from '../../kit/ready/found-disks.ts';
 import {raidReport} from '../../../base/os/linux/block-devices.ts';
-import {defineDriver, runStep, type DefinedDriver, type Act} from '../../kit/act.ts';
-import {Deadline} from '../../../base/os/deadline.ts';
-import {stepOf} from '../../kit/context.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
-import {allOf, isFault, notReady, unknown} from '../../kit/ready/answers.ts';
-import {pathReady} from '../../kit/ready/paths.ts';
-import {withTools} from '../../kit/ready/programs.ts';
 
 interface ArrayAct extends Act<MdResource> {
   readonly uuid: string;

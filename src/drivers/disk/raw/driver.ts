@@ -5,16 +5,10 @@
  */
 
 import type {RawResource} from './type.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
-import {commandLine} from '../../../base/common/shell-word.ts';
 import {plural} from '../../../base/common/plural.ts';
-import type {DriverHost} from '../../kit/call.ts';
+import {allOf, commandLine, defineDriver, neutral, pathReady, refused, runStep} from '../../kit.ts';
+import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Untimed} from '../../kit.ts';
 import {identify} from '../../kit/device-identity.ts';
-import {refused, type Untimed} from '../../kit/outcome.ts';
-import {neutral} from '../../kit/verdict.ts';
-import {allOf} from '../../kit/ready/answers.ts';
-import {pathReady} from '../../kit/ready/paths.ts';
-import {defineDriver, runStep, type Act, type DefinedDriver} from '../../kit/act.ts';
 
 /** Timeout for stat(2) of a device, ms. */
 const statMs = 5_000;

@@ -10,14 +10,12 @@ import {basename, dirname, join} from 'node:path';
 import type {DiskSource} from '../../../base/common/disk-source.ts';
 import {compareNames, type ResourceId} from '../../../base/common/ids.ts';
 import {namesIn, textOf} from '../../../base/os/linux/file-text.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
+import {call, sentence, type ActContext, type DriverHost} from '../../kit.ts';
 import {parseTagged, taggedCommand} from '../../../base/host/pool-label.ts';
 import {parsePhysicals, physicalsCommand} from '../volume-group.ts';
 import {membersCommand, parseMembers} from '../md/text.ts';
 import {poolDisksCommand, parsePoolDisks} from '../zpool/pool-disks.ts';
-import {sentence} from '../../kit/outcome.ts';
 import type {HostTree} from './paths.ts';
-import type {ActContext} from '../../kit/context.ts';
 
 export interface DiskSearch {
   readonly host: DriverHost;

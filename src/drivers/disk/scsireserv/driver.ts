@@ -8,24 +8,17 @@
  */
 
 import type {ScsiReservation} from './type.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
 import {derivedKey, keyOf} from '../../../base/common/reservation-key.ts';
 import {plural} from '../../../base/common/plural.ts';
-import type {DriverHost} from '../../kit/call.ts';
-import {refused, type Untimed} from '../../kit/outcome.ts';
+import {allOf, answer, defineDriver, isFault, notReady, pathReady, ready} from '../../kit.ts';
+import {refusal, refused, unlessProvided, withTools} from '../../kit.ts';
+import type {Act, ActContext, DefinedDriver, DriverHost, ProbeOutcome} from '../../kit.ts';
+import type {Readiness, Untimed} from '../../kit.ts';
 import {findDisks, nameOf} from './disks.ts';
 import {findLun, hostTree, type HostTree} from './paths.ts';
 import {acquireLun, Broken, keysOfUs, registerLun} from './act.ts';
 import {judgeLun, obstacle, type LunVerdict, type Self} from './rule.ts';
 import {give, readLun, wordsOf, type Budget, type Lun, type Order} from './tool.ts';
-import {answer} from '../../kit/verdict.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
-import {allOf, isFault, notReady, ready, refusal} from '../../kit/ready/answers.ts';
-import {pathReady} from '../../kit/ready/paths.ts';
-import {withTools} from '../../kit/ready/programs.ts';
-import {unlessProvided} from '../../kit/ready/provided.ts';
-import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
-import type {ActContext} from '../../kit/context.ts';
 
 export function createScsiReservationDriver(
   host: DriverHost,

@@ -6,7 +6,7 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import {run, type RunResult} from '../../../base/host/run.ts';
-import {sentence} from '../../kit/outcome.ts';
+import {sentence, type Deadline} from '../../kit.ts';
 import {
   endingOf,
   parseKeys,
@@ -16,7 +16,6 @@ import {
   type ToolName,
 } from './text.ts';
 import type {LunSeen} from './rule.ts';
-import type {Deadline} from '../../../base/os/deadline.ts';
 
 /** A disk and its paths. */
 export interface Lun {

@@ -8,10 +8,10 @@
  */
 
 import type {VgResource} from './type.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
-import {inTurn, refused, type Untimed} from '../../kit/outcome.ts';
-import {answer} from '../../kit/verdict.ts';
+import {answer, call, defineDriver, inTurn, notReady, refused, runQuery} from '../../kit.ts';
+import {runStep, withTools} from '../../kit.ts';
+import type {Act, Caller, DefinedDriver, DriverHost, ProbeOutcome, Readiness} from '../../kit.ts';
+import type {Untimed} from '../../kit.ts';
 import {readMappedDevices} from '../mapped-devices.ts';
 import {untilFree} from '../../kit/until-free.ts';
 import {
@@ -24,19 +24,8 @@ import {
   partitionedVolumes,
   type VolumeGroup,
 } from '../volume-group.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
-import {notReady} from '../../kit/ready/answers.ts';
-import {withTools} from '../../kit/ready/programs.ts';
 import {FoundDisks} from '../../kit/ready/found-disks.ts';
 import {disksOfGroup, unreported} from '../lvm-ready.ts';
-import {
-  defineDriver,
-  runStep,
-  runQuery,
-  type Act,
-  type DefinedDriver,
-  type Caller,
-} from '../../kit/act.ts';
 
 export function createVgDriver(host: DriverHost): DefinedDriver<VgResource> {
   const disks = new FoundDisks();

@@ -4,13 +4,11 @@
  */
 
 import type {ZpoolResource} from './type.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
-import {commandLine} from '../../../base/common/shell-word.ts';
 import {system} from '../../../base/os/system.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
+import {allOf, answer, call, commandLine, defineDriver, notReady, refused} from '../../kit.ts';
+import {runStep, unmeasured, withTools} from '../../kit.ts';
+import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness, Untimed} from '../../kit.ts';
 import {mountAnswers, readMounts} from '../../fs/read-mounts.ts';
-import {refused, type Untimed} from '../../kit/outcome.ts';
-import {answer} from '../../kit/verdict.ts';
 import {exportCommand, exportPool, poolMounts} from './export-pool.ts';
 import {importCommand, importPool, type PoolAct} from './import-pool.ts';
 import {askPool, lookPool, type PoolSeen} from './look-pool.ts';
@@ -18,13 +16,9 @@ import {openDatasets} from './open-datasets.ts';
 import {absentOf, listWanted, mountFault, mountRest, type PoolFs} from './pool-mounts.ts';
 import {epochText, parseEpoch, scanFailed, type PoolStatus} from './pool-text.ts';
 import {FoundDisks} from '../../kit/ready/found-disks.ts';
-import {defineDriver, runStep, type Act, type DefinedDriver} from '../../kit/act.ts';
 import {hostIdFault} from '../../../base/common/host-id.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
 import {hostIdHere} from '../../../base/host/host-id.ts';
 import {labelledDisks} from '../../../base/host/pool-label.ts';
-import {allOf, notReady, unmeasured} from '../../kit/ready/answers.ts';
-import {withTools} from '../../kit/ready/programs.ts';
 import {hostIdRefusal, otherHostIds} from './host-id-guard.ts';
 
 /**

@@ -7,14 +7,13 @@
  * If an export hangs, the remaining steps are skipped, because the pool's disks are not responding.
  */
 
-import {call} from '../../kit/call.ts';
+import {call, outcomeOf, sentence, type Untimed} from '../../kit.ts';
 import {holdersOf, holdersText} from '../../fs/holders.ts';
 import type {Mount} from '../../kit/mount-table.ts';
 import {onHost} from '../../fs/place.ts';
 import {keptElsewhere} from '../../../base/os/linux/mounts.ts';
 import {readMounts} from '../../fs/read-mounts.ts';
 import {unmount} from '../../fs/unmount.ts';
-import {outcomeOf, sentence, type Untimed} from '../../kit/outcome.ts';
 import {system} from '../../../base/os/system.ts';
 import type {PoolAct} from './import-pool.ts';
 import {lookPool} from './look-pool.ts';

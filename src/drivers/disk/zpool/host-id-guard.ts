@@ -8,11 +8,9 @@
 import {hostIdFault} from '../../../base/common/host-id.ts';
 import {isSameHost} from '../../../base/common/ids.ts';
 import {system, systemOf} from '../../../base/os/system.ts';
-import {call} from '../../kit/call.ts';
+import {call, stepOf, type Act} from '../../kit.ts';
 import {hostIdHere} from '../../../base/host/host-id.ts';
 import {lastUser} from '../../../base/host/pool-label.ts';
-import {stepOf} from '../../kit/context.ts';
-import type {Act} from '../../kit/act.ts';
 import type {ZpoolResource} from './type.ts';
 
 /** Returns why the pool must not be imported here. Null if it may be imported. */

@@ -11,16 +11,13 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import {isSameHost} from '../../../base/common/ids.ts';
-import {commandLine} from '../../../base/common/shell-word.ts';
 import type {ZpoolResource} from './type.ts';
 import {proofNeeded, proofRank} from '../../../base/common/proof.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
-import {outcomeOf, refused, sentence, type Untimed, type Ran} from '../../kit/outcome.ts';
+import {call, commandLine, outcomeOf, refused, sentence} from '../../kit.ts';
+import type {Act, ActContext, DriverHost, Ran, Untimed} from '../../kit.ts';
 import {hostIdRefusal} from './host-id-guard.ts';
 import {lookPool} from './look-pool.ts';
 import {importFault, type ImportFault} from './pool-text.ts';
-import type {ActContext} from '../../kit/context.ts';
-import type {Act} from '../../kit/act.ts';
 
 export interface PoolAct extends Act<ZpoolResource> {
   /** Folder in which the kernel lists its pools. Null if it has none. */

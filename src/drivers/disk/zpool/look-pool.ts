@@ -7,12 +7,9 @@
 
 import {readdir, readFile} from 'node:fs/promises';
 import type {ZpoolResource} from './type.ts';
-import {call} from '../../kit/call.ts';
+import {call, printable, sentence, type Act} from '../../kit.ts';
 import {inTime} from '../../../base/host/in-time.ts';
-import {printable} from '../../../base/host/output.ts';
-import {sentence} from '../../kit/outcome.ts';
 import {parseStatus, saysAbsent, type PoolStatus} from './pool-text.ts';
-import type {Act} from '../../kit/act.ts';
 
 export type PoolSeen =
   | {readonly kind: 'absent'; readonly why: string}

@@ -3,9 +3,7 @@
  * of a volume appears later than the command ends.
  */
 
-import type {ResourceConfig} from '../../../config/types.ts';
-import {call, type Call} from '../../kit/call.ts';
-import {sentence} from '../../kit/outcome.ts';
+import {call, sentence, type Call, type ResourceConfig} from '../../kit.ts';
 import {volumeOf} from '../../share/iscsi/trial-names.ts';
 import {untilDevice} from '../../share/iscsi/volume-device.ts';
 

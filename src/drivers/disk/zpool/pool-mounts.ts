@@ -7,13 +7,11 @@
 
 import {listBytesMax} from '../../../base/common/limits.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
-import {commandLine} from '../../../base/common/shell-word.ts';
 import {markProperty} from '../../copy/zfs/rules/copy-names.ts';
-import {call} from '../../kit/call.ts';
+import {call, commandLine, sentence} from '../../kit.ts';
 import {isWithin, mountAt} from '../../kit/mount-table.ts';
 import {readMounts} from '../../fs/read-mounts.ts';
 import {parseProperties} from '../../fs/zfs-dataset.ts';
-import {sentence} from '../../kit/outcome.ts';
 import {poolMounts} from './export-pool.ts';
 import type {PoolAct} from './import-pool.ts';
 

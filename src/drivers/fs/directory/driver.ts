@@ -6,18 +6,12 @@
 
 import type {DirectoryResource} from './type.ts';
 import type {VolumeResource} from '../volume/type.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
 import {emptyKillTarget} from '../../../base/common/kill-target.ts';
-import {commandLine} from '../../../base/common/shell-word.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
-import {refused, sentence, type Untimed} from '../../kit/outcome.ts';
-import {neutral} from '../../kit/verdict.ts';
+import {call, commandLine, defineDriver, neutral, onOwnStorage, ready, refusal} from '../../kit.ts';
+import {refused, runStep, sentence, unlessProvided} from '../../kit.ts';
+import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness, Untimed} from '../../kit.ts';
 import {identify} from '../../kit/device-identity.ts';
 import {ownerCommands} from '../owner.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
-import {ready, refusal} from '../../kit/ready/answers.ts';
-import {onOwnStorage, unlessProvided} from '../../kit/ready/provided.ts';
-import {defineDriver, runStep, type Act, type DefinedDriver} from '../../kit/act.ts';
 
 /** The file system counts as hung if stat(2) of the folder takes longer than this many ms. */
 const statMs = 5_000;

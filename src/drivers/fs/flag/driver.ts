@@ -7,14 +7,10 @@
 
 import {mkdir, readdir, rename, rm, stat, writeFile} from 'node:fs/promises';
 import type {FlagResource} from './type.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
 import {emptyKillTarget} from '../../../base/common/kill-target.ts';
-import type {DriverHost} from '../../kit/call.ts';
+import {answer, defineDriver, unmeasured} from '../../kit.ts';
+import type {DefinedDriver, DriverHost, ProbeOutcome, Untimed} from '../../kit.ts';
 import {BootFolder, faultOf} from '../../../base/host/boot-folder.ts';
-import type {Untimed} from '../../kit/outcome.ts';
-import {answer} from '../../kit/verdict.ts';
-import {unmeasured} from '../../kit/ready/answers.ts';
-import {defineDriver, type DefinedDriver} from '../../kit/act.ts';
 
 export function createFlagDriver(host: DriverHost): DefinedDriver<FlagResource> {
   const flags = new Flags(host.environment ?? {});

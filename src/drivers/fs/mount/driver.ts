@@ -5,13 +5,10 @@
 
 import {mkdir} from 'node:fs/promises';
 import type {FsResource} from './type.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
-import {formatDuration} from '../../../base/common/duration.ts';
-import {commandLine} from '../../../base/common/shell-word.ts';
 import {system} from '../../../base/os/system.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
-import {outcomeOf, refused, type Untimed} from '../../kit/outcome.ts';
-import {answer} from '../../kit/verdict.ts';
+import {answer, call, commandLine, defineDriver, formatDuration, outcomeOf} from '../../kit.ts';
+import {refused, runStep} from '../../kit.ts';
+import type {DefinedDriver, DriverHost, ProbeOutcome, Untimed} from '../../kit.ts';
 import {mountCommand, unmountCommand} from '../commands.ts';
 import {presentPath, type Identity} from '../../kit/device-identity.ts';
 import {diskAnswers} from '../../../base/os/linux/disk-answers.ts';
@@ -30,7 +27,6 @@ import {askMount} from '../read-mounts.ts';
 import {unmount} from '../unmount.ts';
 import {isOnDisk} from './judge-mount.ts';
 import {lookAtPoint, mountReady, occupiedFault} from './ready.ts';
-import {defineDriver, runStep, type DefinedDriver} from '../../kit/act.ts';
 
 export function createFsDriver(host: DriverHost): DefinedDriver<FsResource> {
   const known: MountAct['known'] = new Map();

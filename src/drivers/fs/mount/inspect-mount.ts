@@ -22,7 +22,7 @@ import {mountAt, type Mount} from '../../kit/mount-table.ts';
 import {placeOf, type MountPlace} from '../place.ts';
 import {keptElsewhere} from '../../../base/os/linux/mounts.ts';
 import {system} from '../../../base/os/system.ts';
-import type {Act} from '../../kit/act.ts';
+import type {Act} from '../../kit.ts';
 
 export interface MountAct extends Act<FsResource> {
   /**

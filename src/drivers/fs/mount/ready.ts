@@ -3,11 +3,9 @@
 import {realpath, stat} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import type {FsResource} from './type.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
-import {allOf, ready, refusal, unknown, unmeasured} from '../../kit/ready/answers.ts';
-import {judgePath} from '../../kit/ready/paths.ts';
-import {withTools} from '../../kit/ready/programs.ts';
-import {onOwnStorage, unlessProvided, unlessStacked} from '../../kit/ready/provided.ts';
+import {allOf, judgePath, onOwnStorage, ready, refusal, unknown} from '../../kit.ts';
+import {unlessProvided, unlessStacked, unmeasured, withTools} from '../../kit.ts';
+import type {Act, Readiness} from '../../kit.ts';
 import {recentReads} from '../../kit/shared-read.ts';
 import {system} from '../../../base/os/system.ts';
 import {identify, numbersOf, type Identity} from '../../kit/device-identity.ts';
@@ -17,7 +15,6 @@ import {onHost} from '../place.ts';
 import {readMounts} from '../read-mounts.ts';
 import {lookDataset} from '../zfs-dataset.ts';
 import {inTime} from '../../../base/host/in-time.ts';
-import type {Act} from '../../kit/act.ts';
 
 const recentMounts = recentReads(readMounts);
 

@@ -2,8 +2,7 @@
 
 import {parseAddress} from '../../../base/common/ip-address.ts';
 import {apart} from '../../../base/host/faults.ts';
-import type {DefinedDriver} from '../../kit/act.ts';
-import type {DriverHost} from '../../kit/call.ts';
+import type {DefinedDriver, DriverHost} from '../../kit.ts';
 import {claimCode, routeCode} from './lazy.ts';
 import {createIpDriver} from './driver.ts';
 import type {IpResource} from './type.ts';

@@ -5,12 +5,10 @@
 
 import type {KnownPlacement} from '../../../base/os/parts/network.ts';
 import {system} from '../../../base/os/system.ts';
-import {call} from '../../kit/call.ts';
-import {outcomeOf, refused, type Untimed} from '../../kit/outcome.ts';
+import {call, outcomeOf, refused, type Caller, type Untimed} from '../../kit.ts';
 import type {Held, Interface} from '../../kit/network/interfaces.ts';
 import {addressTable} from '../../kit/network/read-interfaces.ts';
 import {removalOf, type Removal} from './removal.ts';
-import type {Caller} from '../../kit/act.ts';
 
 export async function addAddress(
   act: Caller,

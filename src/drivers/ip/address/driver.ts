@@ -5,14 +5,14 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {IpResource} from './type.ts';
-import type {Expectation, ReadyContext, ProbeOutcome} from '../../../failover/types.ts';
+import type {Expectation, ReadyContext} from '../../../failover/types.ts';
 import {noKillTarget, type KillTarget} from '../../../base/common/kill-target.ts';
 import {nodeName} from '../../../base/common/ids.ts';
 import type {IpAddress} from '../../../base/common/ip-address.ts';
-import type {DriverHost} from '../../kit/call.ts';
-import {refused, type Untimed} from '../../kit/outcome.ts';
+import {answer, Deadline, defineDriver, notReady, ready, refused, unmeasured} from '../../kit.ts';
+import type {ActContext, DefinedDriver, DriverHost, ProbeOutcome, Readiness} from '../../kit.ts';
+import type {Untimed} from '../../kit.ts';
 import {recentReads} from '../../kit/shared-read.ts';
-import {answer} from '../../kit/verdict.ts';
 import {Announcer} from '../../kit/network/announce.ts';
 import {addAddress, removeHeld} from './change.ts';
 import type {WithClaim} from './config/claim-keys.ts';
@@ -32,12 +32,7 @@ import {
 } from '../../kit/network/interfaces.ts';
 import {ipv6State, lookUp, readInterfaces, listCommand} from '../../kit/network/read-interfaces.ts';
 import {Names} from '../resolve.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
-import {notReady, ready, unmeasured} from '../../kit/ready/answers.ts';
 import {interfaceReady, plainlyReady} from '../ready.ts';
-import {Deadline} from '../../../base/os/deadline.ts';
-import {defineDriver, type DefinedDriver} from '../../kit/act.ts';
-import type {ActContext} from '../../kit/context.ts';
 import type {KnownPlacement, Placement} from '../../../base/os/parts/network.ts';
 import {system} from '../../../base/os/system.ts';
 import {proxyLine} from './conflict.ts';

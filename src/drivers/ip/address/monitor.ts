@@ -20,7 +20,7 @@ import type {Questions} from './questions.ts';
 import type {Interface} from '../../kit/network/interfaces.ts';
 import {neighboursOn} from '../../kit/network/neighbours.ts';
 import {addressTable} from '../../kit/network/read-interfaces.ts';
-import type {ActContext} from '../../kit/context.ts';
+import type {ActContext} from '../../kit.ts';
 
 const turnsPerGap = 10;
 /** So many questions are sent in a turn. That is enough for `watchesMax` addresses. */

@@ -1,9 +1,8 @@
 /** Says whether this node has an address, and how it differs from the configuration. */
 
 import type {IpResource} from './type.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
 import type {IpAddress} from '../../../base/common/ip-address.ts';
-import {answer} from '../../kit/verdict.ts';
+import {answer, type ProbeOutcome} from '../../kit.ts';
 import {
   addressTable,
   glimpse,

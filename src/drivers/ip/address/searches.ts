@@ -6,7 +6,7 @@ import {findConflict} from './conflict.ts';
 import {guessPrefix, type Interface} from '../../kit/network/interfaces.ts';
 import type {AddressMonitor} from './monitor.ts';
 import {lookUp, readInterfaces} from '../../kit/network/read-interfaces.ts';
-import type {ActContext} from '../../kit/context.ts';
+import type {ActContext} from '../../kit.ts';
 
 /**
  * How long the result of an address conflict check is cached, ms. The start of a service's first

@@ -6,12 +6,11 @@
 
 import type {CarpResource} from './type.ts';
 import type {Hint} from '../../../base/common/hint.ts';
-import type {DriverHost} from '../../kit/call.ts';
+import {defineDriver, type DefinedDriver, type DriverHost} from '../../kit.ts';
 import {concernsAddress} from '../../kit/network/interfaces.ts';
 import {platformHere} from '../../kit/platform.ts';
 import {createKernelCarp} from './kernel-carp.ts';
 import {createUcarp} from './ucarp.ts';
-import {defineDriver, type DefinedDriver} from '../../kit/act.ts';
 
 export function createCarpDriver(host: DriverHost): DefinedDriver<CarpResource> {
   const isFreebsd = (host.platform ?? platformHere()) === 'freebsd';

@@ -14,18 +14,12 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {CarpResource} from './type.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
-import {formatDuration} from '../../../base/common/duration.ts';
-import type {DriverHost} from '../../kit/call.ts';
+import {answer, formatDuration, notReady, ready, refused, runQuery, runStep} from '../../kit.ts';
+import {unknown, unlessProvided} from '../../kit.ts';
+import type {Act, DriverHost, ProbeOutcome, Readiness, Untimed} from '../../kit.ts';
 import {isWhole, parseCarpLines} from '../../../base/host/carp/ifconfig-text.ts';
-import {refused, type Untimed} from '../../kit/outcome.ts';
-import {answer} from '../../kit/verdict.ts';
 import type {CarpWays} from './ways.ts';
 import {judgeCarp, passiveSkew, type CarpVerdict} from './judge.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
-import {notReady, ready, unknown} from '../../kit/ready/answers.ts';
-import {unlessProvided} from '../../kit/ready/provided.ts';
-import {runStep, runQuery, type Act} from '../../kit/act.ts';
 
 /** The polling interval while waiting for the group's state to change, ms. */
 const pauseMs = 100;

@@ -6,26 +6,20 @@
 
 import type {ContainerAddress, Plug} from './type.ts';
 import type {IpResource} from '../address/type.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
 import type {IpAddress} from '../../../base/common/ip-address.ts';
 import {noKillTarget, type KillTarget} from '../../../base/common/kill-target.ts';
 import {digestText} from '../../../base/common/hash.ts';
-import {commandLine} from '../../../base/common/shell-word.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
+import {answer, call, commandLine, defineDriver, notReady, outcomeOf, ready} from '../../kit.ts';
+import {refused, runStep, unmeasured, withTools} from '../../kit.ts';
+import type {Act, ActContext, DefinedDriver, DriverHost, ProbeOutcome} from '../../kit.ts';
+import type {Readiness, Untimed} from '../../kit.ts';
 import {processOf} from '../../container/first-process.ts';
-import {outcomeOf, refused, type Untimed} from '../../kit/outcome.ts';
-import {answer} from '../../kit/verdict.ts';
 import {actInside, hasAddress} from '../inside.ts';
 import {guessPrefix, noPrefix} from '../../kit/network/interfaces.ts';
 import {readInterfaces} from '../../kit/network/read-interfaces.ts';
 import {Names} from '../resolve.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
-import {notReady, ready, unmeasured} from '../../kit/ready/answers.ts';
-import {withTools} from '../../kit/ready/programs.ts';
 import {interfaceReady} from '../ready.ts';
 import {enterNetwork} from '../../../base/os/linux/network-files.ts';
-import {defineDriver, runStep, type Act, type DefinedDriver} from '../../kit/act.ts';
-import type {ActContext} from '../../kit/context.ts';
 
 interface PlugAct extends Act<ContainerAddress> {
   readonly names: Names;

@@ -6,10 +6,8 @@
  */
 
 import type {IscsiShare} from './type.ts';
-import {call} from '../../kit/call.ts';
-import {sentence} from '../../kit/outcome.ts';
+import {call, sentence, type Act} from '../../kit.ts';
 import {volumeOf} from './trial-names.ts';
-import type {Act} from '../../kit/act.ts';
 
 export interface Kept {
   readonly dataset: string;

@@ -2,7 +2,7 @@
 
 import type {IscsiServer, IscsiShare} from './type.ts';
 import {system} from '../../../base/os/system.ts';
-import type {DriverHost} from '../../kit/call.ts';
+import type {DriverHost} from '../../kit.ts';
 import {recentChecks} from '../../../base/host/recent-checks.ts';
 import {comstar} from './comstar.ts';
 import {ctld} from './ctld.ts';

@@ -2,12 +2,9 @@
 
 import type {IscsiShare} from './type.ts';
 import {listBytesMax} from '../../../base/common/limits.ts';
-import {commandLine} from '../../../base/common/shell-word.ts';
-import {call} from '../../kit/call.ts';
+import {call, commandLine, sentence, type Act, type Ran} from '../../kit.ts';
 import type {RunResult} from '../../../base/host/run.ts';
-import {sentence, type Ran} from '../../kit/outcome.ts';
 import type {Command, Look} from './server-types.ts';
-import type {Act} from '../../kit/act.ts';
 
 const isDone = ({kind, code}: RunResult): boolean => kind === 'exited' && code === 0;
 

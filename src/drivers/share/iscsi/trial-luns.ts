@@ -6,14 +6,12 @@
  */
 
 import type {IscsiShare} from './type.ts';
-import type {ServiceConfig} from '../../../config/types.ts';
-import {commandLine} from '../../../base/common/shell-word.ts';
-import type {DriverHost} from '../../kit/call.ts';
+import {commandLine, restOf} from '../../kit.ts';
+import type {ActContext, DriverHost, ServiceConfig} from '../../kit.ts';
 import {createIscsiShareDriver} from './driver.ts';
 import {readKept} from './kept-identity.ts';
 import {volumeOf} from './trial-names.ts';
 import {untilDevice} from './volume-device.ts';
-import {restOf, type ActContext} from '../../kit/context.ts';
 
 export interface TrialPlace {
   /** The name of the replicated dataset on the node that runs the service (the key `src`). */

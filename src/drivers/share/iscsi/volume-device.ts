@@ -2,8 +2,7 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import {identify} from '../../kit/device-identity.ts';
-import {Deadline} from '../../../base/os/deadline.ts';
-import type {ActContext} from '../../kit/context.ts';
+import {Deadline, type ActContext} from '../../kit.ts';
 
 /** How long to wait for it, ms. */
 const deviceMsMax = 30_000;

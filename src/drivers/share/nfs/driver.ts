@@ -5,22 +5,14 @@
  */
 
 import type {NfsClient, NfsShare} from './type.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
-import {commandLine} from '../../../base/common/shell-word.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
+import {allOf, answer, call, commandLine, defineDriver, outcomeOf, pathReady} from '../../kit.ts';
+import {ready, refused, unknown, unlessProvided, unmeasured, withTools} from '../../kit.ts';
+import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness, Untimed} from '../../kit.ts';
 import {identify} from '../../kit/device-identity.ts';
-import {outcomeOf, refused, type Untimed} from '../../kit/outcome.ts';
-import {answer} from '../../kit/verdict.ts';
 import {clientWord} from './nfs-client.ts';
 import {readExports, statMs} from './nfs-table.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
-import {allOf, ready, unknown, unmeasured} from '../../kit/ready/answers.ts';
-import {pathReady} from '../../kit/ready/paths.ts';
-import {withTools} from '../../kit/ready/programs.ts';
-import {unlessProvided} from '../../kit/ready/provided.ts';
 import {familyOf} from '../../../base/common/families.ts';
 import {servesNfs} from '../../../base/os/linux/share-servers.ts';
-import {defineDriver, type DefinedDriver, type Act} from '../../kit/act.ts';
 
 export function createNfsShareDriver(host: DriverHost): DefinedDriver<NfsShare> {
   return defineDriver(host, {

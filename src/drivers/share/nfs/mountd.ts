@@ -6,25 +6,17 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {NfsShare} from './type.ts';
-import type {ProbeOutcome} from '../../../failover/types.ts';
 import {listBytesMax} from '../../../base/common/limits.ts';
 import {everyone, exportLines, type ExportLine} from '../../../base/common/mountd-exports.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
-import {commandLine} from '../../../base/common/shell-word.ts';
 import * as mountd from '../../../base/os/freebsd/mountd.ts';
 import type {Query} from '../../../base/os/parts/storage.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
+import {allOf, answer, call, commandLine, Deadline, defineDriver, notReady} from '../../kit.ts';
+import {pathReady, refused, runStep, sentence, unknown, withTools} from '../../kit.ts';
+import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness, Untimed} from '../../kit.ts';
 import {identify} from '../../kit/device-identity.ts';
-import {refused, sentence, type Untimed} from '../../kit/outcome.ts';
-import {allOf, notReady, unknown} from '../../kit/ready/answers.ts';
-import {pathReady} from '../../kit/ready/paths.ts';
-import {withTools} from '../../kit/ready/programs.ts';
-import {answer} from '../../kit/verdict.ts';
 import {isSameClient} from './nfs-client.ts';
 import {statMs} from './nfs-table.ts';
 import {serverReady, upWith} from './driver.ts';
-import {Deadline} from '../../../base/os/deadline.ts';
-import {defineDriver, runStep, type DefinedDriver, type Act} from '../../kit/act.ts';
 import {readFile, rename, writeFile} from 'node:fs/promises';
 import {exportsFile} from '../../../base/os/freebsd/mountd.ts';
 

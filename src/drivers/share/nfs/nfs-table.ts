@@ -6,12 +6,10 @@
 
 import {readFile} from 'node:fs/promises';
 import type {NfsShare} from './type.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
+import {call, stepOf, type Act, type DriverHost} from '../../kit.ts';
 import {identify} from '../../kit/device-identity.ts';
 import {isHostName, isSameClient} from './nfs-client.ts';
 import {hostLookup} from '../../../base/os/linux/network-files.ts';
-import type {Act} from '../../kit/act.ts';
-import {stepOf} from '../../kit/context.ts';
 import {unescaped} from '../../../base/os/linux/file-text.ts';
 
 const etab = '/var/lib/nfs/etab';

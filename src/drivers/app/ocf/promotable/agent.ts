@@ -9,17 +9,12 @@ import type {NodeName} from '../../../../base/common/ids.ts';
 import type {Roles} from '../../../../base/common/roles.ts';
 import {readBootId} from '../../../../base/host/boot-id.ts';
 import {intervalOf} from '../../../../config/service/repair-policy.ts';
-import type {DriverHost} from '../../../kit/call.ts';
+import {Deadline, quotedOutput, stepOf, type Act, type DriverHost, type Ran} from '../../../kit.ts';
 import type {OcfResource} from '../type.ts';
 import {meta, type Variables} from '../variables.ts';
 import {exitReason} from '../codes.ts';
-import {stepOf} from '../../../kit/context.ts';
-import {quotedOutput} from '../../../../base/host/output.ts';
 import {Board, type Role} from '../board.ts';
 import {AgentFiles, type Ask} from './files.ts';
-import {Deadline} from '../../../../base/os/deadline.ts';
-import type {Act} from '../../../kit/act.ts';
-import type {Ran} from '../../../kit/outcome.ts';
 
 /** `recover` is a notification in which the agent may start its server, to stop it cleanly. */
 export type Action = AgentNotice['operation'] | 'monitor' | 'notify' | 'recover' | 'meta-data';

@@ -8,8 +8,7 @@
  */
 
 import type {NodeName} from '../../../../base/common/ids.ts';
-import type {Readiness} from '../../../../base/common/readiness.ts';
-import type {Act} from '../../../kit/act.ts';
+import type {Act, Readiness} from '../../../kit.ts';
 import type {OcfResource} from '../type.ts';
 import type {Agent} from './agent.ts';
 import {replicationOf} from './mariadb.ts';

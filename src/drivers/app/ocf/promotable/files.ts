@@ -9,7 +9,7 @@ import {dirname} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {replaceDurably} from '../../../../base/host/durable-file.ts';
 import {fixedPath} from '../../../../base/host/fixed-path.ts';
-import type {DriverHost} from '../../../kit/call.ts';
+import type {DriverHost} from '../../../kit.ts';
 
 const program = fileURLToPath(new URL('../../../../../bin/ha-crm', import.meta.url));
 

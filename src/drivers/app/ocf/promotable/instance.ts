@@ -8,19 +8,15 @@
 
 import type {AgentNews, AgentNotice} from '../../../../base/common/agent-news.ts';
 import type {NodeName} from '../../../../base/common/ids.ts';
-import type {Readiness} from '../../../../base/common/readiness.ts';
 import {isVacant} from '../../../../base/common/roles.ts';
 import {apart} from '../../../../base/host/faults.ts';
 import {intervalOf} from '../../../../config/service/repair-policy.ts';
-import type {ProbeOutcome} from '../../../../failover/types.ts';
-import {outcomeOf, type Untimed} from '../../../kit/outcome.ts';
-import {answer} from '../../../kit/verdict.ts';
+import {actOf, answer, outcomeOf, stepOf} from '../../../kit.ts';
+import type {Act, ProbeOutcome, Readiness, Untimed} from '../../../kit.ts';
 import {ocfSentence, ocfVerdict} from '../codes.ts';
 import {meta, noticeVariables, type Step, type Variables} from '../variables.ts';
 import {Agent, asLongAs, exchangeMs, type Action, type AgentPorts} from './agent.ts';
 import {Candidate, promotionKey} from './candidate.ts';
-import {actOf, type Act} from '../../../kit/act.ts';
-import {stepOf} from '../../../kit/context.ts';
 import type {OcfResource} from '../type.ts';
 
 /** The notifications before an action may take this share of its time, and so may those after. */

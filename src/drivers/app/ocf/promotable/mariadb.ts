@@ -3,11 +3,7 @@
  * at an error or was never set up. So its server is asked, with the parameters of the agent.
  */
 
-import type {Readiness} from '../../../../base/common/readiness.ts';
-import {quotedOutput} from '../../../../base/host/output.ts';
-import type {Act} from '../../../kit/act.ts';
-import {call} from '../../../kit/call.ts';
-import {sentence} from '../../../kit/outcome.ts';
+import {call, quotedOutput, sentence, type Act, type Readiness} from '../../../kit.ts';
 import type {OcfResource} from '../type.ts';
 
 /** A standby under load is often a few seconds behind. */

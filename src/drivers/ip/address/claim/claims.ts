@@ -4,12 +4,8 @@
  * makes the address impaired, or a node not ready.
  */
 
-import {quotedOutput} from '../../../../base/host/output.ts';
-import {Deadline} from '../../../../base/os/deadline.ts';
-import type {DriverContext} from '../../../../failover/types.ts';
-import {actOf, type DefinedDriver} from '../../../kit/act.ts';
-import type {DriverHost} from '../../../kit/call.ts';
-import {allOf, notReady, ready as isReady} from '../../../kit/ready/answers.ts';
+import {actOf, allOf, Deadline, notReady, quotedOutput, ready as isReady} from '../../../kit.ts';
+import type {DefinedDriver, DriverContext, DriverHost} from '../../../kit.ts';
 import type {IpResource} from '../type.ts';
 import {ask, commandOf, type Claimed, type Question, type Reply} from './commands.ts';
 import {Pointer} from './pointer.ts';

@@ -2,10 +2,7 @@
 
 import {fileURLToPath} from 'node:url';
 import {saidBy} from '../../../../base/common/said-by.ts';
-import {lastLine} from '../../../../base/host/output.ts';
-import type {Act} from '../../../kit/act.ts';
-import {call} from '../../../kit/call.ts';
-import {sentence, type Ran} from '../../../kit/outcome.ts';
+import {call, lastLine, sentence, type Act, type Ran} from '../../../kit.ts';
 import {storedVariables, withStored} from '../../../kit/stored.ts';
 import type {IpResource} from '../type.ts';
 import type {Claim} from '../config/claim-keys.ts';

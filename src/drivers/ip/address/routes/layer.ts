@@ -3,11 +3,8 @@
  * make an address count as down: one that can not be set makes it impaired.
  */
 
-import {Deadline} from '../../../../base/os/deadline.ts';
-import type {DriverContext} from '../../../../failover/types.ts';
-import {actOf, type DefinedDriver} from '../../../kit/act.ts';
-import type {DriverHost} from '../../../kit/call.ts';
-import {isFault, notReady} from '../../../kit/ready/answers.ts';
+import {actOf, Deadline, isFault, notReady} from '../../../kit.ts';
+import type {DefinedDriver, DriverContext, DriverHost} from '../../../kit.ts';
 import {interfaceReady} from '../../ready.ts';
 import type {Routing} from '../config/routes.ts';
 import type {IpResource} from '../type.ts';
