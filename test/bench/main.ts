@@ -9,6 +9,7 @@
  *                            reload,growth,soak,web,ready,hiccups]
  *                    [--commands "status,explain SVC"] [--events timed,switch,last-path]
  *                    [--products understudy,keepalived,pacemaker,lone,postgresql,patroni]
+ *                    [--minutes OF_THE_SOAK]
  *
  * `growth`, `reload`, `soak` and `hiccups` take long and run only if named, or with `--all`.
  * `--commands` selects lines of `growth`, `--events` and `--products` those of `hiccups`. If one of
@@ -36,19 +37,21 @@ import {hiccupsBench} from './hiccups/hiccups-bench.ts';
 import {journalBench} from './journal-bench.ts';
 import {lunsBench} from './luns-bench.ts';
 import {table, type Row} from './measure.ts';
-import {memoryBench, soakBench} from './memory-bench.ts';
+import {memoryBench} from './memory-bench.ts';
 import {methodOf} from './methods.ts';
 import {parallelBench} from './parallel-bench.ts';
 import {readyBench} from './ready-bench.ts';
 import {proofBench} from './proof-bench.ts';
 import {reloadBench} from './reload-bench.ts';
 import {replicationBench} from './replication-bench.ts';
+import {soakBench} from './soak/soak-bench.ts';
 import {startsBench} from './starts-bench.ts';
 import {startTwoDaemons} from './two-daemons.ts';
 import {webBench} from './web-bench.ts';
 
 const idleSecondsDefault = 60;
 const runsDefault = 30;
+const minutesDefault = 120;
 /** Above this share of the cores in use, a figure says more about the others than about us. */
 const busyShare = 0.25;
 
@@ -60,6 +63,7 @@ const {values, positionals} = parseArgs({
     only: {type: 'string'},
     idle: {type: 'string'},
     runs: {type: 'string'},
+    minutes: {type: 'string'},
     commands: {type: 'string'},
     events: {type: 'string'},
     products: {type: 'string'},
@@ -67,6 +71,7 @@ const {values, positionals} = parseArgs({
 });
 const idleMs = Number(values.idle ?? idleSecondsDefault) * 1_000;
 const runs = Number(values.runs ?? runsDefault);
+const minutes = Number(values.minutes ?? minutesDefault);
 
 const [events, products] = [values.events?.split(',') ?? null, values.products?.split(',') ?? null];
 
@@ -85,7 +90,7 @@ const benches: Readonly<Record<string, Bench>> = {
     ...(await withDaemons((daemons) => daemonBench(daemons, idleMs))),
     ...(await memoryBench(idleMs)),
   ],
-  soak: soakBench,
+  soak: () => soakBench(minutes),
   starts: startsBench,
   ready: readyBench,
   parallel: parallelBench,
@@ -125,6 +130,10 @@ async function main(): Promise<number> {
   if (unknown.length > 0 || !(idleMs > 0) || !(Number.isInteger(runs) && runs > 0)) {
     const known = Object.keys(benches).join(', ');
     process.stderr.write(`bench: expected --only of ${known}, --idle SECONDS and --runs CRASHES\n`);
+    return 2;
+  }
+  if (!(minutes >= 2)) {
+    process.stderr.write('bench: expected --minutes of 2 or more\n');
     return 2;
   }
   const load = loadavg()[0] ?? 0;

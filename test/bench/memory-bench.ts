@@ -19,8 +19,6 @@ interface Memory {
   readonly count: number;
 }
 
-const soakMinutes = 120;
-const stepMinutes = 10;
 /** The median of so many looks leaves out a check that happens to run. */
 const looks = 9;
 
@@ -34,21 +32,6 @@ export function memoryBench(idleMs: number): Promise<readonly Row[]> {
       row({...same, what: 'idle: private memory of all processes', value: privateMb, unit: 'MB'}),
       row({...same, what: 'idle: processes', value: count, unit: 'processes'}),
     ];
-  });
-}
-
-/** Shows whether the memory levels off. */
-export function soakBench(): Promise<readonly Row[]> {
-  return withNode(async (measure) => {
-    const rows: Row[] = [];
-    for (let minutes = stepMinutes; minutes <= soakMinutes; minutes += stepMinutes) {
-      await delay(stepMinutes * 60_000);
-      const {privateMb: value} = await measure();
-      const at = `after ${minutes} minutes`;
-      process.stderr.write(`bench: ${value.toFixed(1)} MB ${at}\n`);
-      rows.push(row({what: 'private memory of all processes', at, value, runs: 1, unit: 'MB'}));
-    }
-    return rows;
   });
 }
 

@@ -1,0 +1,140 @@
+/**
+ * The recipe for PostgreSQL for hours, with clients that write, readers of the HTTP port, and a
+ * receiver of alerts. In each round a link fails for a while, and the primary is switched. Its dead
+ * time is long, so that it can run beside other tests.
+ */
+
+import {readFileSync, writeFileSync} from 'node:fs';
+import {loadavg} from 'node:os';
+import {join} from 'node:path';
+import {setTimeout as delay} from 'node:timers/promises';
+import {addressOf} from '../../chaos/postgresql/clients.ts';
+import {equipment, faultsOf, setUp, unblock} from '../../chaos/postgresql/database.ts';
+import type {Database} from '../../chaos/postgresql/database.ts';
+import {recipeSection, replaced, undamped} from '../../chaos/postgresql/set-up.ts';
+import {explained} from '../../cluster/harness/cluster-test.ts';
+import {startCluster} from '../../cluster/harness/cluster.ts';
+import {clusterObstacle} from '../../cluster/harness/obstacle.ts';
+import {startOnStation} from '../../cluster/harness/station-process.ts';
+import {row, type Row} from '../measure.ts';
+import {compared, lineOf, sampleOf, type Sample} from './samples.ts';
+
+const sampleMs = 30_000;
+/** Each node is the primary for the same part of each half hour. */
+const roundMs = 300_000;
+const linkDownMs = 60_000;
+const alertPort = '8080';
+const visitor = new URL('./visitor-process.ts', import.meta.url);
+
+const sections = `[web]
+listen = *:7780
+
+[alert#1]
+webhook = http://10.50.0.77:${alertPort}/
+after = 5s
+remind = 5m
+
+`;
+
+/** A second service, for which the nodes run their guard. */
+const readers = `cat >/etc/ha/reads.conf <<'END'
+[DEFAULT]
+nodes = node1 node2
+class = address
+soft_affinity = db:standby
+
+[ip#1]
+ipname = 10.50.0.101
+ipdev = eth0
+END
+`;
+
+const dropBeats = `table inet blocked { chain in {
+  type filter hook input priority 0; iifname eth1 meta l4proto udp drop; }; }`;
+
+const say = (text: string): void =>
+  void process.stderr.write(`${new Date().toISOString().slice(11, 19)} ${text}\n`);
+
+export async function soakBench(minutes: number): Promise<readonly Row[]> {
+  const obstacle = clusterObstacle();
+  if (obstacle !== null) throw new Error(obstacle);
+  const cluster = await startCluster(equipment);
+  try {
+    const patient = replaced(undamped(recipeSection('Set up')), '[cluster]\n', '$&dead = 20s\n');
+    const watched = replaced(patient, '[hb#1]\n', `${sections}$&`);
+    const blocks = replaced(watched, 'cat >/etc/ha/db.conf', `${readers}$&`);
+    return await soak(await setUp(cluster, blocks, {pauseMs: 500}), minutes * 60_000);
+  } catch (error) {
+    throw explained(error, cluster);
+  } finally {
+    await cluster.close();
+  }
+}
+
+async function soak(database: Database, lengthMs: number): Promise<readonly Row[]> {
+  const {cluster, clients} = database;
+  const file = join(cluster.shared, 'visits');
+  writeFileSync(file, '');
+  const hosts = cluster.nodes.map(addressOf);
+  await startOnStation(cluster.network.namespaceOf('client'), visitor, [alertPort, file, ...hosts]);
+  const counts = (): Readonly<Record<string, number>> => {
+    const lines = readFileSync(file, 'utf8').split('\n');
+    const kinds = ['alerts', 'answers', 'streams', 'failed reads'];
+    const found = kinds.map((kind) => [kind, lines.filter((line) => line === kind).length]);
+    return {commits: clients.confirmed, ...Object.fromEntries(found)};
+  };
+  const daemons = (): readonly string[] =>
+    cluster.nodes.map((node) => readFileSync(node.path('/run/ha/daemon.pid'), 'utf8'));
+  const first = daemons();
+  const [samples, switches] = await Promise.all([
+    watch(database, lengthMs, counts),
+    playRounds(database, lengthMs),
+  ]);
+  const faults = await faultsOf(database);
+  for (const fault of faults) say(fault);
+  const none = (what: string, value: number): Row => row({what, value, unit: '', atMost: 0});
+  const some = (what: string, value: number): Row => {
+    return {...row({what, value, unit: ''}), target: '> 0', met: value > 0};
+  };
+  const {'failed reads': failedReads = 0, ...done} = counts();
+  return [
+    ...Object.entries(done).map(([what, value]) => some(what, value)),
+    row({what: 'failed reads', value: failedReads, unit: ''}),
+    some('switches', switches.filter(Boolean).length),
+    none('failed switches', switches.filter((isDone) => !isDone).length),
+    none('lost commits, or two primaries', faults.length),
+    none('daemons that ended', daemons().filter((pid, index) => pid !== first[index]).length),
+    ...compared(samples),
+  ];
+}
+
+async function watch({cluster}: Database, lengthMs: number, counts: () => object) {
+  const samples: Sample[] = [];
+  const beganMs = performance.now();
+  for (let dueMs = sampleMs; dueMs <= lengthMs; dueMs += sampleMs) {
+    await delay(Math.max(0, beganMs + dueMs - performance.now()));
+    const found = cluster.nodes.map(sampleOf);
+    samples.push(found.flat());
+    say(`minute ${dueMs / 60_000}, load ${loadavg()[0]!.toFixed(1)}: ${JSON.stringify(counts())}`);
+    for (const [index, {name}] of cluster.nodes.entries()) say(`${name}: ${lineOf(found[index]!)}`);
+  }
+  return samples;
+}
+
+/** Says for each round whether its switch has worked. */
+async function playRounds({machines}: Database, lengthMs: number): Promise<readonly boolean[]> {
+  const switches: boolean[] = [];
+  const beganMs = performance.now();
+  for (let dueMs = 0; dueMs < lengthMs; dueMs += roundMs) {
+    await delay(Math.max(0, beganMs + dueMs - performance.now()));
+    const machine = machines[switches.length % machines.length]!;
+    const words = ['ha', 'switch', 'db', '--wait=120s'];
+    const {code, stdout, stderr} = await machine.node.exec(words, {deadlineMs: 180_000});
+    say(`ha switch: exit ${String(code)}: ${code === 0 ? stdout.trim() : stdout + stderr}`);
+    switches.push(code === 0);
+    await machine.node.must(['nft', '-f', '-'], {input: dropBeats});
+    await delay(linkDownMs);
+    await unblock(machine);
+  }
+  return switches;
+}
