@@ -5,7 +5,7 @@
 
 import {nodeName} from '../base/common/ids.ts';
 import {mediaMax} from '../base/common/limits.ts';
-import {readArrays} from '../drivers/array/config/array.ts';
+import {arraySection} from '../drivers/types.ts';
 import {readArbitrator} from './cluster/arbitrator.ts';
 import {readClusterFile, type ClusterSections} from './cluster/cluster-file.ts';
 import {namingTheSection} from './cluster/misplaced-keys.ts';
@@ -101,7 +101,7 @@ export function draftCluster(files: ConfigFiles, told: Report): ClusterDraft {
     disks: media.disks.map((disk) => disk.config),
     services: readServiceList(list),
     fences: readFences(sections.fences, nodes, report),
-    arrays: readArrays(sections.arrays, {report, nodes, node: files.facts.nodeName}),
+    arrays: arraySection.read(sections.arrays, {report, nodes, node: files.facts.nodeName}),
     watchdogs: readWatchdogs(sections.watchdog, nodes, report),
     pings: readPings({section: sections.ping, nodes, timing, deadMs: linkDeadMs}, report),
     arbiter: readArbitrator(sections.arbitrators, {nodes, report, ttlMs: defaultTtlMs(cluster)}),

@@ -10,13 +10,12 @@ import {checkHost, checkSecret} from './check/host.ts';
 import {withTriedLimits} from './check/limit-advice.ts';
 import {checkMedia} from './check/media.ts';
 import {checkNames} from './check/names.ts';
-import {checkArrays} from './check/arrays.ts';
 import {checkPostStarts} from './check/post-start.ts';
 import {checkSafety} from './check/safety.ts';
 import {decidingFiles, serviceTriggers} from './check/deciding-files.ts';
 import {deepFreeze} from './deep-freeze.ts';
 import {draftCluster} from './draft.ts';
-import {arrayFiles, arrayProgram} from '../drivers/array/config/array-host.ts';
+import {arraySection, needsOf, storedOf} from '../drivers/types.ts';
 import type {ConfigFiles} from './config-files.ts';
 import {fencePrograms, fencesOn, withoutUnfit} from './check/fence-host.ts';
 import {checkAlerts} from './options/alert.ts';
@@ -24,7 +23,6 @@ import {silent} from './findings/findings.ts';
 import type {DatabasePaths} from './declare/kind.ts';
 import type {Launch} from './declare/run-as.ts';
 import {isPlainAddress} from '../drivers/traits.ts';
-import {needsOf, storedOf} from '../drivers/types.ts';
 import type {ConfigOutcome} from './outcome.ts';
 import type {StoredValue} from '../base/common/stored-values.ts';
 import type {ClusterConfig} from './types.ts';
@@ -53,7 +51,7 @@ export function parseConfig(files: ConfigFiles): ConfigOutcome {
   checkMedia(draft, report);
   checkNames(draft, report);
   checkPostStarts(draft.config.services, report);
-  checkArrays(draft, report);
+  arraySection.checkNames(draft.config, report);
   const services = new Set<string>(draft.config.services.map(({name}) => name));
   checkAlerts(draft.config.alerts ?? [], services, report);
   const inequalities = checkSafety(draft, report);
@@ -157,9 +155,9 @@ export function namedPaths(files: ConfigFiles): NamedPaths {
   );
   const credentials = [
     ...credentialPaths(config.arbiter, own).map(({path}) => path),
-    ...config.arrays.flatMap(arrayFiles),
+    ...config.arrays.flatMap(arraySection.files),
   ];
-  const arrayPrograms = config.arrays.flatMap(arrayProgram);
+  const arrayPrograms = config.arrays.flatMap(arraySection.programs);
   return {
     ...named,
     things: namesToResolve(config),

@@ -5,13 +5,12 @@
 
 import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
 import type {FilesCopy} from './options/files-copy.ts';
-import type {ArrayConfig} from '../drivers/array/config/array.ts';
+import type {ArrayConfig, ResourceConfig} from '../drivers/types.ts';
 import type {Place} from './findings/place.ts';
 import type {Trigger} from './declare/base.ts';
 import type {FailbackConfig} from './options/failback.ts';
 import type {ParentsDown, Placement} from './options/placement.ts';
 import type {Aliases} from '../drivers/things.ts';
-import type {ResourceConfig} from '../drivers/types.ts';
 import type {RoleCommands} from './options/role-commands.ts';
 import type {TrackCheck} from './options/track-checks.ts';
 import type {TrackConfig} from './options/track.ts';

@@ -44,6 +44,9 @@ import {systemdKind} from './app/systemd/type.ts';
 import {containerTaskKind, taskKind} from './task/type.ts';
 import {volumeKind} from './fs/volume/type.ts';
 
+export {arraySection} from './array/config/section.ts';
+export type {ArrayConfig} from './array/config/array.ts';
+
 export const resourceTypes = {
   'script': scriptKind,
   'ip': ipKind,

@@ -11,7 +11,7 @@ import {
   timedGroups,
   type ArrayOrder,
   type ArrayPorts,
-} from '../../src/daemon/sync/array-copies.ts';
+} from '../../src/drivers/array/daemon/array-copies.ts';
 import {createRegistry} from '../drivers/all-drivers.ts';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';

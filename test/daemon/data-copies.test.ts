@@ -10,7 +10,7 @@ import type {ServiceConfig} from '../../src/config/types.ts';
 import type {PeerClient} from '../../src/operator/control/io/peer-client.ts';
 import type {Reply} from '../../src/operator/control/io/session.ts';
 import type {Request} from '../../src/operator/control/types.ts';
-import type {ArrayPorts} from '../../src/daemon/sync/array-copies.ts';
+import type {ArrayPorts} from '../../src/drivers/array/daemon/array-copies.ts';
 import {Copies, type CopiesPorts} from '../../src/daemon/sync/copies.ts';
 import {DataCopies} from '../../src/daemon/sync/data-copies.ts';
 import {LastRuns} from '../../src/daemon/sync/last-runs.ts';

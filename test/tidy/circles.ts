@@ -15,7 +15,8 @@ export const checkCircles: Check = (files) => circlesIn(importGraph(files));
 /**
  * The same for the folders and files that lie side by side in a folder of src. What the project
  * `config` takes from the folder of a type counts as a part of `src/config`. The project `cli`,
- * with the table of commands, counts as a folder of its own.
+ * with the table of commands, counts as a folder of its own. The parts that arrays and copies add
+ * to the daemon, the commands and the self-test count as parts of those.
  */
 export const checkFolderCircles: Check = (files) => {
   const sources = importGraph(files.filter(({path}) => path.startsWith('src/')));
@@ -39,7 +40,15 @@ function memberOf(project: string): (path: string) => boolean {
 
 const [isConfig, isTable] = [memberOf('config'), memberOf('cli')];
 
+const hosts: Readonly<Record<string, string>> = {
+  daemon: 'src/daemon/sync',
+  commands: 'src/tools',
+  selftest: 'src/tools/selftest',
+};
+
 function placeOf(path: string): readonly string[] {
+  const [, family, part = '', rest] = /^src\/drivers\/(\w+)\/(\w+)\/(.*)/.exec(path) ?? [];
+  if (part in hosts) return `${hosts[part]}/(${family})/${rest}`.split('/');
   if (isTable(path)) return path.replace('src/cli/', 'src/(cli)/').split('/');
   return (isConfig(path) ? path.replace('src/drivers/', 'src/config/(types)/') : path).split('/');
 }

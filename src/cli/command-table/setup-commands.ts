@@ -146,7 +146,7 @@ export const setupCommands: readonly CommandSpec[] = [
         "show the array's model, its replication groups and the role of the login account",
       ],
     ],
-    load: async () => (await import('../verbs/array.ts')).array,
+    load: async () => (await import('../../drivers/array/commands/array.ts')).array,
   },
   {
     name: 'proxy',
@@ -160,7 +160,7 @@ export const setupCommands: readonly CommandSpec[] = [
       ['ha proxy check', 'check array-proxy.ini'],
       ['ha proxy import config.py', 'convert the configuration of an OpenSVC proxy'],
     ],
-    load: async () => (await import('../verbs/proxy.ts')).proxy,
+    load: async () => (await import('../../drivers/array/commands/proxy.ts')).proxy,
   },
   {
     name: 'web',

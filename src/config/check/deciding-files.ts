@@ -7,7 +7,7 @@
 import type {NodeName} from '../../base/common/ids.ts';
 import {remedyOf, writerMessage} from '../../base/common/foreign-writer.ts';
 import {alertScripts, alertSecrets} from '../options/alert.ts';
-import {arrayFiles, copyAdvice} from '../../drivers/array/config/array-host.ts';
+import {arraySection, needsOf, storedOf} from '../../drivers/types.ts';
 import {bucketFiles} from '../cluster/bucket.ts';
 import {credentialPaths} from '../cluster/arbitrator.ts';
 import {judgedPath} from './stored.ts';
@@ -17,7 +17,6 @@ import {fencesOn} from './fence-host.ts';
 import type {Report} from '../findings/findings.ts';
 import type {Place} from '../findings/place.ts';
 import {triggerPrograms} from '../declare/base.ts';
-import {needsOf, storedOf} from '../../drivers/types.ts';
 import {serviceOfFile, clusterFile} from '../service/service-names.ts';
 import type {ClusterConfig, ServiceConfig} from '../types.ts';
 
@@ -163,9 +162,9 @@ function namedFiles(
     ]),
     ...webFiles(config, own).flatMap(({place, paths}) => as('secret', place, paths)),
     ...config.arrays.flatMap((array) =>
-      as('secret', array.place, arrayFiles(array)).map((file) => ({
+      as('secret', array.place, arraySection.files(array)).map((file) => ({
         ...file,
-        instead: copyAdvice(array, file.path, files.directory),
+        instead: arraySection.copyAdvice(array, file.path, files.directory),
       })),
     ),
     ...(config.alerts ?? []).flatMap((alert) => [

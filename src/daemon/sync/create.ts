@@ -22,7 +22,7 @@ import type {ServiceState} from '../../base/common/words.ts';
 import {isPresent} from '../../operator/status/running.ts';
 import type {Log} from '../log/log.ts';
 import type {DaemonOptions} from '../process/options.ts';
-import type {ArrayPorts} from './array-copies.ts';
+import type {ArrayPorts} from './replicas.ts';
 import {Copies, type CopiesPorts} from './copies.ts';
 import {hider} from './entries.ts';
 import {LastRuns} from './last-runs.ts';

@@ -1,11 +1,17 @@
 /** What only a node with copies of data, or with a schedule for its files, needs (see lazy.ts). */
 
 import {inTurn} from '../process/in-turn.ts';
-import {besideGroups, groupsFor, runGroups, timedGroups} from './array-copies.ts';
+import {
+  besideGroups,
+  groupsFor,
+  runGroups,
+  timedGroups,
+} from '../../drivers/array/daemon/array-copies.ts';
 import {DataCopies, type DataPorts} from './data-copies.ts';
 import {timeCopies} from './timed-copies.ts';
 import {runTrial} from './trials.ts';
 
+export type {ArrayOrder, ArrayPorts} from '../../drivers/array/daemon/array-copies.ts';
 export type Replicas = ReturnType<typeof createReplicas>;
 
 export function createReplicas(ports: DataPorts, copiesIn: Parameters<typeof timeCopies>[1]) {

@@ -1,6 +1,6 @@
 /** The layers that only disks, file systems and arrays need. They load with the first of these. */
 
-import {withWritableDisks} from '../array/writable-disks.ts';
+import {withWritableDisks} from './writable-disks.ts';
 import type {Driver, DriverHost, ResourceConfig, ServiceConfig} from '../kit.ts';
 import {OwnStorage, storageIdsOf} from './own-storage.ts';
 

@@ -4,8 +4,8 @@ import type {ClusterConfig} from '../../config/types.ts';
 import {loadDrivers} from '../../drivers/load.ts';
 import {createRegistry} from '../../drivers/registry.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {askReplica, type Subject} from './replicas.ts';
-import {contextOf, verdict, type Trial, type Verdict} from './trial.ts';
+import {askReplica} from './replicas.ts';
+import {type Subject, contextOf, verdict, type Trial, type Verdict} from './trial.ts';
 
 /** The probes of these types only read, and run no script of the user. */
 const probed = /^(?:ip|fs|app\.systemd|(?:disk|share)\..+)$/;

@@ -2,7 +2,9 @@
 
 import {existsSync} from 'node:fs';
 import {basename} from 'node:path';
-import type {ServiceConfig} from '../../config/types.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
+import {begun} from '../../drivers/kit/context.ts';
 import {checkProgram} from '../../base/host/check-program.ts';
 import {overseeRuns, run, type RunOptions, type RunResult} from '../../base/host/run.ts';
 import type {DriverContext} from '../../failover/types.ts';
@@ -18,6 +20,14 @@ export interface Called {
   /** Null if the program did not exit by itself. */
   readonly exit: number | null;
   readonly answer: string;
+}
+
+export interface Subject<Resource = ResourceConfig> {
+  readonly config: ClusterConfig;
+  readonly node: NodeName;
+  readonly root: string;
+  readonly service: ServiceConfig;
+  readonly resource: Resource;
 }
 
 export interface Trial {
@@ -170,3 +180,7 @@ const devices = new Map([
 
 /** If this device is missing, even a reading command of the program loads a kernel module. */
 const deviceOf = (argv: readonly string[]): string | undefined => devices.get(programOf(argv));
+
+export function orderOf<Resource>({node, root, service, resource}: Subject<Resource>) {
+  return {host: {node, root}, resource, context: begun(contextOf(service))};
+}

@@ -4,7 +4,7 @@ import {mkdirSync, readFileSync, writeFileSync} from 'node:fs';
 import {dirname} from 'node:path';
 import {afterEach, beforeEach, expect, test} from 'vitest';
 import type {ResourceConfig} from '../../../src/config/types.ts';
-import {withWritableDisks} from '../../../src/drivers/array/writable-disks.ts';
+import {withWritableDisks} from '../../../src/drivers/storage/writable-disks.ts';
 import type {Driver, StepOutcome} from '../../../src/failover/types.ts';
 import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
 import {naming} from '../../naming.ts';

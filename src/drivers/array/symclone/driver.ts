@@ -25,7 +25,7 @@ import {listBytesMax} from '../../../base/common/limits.ts';
 import {call, type DriverHost} from '../../kit/call.ts';
 import {refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
-import {refreshDisks} from '../refresh-disks.ts';
+import {refreshDisks} from '../../storage/refresh-disks.ts';
 import type {CopyRun} from '../hp3par/driver.ts';
 import {unmeasured} from '../../kit/ready/answers.ts';
 import {withTools} from '../../kit/ready/programs.ts';

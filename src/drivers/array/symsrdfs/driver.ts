@@ -15,7 +15,7 @@ import {call, type DriverHost} from '../../kit/call.ts';
 import {lastRunOf} from '../../kit/last-run.ts';
 import {outcomeOf, refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
-import {refreshDisks} from '../refresh-disks.ts';
+import {refreshDisks} from '../../storage/refresh-disks.ts';
 import {lacksProof, type CopyRun} from '../hp3par/driver.ts';
 import {defineDriver, actOf, type Act, type DefinedDriver} from '../../kit/act.ts';
 

@@ -5,23 +5,23 @@
  * it. No daemon is needed.
  */
 
-import {createArrayClient} from '../../drivers/array/io/array-client.ts';
-import {arrayQuestions, type ArrayQuestions} from '../../drivers/array/io/array-questions.ts';
-import type {CopyGroup} from '../../drivers/array/rules/remote-copy.ts';
-import type {ArrayConfig} from '../../drivers/array/config/array.ts';
-import {setKey} from '../../config/edit/ini.ts';
-import {nearest} from '../../config/read/nearest.ts';
-import {fingerprintOf, readHostKey} from '../../base/host/ssh.ts';
-import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../operator/status/text.ts';
-import {replaced} from '../config/install-file.ts';
-import {confirm} from '../ask-daemon/confirm.ts';
-import type {Invocation} from '../command-line/invocation.ts';
-import {loadConfiguration} from '../config/load-config.ts';
-import {printJson, printLines} from '../terminal/print.ts';
-import {misuse} from '../command-line/usage.ts';
-import {usableConfig} from '../config/usable-config.ts';
-import {clusterFile} from '../../config/service/service-names.ts';
+import {createArrayClient} from '../io/array-client.ts';
+import {arrayQuestions, type ArrayQuestions} from '../io/array-questions.ts';
+import type {CopyGroup} from '../rules/remote-copy.ts';
+import type {ArrayConfig} from '../config/array.ts';
+import {setKey} from '../../../config/edit/ini.ts';
+import {nearest} from '../../../config/read/nearest.ts';
+import {fingerprintOf, readHostKey} from '../../../base/host/ssh.ts';
+import {exitCodes} from '../../../base/common/exit-codes.ts';
+import {printable} from '../../../operator/status/text.ts';
+import {replaced} from '../../../cli/config/install-file.ts';
+import {confirm} from '../../../cli/ask-daemon/confirm.ts';
+import type {Invocation} from '../../../cli/command-line/invocation.ts';
+import {loadConfiguration} from '../../../cli/config/load-config.ts';
+import {printJson, printLines} from '../../../cli/terminal/print.ts';
+import {misuse} from '../../../cli/command-line/usage.ts';
+import {usableConfig} from '../../../cli/config/usable-config.ts';
+import {clusterFile} from '../../../config/service/service-names.ts';
 
 type Loaded = Awaited<ReturnType<typeof loadConfiguration>>;
 

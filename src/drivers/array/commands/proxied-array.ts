@@ -3,15 +3,15 @@
  * would send, which reveals any rule that is missing in the proxy's configuration.
  */
 
-import {groupIn} from '../../drivers/array/rules/find-group.ts';
-import {createArrayClient} from '../../drivers/array/io/array-client.ts';
-import {arrayQuestions} from '../../drivers/array/io/array-questions.ts';
-import type {ArrayConfig} from '../../drivers/array/config/array.ts';
-import type {ClusterConfig} from '../../config/types.ts';
-import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../operator/status/text.ts';
-import type {Invocation} from '../command-line/invocation.ts';
-import {printJson, printLines} from '../terminal/print.ts';
+import {groupIn} from '../rules/find-group.ts';
+import {createArrayClient} from '../io/array-client.ts';
+import {arrayQuestions} from '../io/array-questions.ts';
+import type {ArrayConfig} from '../config/array.ts';
+import type {ClusterConfig} from '../../../config/types.ts';
+import {exitCodes} from '../../../base/common/exit-codes.ts';
+import {printable} from '../../../operator/status/text.ts';
+import type {Invocation} from '../../../cli/command-line/invocation.ts';
+import {printJson, printLines} from '../../../cli/terminal/print.ts';
 
 interface Asked {
   readonly service: string;

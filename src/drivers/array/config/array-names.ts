@@ -1,15 +1,25 @@
 /** Checks that the arrays named by resources exist in cluster.conf. */
 
-import type {ClusterDraft} from '../draft.ts';
-import {quote, type Report} from '../findings/findings.ts';
-import {nearest} from '../read/nearest.ts';
+import type {Hp3parResource} from '../hp3par/type.ts';
+import type {ArrayConfig} from './array.ts';
+import {quote, type Report} from '../../../config/findings/findings.ts';
+import {nearest} from '../../../config/read/nearest.ts';
 
-export function checkArrays({config}: ClusterDraft, report: Report): void {
+interface Typed {
+  readonly type: string;
+}
+
+interface Cluster {
+  readonly arrays: readonly ArrayConfig[];
+  readonly services: readonly {readonly resources: readonly Typed[]}[];
+}
+
+const is3par = (one: Typed): one is Hp3parResource => one.type === 'sync.hp3par';
+
+export function checkArrayNames(config: Cluster, report: Report): void {
   const known = config.arrays.map(({name}) => name);
   for (const {resources} of config.services) {
-    for (const resource of resources) {
-      if (resource.type !== 'sync.hp3par') continue;
-      const {here, others, rid, place} = resource;
+    for (const {here, others, rid, place} of resources.filter(is3par)) {
       const unknown = [here, ...others].find(({array}) => !known.includes(array));
       if (unknown !== undefined) {
         const near = nearest(unknown.array, known);

@@ -4,18 +4,24 @@
  * array, and choose the commands that are needed.
  */
 
-import type {ArrayCopy} from '../../drivers/types.ts';
-import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
-import type {CopyRun} from '../../drivers/array/hp3par/driver.ts';
-import type {DriverContext, StepOutcome} from '../../failover/types.ts';
-import {unmetOf} from '../../failover/conditions.ts';
-import {isSelected} from '../../failover/selection.ts';
-import {exitCodes} from '../../base/common/exit-codes.ts';
-import type {NodeName, ServiceName} from '../../base/common/ids.ts';
-import type {SyncVerb} from '../../base/common/sync-verbs.ts';
-import {copyActionOf, copyBetween, orderBetween, partsOf, type WorkPorts} from './copy-work.ts';
-import type {End, SyncPorts} from './ports.ts';
-import type {TimedCopy} from './timed-copies.ts';
+import type {ArrayCopy} from '../../types.ts';
+import type {ResourceConfig, ServiceConfig} from '../../../config/types.ts';
+import type {CopyRun} from '../hp3par/driver.ts';
+import type {DriverContext, StepOutcome} from '../../../failover/types.ts';
+import {unmetOf} from '../../../failover/conditions.ts';
+import {isSelected} from '../../../failover/selection.ts';
+import {exitCodes} from '../../../base/common/exit-codes.ts';
+import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
+import type {SyncVerb} from '../../../base/common/sync-verbs.ts';
+import {
+  copyActionOf,
+  copyBetween,
+  orderBetween,
+  partsOf,
+  type WorkPorts,
+} from '../../../daemon/sync/copy-work.ts';
+import type {End, SyncPorts} from '../../../daemon/sync/ports.ts';
+import type {TimedCopy} from '../../../daemon/sync/timed-copies.ts';
 
 export interface ArrayPorts extends Pick<SyncPorts, 'mayRun' | 'isUp' | 'log' | 'node'>, WorkPorts {
   readonly run: (resource: ArrayCopy, context: DriverContext, how: CopyRun) => Promise<StepOutcome>;

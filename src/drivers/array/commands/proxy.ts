@@ -5,26 +5,22 @@
  */
 
 import {resolve} from 'node:path';
-import {arrayFiles} from '../../drivers/array/config/array-host.ts';
-import {readBounded} from '../../config/io/bounded.ts';
-import {decodeText} from '../../config/io/decode-text.ts';
-import {fileBytesMax} from '../../config/findings/limits.ts';
-import {
-  proxyFile,
-  readProxyFile,
-  type ProxyOutcome,
-} from '../../drivers/array/config/proxy/proxy-file.ts';
-import {foreignWriter} from '../../base/host/foreign-writer.ts';
-import {exitCodes} from '../../base/common/exit-codes.ts';
-import {writerSentence} from '../../base/common/foreign-writer.ts';
-import {err, ok, type Result} from '../../base/common/result.ts';
-import {printable} from '../../operator/status/text.ts';
-import {findingLines} from '../config/config-lines.ts';
-import type {Invocation} from '../command-line/invocation.ts';
-import {printLines} from '../terminal/print.ts';
-import {misuse} from '../command-line/usage.ts';
-import {Deadline} from '../../base/os/deadline.ts';
-import {nameProcess} from '../../base/os/process-name.ts';
+import {arrayFiles} from '../config/array-host.ts';
+import {readBounded} from '../../../config/io/bounded.ts';
+import {decodeText} from '../../../config/io/decode-text.ts';
+import {fileBytesMax} from '../../../config/findings/limits.ts';
+import {proxyFile, readProxyFile, type ProxyOutcome} from '../config/proxy/proxy-file.ts';
+import {foreignWriter} from '../../../base/host/foreign-writer.ts';
+import {exitCodes} from '../../../base/common/exit-codes.ts';
+import {writerSentence} from '../../../base/common/foreign-writer.ts';
+import {err, ok, type Result} from '../../../base/common/result.ts';
+import {printable} from '../../../operator/status/text.ts';
+import {findingLines} from '../../../cli/config/config-lines.ts';
+import type {Invocation} from '../../../cli/command-line/invocation.ts';
+import {printLines} from '../../../cli/terminal/print.ts';
+import {misuse} from '../../../cli/command-line/usage.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
+import {nameProcess} from '../../../base/os/process-name.ts';
 
 const readMs = 5_000;
 
@@ -65,7 +61,7 @@ async function check(invocation: Invocation): Promise<number> {
   const {config, findings} = outcome.value;
   if (findings.length > 0) printLines(world, findingLines(paths.conf, findings));
   if (config === null) return exitCodes.configuration;
-  const {checkProxy} = await import('../../drivers/array/io/proxy-check.ts');
+  const {checkProxy} = await import('../io/proxy-check.ts');
   const {errors, warnings} = await checkProxy(config, config.arrays.flatMap(arrayFiles));
   const lines = [...errors, ...warnings.map((text) => `warning: ${text}`)];
   // The line "0 errors" must not stand above an error.
@@ -75,7 +71,7 @@ async function check(invocation: Invocation): Promise<number> {
 }
 
 async function convert({world}: Invocation, file: string): Promise<number> {
-  const {fromPython} = await import('../../drivers/array/config/proxy/from-python.ts');
+  const {fromPython} = await import('../config/proxy/from-python.ts');
   const source = await textIn(resolve(file));
   const text = source.ok ? fromPython(source.value, file) : err([source.error]);
   if (!text.ok) {
@@ -88,7 +84,7 @@ async function convert({world}: Invocation, file: string): Promise<number> {
 
 async function serve(invocation: Invocation): Promise<number> {
   const {world} = invocation;
-  const {runProxy} = await import('../../drivers/array/io/proxy-process.ts');
+  const {runProxy} = await import('../io/proxy-process.ts');
   nameProcess('ha-proxy');
   return runProxy({
     async load() {
