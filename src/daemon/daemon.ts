@@ -44,7 +44,6 @@ import {ReaderTurns} from './requests/reader-turns.ts';
 import {Requests} from './requests/requests.ts';
 import type {Copies} from './sync/copies.ts';
 import {createCopies} from './sync/create.ts';
-import {tryTransfers} from './sync/try-transfers.ts';
 import {ConfFiles, type ConfFilesPorts} from './reload/conf-files.ts';
 import {createTasks, type NodeTasks} from './tasks/create-tasks.ts';
 import {loadFor, Senses} from './node/system-watch.ts';
@@ -303,7 +302,7 @@ export class Daemon {
       runCommand: (effect) => this.#services.runCommand(effect),
       adopt: (effect) => this.#services.adopt(effect),
       expectStart: this.#services.expectStart,
-      tryTransfers: (asked) => void tryTransfers(this.#copies.data(), asked, give),
+      tryTransfers: (asked) => this.#copies.tryTransfers(asked),
       give,
       drain: () => this.#loop.drain(this.#release),
       exit: (code) => void this.#shutdown.end(code),

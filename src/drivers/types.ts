@@ -46,6 +46,7 @@ import {volumeKind} from './fs/volume/type.ts';
 
 export {arraySection} from './array/config/section.ts';
 export type {ArrayConfig} from './array/config/array.ts';
+export type {RsyncResource};
 
 export const resourceTypes = {
   'script': scriptKind,

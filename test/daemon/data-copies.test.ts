@@ -12,7 +12,7 @@ import type {Reply} from '../../src/operator/control/io/session.ts';
 import type {Request} from '../../src/operator/control/types.ts';
 import type {ArrayPorts} from '../../src/drivers/array/daemon/array-copies.ts';
 import {Copies, type CopiesPorts} from '../../src/daemon/sync/copies.ts';
-import {DataCopies} from '../../src/daemon/sync/data-copies.ts';
+import {DataCopies} from '../../src/drivers/copy/daemon/data-copies.ts';
 import {LastRuns} from '../../src/daemon/sync/last-runs.ts';
 import {lateCopies} from '../../src/daemon/sync/late-copies.ts';
 import {createRegistry, type DriverRegistry} from '../drivers/all-drivers.ts';

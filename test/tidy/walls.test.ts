@@ -17,7 +17,17 @@ const pure = [
   'operator/status',
   'tools/sim',
 ];
-const impure = ['base/host', 'guard/io', 'drivers/fs', 'daemon', 'cli/verbs', 'tools/drill', 'cli'];
+const impure = [
+  'base/host',
+  'guard/io',
+  'drivers/fs',
+  'drivers/copy/daemon',
+  'drivers/array/commands',
+  'daemon',
+  'cli/verbs',
+  'tools/drill',
+  'cli',
+];
 
 const outside = [
   'export const nowMs: number = Date.now();',
@@ -44,6 +54,8 @@ const crossings = [
   ['engine', 'drivers/fs'],
   ['tools/sim', 'daemon'],
   ['drivers/fs', 'engine'],
+  ['drivers/fs', 'drivers/copy/daemon'],
+  ['cli/verbs', 'drivers/array/commands'],
   ['daemon', 'tools/sim'],
   ['daemon', 'cli/verbs'],
   ['cli/verbs', 'tools/sim'],
@@ -103,6 +115,23 @@ test('the linter refuses a clock in a pure project where any value fits', () => 
   const words = ['--type-aware', '--format=unix', ...paths];
   const {stdout} = spawnSync(oxlint, words, {cwd: tree, encoding: 'utf8'});
   expect(stdout.match(/^src\/\w+(?=.*no-deprecated)/gm)).toEqual(Array(3).fill('src/engine'));
+}, 120_000);
+
+test('the linter lets only the tables import arrays and copies', () => {
+  const refused = [
+    {path: 'src/config/a.ts', line: "export type {A} from '../drivers/array/config/a.ts';"},
+    {path: 'src/daemon/b.ts', line: "export const b = () => import('../drivers/copy/b.ts');"},
+    {path: 'src/drivers/kit/c.ts', line: "import type {C} from '../copy/c.ts';"},
+    {path: 'src/drivers/copy/d.ts', line: "import {d} from '../array/d.ts';"},
+  ];
+  const files = [...refused, {path: 'src/drivers/load.ts', line: "import './copy/e.ts';"}];
+  write(files);
+  const paths = files.map(({path}) => path);
+  const oxlint = join(projectRoot, 'node_modules/.bin/oxlint');
+  const {stdout} = spawnSync(oxlint, ['--format=unix', ...paths], {cwd: tree, encoding: 'utf8'});
+  for (const path of paths) rmSync(join(tree, path));
+  const found = stdout.match(/^src[^:]+(?=.*no-restricted-imports)/gm);
+  expect(found?.toSorted()).toEqual(refused.map(({path}) => path).toSorted());
 }, 120_000);
 
 test('the compiler refuses a clock in a pure project, and an import across a wall', () => {

@@ -4,8 +4,8 @@
  */
 
 import {beforeAll, describe, expect, onTestFinished, test} from 'vitest';
-import {accountFaults, type Ask} from '../../src/cli/disaster-recovery/account-faults.ts';
-import {copyUser, receiverScript} from '../../src/cli/disaster-recovery/copy-account.ts';
+import {accountFaults, type Ask} from '../../src/drivers/copy/commands/account-faults.ts';
+import {copyUser, receiverScript} from '../../src/drivers/copy/commands/copy-account.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import type {Name} from './harness/between.ts';
 import {buildMs} from './harness/openzfs.ts';

@@ -7,7 +7,7 @@ import {mkdtemp, rm} from 'node:fs/promises';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterAll, beforeAll, expect, test} from 'vitest';
-import {disksOfLio} from '../../src/cli/disaster-recovery/adopt-disks.ts';
+import {disksOfLio} from '../../src/drivers/copy/commands/adopt-disks.ts';
 import type {Answer} from '../cluster/kit/drive.ts';
 import {DrivenMachine} from './harness/driven.ts';
 import {prepareImage} from './harness/image.ts';

@@ -234,7 +234,7 @@ export const commands: readonly CommandSpec[] = [
         'read an existing iSCSI target configuration, and print it as [share#N] sections',
       ],
     ],
-    load: async () => (await import('../verbs/dr.ts')).dr,
+    load: async () => (await import('../../drivers/copy/commands/dr.ts')).dr,
   },
   {
     name: 'takeover',

@@ -14,14 +14,12 @@ import {didYouMean, nearest} from '../read/nearest.ts';
 import {appKind, checkOnlyKind} from '../../drivers/app/forking/type.ts';
 import type {ResourceKind, SectionMatch} from '../declare/kind.ts';
 import {scsiReservationKind} from '../../drivers/disk/scsireserv/type.ts';
-import {rsyncKind} from '../../drivers/copy/rsync/type.ts';
-import {kindList} from '../../drivers/types.ts';
+import {kindList, resourceTypes} from '../../drivers/types.ts';
 import {
   reportMisplaced,
   reservationBase,
   settingsIn,
 } from '../../drivers/disk/scsireserv/config/section.ts';
-import {targetExample} from '../../drivers/copy/config/copy.ts';
 
 /** A section of a supported type. */
 export interface KnownSection {
@@ -108,7 +106,8 @@ export function sortSections(document: IniDocument, report: Report): SortedSecti
       if (isResourceName(section, family, report)) tracks.push(section);
     } else if (section.name.toLowerCase() === filesRid) filesCopy = section;
     else if (kind !== null) {
-      if (kind === rsyncKind && copiesNothing(section, document, report)) hasIdleCopy = true;
+      const isRsync = kind === resourceTypes['task.rsync'];
+      if (isRsync && copiesNothing(section, document, report)) hasIdleCopy = true;
       else if (isResourceName(section, family, report)) resources.push({section, kind});
       const {holdsData} = kind;
       hasData ||= typeof holdsData === 'boolean' ? holdsData : holdsData(section);
@@ -251,7 +250,7 @@ function copiesNothing(section: IniSection, document: IniDocument, report: Repor
   if (isOld || !lacks(['target'], section, document)) return false;
   const message = `[${section.name}] has no key "target", so its files are not copied to any node`;
   const hint =
-    `Write target = ${targetExample} to copy them; this overwrites "dst" on all other nodes. ` +
+    'Write target = nodes drpnodes to copy them; this overwrites "dst" on all other nodes. ' +
     'If nothing should be copied, remove the section.';
   report('HA_CONF_IDLE_SECTION', section, message, hint);
   return true;

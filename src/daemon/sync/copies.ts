@@ -23,13 +23,12 @@ import type {Progress} from '../../base/common/progress.ts';
 import {filesRid, type SyncVerb} from '../../base/common/sync-verbs.ts';
 import type {NewNames} from '../../base/common/new-names.ts';
 import {closeInTurn, inTurn} from '../process/in-turn.ts';
-import type {ArrayOrder, ArrayPorts, Replicas} from './replicas.ts';
+import type {ArrayOrder, ArrayPorts, DataCopies, DataPorts, Replicas} from './replicas.ts';
 import {PeerNews, type NewsPorts, type Reported} from '../peers/news.ts';
 import {Compare, type ComparePorts} from './compare.ts';
 import type {KnownHostIds} from '../peers/host-ids.ts';
 import {CopyTurns} from './copy-turns.ts';
 import {orderBetween} from './copy-work.ts';
-import type {DataCopies, DataPorts} from './data-copies.ts';
 import {filesView} from './files-view.ts';
 import {hasReplicas, replicasCode, filesCode} from './lazy.ts';
 import type {End} from './ports.ts';
@@ -38,6 +37,7 @@ import {filesTargets, syncedSums} from './synced-files.ts';
 import type {TimedCopy} from './timed-copies.ts';
 import {isDataCopy} from '../../drivers/traits.ts';
 import {loadForCommand} from '../process/optional-code.ts';
+import type {Effect} from '../../state/types.ts';
 import type {Copied} from '../../base/common/copy-record.ts';
 
 type CopyOp = 'sync' | 'sync-offer' | 'trial' | `copy-${string}` | 'node-news';
@@ -216,16 +216,19 @@ export class Copies {
   }
 
   /** The part that moves copied data with its service. */
-  data(): Pick<DataCopies, 'takeOver' | 'handOver' | 'ready' | 'all' | 'run' | 'views'> {
+  data(): Pick<DataCopies, 'takeOver' | 'handOver' | 'ready'> {
     const data = async (): Promise<DataCopies> => (await this.#needed()).data;
     return {
       takeOver: async (...order) => (await data()).takeOver(...order),
       handOver: async (...order) => (await data()).handOver(...order),
       ready: async (...order) => (await data()).ready(...order),
-      run: async (...order) => (await data()).run(...order),
-      all: () => this.#replicas?.data.all() ?? [],
-      views: () => this.#replicas?.data.views() ?? [],
     };
+  }
+
+  tryTransfers(asked: Extract<Effect, {readonly type: 'try-transfers'}>): void {
+    const [replicas, {give}] = [this.#replicas, this.#ports];
+    if (replicas === undefined) give({type: 'transfers', service: asked.service, faults: []});
+    else void replicas.tryTransfers(replicas.data, asked, give);
   }
 
   copied(copied: Copied): void {

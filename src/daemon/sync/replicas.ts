@@ -1,4 +1,7 @@
-/** What only a node with copies of data, or with a schedule for its files, needs (see lazy.ts). */
+/**
+ * The table of what arrays and copies do in the daemon. Only a node that has one of them, or a
+ * schedule for its files, loads it (see lazy.ts).
+ */
 
 import {inTurn} from '../process/in-turn.ts';
 import {
@@ -7,11 +10,13 @@ import {
   runGroups,
   timedGroups,
 } from '../../drivers/array/daemon/array-copies.ts';
-import {DataCopies, type DataPorts} from './data-copies.ts';
+import {DataCopies, type DataPorts} from '../../drivers/copy/daemon/data-copies.ts';
+import {tryTransfers} from '../../drivers/copy/daemon/try-transfers.ts';
 import {timeCopies} from './timed-copies.ts';
-import {runTrial} from './trials.ts';
+import {runTrial} from '../../drivers/copy/daemon/trials.ts';
 
 export type {ArrayOrder, ArrayPorts} from '../../drivers/array/daemon/array-copies.ts';
+export type {DataCopies, DataPorts};
 export type Replicas = ReturnType<typeof createReplicas>;
 
 export function createReplicas(ports: DataPorts, copiesIn: Parameters<typeof timeCopies>[1]) {
@@ -21,5 +26,6 @@ export function createReplicas(ports: DataPorts, copiesIn: Parameters<typeof tim
     'reading the history of scheduled transfers': () => timed.timetable.history.load(),
     'reading the history of data transfers': () => data.load(),
   });
-  return {...timed, data, read, besideGroups, groupsFor, runGroups, timedGroups, runTrial};
+  const arrays = {besideGroups, groupsFor, runGroups, timedGroups};
+  return {...timed, ...arrays, data, read, runTrial, tryTransfers};
 }

@@ -5,8 +5,7 @@
  */
 
 import {shellWord} from '../../base/common/shell-word.ts';
-import type {ArrayConfig} from '../types.ts';
-import type {RsyncResource} from '../copy/rsync/type.ts';
+import type {ArrayConfig, RsyncResource} from '../types.ts';
 import type {SearchTimes} from '../../config/times/address-search.ts';
 import type {HostFacts} from '../../config/host-facts.ts';
 import type {ResourceConfig} from '../../config/types.ts';

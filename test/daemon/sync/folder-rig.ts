@@ -9,7 +9,7 @@ import {dirname, join} from 'node:path';
 import type {PeerClient} from '../../../src/operator/control/io/peer-client.ts';
 import type {Reply} from '../../../src/operator/control/io/session.ts';
 import type {Request} from '../../../src/operator/control/types.ts';
-import {DataCopies} from '../../../src/daemon/sync/data-copies.ts';
+import {DataCopies} from '../../../src/drivers/copy/daemon/data-copies.ts';
 import {LastRuns} from '../../../src/daemon/sync/last-runs.ts';
 import {lateCopies} from '../../../src/daemon/sync/late-copies.ts';
 import type {End} from '../../../src/daemon/sync/ports.ts';

@@ -7,7 +7,7 @@
 import {truncateSync} from 'node:fs';
 import {fileURLToPath} from 'node:url';
 import {expect, it} from 'vitest';
-import {receiverScript, senderScript} from '../../../src/cli/disaster-recovery/copy-account.ts';
+import {receiverScript, senderScript} from '../../../src/drivers/copy/commands/copy-account.ts';
 import {readSshKeys} from '../../../src/daemon/sync/ssh-keys.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import {makeSecret} from '../../cluster/kit/pair.ts';

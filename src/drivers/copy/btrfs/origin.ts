@@ -16,13 +16,7 @@ import type {NodeName} from '../../../base/common/ids.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {originKillTarget} from '../../kit/calls-kill-target.ts';
-import {
-  byOrder,
-  scheduledReadiness,
-  reportCopied,
-  senderOf,
-  withoutSender,
-} from '../../kit/last-run.ts';
+import {byOrder, scheduledReadiness, reportCopied, senderOf, withoutSender} from '../scheduled.ts';
 import {refused, type Untimed} from '../../kit/outcome.ts';
 import {neutral} from '../../kit/verdict.ts';
 import {callAt} from '../place.ts';

@@ -5,7 +5,8 @@
 
 import {formatDuration} from '../../../base/common/duration.ts';
 import {plural} from '../../../base/common/plural.ts';
-import {holdTag, markOf, markProperty} from './rules/copy-names.ts';
+import {holdTag, markOf} from './rules/copy-names.ts';
+import {markProperty} from '../../disk/zpool/rules/copy-mark.ts';
 import {latestCommon, planCopy, type CopyEnds, type DatasetPlan} from './rules/plan-copy.ts';
 import type {Dataset, Point, Tree} from './rules/types.ts';
 import {refused, timed, sentence, type Untimed} from '../../kit/outcome.ts';

@@ -11,7 +11,8 @@
 import {judgeStart, unfinishedText, unsent} from '../judge-start.ts';
 import type {ZfsOriginResource} from './type.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
-import {finalProperty, markOf, markProperty, runProperty} from './rules/copy-names.ts';
+import {finalProperty, markOf, runProperty} from './rules/copy-names.ts';
+import {markProperty} from '../../disk/zpool/rules/copy-mark.ts';
 import {isWhole, lossText} from './rules/judge-promotion.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import type {Tree} from './rules/types.ts';
@@ -24,7 +25,7 @@ import {
   reportCopied,
   senderOf,
   withoutSender,
-} from '../../kit/last-run.ts';
+} from '../scheduled.ts';
 import {untilFree} from '../../kit/until-free.ts';
 import {refused, type Untimed} from '../../kit/outcome.ts';
 import {neutral} from '../../kit/verdict.ts';

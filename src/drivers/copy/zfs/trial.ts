@@ -6,7 +6,8 @@
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import {holdTag, markOf, markProperty} from './rules/copy-names.ts';
+import {holdTag, markOf} from './rules/copy-names.ts';
+import {markProperty} from '../../disk/zpool/rules/copy-mark.ts';
 import {arrivedSnapshots, chooseSnapshot} from './rules/choose-snapshot.ts';
 import type {Point, Tree} from './rules/types.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';

@@ -7,7 +7,7 @@
 
 import {listBytesMax} from '../../../base/common/limits.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
-import {markProperty} from '../../copy/zfs/rules/copy-names.ts';
+import {markProperty} from './rules/copy-mark.ts';
 import {call, commandLine, sentence} from '../../kit.ts';
 import {isWithin, mountAt} from '../../kit/mount-table.ts';
 import {readMounts} from '../../fs/read-mounts.ts';

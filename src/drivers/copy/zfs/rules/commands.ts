@@ -1,6 +1,7 @@
 /** Builds `zfs send` and `zfs receive` with the options of OpenZFS that both ends support. */
 
-import {finalProperty, markProperty, plainProperty, runProperty} from './copy-names.ts';
+import {finalProperty, plainProperty, runProperty} from './copy-names.ts';
+import {markProperty} from '../../../disk/zpool/rules/copy-mark.ts';
 import type {SendStep} from './plan-copy.ts';
 
 export interface Transfer {

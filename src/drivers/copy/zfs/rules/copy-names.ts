@@ -12,12 +12,6 @@ export interface CopyName {
 }
 
 /**
- * The ZFS user property that marks a dataset as a replica. Its value names the service and
- * resource. It is removed when the service starts on the replica.
- */
-export const markProperty = 'ha:copy';
-
-/**
  * The ZFS user property that records the service's epoch (its start counter) when the service
  * starts on a dataset. The value counts only if it was set on this dataset itself (property source
  * `local`). A received or inherited value describes a start on another dataset.

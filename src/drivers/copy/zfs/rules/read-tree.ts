@@ -5,7 +5,7 @@
  */
 
 import {err, ok, type Result} from '../../../../base/common/result.ts';
-import {markProperty} from './copy-names.ts';
+import {markProperty} from '../../../disk/zpool/rules/copy-mark.ts';
 import type {Dataset, Point, Tree} from './types.ts';
 
 const columns = [

@@ -6,19 +6,14 @@
  */
 
 import {userInfo} from 'node:os';
-import {checkProgram} from '../../base/host/check-program.ts';
-import {run} from '../../base/host/run.ts';
-import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../operator/status/text.ts';
-import {
-  marksAsPlain,
-  parseWords,
-  refusalOf,
-  takesAllProperties,
-} from '../../drivers/copy/zfs/rules/permit.ts';
+import {checkProgram} from '../../../base/host/check-program.ts';
+import {run} from '../../../base/host/run.ts';
+import {exitCodes} from '../../../base/common/exit-codes.ts';
+import {printable} from '../../../operator/status/text.ts';
+import {marksAsPlain, parseWords, refusalOf, takesAllProperties} from '../zfs/rules/permit.ts';
 import {accountFaults, checkLine, type Ask} from './account-faults.ts';
-import type {Invocation} from '../command-line/invocation.ts';
-import type {World} from '../terminal/process-context.ts';
+import type {Invocation} from '../../../cli/command-line/invocation.ts';
+import type {World} from '../../../cli/terminal/process-context.ts';
 
 /** Time limit for a query of a pool, in ms. */
 const lookMs = 30_000;

@@ -1,10 +1,10 @@
 /** Decides which nodes get the data of a sync resource. */
 
-import type {DataCopyResource} from '../../drivers/types.ts';
-import {copyReceivers} from '../../base/common/copy-receivers.ts';
-import type {ServiceConfig} from '../../config/types.ts';
-import type {NodeName} from '../../base/common/ids.ts';
-import type {SyncVerb} from '../../base/common/sync-verbs.ts';
+import type {DataCopyResource} from '../../types.ts';
+import {copyReceivers} from '../../../base/common/copy-receivers.ts';
+import type {ServiceConfig} from '../../../config/types.ts';
+import type {NodeName} from '../../../base/common/ids.ts';
+import type {SyncVerb} from '../../../base/common/sync-verbs.ts';
 
 export interface DataCopy {
   readonly service: ServiceConfig;

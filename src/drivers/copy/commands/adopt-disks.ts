@@ -5,13 +5,13 @@
  */
 
 import {readFile} from 'node:fs/promises';
-import {exitCodes} from '../../base/common/exit-codes.ts';
-import {parseJson} from '../../base/common/fields.ts';
-import {printable} from '../../operator/status/text.ts';
+import {exitCodes} from '../../../base/common/exit-codes.ts';
+import {parseJson} from '../../../base/common/fields.ts';
+import {printable} from '../../../operator/status/text.ts';
 import {disksOfComstar} from './adopt-comstar.ts';
 import {disksOfCtl} from './adopt-ctl.ts';
 import {AdoptFault, type ServedDisk, type Tell} from './adopt-text.ts';
-import type {Invocation} from '../command-line/invocation.ts';
+import type {Invocation} from '../../../cli/command-line/invocation.ts';
 
 const bytesMax = 16 * 1_024 * 1_024;
 

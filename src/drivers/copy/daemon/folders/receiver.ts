@@ -1,9 +1,9 @@
 /** The receiving side of a copied folder: it records each transfer, and answers for the folder. */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import {unreachable} from '../../../base/common/assert.ts';
-import type {FolderStep} from '../../../base/common/folder-step.ts';
-import type {NodeName} from '../../../base/common/ids.ts';
+import {unreachable} from '../../../../base/common/assert.ts';
+import type {FolderStep} from '../../../../base/common/folder-step.ts';
+import type {NodeName} from '../../../../base/common/ids.ts';
 import {changedIn, homeOf, placeOf} from './inspect.ts';
 import {keyOf, openForMs, type FolderCopy, type FolderPorts, type FolderSeen} from './ports.ts';
 

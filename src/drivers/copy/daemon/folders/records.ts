@@ -6,10 +6,10 @@
 
 import {randomBytes} from 'node:crypto';
 import {join} from 'node:path';
-import {SavedMap} from '../../../base/host/saved-map.ts';
-import {servicesMax} from '../../../base/common/limits.ts';
-import type {NewNames} from '../../../base/common/new-names.ts';
-import {anyText, fits, list, number, object} from '../../../base/common/fields.ts';
+import {SavedMap} from '../../../../base/host/saved-map.ts';
+import {servicesMax} from '../../../../base/common/limits.ts';
+import type {NewNames} from '../../../../base/common/new-names.ts';
+import {anyText, fits, list, number, object} from '../../../../base/common/fields.ts';
 
 export interface FolderRecord {
   /** The identity of the folder (`placeOf`). Another folder at the same path has no record. */

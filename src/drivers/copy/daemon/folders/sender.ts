@@ -8,16 +8,21 @@
  */
 
 import {createHash} from 'node:crypto';
-import {isDisasterNode} from '../../../config/times/sites.ts';
-import {isWithin} from '../../../drivers/kit/mount-table.ts';
-import {printable} from '../../../base/host/output.ts';
-import type {CopyOutcome, Replaced} from '../../../drivers/copy/copier.ts';
-import type {DriverContext} from '../../../failover/types.ts';
-import type {CopyRefusal} from '../../../base/common/copy-view.ts';
-import {exitCodes} from '../../../base/common/exit-codes.ts';
-import {hasRound, sourceOf, withRound, type FolderStep} from '../../../base/common/folder-step.ts';
-import type {NodeName} from '../../../base/common/ids.ts';
-import {err, ok, type Result} from '../../../base/common/result.ts';
+import {isDisasterNode} from '../../../../config/times/sites.ts';
+import {isWithin} from '../../../kit/mount-table.ts';
+import {printable} from '../../../../base/host/output.ts';
+import type {CopyOutcome, Replaced} from '../../copier.ts';
+import type {DriverContext} from '../../../../failover/types.ts';
+import type {CopyRefusal} from '../../../../base/common/copy-view.ts';
+import {exitCodes} from '../../../../base/common/exit-codes.ts';
+import {
+  hasRound,
+  sourceOf,
+  withRound,
+  type FolderStep,
+} from '../../../../base/common/folder-step.ts';
+import type {NodeName} from '../../../../base/common/ids.ts';
+import {err, ok, type Result} from '../../../../base/common/result.ts';
 import {sourceAway} from '../copy-mounts.ts';
 import {homeOf, lookAtSource, namesIn, placeOf} from './inspect.ts';
 import {keyOf, openEveryMs, type FolderCopy, type FolderPorts, type FolderSeen} from './ports.ts';

@@ -8,39 +8,44 @@
  * ZFS and btrfs protect the receiver's own data by themselves. For rsync, `Folders` does it.
  */
 
-import type {DataCopyResource} from '../../drivers/types.ts';
-import type {RsyncResource} from '../../drivers/copy/rsync/type.ts';
-import type {ServiceConfig} from '../../config/types.ts';
-import type {Request} from '../../operator/control/types.ts';
-import {settled} from '../../base/host/faults.ts';
-import type {Untimed} from '../../drivers/kit/outcome.ts';
-import type {Copier, CopyOutcome} from '../../drivers/copy/copier.ts';
-import type {DriverContext, StepOutcome} from '../../failover/types.ts';
-import type {CopyView} from '../../base/common/copy-view.ts';
-import {exitCodes} from '../../base/common/exit-codes.ts';
-import type {NodeName} from '../../base/common/ids.ts';
-import type {LagTrace} from '../../base/common/lag-trace.ts';
-import {Places} from '../../base/common/places.ts';
-import type {Progress} from '../../base/common/progress.ts';
-import type {Readiness} from '../../base/common/readiness.ts';
-import type {SyncVerb} from '../../base/common/sync-verbs.ts';
-import type {TrialOrder} from '../../base/common/trial.ts';
-import {newKey, type NewNames} from '../../base/common/new-names.ts';
-import type {CopyFeed} from '../log/copy-news.ts';
+import type {DataCopyResource} from '../../types.ts';
+import type {RsyncResource} from '../rsync/type.ts';
+import type {ServiceConfig} from '../../../config/types.ts';
+import type {Request} from '../../../operator/control/types.ts';
+import {settled} from '../../../base/host/faults.ts';
+import type {Untimed} from '../../kit/outcome.ts';
+import type {Copier, CopyOutcome} from '../copier.ts';
+import type {DriverContext, StepOutcome} from '../../../failover/types.ts';
+import type {CopyView} from '../../../base/common/copy-view.ts';
+import {exitCodes} from '../../../base/common/exit-codes.ts';
+import type {NodeName} from '../../../base/common/ids.ts';
+import type {LagTrace} from '../../../base/common/lag-trace.ts';
+import {Places} from '../../../base/common/places.ts';
+import type {Progress} from '../../../base/common/progress.ts';
+import type {Readiness} from '../../../base/common/readiness.ts';
+import type {SyncVerb} from '../../../base/common/sync-verbs.ts';
+import type {TrialOrder} from '../../../base/common/trial.ts';
+import {newKey, type NewNames} from '../../../base/common/new-names.ts';
+import type {CopyFeed} from '../../../daemon/log/copy-news.ts';
 import {notMounted} from './copy-mounts.ts';
 import {copyTargets, type DataCopy} from './copy-targets.ts';
-import {copyActionOf, copyBetween, partsOf, type WorkPorts} from './copy-work.ts';
+import {
+  copyActionOf,
+  copyBetween,
+  partsOf,
+  type WorkPorts,
+} from '../../../daemon/sync/copy-work.ts';
 import {Folders, type Sync} from './folders/folders.ts';
 import type {MovePorts} from './folders/moves.ts';
 import {isFolderCopy, keyOf, type FolderAnswer} from './folders/ports.ts';
 import type {Hindrance} from './folders/sender.ts';
-import type {LastRuns} from './last-runs.ts';
-import type {End, SyncPorts} from './ports.ts';
+import type {LastRuns} from '../../../daemon/sync/last-runs.ts';
+import type {End, SyncPorts} from '../../../daemon/sync/ports.ts';
 import {ReplicaStatus} from './replica-status.ts';
-import {isDataCopy} from '../../drivers/traits.ts';
-import {askPeer} from '../peers/ask-peer.ts';
-import {Deadline} from '../../base/os/deadline.ts';
-import type {Input} from '../../state/types.ts';
+import {isDataCopy} from '../../traits.ts';
+import {askPeer} from '../../../daemon/peers/ask-peer.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
+import type {Input} from '../../../state/types.ts';
 
 export interface DataPorts extends SyncPorts, WorkPorts, MovePorts {
   readonly copierOf: (resource: DataCopyResource) => Copier;

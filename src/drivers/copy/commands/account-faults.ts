@@ -1,7 +1,7 @@
 /** Checks that this host's account for incoming ZFS replication has exactly the rights it needs. */
 
-import type {RunResult} from '../../base/host/run.ts';
-import {readGrants, rightsFault} from '../../drivers/copy/zfs/rules/rights.ts';
+import type {RunResult} from '../../../base/host/run.ts';
+import {readGrants, rightsFault} from '../zfs/rules/rights.ts';
 import {solarisProfile} from './copy-account.ts';
 
 /**

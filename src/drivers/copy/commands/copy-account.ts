@@ -5,8 +5,8 @@
  * run again.
  */
 
-import {shellWord} from '../../base/common/shell-word.ts';
-import {copyRights, keyRights, makerRights} from '../../drivers/copy/zfs/rules/rights.ts';
+import {shellWord} from '../../../base/common/shell-word.ts';
+import {copyRights, keyRights, makerRights} from '../zfs/rules/rights.ts';
 import type {CopyPartner} from './copy-partners.ts';
 
 export const copyUser = 'ha-copy';

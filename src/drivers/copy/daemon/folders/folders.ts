@@ -3,19 +3,19 @@
  * whichever has the better data, so the daemons keep track of where each folder's files came from.
  */
 
-import type {DataCopyResource} from '../../../drivers/types.ts';
-import {apart, settled} from '../../../base/host/faults.ts';
-import {printable} from '../../../base/host/output.ts';
-import type {Copier, CopyOutcome} from '../../../drivers/copy/copier.ts';
-import type {DriverContext} from '../../../failover/types.ts';
-import {exitCodes} from '../../../base/common/exit-codes.ts';
-import type {FolderStep} from '../../../base/common/folder-step.ts';
-import type {NodeName} from '../../../base/common/ids.ts';
-import {err, ok, type Result} from '../../../base/common/result.ts';
-import type {NewNames} from '../../../base/common/new-names.ts';
+import type {DataCopyResource} from '../../../types.ts';
+import {apart, settled} from '../../../../base/host/faults.ts';
+import {printable} from '../../../../base/host/output.ts';
+import type {Copier, CopyOutcome} from '../../copier.ts';
+import type {DriverContext} from '../../../../failover/types.ts';
+import {exitCodes} from '../../../../base/common/exit-codes.ts';
+import type {FolderStep} from '../../../../base/common/folder-step.ts';
+import type {NodeName} from '../../../../base/common/ids.ts';
+import {err, ok, type Result} from '../../../../base/common/result.ts';
+import type {NewNames} from '../../../../base/common/new-names.ts';
 import type {DataCopy} from '../copy-targets.ts';
-import {type SyncPorts} from '../ports.ts';
-import type {LastRuns} from '../last-runs.ts';
+import {type SyncPorts} from '../../../../daemon/sync/ports.ts';
+import type {LastRuns} from '../../../../daemon/sync/last-runs.ts';
 import type {ReplicaStatus} from '../replica-status.ts';
 import {FolderMoves, type MovePorts} from './moves.ts';
 import {isFolderCopy, type FolderAnswer, type FolderCopy, type FolderPorts} from './ports.ts';
@@ -23,8 +23,8 @@ import {FolderReceiver} from './receiver.ts';
 import {FolderRecords} from './records.ts';
 import {FolderSender, type Foreign, type Hindrance, type Round} from './sender.ts';
 import {FolderStanding} from './standing.ts';
-import {askPeer} from '../../peers/ask-peer.ts';
-import {Deadline} from '../../../base/os/deadline.ts';
+import {askPeer} from '../../../../daemon/peers/ask-peer.ts';
+import {Deadline} from '../../../../base/os/deadline.ts';
 
 interface Ports extends SyncPorts, MovePorts, Pick<FolderPorts, 'recheck'> {
   readonly runs: Pick<LastRuns, 'of'>;

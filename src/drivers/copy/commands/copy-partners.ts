@@ -3,11 +3,11 @@
  * per-node values, so the files are evaluated once for each sender, as that sender would read them.
  */
 
-import type {ClusterConfig} from '../../config/types.ts';
-import {copyReceivers} from '../../base/common/copy-receivers.ts';
-import type {NodeName} from '../../base/common/ids.ts';
-import {loadConfiguration} from '../config/load-config.ts';
-import type {Paths} from '../terminal/paths.ts';
+import type {ClusterConfig} from '../../../config/types.ts';
+import {copyReceivers} from '../../../base/common/copy-receivers.ts';
+import type {NodeName} from '../../../base/common/ids.ts';
+import {loadConfiguration} from '../../../cli/config/load-config.ts';
+import type {Paths} from '../../../cli/terminal/paths.ts';
 
 export interface CopyPartner {
   readonly node: NodeName;

@@ -2,11 +2,11 @@
 
 import {join} from 'node:path';
 import {setTimeout as sleep} from 'node:timers/promises';
-import {scheduledReadiness, senderOf, withoutSender} from '../../../drivers/kit/last-run.ts';
-import type {Held, Scheduled} from '../../../drivers/kit/last-run.ts';
-import type {LastRun} from '../../../base/common/copy-readiness.ts';
-import type {NodeName} from '../../../base/common/ids.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
+import {scheduledReadiness, senderOf, withoutSender} from '../../scheduled.ts';
+import type {Held, Scheduled} from '../../scheduled.ts';
+import type {LastRun} from '../../../../base/common/copy-readiness.ts';
+import type {NodeName} from '../../../../base/common/ids.ts';
+import type {Readiness} from '../../../../base/common/readiness.ts';
 import {notMounted} from '../copy-mounts.ts';
 import {changedIn, homeOf, namesIn, placeOf} from './inspect.ts';
 import {keyOf, type FolderCopy, type FolderPorts} from './ports.ts';

@@ -3,18 +3,18 @@
  * is the data that would be lost if the active node failed.
  */
 
-import {oldestOf, type CopyLag, type CopyView} from '../../base/common/copy-view.ts';
-import {formatAge, formatDuration} from '../../base/common/duration.ts';
-import {exitCodes} from '../../base/common/exit-codes.ts';
-import {serviceName} from '../../base/common/ids.ts';
-import type {LagTrace} from '../../base/common/lag-trace.ts';
-import {messageOf} from '../../base/common/result.ts';
-import {lagPlot, lagSvg} from '../../operator/status/lag-plot.ts';
-import {bad, dim, good, type Line, type Piece} from '../../operator/status/lines.ts';
-import {table} from '../../operator/status/table.ts';
-import {ask, askView, nodeFlag} from '../ask-daemon/ask.ts';
-import type {Invocation} from '../command-line/invocation.ts';
-import {printJson, printLines} from '../terminal/print.ts';
+import {oldestOf, type CopyLag, type CopyView} from '../../../base/common/copy-view.ts';
+import {formatAge, formatDuration} from '../../../base/common/duration.ts';
+import {exitCodes} from '../../../base/common/exit-codes.ts';
+import {serviceName} from '../../../base/common/ids.ts';
+import type {LagTrace} from '../../../base/common/lag-trace.ts';
+import {messageOf} from '../../../base/common/result.ts';
+import {lagPlot, lagSvg} from '../../../operator/status/lag-plot.ts';
+import {bad, dim, good, type Line, type Piece} from '../../../operator/status/lines.ts';
+import {table} from '../../../operator/status/table.ts';
+import {ask, askView, nodeFlag} from '../../../cli/ask-daemon/ask.ts';
+import type {Invocation} from '../../../cli/command-line/invocation.ts';
+import {printJson, printLines} from '../../../cli/terminal/print.ts';
 
 interface Row extends CopyLag {
   readonly service: string;
@@ -72,7 +72,7 @@ async function draw(invocation: Invocation, name: string | null): Promise<string
     );
     return null;
   }
-  const {replaceFile} = await import('../terminal/replace-file.ts');
+  const {replaceFile} = await import('../../../cli/terminal/replace-file.ts');
   try {
     await replaceFile(svg, lagSvg(traces, nowMs), 0o644);
     return null;

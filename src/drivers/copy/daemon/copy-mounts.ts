@@ -1,8 +1,8 @@
 /** Checks that the file systems at both ends of a transfer are mounted. */
 
-import type {DataCopyResource} from '../../drivers/types.ts';
-import {isWithin, mountAround, mountAt} from '../../drivers/kit/mount-table.ts';
-import {readMounts} from '../../drivers/fs/read-mounts.ts';
+import type {DataCopyResource} from '../../types.ts';
+import {isWithin, mountAround, mountAt} from '../../kit/mount-table.ts';
+import {readMounts} from '../../fs/read-mounts.ts';
 import type {DataCopy} from './copy-targets.ts';
 
 /**

@@ -5,21 +5,21 @@
  */
 
 import {hostname} from 'node:os';
-import type {SshKeys} from '../../operator/control/types.ts';
-import {run} from '../../base/host/run.ts';
-import {exitCodes} from '../../base/common/exit-codes.ts';
-import {nodeName, type NodeName} from '../../base/common/ids.ts';
-import {remoteOptions} from '../../base/common/remote-shell.ts';
-import {bad, dim, good, type Line, type Piece} from '../../operator/status/lines.ts';
-import {table} from '../../operator/status/table.ts';
-import {faultOfTransfer} from '../../drivers/copy/zfs/rules/transfer-faults.ts';
+import type {SshKeys} from '../../../operator/control/types.ts';
+import {run} from '../../../base/host/run.ts';
+import {exitCodes} from '../../../base/common/exit-codes.ts';
+import {nodeName, type NodeName} from '../../../base/common/ids.ts';
+import {remoteOptions} from '../../../base/common/remote-shell.ts';
+import {bad, dim, good, type Line, type Piece} from '../../../operator/status/lines.ts';
+import {table} from '../../../operator/status/table.ts';
+import {faultOfTransfer} from '../zfs/rules/transfer-faults.ts';
 import {checkLine} from './account-faults.ts';
-import {ask} from '../ask-daemon/ask.ts';
+import {ask} from '../../../cli/ask-daemon/ask.ts';
 import {copyUser, receiverScript, senderScript, type Keyed} from './copy-account.ts';
 import {receiversOf, sendersTo, type CopyPartner} from './copy-partners.ts';
-import type {Invocation} from '../command-line/invocation.ts';
-import {printLines} from '../terminal/print.ts';
-import {usableConfig} from '../config/usable-config.ts';
+import type {Invocation} from '../../../cli/command-line/invocation.ts';
+import {printLines} from '../../../cli/terminal/print.ts';
+import {usableConfig} from '../../../cli/config/usable-config.ts';
 
 export async function setupUser(
   invocation: Invocation,

@@ -3,15 +3,15 @@
  * one is tried before, while the service still runs.
  */
 
-import {mainNodes} from '../../config/times/sites.ts';
-import {settled} from '../../base/host/faults.ts';
-import type {Effect, Input} from '../../state/types.ts';
-import type {CopyLag} from '../../base/common/copy-view.ts';
-import {nodeName} from '../../base/common/ids.ts';
-import type {Progress} from '../../base/common/progress.ts';
+import {mainNodes} from '../../../config/times/sites.ts';
+import {settled} from '../../../base/host/faults.ts';
+import type {Effect, Input} from '../../../state/types.ts';
+import type {CopyLag} from '../../../base/common/copy-view.ts';
+import {nodeName} from '../../../base/common/ids.ts';
+import type {Progress} from '../../../base/common/progress.ts';
 import type {DataCopy} from './copy-targets.ts';
 import type {DataCopies} from './data-copies.ts';
-import {isLate} from './late-copies.ts';
+import {isLate} from '../../../daemon/sync/late-copies.ts';
 
 type Data = Pick<DataCopies, 'all' | 'run' | 'views'>;
 type Asked = Extract<Effect, {readonly type: 'try-transfers'}>;

@@ -10,18 +10,23 @@
  */
 
 import {join} from 'node:path';
-import type {DataCopyResource} from '../../drivers/types.ts';
-import {mainNodes} from '../../config/times/sites.ts';
-import {copyReceivers} from '../../base/common/copy-receivers.ts';
-import type {DatasetTime} from '../../drivers/copy/copier.ts';
-import {RunHistory} from '../../failover/io/run-history.ts';
-import type {CopyLag, CopyRefusal, CopyView} from '../../base/common/copy-view.ts';
-import {lagHoursMax, withCopy, type LagHour, type LagTrace} from '../../base/common/lag-trace.ts';
-import {SavedMap} from '../../base/host/saved-map.ts';
-import {moveRecords, type NewNames} from '../../base/common/new-names.ts';
+import type {DataCopyResource} from '../../types.ts';
+import {mainNodes} from '../../../config/times/sites.ts';
+import {copyReceivers} from '../../../base/common/copy-receivers.ts';
+import type {DatasetTime} from '../copier.ts';
+import {RunHistory} from '../../../failover/io/run-history.ts';
+import type {CopyLag, CopyRefusal, CopyView} from '../../../base/common/copy-view.ts';
+import {
+  lagHoursMax,
+  withCopy,
+  type LagHour,
+  type LagTrace,
+} from '../../../base/common/lag-trace.ts';
+import {SavedMap} from '../../../base/host/saved-map.ts';
+import {moveRecords, type NewNames} from '../../../base/common/new-names.ts';
 import {copyTargets, type DataCopy} from './copy-targets.ts';
-import {isLate, lagText} from './late-copies.ts';
-import type {SyncPorts} from './ports.ts';
+import {isLate, lagText} from '../../../daemon/sync/late-copies.ts';
+import type {SyncPorts} from '../../../daemon/sync/ports.ts';
 
 const historyName = 'copied.json';
 /** Maximum number of replicas whose lag is recorded, one per resource and receiver. */

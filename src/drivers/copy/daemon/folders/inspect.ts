@@ -4,9 +4,9 @@ import {randomUUID} from 'node:crypto';
 import type {BigIntStats} from 'node:fs';
 import {lstat, opendir, realpath, rm, stat, utimes, writeFile} from 'node:fs/promises';
 import {basename, dirname, join, relative} from 'node:path';
-import type {RsyncResource} from '../../../drivers/copy/rsync/type.ts';
-import {inTime} from '../../../base/host/in-time.ts';
-import {run} from '../../../base/host/run.ts';
+import type {RsyncResource} from '../../rsync/type.ts';
+import {inTime} from '../../../../base/host/in-time.ts';
+import {run} from '../../../../base/host/run.ts';
 
 /** Time limit for one look at a path, ms. A file system that hangs counts as not there. */
 const lookMs = 10_000;

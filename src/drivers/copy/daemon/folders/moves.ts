@@ -5,16 +5,16 @@
  * on that node.
  */
 
-import {copyReceivers} from '../../../base/common/copy-receivers.ts';
-import {neverWholeText} from '../../../drivers/kit/last-run.ts';
-import {refused, type Untimed} from '../../../drivers/kit/outcome.ts';
-import type {DriverContext} from '../../../failover/types.ts';
-import {exitCodes} from '../../../base/common/exit-codes.ts';
-import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
-import type {ReasonCode} from '../../../base/common/reasons.ts';
-import {isWhole} from '../../../drivers/copy/zfs/rules/judge-promotion.ts';
+import {copyReceivers} from '../../../../base/common/copy-receivers.ts';
+import {neverWholeText} from '../../scheduled.ts';
+import {refused, type Untimed} from '../../../kit/outcome.ts';
+import type {DriverContext} from '../../../../failover/types.ts';
+import {exitCodes} from '../../../../base/common/exit-codes.ts';
+import type {NodeName, ServiceName} from '../../../../base/common/ids.ts';
+import type {ReasonCode} from '../../../../base/common/reasons.ts';
+import {isWhole} from '../../zfs/rules/judge-promotion.ts';
 import {copyTargets} from '../copy-targets.ts';
-import type {End} from '../ports.ts';
+import type {End} from '../../../../daemon/sync/ports.ts';
 import {homeOf, placeOf} from './inspect.ts';
 import {keyOf, type FolderCopy, type FolderPorts} from './ports.ts';
 import type {CopyRecord} from './records.ts';

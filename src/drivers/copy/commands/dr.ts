@@ -3,13 +3,13 @@
  * moves services to another site and back.
  */
 
-import {serviceName} from '../../base/common/ids.ts';
-import type {TrialOrder} from '../../base/common/trial.ts';
-import {nodeFlag} from '../ask-daemon/ask.ts';
-import {drStatus} from '../disaster-recovery/copy-status.ts';
-import type {Invocation} from '../command-line/invocation.ts';
-import {carryOut} from '../ask-daemon/wait-options.ts';
-import {misuse} from '../command-line/usage.ts';
+import {serviceName} from '../../../base/common/ids.ts';
+import type {TrialOrder} from '../../../base/common/trial.ts';
+import {nodeFlag} from '../../../cli/ask-daemon/ask.ts';
+import {drStatus} from './copy-status.ts';
+import type {Invocation} from '../../../cli/command-line/invocation.ts';
+import {carryOut} from '../../../cli/ask-daemon/wait-options.ts';
+import {misuse} from '../../../cli/command-line/usage.ts';
 
 const actions = [
   'status',
@@ -34,18 +34,16 @@ export async function dr(invocation: Invocation): Promise<number> {
     return misuse(world, command, `${action} works only on this machine, and takes no --node`);
   }
   if (action === 'setup-user' || action === 'check-user') {
-    return (await import('../disaster-recovery/setup-user.ts')).setupUser(invocation, action);
+    return (await import('./setup-user.ts')).setupUser(invocation, action);
   }
   if (service === undefined) {
     const what = action === 'adopt' ? 'a file: ha dr adopt FILE' : `a service: ha dr ${action} SVC`;
     return misuse(world, command, `expected ${what}`);
   }
   if (action === 'test') return test(invocation, service);
-  if (action === 'adopt')
-    return (await import('../disaster-recovery/adopt-disks.ts')).adopt(invocation, service);
-  if (action === 'serve')
-    return (await import('../disaster-recovery/serve-copies.ts')).serve(invocation, service);
-  const {failover, failback} = await import('./move-with-data.ts');
+  if (action === 'adopt') return (await import('./adopt-disks.ts')).adopt(invocation, service);
+  if (action === 'serve') return (await import('./serve-copies.ts')).serve(invocation, service);
+  const {failover, failback} = await import('../../../cli/verbs/move-with-data.ts');
   return action === 'failover' ? failover(invocation, service) : failback(invocation, service);
 }
 

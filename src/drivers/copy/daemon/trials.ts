@@ -1,11 +1,11 @@
 /** Runs `ha dr test` for all replicas of a service on this node. */
 
-import type {ServiceConfig} from '../../config/types.ts';
-import type {DriverContext} from '../../failover/types.ts';
-import {exitCodes} from '../../base/common/exit-codes.ts';
-import type {TrialOrder} from '../../base/common/trial.ts';
+import type {ServiceConfig} from '../../../config/types.ts';
+import type {DriverContext} from '../../../failover/types.ts';
+import {exitCodes} from '../../../base/common/exit-codes.ts';
+import type {TrialOrder} from '../../../base/common/trial.ts';
 import type {DataCopies} from './data-copies.ts';
-import type {End, SyncPorts} from './ports.ts';
+import type {End, SyncPorts} from '../../../daemon/sync/ports.ts';
 
 /**
  * Timeout for testing one replica, ms. Creating a clone takes only a moment, but a hung pool must

@@ -1,12 +1,12 @@
 /** What the parts that watch over copied folders share. */
 
-import type {RsyncResource} from '../../../drivers/copy/rsync/type.ts';
-import type {ServiceConfig} from '../../../config/types.ts';
-import type {FolderStep} from '../../../base/common/folder-step.ts';
-import type {LastRun} from '../../../base/common/copy-readiness.ts';
-import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
+import type {RsyncResource} from '../../rsync/type.ts';
+import type {ServiceConfig} from '../../../../config/types.ts';
+import type {FolderStep} from '../../../../base/common/folder-step.ts';
+import type {LastRun} from '../../../../base/common/copy-readiness.ts';
+import type {NodeName, ServiceName} from '../../../../base/common/ids.ts';
 import type {DataCopy} from '../copy-targets.ts';
-import type {End, SyncPorts} from '../ports.ts';
+import type {End, SyncPorts} from '../../../../daemon/sync/ports.ts';
 import type {ReplicaStatus} from '../replica-status.ts';
 import type {FolderRecords} from './records.ts';
 
