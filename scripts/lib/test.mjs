@@ -64,7 +64,7 @@ function conclude(totals, {part, lintFailed}) {
     say(`skipped: ${one.name} (${one.reason})`);
   }
   for (const one of failed.slice(0, failedShown)) {
-    say(`failed: ${one.name} (${one.reason})`);
+    process.stdout.write(`failed: ${one.name} (${one.reason})\n`);
   }
   const refused = skipped.length > 0 && (process.env.CI ?? '') !== '';
   if (refused) {

@@ -1,7 +1,7 @@
 /**
  * `npm run test:gate`, `test:nightly` and `test:release`, with `[--list] [--minutes N] [NAME ...]`.
- * Records each slice in docs/evidence.json, and ends with a line for each, and the totals of their
- * tests. Exit 1 unless all have passed.
+ * Records each slice in docs/evidence.json, and ends with the tests that have failed, a line for
+ * each slice, and the totals. Exit 1 unless all have passed.
  */
 
 import {parseArgs} from 'node:util';
@@ -66,6 +66,7 @@ async function runAll(plan: readonly Planned[]): Promise<number> {
   const commit = testedCommit();
   if (commit === null) say('nothing will be recorded: commit your changes first, if you want that');
   const totals: (readonly number[])[] = [];
+  const failures: string[] = [];
   const results = await runSlices(plan, {
     program: [process.execPath, 'scripts/run.mjs'],
     deadlineMs: deadlineMinutes * 60_000,
@@ -74,12 +75,13 @@ async function runAll(plan: readonly Planned[]): Promise<number> {
     say,
     printed(line) {
       console.log(line);
+      if (line.startsWith('failed: ')) failures.push(line);
       const counts = /^(\d+) passed, (\d+) failed, (\d+) skipped$/.exec(line);
       if (counts !== null) totals.push(counts.slice(1).map(Number));
     },
     ended: (result) => keep(result, commit),
   });
-  for (const result of results) console.log(lineOf(result));
+  for (const line of [...failures, ...results.map(lineOf)]) console.log(line);
   const sum = (at: number): number => totals.reduce((all, counts) => all + counts[at]!, 0);
   if (totals.length > 0) console.log(`${sum(0)} passed, ${sum(1)} failed, ${sum(2)} skipped`);
   return results.every(({outcome}) => outcome === 'passed') ? 0 : 1;
