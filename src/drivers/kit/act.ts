@@ -13,7 +13,7 @@ import type {
 import {call, type Call, type DriverHost} from './call.ts';
 import {begun, type ActContext} from './context.ts';
 import {LastOutput} from './last-output.ts';
-import {outcomeOf, sentence, timed, type Ran, type Untimed} from './outcome.ts';
+import {outcomeOf, sentence, succeeded, timed, type Ran, type Untimed} from './outcome.ts';
 
 /** One call of a driver. All its commands share `context.deadline`. */
 export interface Act<
@@ -44,7 +44,7 @@ export async function runQuery(
   program = argv.join(' '),
 ): Promise<Ran | string> {
   const result = await call({...act, action: 'status', argv});
-  return result.kind === 'exited' && result.code === 0 ? result : sentence(program, result);
+  return succeeded(result) ? result : sentence(program, result);
 }
 
 /** Runs a command that changes something. It is recorded first, and logged. */

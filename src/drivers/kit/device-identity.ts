@@ -10,6 +10,7 @@ import {loopsOver} from '../../base/os/linux/disk-facts.ts';
 import {inTime} from '../../base/host/in-time.ts';
 import {system} from '../../base/os/system.ts';
 import {run} from '../../base/host/run.ts';
+import {succeeded} from './outcome.ts';
 
 export interface Identity {
   readonly kind: 'block' | 'character' | 'file' | 'folder' | 'other';
@@ -122,7 +123,7 @@ async function devicePath(path: string): Promise<string> {
   // Neither link exists, for example because udev is not running. Ask drbdadm for the device.
   const argv = ['drbdadm', 'sh-dev', resource];
   const result = await run({argv, deadlineMs: toolMsMax});
-  if (result.kind !== 'exited' || result.code !== 0) return path;
+  if (!succeeded(result)) return path;
   const [first = ''] = result.stdout.split('\n');
   return first.startsWith('/dev/') ? first : path;
 }

@@ -8,7 +8,7 @@ import type {ProcessFacts} from '../../base/os/parts/processes.ts';
 import {findProcesses, firstOf, signalOwn} from '../../base/host/find-processes.ts';
 import {printable} from '../../base/host/output.ts';
 import {killGroup} from '../../base/host/process-set.ts';
-import type {Untimed} from './outcome.ts';
+import {done, failed, unsure, type Untimed} from './outcome.ts';
 import {Deadline} from '../../base/os/deadline.ts';
 import type {ActContext} from './context.ts';
 
@@ -41,14 +41,14 @@ export async function endProcesses(ending: Ending): Promise<Untimed> {
   let isKilled = false;
   for (let pollMs = pollMsMin; ; pollMs = Math.min(pollMsMax, 2 * pollMs)) {
     const found = await findProcesses(sets, left);
-    if (!found.ok) return {kind: 'unknown', code: 'unreadable', detail: found.error};
+    if (!found.ok) return unsure(found.error, 'unreadable');
     if (found.value.length === 0) return ended([...told.values()], isKilled);
     if (told.size === 0) ending.onFound?.(found.value);
     left = found.value;
     const {spentMs} = deadline;
     if (context.signal.aborted || (isKilled && deadline.isOver)) {
       const detail = `${processesText(left)} did not end within ${formatDuration(spentMs)}`;
-      return {kind: 'failed', code: 'timed-out', detail};
+      return failed(detail, 'timed-out');
     }
     isKilled = spentMs >= killMs;
     const targets = isKilled || ending.kill === 'tree' ? left : firstOf(left);
@@ -78,10 +78,10 @@ async function killEach(
 function ended(told: readonly ProcessFacts[], isKilled: boolean): Untimed {
   if (told.length > 0) {
     const detail = `${processesText(told)} ${isKilled ? 'killed' : 'ended'}`;
-    return {kind: 'done', ...(isKilled && {code: 'signalled'}), detail};
+    return done(detail, isKilled ? 'signalled' : undefined);
   }
   const detail = "all of the program's processes have already exited";
-  return {kind: 'done', code: 'nothing-to-do', detail};
+  return done(detail, 'nothing-to-do');
 }
 
 /** `process 812 (java), 815 (sleep)`. Arguments are left out, because they may be secret. */

@@ -5,7 +5,7 @@
  */
 
 import type {OutcomeCode} from '../../failover/outcome-codes.ts';
-import type {StepOutcome} from '../../failover/types.ts';
+import type {StepKind, StepOutcome} from '../../failover/types.ts';
 import {unreachable} from '../../base/common/assert.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import {failureQuote, lastLine, printable, quotedOutput} from '../../base/host/output.ts';
@@ -25,9 +25,23 @@ export async function timed(work: () => Promise<Untimed>): Promise<StepOutcome> 
   return {...outcome, durationMs: performance.now() - sinceMs};
 }
 
-/** Builds the result of an action that failed without any effect, so no rollback is needed. */
+function stepEnd<Kind extends StepKind>(kind: Kind) {
+  return (detail: string, code?: OutcomeCode) => ({kind, ...(code && {code}), detail});
+}
+
+export const done = stepEnd('done');
+/** The step may have changed something, so a rollback follows. */
+export const failed = stepEnd('failed');
+/** Nobody knows how much of the step was done. */
+export const unsure = stepEnd('unknown');
+
+/** The step has failed without any effect, so no rollback is needed. */
 export function refused(detail: string, code?: OutcomeCode): Untimed {
-  return {kind: 'failed', ...(code && {code}), detail, untouched: true};
+  return {...failed(detail, code), untouched: true};
+}
+
+export function succeeded({kind, code}: RunResult): boolean {
+  return kind === 'exited' && code === 0;
 }
 
 /**
@@ -38,7 +52,7 @@ export async function inTurn<One>(
   all: readonly One[],
   act: (one: One) => Promise<Untimed>,
 ): Promise<Untimed> {
-  let outcome: Untimed = {kind: 'done', detail: ''};
+  let outcome: Untimed = done('');
   for (const one of all) {
     outcome = await act(one);
     if (outcome.kind !== 'done') break;

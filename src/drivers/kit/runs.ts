@@ -5,7 +5,7 @@
 
 import type {DriverContext, StepOutcome} from '../../failover/types.ts';
 import type {Deadline} from '../../base/os/deadline.ts';
-import type {Untimed} from './outcome.ts';
+import {done, refused, unsure, type Untimed} from './outcome.ts';
 
 interface Run {
   readonly controller: AbortController;
@@ -25,13 +25,7 @@ export class Runs {
     work: (context: DriverContext) => Promise<StepOutcome>,
   ): Promise<StepOutcome> {
     if (this.#runs.has(key)) {
-      return {
-        kind: 'failed',
-        code: 'busy',
-        detail: 'the previous run has not finished yet',
-        durationMs: 0,
-        untouched: true,
-      };
+      return {...refused('the previous run has not finished yet', 'busy'), durationMs: 0};
     }
     const controller = new AbortController();
     const signal = AbortSignal.any([context.signal, controller.signal]);
@@ -50,7 +44,7 @@ export class Runs {
    */
   async end(key: string, deadline: Deadline): Promise<Untimed> {
     const run = this.#runs.get(key);
-    if (run === undefined) return {kind: 'done', detail: 'nothing to do'};
+    if (run === undefined) return done('nothing to do');
     run.controller.abort();
     const ended = await deadline.race(run.outcome, null);
 
@@ -58,8 +52,8 @@ export class Runs {
       const detail =
         'the running task or transfer can not be killed: ' +
         (ended?.detail ?? 'it hangs in the kernel');
-      return {kind: 'unknown', detail, lingering: true};
+      return {...unsure(detail), lingering: true};
     }
-    return {kind: 'done', code: 'cancelled', detail: `the current run was ended: ${ended.detail}`};
+    return done(`the current run was ended: ${ended.detail}`, 'cancelled');
   }
 }

@@ -11,7 +11,7 @@ import type {Driver, DriverContext, StepOutcome} from '../../failover/types.ts';
 import type {ResourceId} from '../../base/common/ids.ts';
 import {commandLine} from '../../base/common/shell-word.ts';
 import {call, type DriverHost} from './call.ts';
-import {outcomeOf, refused, type Untimed} from './outcome.ts';
+import {failed, outcomeOf, refused, type Untimed} from './outcome.ts';
 import {begun, restOf, stepOf} from './context.ts';
 import type {Caller} from './act.ts';
 
@@ -117,7 +117,7 @@ export async function actBetween(around: Around, work: Work): Promise<StepOutcom
   const faults = [refusal, fault].filter((one) => one !== null);
   if (faults.length === 0) return ended(outcome);
   const detail = [outcome, ...faults].map((one) => one.detail).join('; ');
-  return ended(faults.some(isStuck) ? {...stuck, detail} : {kind: 'failed', detail});
+  return ended(faults.some(isStuck) ? {...stuck, detail} : failed(detail));
 }
 
 const stuck = {kind: 'unknown', lingering: true} as const;

@@ -13,7 +13,7 @@ import {
   type IpAddress,
 } from '../../../base/common/ip-address.ts';
 import {listBytesMax} from '../../../base/common/limits.ts';
-import {sentence} from '../outcome.ts';
+import {sentence, succeeded} from '../outcome.ts';
 import {run} from '../../../base/host/run.ts';
 import {sharedRead} from '../shared-read.ts';
 import {findAddress, type Held, type Interface} from './interfaces.ts';
@@ -38,9 +38,7 @@ export const readInterfaces = sharedRead(async (): Promise<InterfacesRead> => {
   const [program = ''] = listCommand;
   const asked = {argv: listCommand, deadlineMs: listMs, outputBytesMax: listBytesMax};
   const result = await run(asked);
-  if (result.kind !== 'exited' || result.code !== 0) {
-    return sentence(program, {...result, limitMs: listMs});
-  }
+  if (!succeeded(result)) return sentence(program, {...result, limitMs: listMs});
   return (
     system.network.parseList(result.stdout) ??
     `${listCommand.join(' ')}: its output can not be parsed`
