@@ -7,7 +7,7 @@
 
 import type {AppResource} from './type.ts';
 import {keyOf} from '../../kit/resource-groups.ts';
-import {allOf, answer, call, commandLine, commandReady, defineDriver} from '../../kit.ts';
+import {allOf, answer, call, commandLine, commandReady, defineDriver, done} from '../../kit.ts';
 import {formatDuration, lastActionCounts, onOwnStorage, outcomeOf, prepareCall} from '../../kit.ts';
 import {programReady, refusal, refused, stepOf, unlessProvided, unmeasured} from '../../kit.ts';
 import {unverifiable, verdictByCodes, verdictOf} from '../../kit.ts';
@@ -101,7 +101,7 @@ async function change(act: AppAct, action: 'start' | 'stop'): Promise<Untimed> {
   const command = act.resource[action];
   if (command !== null) return callOnce(act, action, command);
   if (act.resource.launchers !== null) return callLaunchers(act, action);
-  return {kind: 'done', code: 'nothing-to-do', detail: `no ${action} command: nothing to do`};
+  return done(`no ${action} command: nothing to do`, 'nothing-to-do');
 }
 
 async function callOnce(
@@ -133,27 +133,27 @@ async function callLaunchers(act: AppAct, action: 'start' | 'stop'): Promise<Unt
   if (!read.ok) return refused(read.fault, 'unreadable');
   for (const finding of read.launchers.findings) act.context.log(`${folder}: ${finding}`);
   const {onlyNew = false} = act.context;
-  const done = onlyNew ? [...((await calledOf(act)) ?? [])] : [];
-  const names = read.launchers[action].filter((name) => !done.includes(name));
+  const called = onlyNew ? [...((await calledOf(act)) ?? [])] : [];
+  const names = read.launchers[action].filter((name) => !called.includes(name));
   if (!onlyNew) await noteCalled(act, null);
   for (const [index, name] of names.entries()) {
     const outcome = await callOnce(stepOf(act), action, [`${folder}/${name}`, action]);
     if (outcome.kind === 'done') {
-      done.push(name);
-      if (onlyNew) await noteCalled(act, done);
+      called.push(name);
+      if (onlyNew) await noteCalled(act, called);
       continue;
     }
     const {untouched, ...touched} = outcome;
     return index === 0 && untouched === true ? outcome : touched;
   }
-  if (action === 'start' && !onlyNew) await noteCalled(act, done);
+  if (action === 'start' && !onlyNew) await noteCalled(act, called);
   const letter = action === 'start' ? 'S' : 'K';
   if (names.length === 0) {
     const detail = `${folder} has no ${action} script (${letter}*): nothing to do`;
-    return {kind: 'done', code: 'nothing-to-do', detail};
+    return done(detail, 'nothing-to-do');
   }
   const took = formatDuration(act.context.deadline.spentMs);
-  return {kind: 'done', detail: `${names.join(', ')}: exit code 0 after ${took}`};
+  return done(`${names.join(', ')}: exit code 0 after ${took}`);
 }
 
 /** The start launchers that were called since the last stop. Null if that is not known. */

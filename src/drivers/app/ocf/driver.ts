@@ -10,7 +10,7 @@ import {keyOf} from '../../kit/resource-groups.ts';
 import type {OcfResource} from './type.ts';
 import {isSecretName} from '../../../base/common/secret-names.ts';
 import {shellWord} from '../../../base/common/shell-word.ts';
-import {call, defineDriver, notReady, outcomeOf, programReady, stepOf} from '../../kit.ts';
+import {call, defineDriver, notReady, outcomeOf, programReady, refused, stepOf} from '../../kit.ts';
 import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Ran, Readiness} from '../../kit.ts';
 import type {ServiceConfig, Untimed} from '../../kit.ts';
 import {ocfSentence, ocfUnimplemented, ocfVerdict} from './codes.ts';
@@ -156,7 +156,7 @@ class OcfAgents implements AgentPorts {
     const detail =
       `${this.pathOf(act.resource)}: this agent is promotable (master/slave). For a primary ` +
       'and standbys set promotable = yes. If it works without a promotion, set unpromoted = yes';
-    return {kind: 'failed', code: 'unsupported', detail, untouched: true};
+    return refused(detail, 'unsupported');
   }
 
   /**

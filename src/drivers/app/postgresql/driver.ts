@@ -3,7 +3,7 @@
  * primary is its promotion. `rules/` has the decisions, and the files beside this one the calls.
  */
 
-import {actOf, answer, defineDriver, formatDuration, notReady, refusal} from '../../kit.ts';
+import {actOf, answer, defineDriver, done, formatDuration, notReady, refusal} from '../../kit.ts';
 import {refused, unknown, unmeasured} from '../../kit.ts';
 import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness} from '../../kit.ts';
 import type {ServiceConfig, Untimed} from '../../kit.ts';
@@ -141,7 +141,7 @@ async function change(server: Server, work: (server: Server) => Promise<string>)
       memory.interrupt();
     });
   memory.isUseless &&= end instanceof Trouble;
-  if (!(end instanceof Trouble)) return {kind: 'done', detail: end};
+  if (!(end instanceof Trouble)) return done(end);
   const {code, message: detail} = end;
   if (!server.isTouched) return refused(detail, code);
   return {

@@ -12,7 +12,7 @@ import {wordsBefore} from '../../../base/host/run-as.ts';
 import {isAcross} from '../../../config/times/sites.ts';
 import type {OutcomeCode} from '../../../failover/outcome-codes.ts';
 import {call, codeOf, Deadline, formatDuration, printable, sentence, stepOf} from '../../kit.ts';
-import type {Act, ActContext, Call, DriverHost} from '../../kit.ts';
+import {succeeded, type Act, type ActContext, type Call, type DriverHost} from '../../kit.ts';
 import type {Memory} from './memory.ts';
 import {glanceCommand, lookCommands, readLook, type Look} from './rules/look.ts';
 import type {Site} from './rules/settings.ts';
@@ -167,7 +167,7 @@ export class Server implements Site {
     const step = stepOf({host, resource, context: this.context}, withinMs);
     const program = argv[0]!.split('/').at(-1)!;
     const result = await call({...step, action: 'status', argv, before, outputBytesMax, ...how});
-    if (result.kind === 'exited' && result.code === 0) return result.stdout;
+    if (succeeded(result)) return result.stdout;
     // These programs name the cause first, and end with a hint.
     const [cause] = /^.*\b(?:error|fatal):.*/im.exec(result.stderr) ?? [];
     throw new Trouble(codeOf(result), printable(cause ?? sentence(program, result), 400));

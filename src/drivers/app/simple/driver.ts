@@ -14,10 +14,9 @@ import {writeFile} from 'node:fs/promises';
 import type {SimpleAppResource} from './type.ts';
 import {leftoverGraceMs} from '../../../base/common/ending.ts';
 import type {KillTarget, Leader, ProcessSet} from '../../../base/common/kill-target.ts';
-import {ok, type Result} from '../../../base/common/result.ts';
-import {answer, call, commandLine, commandReady, Deadline, defineDriver} from '../../kit.ts';
-import {environmentOf, formatDuration, outcomeOf, refused, stepOf} from '../../kit.ts';
-import {verdictByCodes, verdictOf} from '../../kit.ts';
+import {answer, call, commandLine, commandReady, Deadline, defineDriver, done} from '../../kit.ts';
+import {environmentOf, failed, formatDuration, outcomeOf, refused, stepOf} from '../../kit.ts';
+import {unsure, verdictByCodes, verdictOf} from '../../kit.ts';
 import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Untimed} from '../../kit.ts';
 import {endProcesses, processesText} from '../../kit/end-processes.ts';
 import {BootFolder, faultOf} from '../../../base/host/boot-folder.ts';
@@ -104,41 +103,40 @@ async function killTarget(act: ProgramAct): Promise<KillTarget> {
 }
 
 /** Returns the pid of the main process, or without one the state of the resource. */
-async function findMain(act: ProgramAct): Promise<Result<number | ProbeOutcome, string>> {
+async function findMain(act: ProgramAct): Promise<number | ProbeOutcome | string> {
   const {leaders, resource} = act;
   const known = await leaders.read(keyOf(act));
-  if (!known.ok) return known;
+  if (!known.ok) return known.error;
   const leader = known.value;
   const now = leader === null ? null : await stillRunning(leader);
   if (now !== null) {
     // The process may have started as a wrapper such as `sh` or `setpriv`, and then called exec.
     // Update the record with the executable that it runs now.
     if (now.exe !== leader?.exe) await leaders.keep(keyOf(act), now);
-    return ok(now.pid);
+    return now.pid;
   }
   const found = await findProcesses(await setsOf(act, leader));
-  if (!found.ok) return found;
+  if (!found.ok) return found.error;
   const {how} = act.ends.get(keyOf(act)) ?? {};
   const end = how === undefined ? '' : ` (${how})`;
   if (found.value.length === 0) {
     // The record is removed, because another process may soon get the same pid.
     if (leader !== null) await leaders.forget(keyOf(act), leader);
-    return ok(answer('down', `${resource.start[0]}: not running${end}`));
+    return answer('down', `${resource.start[0]}: not running${end}`);
   }
   // If the record is lost, the main process is the oldest, provided that it leads its session.
   const [oldest] = firstOf(found.value).toSorted((one, other) => one.started - other.started);
   if (leader === null && oldest !== undefined && oldest.session === oldest.pid) {
-    return ok(oldest.pid);
+    return oldest.pid;
   }
   const detail = `${resource.start[0]} has ended${end}, and has left ${processesText(found.value)}`;
-  return ok({...answer('unknown', detail, 'degraded'), broken: true});
+  return {...answer('unknown', detail, 'degraded'), broken: true};
 }
 
 async function probe(act: ProgramAct): Promise<ProbeOutcome> {
   act.outputs.adopt();
-  const main = await findMain(act);
-  if (!main.ok) return answer('unknown', main.error, 'unreadable');
-  const pid = main.value;
+  const pid = await findMain(act);
+  if (typeof pid === 'string') return answer('unknown', pid, 'unreadable');
   const {check} = act.resource;
   const {client} = act.context;
   if (typeof pid !== 'number') {
@@ -185,7 +183,7 @@ async function begin(act: ProgramAct): Promise<Untimed> {
   const main = known.value && (await stillRunning(known.value));
   if (main !== null) {
     context.log(`${resource.start[0]} already runs as process ${main.pid}`);
-    return {kind: 'done', detail: `process ${main.pid}`};
+    return done(`process ${main.pid}`);
   }
   const before = await wordsBefore(resource.runAs, context);
   if (!before.ok) return refused(before.error);
@@ -211,7 +209,7 @@ async function begin(act: ProgramAct): Promise<Untimed> {
   const ended = await Deadline.in(earlyMs).race(started.value.ended, null);
   if (ended !== null) {
     const detail = `${program} exited right after it was started (${ended})`;
-    return {kind: 'failed', code: 'exited', detail};
+    return failed(detail, 'exited');
   }
   const end: {how?: string} = {};
   act.ends.set(keyOf(act), end);
@@ -219,7 +217,7 @@ async function begin(act: ProgramAct): Promise<Untimed> {
     end.how = how;
     act.host.held?.look();
   });
-  return {kind: 'done', detail: `process ${started.value.pid}`};
+  return done(`process ${started.value.pid}`);
 }
 
 /** The output is discarded where a write to a file could fail, or kill the program. */
@@ -312,7 +310,7 @@ async function finish(act: ProgramAct): Promise<Untimed> {
   if (outcome.kind === 'done') return endAll();
   // A stop command usually fails if the main process has died. What that has left must still end.
   const main = outcome.lingering === true ? null : await findMain(act);
-  return main?.ok === true && typeof main.value !== 'number' ? bySignals() : outcome;
+  return main !== null && typeof main === 'object' ? bySignals() : outcome;
 }
 
 /** Signals end the work of a client only if it passes them on, and then exits by itself. */
@@ -321,7 +319,7 @@ function unlessClient({context: {client}}: ProgramAct, outcome: Untimed): Untime
   const detail =
     `"${client.name}" has ended, but it is only a client, and no stop command has ended what it ` +
     'has started';
-  return {kind: 'unknown', code: 'no-proof', detail};
+  return unsure(detail, 'no-proof');
 }
 
 /**
@@ -341,7 +339,7 @@ async function prepareEnd(act: ProgramAct): Promise<() => Promise<Untimed>> {
       : {graceMs: Infinity, kill: resource.kill};
     const outcome = known.ok
       ? await endProcesses({sets, context, ...how})
-      : ({kind: 'unknown', code: 'unreadable', detail: known.error} as const);
+      : unsure(known.error, 'unreadable');
     if (outcome.kind === 'done' && leader !== null) await leaders.forget(keyOf(act), leader);
     return outcome;
   };

@@ -9,7 +9,8 @@ import type {SystemdResource} from './type.ts';
 import type {OutcomeCode} from '../../../failover/outcome-codes.ts';
 import {noKillTarget, type KillTarget, type Leader} from '../../../base/common/kill-target.ts';
 import {answer, call, codeOf, Deadline, defineDriver, notReady, outcomeOf} from '../../kit.ts';
-import {ready, refused, sentence, unknown, unlessProvided, withTools} from '../../kit.ts';
+import {ready, refused, sentence, succeeded, unknown, unlessProvided} from '../../kit.ts';
+import {withTools} from '../../kit.ts';
 import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Ran, Readiness} from '../../kit.ts';
 import type {Untimed} from '../../kit.ts';
 import {tellingLinesMax} from '../../../base/host/output.ts';
@@ -233,7 +234,7 @@ async function show(act: UnitAct): Promise<Shown> {
   const properties = `--property=${shownProperties.join(',')}`;
   const argv = [program(act), 'show', '--no-pager', properties, '--', resource.unit];
   const result = await call({...act, action: 'status', argv, environment});
-  const isGood = result.kind === 'exited' && result.code === 0;
+  const isGood = succeeded(result);
   const unit = isGood ? readUnit(resource.unit, result.stdout) : null;
   if (unit !== null) {
     act.known.set(resource.unit, {unit});

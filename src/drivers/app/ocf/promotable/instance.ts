@@ -11,7 +11,7 @@ import type {NodeName} from '../../../../base/common/ids.ts';
 import {isVacant} from '../../../../base/common/roles.ts';
 import {apart} from '../../../../base/host/faults.ts';
 import {intervalOf} from '../../../../config/service/repair-policy.ts';
-import {actOf, answer, outcomeOf, stepOf} from '../../../kit.ts';
+import {actOf, answer, outcomeOf, refused, stepOf, unsure} from '../../../kit.ts';
 import type {Act, ProbeOutcome, Readiness, Untimed} from '../../../kit.ts';
 import {ocfSentence, ocfVerdict} from '../codes.ts';
 import {meta, noticeVariables, type Step, type Variables} from '../variables.ts';
@@ -93,14 +93,14 @@ export class Instance {
     if (operation === 'promote') await this.#leavePrimary(share());
     await this.#announce(share(), {moment: 'pre', operation, node});
     const ban = operation === 'promote' ? this.#candidate.ban(act) : null;
-    if (ban !== null) return {kind: 'failed', detail: ban.detail, untouched: true};
+    if (ban !== null) return refused(ban.detail);
     const known = board.get(promotionKey);
     const seesPrimary = [...this.#agent.roles(act).values()].includes('Promoted');
     const wasPrimary = this.#role() === 'Promoted' && !this.#isSecond(act);
     const lists = this.#lists(act, [{operation, node}]);
     const result = await this.#agent.call(act, operation, lists);
     this.#code = null;
-    if (result === null) return {kind: 'unknown', code: 'timed-out', detail: busy};
+    if (result === null) return unsure(busy, 'timed-out');
     if (result.code === 0) {
       if (operation === 'start') board.set(`reboot ${node} #followed`, seesPrimary ? known : null);
       if (operation === 'promote') this.#candidate.promoted(act);

@@ -3,7 +3,8 @@
  * at an error or was never set up. So its server is asked, with the parameters of the agent.
  */
 
-import {call, quotedOutput, sentence, type Act, type Readiness} from '../../../kit.ts';
+import {call, notReady, quotedOutput, ready, sentence, succeeded, unknown} from '../../../kit.ts';
+import type {Act, Readiness} from '../../../kit.ts';
 import type {OcfResource} from '../type.ts';
 
 /** A standby under load is often a few seconds behind. */
@@ -30,8 +31,8 @@ export async function replicationOf(act: Act<OcfResource>): Promise<Readiness | 
     environment: {MYSQL_PWD: password},
     hidden: [password],
   });
-  if (result.kind === 'exited' && result.code === 0) return readReplication(result.stdout);
-  return {word: 'unknown', detail: sentence(client, result)};
+  if (succeeded(result)) return readReplication(result.stdout);
+  return unknown(sentence(client, result));
 }
 
 function readReplication(status: string): Readiness {
@@ -44,9 +45,8 @@ function readReplication(status: string): Readiness {
   const receives = field('Slave_IO_Running');
   if (field('Slave_SQL_Running') !== 'Yes' || receives === 'No')
     return {word: 'not-ready', detail: `its replication has stopped${why}`, bars: true};
-  if (receives !== 'Yes')
-    return {word: 'not-ready', detail: `it is not connected to the primary${why}`};
+  if (receives !== 'Yes') return notReady(`it is not connected to the primary${why}`);
   const lag = Number(field('Seconds_Behind_Master'));
   if (lag > lagSecondsMax) return {word: 'behind', detail: `its copy is ${lag} s behind`};
-  return {word: 'ready', detail: 'it replicates'};
+  return ready('it replicates');
 }
