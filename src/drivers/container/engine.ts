@@ -7,7 +7,7 @@
 
 import {readdir} from 'node:fs/promises';
 import type {ImageContainer} from './image/type.ts';
-import {call, type Act} from '../kit.ts';
+import {call, succeeded, type Act} from '../kit.ts';
 import {recentChecks} from '../../base/host/recent-checks.ts';
 
 export type Engine = 'docker' | 'podman';
@@ -22,8 +22,9 @@ export async function engineOf({host, resource, context}: Act<ImageContainer>): 
   const ask = async (program: Engine): Promise<boolean | null> => {
     const argv = [program, 'container', 'inspect', '--format', '{{.Name}}', name];
     const asked = {host, resource: {rid}, context, argv, environment: {HOME: '/root'}};
-    const {kind, code, stdout, stderr} = await call({...asked, action: 'status'});
-    if (kind === 'exited' && code === 0) return stdout.trim().replace(/^\//, '') === name;
+    const result = await call({...asked, action: 'status'});
+    const {kind, stdout, stderr} = result;
+    if (succeeded(result)) return stdout.trim().replace(/^\//, '') === name;
     return kind === 'exited' && /no such (?:container|object)/i.test(stderr) ? false : null;
   };
   const isInDocker = await ask('docker');

@@ -3,7 +3,7 @@
  * network and files.
  */
 
-import {call, sentence, type Act, type ResourceConfig} from '../kit.ts';
+import {call, sentence, succeeded, type Act, type ResourceConfig} from '../kit.ts';
 import {containerOf, lxcPlace} from '../kit/enter-container.ts';
 import {engineOf} from './engine.ts';
 
@@ -36,7 +36,7 @@ export async function processOf(
   const [name = '', pid = ''] = result.stdout.trim().split(' ');
   // Check that the response is about our container. If no container has the requested name, docker
   // and podman treat the name as an id prefix, which may match a different container.
-  if (result.kind === 'exited' && result.code === 0 && /^\d+$/.test(pid)) {
+  if (succeeded(result) && /^\d+$/.test(pid)) {
     return name.replace(/^\//, '') === found.name ? Number(pid) : 0;
   }
   return sentence(`${engine} inspect`, result);

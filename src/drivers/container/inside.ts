@@ -5,7 +5,7 @@
  */
 
 import {emptyKillTarget} from '../../base/common/kill-target.ts';
-import {answer, begun, refused, restOf, timed, unmeasured} from '../kit.ts';
+import {answer, begun, done, refused, restOf, timed, unmeasured} from '../kit.ts';
 import type {Driver, DriverContext, ProbeOutcome, ResourceConfig} from '../kit.ts';
 import {containerOf} from '../kit/enter-container.ts';
 
@@ -48,7 +48,7 @@ export function insideContainer(
       timed(async () => {
         const running = begun(context);
         const seen = await look(resource, context);
-        if (seen.state === 'down') return {kind: 'done', detail: seen.detail};
+        if (seen.state === 'down') return done(seen.detail);
         return driver.stop(resource, restOf(running));
       }),
   };

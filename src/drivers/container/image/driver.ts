@@ -7,9 +7,9 @@
 import type {ImageContainer} from './type.ts';
 import type {KillTarget} from '../../../base/common/kill-target.ts';
 import {digestText} from '../../../base/common/hash.ts';
-import {allOf, answer, call, commandLine, defineDriver, neutral, notReady} from '../../kit.ts';
-import {outcomeOf, ready, refused, sentence, unknown, unlessProvided} from '../../kit.ts';
-import {variablesReady, withTools} from '../../kit.ts';
+import {allOf, answer, call, commandLine, defineDriver, done, failed, neutral} from '../../kit.ts';
+import {notReady, outcomeOf, ready, refused, sentence, succeeded, unknown} from '../../kit.ts';
+import {unlessProvided, variablesReady, withTools} from '../../kit.ts';
 import type {Act, ActContext, DefinedDriver, DriverHost, ProbeOutcome, Ran} from '../../kit.ts';
 import type {Readiness, Untimed} from '../../kit.ts';
 import {tellingLinesMax} from '../../../base/host/output.ts';
@@ -190,7 +190,7 @@ async function look(act: ImageAct): Promise<Seen> {
     const pids = status === 'running' && Number(pid) > 0 ? [Number(pid)] : [];
     act.host.held?.note(act, pids, {mayRestart: !staysDown(policy)});
   }
-  if (result.kind === 'exited' && result.code === 0 && status !== '') {
+  if (succeeded(result) && status !== '') {
     // Check that the response is about our container. If no container has the requested name,
     // docker and podman treat the name as an id prefix, which may match a different container.
     if (called.replace(/^\//, '') !== name) return 'absent';
@@ -312,7 +312,7 @@ async function imageReady(act: ImageAct): Promise<Readiness> {
   const {engine, name, image, remove, detach} = act.resource;
   const argv = [engine, 'image', 'inspect', '--format', '{{.Id}}', image];
   const result = await engineCall(act, 'status', argv);
-  if (result.kind === 'exited' && result.code === 0) return ready(`the image ${image} is there`);
+  if (succeeded(result)) return ready(`the image ${image} is there`);
   if (isEngineAway(result)) {
     return notReady(`the engine of ${engine} does not run`, `systemctl start ${engine}`);
   }
@@ -338,7 +338,7 @@ async function start(act: ImageAct): Promise<Untimed> {
   if (seen !== 'absent' && 'fault' in seen) return refused(seen.fault);
   act.resting.delete(keyOf(act.resource, act.context));
   if (seen === 'absent') return run(act);
-  if (seen.state === 'up' && detach) return {kind: 'done', detail: `${name} is already running`};
+  if (seen.state === 'up' && detach) return done(`${name} is already running`);
   if (seen.state !== 'down') return refused(`${name} is ${seen.word}`);
   if (remove || !detach) {
     await engineCall(act, 'start', [engine, 'rm', name]);
@@ -392,7 +392,7 @@ async function stop(act: ImageAct): Promise<Untimed> {
   const {resource, context} = act;
   const {engine, name, remove} = resource;
   const seen = await lookToAct(act);
-  if (seen === 'absent') return {kind: 'done', detail: `there is no container ${name}`};
+  if (seen === 'absent') return done(`there is no container ${name}`);
   if ('fault' in seen) return stopWithoutEngine(act, seen);
   if (seen.state !== 'down') {
     // Unpause the container first. Podman can not stop a paused container, and signals do not reach
@@ -412,7 +412,7 @@ async function stop(act: ImageAct): Promise<Untimed> {
   if (after !== 'absent' && 'state' in after && after.state === 'down') {
     await engineCall(act, 'stop', [engine, 'rm', name]);
   }
-  return {kind: 'done', detail: `${name} has stopped`};
+  return done(`${name} has stopped`);
 }
 
 /** Signals need no engine. The probe that follows says whether they have ended the container. */
@@ -421,12 +421,12 @@ async function stopWithoutEngine(
   {fault, isAway}: {readonly fault: string; readonly isAway: boolean},
 ): Promise<Untimed> {
   const {host, resource, context, running} = act;
-  if (!isAway) return {kind: 'failed', detail: fault};
+  if (!isAway) return failed(fault);
   const known = running.get(keyOf(resource, context));
   const target = known && (await runningKillTarget(host, resource, known));
   await endFrozen(target ?? {}, context);
   const sets = target?.processes ?? [];
   const ending = await endProcesses({sets, context, graceMs: Infinity, kill: 'parent'});
   const isDown = (await byKernel(act, {fault, isAway})).state === 'down';
-  return isDown ? ending : {kind: 'failed', detail: fault};
+  return isDown ? ending : failed(fault);
 }

@@ -6,7 +6,7 @@
  */
 
 import type {ContainerTaskResource} from '../../task/type.ts';
-import {call, Deadline, outcomeOf, refused, sentence, stepOf} from '../../kit.ts';
+import {call, Deadline, outcomeOf, refused, sentence, stepOf, succeeded} from '../../kit.ts';
 import type {Act, ActContext, Ran, StepOutcome} from '../../kit.ts';
 import {storedVariables} from '../../kit/stored.ts';
 import {engineOf} from '../engine.ts';
@@ -57,7 +57,7 @@ export async function removeContainer(act: Act<ContainerTaskResource>): Promise<
     const filter = `--filter=label=${labelOf(resource, context)}`;
     const listed = await ask('ps', '--all', '--quiet', '--no-trunc', filter);
     if (listed.missing === true) return null;
-    const isListed = listed.kind === 'exited' && listed.code === 0;
+    const isListed = succeeded(listed);
     const ids = listed.stdout.split('\n').filter((line) => line !== '');
     if (isListed && ids.length === 0) return null;
     if (isListed) await ask('kill', ...ids);

@@ -3,9 +3,9 @@
 import {readFile, rm} from 'node:fs/promises';
 import type {LxcResource} from './type.ts';
 import type {KillTarget, Leader} from '../../../base/common/kill-target.ts';
-import {answer, call, commandLine, defineDriver, notReady, pathReady} from '../../kit.ts';
-import {printable, ready, refused, runStep, sentence, stepOf, unknown} from '../../kit.ts';
-import {unlessProvided, withTools} from '../../kit.ts';
+import {answer, call, commandLine, defineDriver, done, failed, notReady} from '../../kit.ts';
+import {pathReady, printable, ready, refused, runStep, sentence, stepOf} from '../../kit.ts';
+import {succeeded, unknown, unlessProvided, withTools} from '../../kit.ts';
 import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness} from '../../kit.ts';
 import type {ResourceConfig, Untimed} from '../../kit.ts';
 import {endFrozen, frozenVerdict} from '../../kit/frozen.ts';
@@ -72,7 +72,7 @@ async function probe(act: LxcAct): Promise<ProbeOutcome> {
   const {resource, firsts} = act;
   const argv = ['lxc-info', ...lxcPlace(resource), '-s', '-p', '-H'];
   const result = await call({...act, action: 'status', argv});
-  const isTold = result.kind === 'exited' && result.code === 0;
+  const isTold = succeeded(result);
   const [state = '', pid] = isTold ? valuesOf(result.stdout) : [];
   const said = `${resource.name} is ${state}`;
   if (/^(?:RUNNING|FROZEN)$/.test(state)) await firsts.learn(keyOf(resource), Number(pid));
@@ -148,7 +148,7 @@ async function probeToAct(act: LxcAct): Promise<ProbeOutcome> {
 async function start(act: LxcAct): Promise<Untimed> {
   const {host, resource} = act;
   const seen = await probeToAct(act);
-  if (seen.state === 'up') return {kind: 'done', detail: seen.detail};
+  if (seen.state === 'up') return done(seen.detail);
   if (seen.state !== 'down') return refused(seen.detail);
   const log = logFile(host, resource);
   await rm(log, {force: true});
@@ -159,7 +159,7 @@ async function start(act: LxcAct): Promise<Untimed> {
     return why === null ? outcome : {...outcome, detail: `lxc-start: ${why}`};
   }
   const fault = (await awaitPing(act)) ?? (await awaitOperational(act));
-  return fault === null ? outcome : {kind: 'failed', code: 'unreachable', detail: fault};
+  return fault === null ? outcome : failed(fault, 'unreachable');
 }
 
 /**
@@ -205,7 +205,7 @@ async function awaitCall(
 ): Promise<string | null> {
   return untilAnswered(stepOf(act).context, async () => {
     const result = await call({...act, action: 'status', argv});
-    if (result.kind === 'exited' && result.code === 0) return null;
+    if (succeeded(result)) return null;
     const seen = await probe(act);
     return {fault, isFinal: seen.state === 'down'};
   });
@@ -219,7 +219,7 @@ async function stop(act: LxcAct): Promise<Untimed> {
   const outcome = await runStep(act, 'stop', argv, 'lxc-stop');
   if (outcome.kind === 'done' || outcome.lingering === true) return outcome;
   const seen = await probe(act);
-  if (seen.state === 'down') return {kind: 'done', detail: seen.detail};
+  if (seen.state === 'down') return done(seen.detail);
   const kill = ['lxc-stop', ...lxcPlace(resource), '-k'];
   const killed = await runStep(act, 'stop', kill, 'lxc-stop -k');
   await act.firsts.end(keyOf(resource));
