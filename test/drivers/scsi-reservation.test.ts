@@ -208,7 +208,7 @@ describe('a multipath disk', () => {
       await symlink(device, join(tree.sys, name!, 'device'));
     }
     const found = await findLun(join(folder.path, 'dm-3'), tree);
-    expect(found).toMatchObject({ok: true, lun: {registrations: 2}});
+    expect(found).toMatchObject({registrations: 2});
   });
 
   test('whose paths multipathd registers is left to mpathpersist', async () => {
@@ -216,7 +216,7 @@ describe('a multipath disk', () => {
     await folder.file('multipath.conf', 'defaults {\n\treservation_key "file"\n}\n');
     const device = join(folder.path, 'dm-3');
     const lun = {tool: 'mpathpersist', targets: [device], registrations: 2};
-    expect(await findLun(device, tree)).toMatchObject({ok: true, lun});
+    expect(await findLun(device, tree)).toMatchObject(lun);
   });
 });
 

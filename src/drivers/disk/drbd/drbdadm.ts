@@ -6,7 +6,8 @@
 import type {OutcomeCode} from '../../../failover/outcome-codes.ts';
 import {access, readFile} from 'node:fs/promises';
 import type {DrbdDisk} from './type.ts';
-import {call, outcomeOf, sentence, type Act, type DriverHost, type Untimed} from '../../kit.ts';
+import {call, outcomeOf, sentence, succeeded} from '../../kit.ts';
+import type {Act, DriverHost, Untimed} from '../../kit.ts';
 import type {DrbdReading} from './reading.ts';
 import {parseStatusJson} from './status-json.ts';
 import {parseStatus} from './status-text.ts';
@@ -48,9 +49,7 @@ async function ask(
   const result = await call({...act, action: 'status', argv});
   const {kind, code, stdout, stderr} = result;
   if (kind === 'exited' && code === missingCode && stderr.includes('No such resource')) return null;
-  if (kind !== 'exited' || code !== 0) {
-    return sentence(argv.join(' '), result);
-  }
+  if (!succeeded(result)) return sentence(argv.join(' '), result);
   return parsers[form](stdout, name) ?? undefined;
 }
 

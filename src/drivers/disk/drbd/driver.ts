@@ -8,7 +8,8 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import type {DrbdDisk} from './type.ts';
 import {isSameHost} from '../../../base/common/ids.ts';
 import {proofNeeded, proofRank} from '../../../base/common/proof.ts';
-import {actOf, answer, call, defineDriver, formatDuration, refused, sentence} from '../../kit.ts';
+import {actOf, answer, call, defineDriver, done, failed, formatDuration} from '../../kit.ts';
+import {refused, sentence, unknown} from '../../kit.ts';
 import type {Act, DefinedDriver, DriverContext, DriverHost, ProbeOutcome} from '../../kit.ts';
 import type {Readiness, Untimed} from '../../kit.ts';
 import {lastRunOf, isDueToFollow} from '../../kit/last-run.ts';
@@ -83,7 +84,7 @@ function describe({name, connectMs}: DrbdDisk, action: 'start' | 'stop'): readon
 async function ready(act: Act<DrbdDisk>, splits: Set<string>): Promise<Readiness> {
   const {name} = act.resource;
   const reading = await lookAt(act);
-  if (typeof reading === 'string') return {word: 'unknown', detail: reading};
+  if (typeof reading === 'string') return unknown(reading);
   if (reading !== null && !isAlone(reading.peers)) splits.delete(name);
   const run = lastRunOf(act.host, act.context);
   return drbdReadiness(reading, {name, run, isSplit: splits.has(name)});
@@ -202,7 +203,7 @@ async function tryOnce(
   const {name} = facts;
   if (reading.role === 'Primary') {
     const {state, detail} = judgeDrbd(name, reading);
-    return {outcome: state === 'up' ? {kind: 'done', detail} : refused(detail), isFinal: true};
+    return {outcome: state === 'up' ? done(detail) : refused(detail), isFinal: true};
   }
   const decision = decidePromotion(reading, facts);
   if (decision.kind !== 'promote') {
@@ -234,13 +235,13 @@ function hindrance({resource, context}: Act<DrbdDisk>): string | null {
 async function stop(act: Act<DrbdDisk>): Promise<Untimed> {
   const {name} = act.resource;
   const reading = await lookAt(act);
-  if (typeof reading === 'string') return {kind: 'failed', detail: reading};
+  if (typeof reading === 'string') return failed(reading);
   if (reading === null) return setUp(act, 'stop');
   if (reading.role !== 'Secondary') {
     return untilFree(act.context, () => command(act, 'stop', ['secondary', name]));
   }
   if (act.context.stale === true) return command(act, 'stop', ['outdate', name]);
-  return {kind: 'done', detail: judgeDrbd(name, reading).detail};
+  return done(judgeDrbd(name, reading).detail);
 }
 
 // Says whether the local DRBD replica could be started on, and what it lacks.

@@ -13,7 +13,8 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import type {HastDisk} from './type.ts';
 import {listBytesMax} from '../../../base/common/limits.ts';
 import {Places} from '../../../base/common/places.ts';
-import {answer, call, defineDriver, formatDuration, refused, sentence} from '../../kit.ts';
+import {answer, call, defineDriver, done, failed, formatDuration, notReady} from '../../kit.ts';
+import {refused, sentence, succeeded, unknown, unsure} from '../../kit.ts';
 import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness, Untimed} from '../../kit.ts';
 import {isDueToFollow, lastRunOf} from '../../kit/last-run.ts';
 import {SyncProgress} from '../sync-progress.ts';
@@ -56,7 +57,7 @@ export function createHastDriver(host: DriverHost): DefinedDriver<HastDisk> {
     probe: (act) => probe(withMemory(act), memory),
     ready: async (act) => {
       const sights = await lookAt(withMemory(act));
-      if (typeof sights === 'string') return {word: 'unknown', detail: sights};
+      if (typeof sights === 'string') return unknown(sights);
       return hastReadiness(sights, {
         run: lastRunOf(host, act.context),
         split: splits.judge(sights),
@@ -127,9 +128,8 @@ async function start(act: HastAct, splits: SplitBrains): Promise<Untimed> {
   const sights = await lookAt(act);
   if (typeof sights === 'string') return refused(sights);
   const before = judgeSights(sights);
-  if (before.state === 'up') return {kind: 'done', detail: before.detail};
-  const unknown = sights.filter(({reading}) => (reading?.role ?? null) === null);
-  if (unknown.length > 0) return refused(before.detail);
+  if (before.state === 'up') return done(before.detail);
+  if (sights.some(({reading}) => (reading?.role ?? null) === null)) return refused(before.detail);
   const split = splits.judge(sights);
   if (split !== null) return refused(split, 'diverged');
   const damage = act.context.forced === true ? null : damageOf(sights);
@@ -138,7 +138,7 @@ async function start(act: HastAct, splits: SplitBrains): Promise<Untimed> {
   if (follower !== null) return refused(follower);
   const names = sights.filter(({reading}) => reading?.role !== 'primary').map(({name}) => name);
   const faults = await setRoles(act, 'primary', names);
-  if (faults !== null) return {kind: 'failed', detail: faults};
+  if (faults !== null) return failed(faults);
   const {behind = false, forced = false} = act.context;
   // If the peer has newer data, the start must also wait until the peer is connected. A full resync
   // is not needed: hastd fetches outdated blocks from the connected peer when they are read.
@@ -184,9 +184,9 @@ async function untilFollowersEnd(act: HastAct): Promise<string | null> {
 
 async function stop(act: HastAct): Promise<Untimed> {
   const sights = await lookAt(act);
-  if (typeof sights === 'string') return {kind: 'failed', detail: sights, untouched: true};
+  if (typeof sights === 'string') return refused(sights);
   const used = await usersNow(act, sights);
-  if (used !== null) return {kind: 'failed', code: 'busy', detail: used, untouched: true};
+  if (used !== null) return refused(used, 'busy');
   const names = sights.filter((sight) => !isAtRest(sight)).map(({name}) => name);
   const faults = await setRoles(act, 'secondary', names);
   if (faults !== null) return stoppedAnyway(act, faults);
@@ -205,13 +205,11 @@ async function stop(act: HastAct): Promise<Untimed> {
 async function stoppedAnyway(act: HastAct, faults: string): Promise<Untimed> {
   const sights = await lookAt(act);
   const isDown = typeof sights !== 'string' && judgeSights(sights).state === 'down';
-  if (!isDown) return {kind: 'failed', detail: faults};
-  return {
-    kind: 'done',
-    detail:
-      'this node is no longer primary. It receives no data from the other node, ' +
+  if (!isDown) return failed(faults);
+  return done(
+    'this node is no longer primary. It receives no data from the other node, ' +
       `because the change to secondary failed: ${faults}`,
-  };
+  );
 }
 
 /** Returns an error message if a device is in use or the check fails. Otherwise null. */
@@ -225,11 +223,10 @@ async function usersNow(act: HastAct, sights: readonly HastSight[]): Promise<str
     textOf(act, ['zpool', 'status']),
     textOf(act, ['glabel', 'status', '-s']),
   ]);
-  for (const read of [mounts, pools, labels]) {
-    if (read.fault !== undefined) {
-      return `could not check whether anything still uses ${devices.join(' ')}: ${read.fault}`;
-    }
-  }
+  const unread = `could not check whether anything still uses ${devices.join(' ')}`;
+  if (typeof mounts === 'string') return `${unread}: ${mounts}`;
+  if (typeof pools === 'string') return `${unread}: ${pools}`;
+  if (typeof labels === 'string') return `${unread}: ${labels}`;
   const users = usersOf(devices, {mounts: mounts.text, pools: pools.text, labels: labels.text});
   return users.length === 0 ? null : `still in use: ${users.join(', ')}`;
 }
@@ -238,14 +235,13 @@ async function usersNow(act: HastAct, sights: readonly HastSight[]): Promise<str
 async function textOf(
   act: HastAct,
   words: readonly string[],
-): Promise<{readonly text: string; readonly fault?: string}> {
+): Promise<{readonly text: string} | string> {
   const asked = {argv: words, action: 'status', outputBytesMax: listBytesMax} as const;
   const result = await call({...act, ...asked});
   if (/: no such (?:program|file)\b/.test(result.fault)) return {text: ''};
   // glabel(8) prints this if the kernel has no support for labels.
   if (/Command 'status' not available/.test(result.stderr)) return {text: ''};
-  if (result.kind === 'exited' && result.code === 0) return {text: result.stdout};
-  return {text: '', fault: sentence(words.join(' '), result)};
+  return succeeded(result) ? {text: result.stdout} : sentence(words.join(' '), result);
 }
 
 /** Sets the role of all resources. Returns null if hastd has accepted all of them. */
@@ -274,16 +270,15 @@ async function untilAll(act: HastAct, waiting: Waiting): Promise<Untimed> {
   for (let pauseMs = pauseMsMin; ; pauseMs = Math.min(pauseMsMax, 2 * pauseMs)) {
     const sights = await lookAt(act);
     const detail = typeof sights === 'string' ? sights : judgeSights(sights).detail;
-    if (typeof sights !== 'string' && waiting.isDone(sights)) return {kind: 'done', detail};
+    if (typeof sights !== 'string' && waiting.isDone(sights)) return done(detail);
     if (typeof sights !== 'string' && waiting.isLost(sights)) {
-      return {kind: 'failed', code: 'degraded', detail: `${waiting.lost}: ${detail}`};
+      return failed(`${waiting.lost}: ${detail}`, 'degraded');
     }
-    if (act.context.signal.aborted)
-      return {kind: 'unknown', code: 'cancelled', detail: `cancelled: ${detail}`};
+    if (act.context.signal.aborted) return unsure(`cancelled: ${detail}`, 'cancelled');
     if (act.context.deadline.leftMs <= pauseMs) {
       const late = `timed out after ${formatDuration(act.context.deadline.limitMs)}: ${detail}`;
-      if (waiting.late === undefined) return {kind: 'unknown', code: 'timed-out', detail: late};
-      return {kind: 'failed', code: 'outdated', detail: `${waiting.late}: ${late}`};
+      if (waiting.late === undefined) return unsure(late, 'timed-out');
+      return failed(`${waiting.late}: ${late}`, 'outdated');
     }
     await sleep(pauseMs);
   }
@@ -329,22 +324,22 @@ export function hastReadiness(
 ): Readiness {
   const {detail: why} = judgeSights(sights);
   const readings = sights.flatMap(({reading}) => (reading?.role == null ? [] : [reading]));
-  if (readings.length < sights.length) return {word: 'not-ready', detail: why};
+  if (readings.length < sights.length) return notReady(why);
   if (readings.some(({local}) => local === null)) {
     return {word: 'not-ready', detail: 'hastd is not running', remedy: 'service hastd onestart'};
   }
   const damage = damageOf(sights);
-  if (damage !== null) return {word: 'not-ready', detail: damage};
+  if (damage !== null) return notReady(damage);
   const paired = readings.filter(({remote}) => remote !== 'none');
   if (paired.length === 0) return {word: 'n/a', detail: 'hast.conf names no other node'};
-  const unsure = {writer: run?.node ?? null, isWhole: null, lacks: null};
-  if (split !== null) return copyReadiness({...unsure, isDiverged: true}, 'cut', {why: split});
+  const vague = {writer: run?.node ?? null, isWhole: null, lacks: null};
+  if (split !== null) return copyReadiness({...vague, isDiverged: true}, 'cut', {why: split});
   if (run === null || run.upMs === null) {
     return {word: 'n/a', detail: 'hastd compares the copies only while a node is primary'};
   }
   if (paired.some(({status}) => status !== 'complete')) {
-    return copyReadiness(unsure, isDueToFollow(run) ? 'cut' : 'flowing', {why});
+    return copyReadiness(vague, isDueToFollow(run) ? 'cut' : 'flowing', {why});
   }
   const known = run.isAhead ? {isWhole: false} : {isWhole: true, lacks: {}};
-  return copyReadiness({...unsure, ...known}, 'flowing', {why});
+  return copyReadiness({...vague, ...known}, 'flowing', {why});
 }

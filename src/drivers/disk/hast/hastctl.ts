@@ -6,7 +6,8 @@
 import {readdir} from 'node:fs/promises';
 import type {HastDisk} from './type.ts';
 import type {Places} from '../../../base/common/places.ts';
-import {call, sentence, type Act, type Call, type DriverHost, type Ran} from '../../kit.ts';
+import {call, sentence, succeeded} from '../../kit.ts';
+import type {Act, Call, DriverHost, Ran} from '../../kit.ts';
 import type {FailedWrites} from './failed-writes.ts';
 import {hastctlTexts, parseHastList, type HastReading, type HastRole} from './hastctl-text.ts';
 import type {HastSight} from './judge.ts';
@@ -48,8 +49,8 @@ export async function lookAt(act: HastAct): Promise<readonly HastSight[] | strin
 
 /** `hastctl create` leaves the id of the resource at 0 until a primary connects. */
 async function isBlank(act: HastAct, name: string): Promise<boolean> {
-  const {kind, code, stdout} = await ask(act, ['dump', name]);
-  return kind === 'exited' && code === 0 && /^\s+resuid: 0$/m.test(stdout);
+  const result = await ask(act, ['dump', name]);
+  return succeeded(result) && /^\s+resuid: 0$/m.test(result.stdout);
 }
 
 /**
@@ -104,7 +105,7 @@ async function deviceNames(host: DriverHost): Promise<ReadonlySet<string> | stri
 export async function setRole(act: HastAct, role: HastRole, name: string): Promise<string | null> {
   const action = role === 'primary' ? 'start' : 'stop';
   const result = await ask(act, ['role', role, name], action);
-  return result.kind === 'exited' && result.code === 0 ? null : explain(result);
+  return succeeded(result) ? null : explain(result);
 }
 
 /**

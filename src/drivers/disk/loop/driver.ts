@@ -1,8 +1,8 @@
 /** A file that is used as a block device (losetup(8)). The kernel lists these loop devices. */
 
 import type {LoopResource} from './type.ts';
-import {answer, commandLine, defineDriver, inTurn, pathReady, refused, runStep} from '../../kit.ts';
-import {withTools} from '../../kit.ts';
+import {answer, commandLine, defineDriver, done, failed, inTurn, pathReady} from '../../kit.ts';
+import {refused, runStep, withTools} from '../../kit.ts';
 import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Untimed} from '../../kit.ts';
 import {loopsOver, type Loop} from '../../../base/os/linux/disk-facts.ts';
 import {identify} from '../../kit/device-identity.ts';
@@ -79,7 +79,7 @@ async function start(act: Act<LoopResource>): Promise<Untimed> {
   const seen = await see(resource);
   if (typeof seen === 'string') return refused(seen);
   if (seen.loops.length > 0) {
-    return {kind: 'done', detail: `${file} is already up on ${devices(seen)}`};
+    return done(`${file} is already up on ${devices(seen)}`);
   }
   return seen.isThere ? runStep(act, 'start', attach(file)) : refused(`${file}: no such file`);
 }
@@ -92,8 +92,8 @@ async function start(act: Act<LoopResource>): Promise<Untimed> {
 async function stop(act: Act<LoopResource>): Promise<Untimed> {
   const {resource} = act;
   const seen = await see(resource);
-  if (typeof seen === 'string') return {kind: 'failed', detail: seen};
-  if (seen.loops.length === 0) return {kind: 'done', detail: 'already down'};
+  if (typeof seen === 'string') return failed(seen);
+  if (seen.loops.length === 0) return done('already down');
   const outcome = await inTurn(seen.loops, (name) =>
     runStep(act, 'stop', ['losetup', '-d', `/dev/${name}`]),
   );
@@ -101,5 +101,5 @@ async function stop(act: Act<LoopResource>): Promise<Untimed> {
   const left = await see(resource);
   const isLeft = typeof left !== 'string' && left.loops.length > 0;
   const word = isLeft ? 'will be removed as soon as no program uses it' : 'removed';
-  return {kind: 'done', detail: `${devices(isLeft ? left : seen)} ${word}`};
+  return done(`${devices(isLeft ? left : seen)} ${word}`);
 }

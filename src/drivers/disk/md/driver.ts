@@ -11,9 +11,9 @@ import {realpath, access} from 'node:fs/promises';
 import {basename} from 'node:path';
 import type {MdResource} from './type.ts';
 import {plural} from '../../../base/common/plural.ts';
-import {allOf, answer, call, commandLine, Deadline, defineDriver, isFault} from '../../kit.ts';
-import {notReady, outcomeOf, pathReady, refused, runStep, sentence, stepOf} from '../../kit.ts';
-import {unknown, withTools} from '../../kit.ts';
+import {allOf, answer, call, commandLine, Deadline, defineDriver, done, failed} from '../../kit.ts';
+import {isFault, notReady, outcomeOf, pathReady, refused, runStep, sentence} from '../../kit.ts';
+import {stepOf, succeeded, unknown, unsure, withTools} from '../../kit.ts';
 import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness, Untimed} from '../../kit.ts';
 import {
   parseMdstat,
@@ -96,7 +96,7 @@ async function findArray(act: ArrayAct): Promise<MdArray | null | string> {
   for (const array of arrays) {
     const argv = ['mdadm', '--detail', '--export', `/dev/${array.name}`];
     const result = await call({...act, action: 'status', argv});
-    const uuid = result.kind === 'exited' && result.code === 0 ? parseUuid(result.stdout) : null;
+    const uuid = succeeded(result) ? parseUuid(result.stdout) : null;
     if (uuid === act.uuid) return array;
     if (uuid !== null) continue;
     return `${array.name}: ${sentence(argv.join(' '), result)}`;
@@ -146,7 +146,7 @@ async function probe(act: ArrayAct): Promise<ProbeOutcome> {
 async function start(act: ArrayAct): Promise<Untimed> {
   const array = await findArray(act);
   if (typeof array === 'string') return refused(array);
-  if (array?.isActive === true) return {kind: 'done', detail: `${array.name} is already active`};
+  if (array?.isActive === true) return done(`${array.name} is already active`);
   if (array !== null) {
     return refused(
       `${array.name} is assembled but inactive. To stop it, type: mdadm --stop ` +
@@ -173,7 +173,7 @@ async function start(act: ArrayAct): Promise<Untimed> {
  */
 async function openWhole(act: ArrayAct, assembled: Untimed): Promise<Untimed> {
   const array = await findArray(act);
-  if (typeof array === 'string') return {kind: 'unknown', detail: array};
+  if (typeof array === 'string') return unsure(array);
   if (array === null) return assembled;
   const device = `/dev/${array.name}`;
   const isWhole = array.missing === 0;
@@ -189,8 +189,8 @@ async function command(act: ArrayAct, argv: readonly string[]): Promise<Untimed>
 
 async function stop(act: ArrayAct): Promise<Untimed> {
   const array = await findArray(act);
-  if (typeof array === 'string') return {kind: 'failed', detail: array};
-  if (array === null) return {kind: 'done', detail: `${act.uuid} is not assembled`};
+  if (typeof array === 'string') return failed(array);
+  if (array === null) return done(`${act.uuid} is not assembled`);
   const argv = ['mdadm', '--stop', `/dev/${array.name}`];
   return untilFree(act.context, async () => {
     return runStep(act, 'stop', argv);
@@ -274,7 +274,7 @@ async function uuidOn(asked: Act<MdResource>, member: string): Promise<Identifie
   }
   const argv = ['mdadm', '--examine', '--export', member];
   const result = await call({...asked, action: 'status', argv});
-  const uuid = result.kind === 'exited' && result.code === 0 ? parseUuid(result.stdout) : null;
+  const uuid = succeeded(result) ? parseUuid(result.stdout) : null;
   if (uuid !== null) return {uuid};
   const isAbsent = result.kind === 'exited' && /No md superblock/i.test(result.stderr);
   const said = sentence(argv.join(' '), result);
@@ -297,9 +297,7 @@ async function search(act: Act<MdResource>, uuid: string): Promise<readonly stri
   const result = await call({...act, action: 'status', argv: membersCommand});
   const disks = parseMembers(result.stdout, uuid);
   if (disks.length === 0) {
-    if (result.kind === 'exited' && result.code === 0) {
-      return notReady(`no disk of the array ${uuid} is there`);
-    }
+    if (succeeded(result)) return notReady(`no disk of the array ${uuid} is there`);
     return unknown(sentence(membersCommand.join(' '), result));
   }
   const wanted = parseMemberCount(result.stdout, uuid);

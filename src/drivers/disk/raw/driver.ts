@@ -6,7 +6,8 @@
 
 import type {RawResource} from './type.ts';
 import {plural} from '../../../base/common/plural.ts';
-import {allOf, commandLine, defineDriver, neutral, pathReady, refused, runStep} from '../../kit.ts';
+import {allOf, commandLine, defineDriver, done, neutral, pathReady, refused} from '../../kit.ts';
+import {runStep} from '../../kit.ts';
 import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Untimed} from '../../kit.ts';
 import {identify} from '../../kit/device-identity.ts';
 
@@ -24,7 +25,7 @@ export function createRawDriver(host: DriverHost): DefinedDriver<RawResource> {
     probe: ({resource}) => probe(resource),
     ready: (act) => allOf(...act.resource.devices.map((one) => pathReady(act, one, 'device'))),
     start,
-    stop: async () => ({kind: 'done', detail: 'nothing to stop'}),
+    stop: async () => done('nothing to stop'),
   });
 }
 
@@ -71,5 +72,5 @@ async function start(act: Act<RawResource>): Promise<Untimed> {
     const outcome = await runStep(act, 'start', argv, commandLine(argv));
     if (outcome.kind !== 'done') return outcome;
   }
-  return {kind: 'done', detail: existText(act.resource)};
+  return done(existText(act.resource));
 }

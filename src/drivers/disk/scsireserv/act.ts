@@ -4,8 +4,8 @@
  * number of steps is limited, so that two nodes can not preempt each other forever.
  */
 
-import type {StepOutcome} from '../../../failover/types.ts';
 import {keyOf, ownerOf} from '../../../base/common/reservation-key.ts';
+import {failed, unsure, type StepOutcome} from '../../kit.ts';
 import {nextStep, type LunSeen, type LunStep, type Self} from './rule.ts';
 import {give, readLun, type Answer, type Budget, type Lun} from './tool.ts';
 
@@ -39,10 +39,7 @@ export function brokenBy(answer: Answer, what: string): Broken {
 async function look(lun: Lun, budget: Budget): Promise<LunSeen> {
   const read = await readLun(lun, budget);
   if (read.ok) return read.seen;
-  throw new Broken({
-    kind: 'unknown',
-    detail: `${lun.device}: the reservation keys can not be read: ${read.says}`,
-  });
+  throw new Broken(unsure(`${lun.device}: the reservation keys can not be read: ${read.says}`));
 }
 
 /** All keys of this node on the disk, including those of earlier starts. */
@@ -112,14 +109,14 @@ export async function acquireLun(what: Acquisition): Promise<readonly string[]> 
     const step = nextStep(await look(lun, budget), self);
     if (step.kind === 'held') return [...notes];
     if (step.kind === 'refuse') {
-      throw new Broken({kind: 'failed', detail: `${lun.device}: ${step.why}`});
+      throw new Broken(failed(`${lun.device}: ${step.why}`));
     }
     const taken = await take(what, step);
     conflicts = taken.conflict ? conflicts + 1 : 0;
     if (taken.note !== '') notes.add(taken.note);
   }
   const detail = `${lun.device}: another node is trying to reserve the disk at the same time`;
-  throw new Broken({kind: 'failed', detail});
+  throw new Broken(failed(detail));
 }
 
 interface Taken {

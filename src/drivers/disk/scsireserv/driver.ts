@@ -10,8 +10,8 @@
 import type {ScsiReservation} from './type.ts';
 import {derivedKey, keyOf} from '../../../base/common/reservation-key.ts';
 import {plural} from '../../../base/common/plural.ts';
-import {allOf, answer, defineDriver, isFault, notReady, pathReady, ready} from '../../kit.ts';
-import {refusal, refused, unlessProvided, withTools} from '../../kit.ts';
+import {allOf, answer, defineDriver, done, isFault, notReady, pathReady, ready} from '../../kit.ts';
+import {refusal, refused, unlessProvided, unsure, withTools} from '../../kit.ts';
 import type {Act, ActContext, DefinedDriver, DriverHost, ProbeOutcome} from '../../kit.ts';
 import type {Readiness, Untimed} from '../../kit.ts';
 import {findDisks, nameOf} from './disks.ts';
@@ -35,7 +35,7 @@ export function createScsiReservationDriver(
     if (known !== undefined && !(fresh && resource.below.length > 0)) return known;
     const disks = await findDisks(resource.below, {host, tree, rid: resource.rid, context});
     if (typeof disks === 'string') {
-      throw new Broken({kind: 'failed', detail: disks, untouched: true});
+      throw new Broken(refused(disks));
     }
     found.set(resource, disks);
     if (disks.join() !== known?.join()) host.relabelled?.();
@@ -134,8 +134,8 @@ async function lunsOf({disks, tree}: Work): Promise<readonly Lun[]> {
   const luns: Lun[] = [];
   for (const device of await disks()) {
     const found = await findLun(device, tree);
-    if (!found.ok) throw new Broken({kind: 'failed', detail: found.fault, untouched: true});
-    luns.push(found.lun);
+    if (typeof found === 'string') throw new Broken(refused(found));
+    luns.push(found);
   }
   return luns;
 }
@@ -180,7 +180,7 @@ async function start(work: Work): Promise<Untimed> {
   }
   const key = keyOf(self.scheme, self.node, self.epoch);
   const reserved = `${plural(luns.length, 'disk')} reserved with the key ${key}`;
-  return {kind: 'done', detail: [reserved, ...notes].join('; ')};
+  return done([reserved, ...notes].join('; '));
 }
 
 async function stop(work: Work): Promise<Untimed> {
@@ -200,7 +200,7 @@ async function stop(work: Work): Promise<Untimed> {
   }
   const fault = {detail: faults.join('; '), ...(lingering ? {lingering} : {})};
   if (faults.length > 0) return {kind: 'unknown', ...fault};
-  return {kind: 'done', detail: `this node is no longer registered on ${said.join(', ')}`};
+  return done(`this node is no longer registered on ${said.join(', ')}`);
 }
 
 /**
@@ -244,7 +244,7 @@ async function sweep(
   const still = await keysOfUs(lun, self, budget);
   if (still.length === 0) return;
   const detail = `${lun.device}: this node's keys ${still.join(', ')} are still registered`;
-  throw new Broken({kind: 'unknown', detail});
+  throw new Broken(unsure(detail));
 }
 
 /**

@@ -26,44 +26,31 @@ export const hostTree: HostTree = {
   tools: {sg_persist: 'sg_persist', mpathpersist: 'mpathpersist'},
 };
 
-export type LunFound =
-  {readonly ok: true; readonly lun: Lun} | {readonly ok: false; readonly fault: string};
-
 const pathsMax = 32;
 
-export async function findLun(device: string, tree: HostTree = hostTree): Promise<LunFound> {
+export async function findLun(device: string, tree: HostTree = hostTree): Promise<Lun | string> {
   const real = await realpath(device).catch(() => null);
-  if (real === null) return {ok: false, fault: `${device}: no such device`};
+  if (real === null) return `${device}: no such device`;
   const folder = join(tree.sys, basename(real));
   if ((await textOf(join(folder, 'partition'))) !== null) {
-    return {
-      ok: false,
-      fault: `${device} is a partition, but a SCSI reservation always covers a whole disk`,
-    };
+    return `${device} is a partition, but a SCSI reservation always covers a whole disk`;
   }
   const uuid = await textOf(join(folder, 'dm/uuid'));
-  if (uuid === null) return {ok: true, lun: single(device, real, tree)};
+  if (uuid === null) return single(device, real, tree);
   if (!uuid.startsWith('mpath-')) {
-    return {
-      ok: false,
-      fault: `${device} is a volume, not a disk. Configure the underlying disks instead`,
-    };
+    return `${device} is a volume, not a disk. Configure the underlying disks instead`;
   }
   const slaves = await readdir(join(folder, 'slaves')).catch((): string[] => []);
   if (slaves.length === 0 || slaves.length > pathsMax) {
-    return {
-      ok: false,
-      fault: `${device} has ${slaves.length} paths, but only 1 to ${pathsMax} are supported`,
-    };
+    return `${device} has ${slaves.length} paths, but only 1 to ${pathsMax} are supported`;
   }
   const registrations = await registrationsOf(slaves, tree);
   const common = {device, registrations};
   const whole = await usesMpathpersist(tree);
   const paths = slaves.map((name) => `/dev/${name}`).toSorted(compareNames);
-  const lun: Lun = whole
+  return whole
     ? {...common, ...toolOf('mpathpersist', tree), targets: [real]}
     : {...common, ...toolOf('sg_persist', tree), targets: paths};
-  return {ok: true, lun};
 }
 
 function single(device: string, real: string, tree: HostTree): Lun {

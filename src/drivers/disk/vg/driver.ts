@@ -126,7 +126,7 @@ async function readGroup(act: Act<VgResource>): Promise<VolumeGroup | string> {
 async function start(act: Act<VgResource>): Promise<Untimed> {
   const {name} = act.resource;
   const group = await findGroup(act);
-  if (typeof group === 'string') return {kind: 'failed', detail: group, untouched: true};
+  if (typeof group === 'string') return refused(group);
   const orders = changesFor(judgeTags(group.tags, ownersOf(act)), 'start', act.host.node);
   if (typeof orders === 'string') return refused(`${name} ${orders}`, 'held-elsewhere');
   return inTurn(orders, (words) => change(act, 'start', words));

@@ -5,15 +5,15 @@
 
 import type {ZpoolResource} from './type.ts';
 import {system} from '../../../base/os/system.ts';
-import {allOf, answer, call, commandLine, defineDriver, notReady, refused} from '../../kit.ts';
-import {runStep, unmeasured, withTools} from '../../kit.ts';
+import {allOf, answer, call, commandLine, defineDriver, done, failed, notReady} from '../../kit.ts';
+import {refused, runStep, succeeded, unmeasured, withTools} from '../../kit.ts';
 import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness, Untimed} from '../../kit.ts';
 import {mountAnswers, readMounts} from '../../fs/read-mounts.ts';
 import {exportCommand, exportPool, poolMounts} from './export-pool.ts';
 import {importCommand, importPool, type PoolAct} from './import-pool.ts';
 import {askPool, lookPool, type PoolSeen} from './look-pool.ts';
 import {openDatasets} from './open-datasets.ts';
-import {absentOf, listWanted, mountFault, mountRest, type PoolFs} from './pool-mounts.ts';
+import {absentOf, listWanted, mountVerdict, mountRest, type PoolFs} from './pool-mounts.ts';
 import {epochText, parseEpoch, scanFailed, type PoolStatus} from './pool-text.ts';
 import {FoundDisks} from '../../kit/ready/found-disks.ts';
 import {hostIdFault} from '../../../base/common/host-id.ts';
@@ -134,14 +134,12 @@ async function probeMounts(
   const before = wanted.get(name);
   if (before !== undefined && atMs - before.atMs < detailsMs) {
     const absent = await absentOf(act, before.list);
-    if (absent.ok && absent.value.length === 0) return null;
+    if (typeof absent !== 'string' && absent.length === 0) return null;
   }
   const listed = await listWanted(act);
-  if (!listed.ok) return answer('unknown', listed.error);
-  wanted.set(name, {atMs, list: listed.value});
-  const fault = await mountFault(act, listed.value);
-  if (!fault.ok) return answer('unknown', fault.error);
-  return fault.value === null ? null : {...answer('unknown', fault.value), unfit: true};
+  if (typeof listed === 'string') return answer('unknown', listed);
+  wanted.set(name, {atMs, list: listed});
+  return mountVerdict(act, listed);
 }
 
 /**
@@ -174,7 +172,7 @@ async function multihostOf(act: PoolAct): Promise<string> {
   const argv = ['zpool', 'get', '-H', '-o', 'value', 'multihost', act.resource.name];
   const result = await call({...act, action: 'status', argv});
   const value = result.stdout.trim();
-  return result.kind === 'exited' && result.code === 0 && /^(?:on|off)$/.test(value) ? value : '';
+  return succeeded(result) && /^(?:on|off)$/.test(value) ? value : '';
 }
 
 async function start(act: PoolAct): Promise<Untimed> {
@@ -182,14 +180,12 @@ async function start(act: PoolAct): Promise<Untimed> {
   const seen = await lookPool(act, act.stats);
   if (seen.kind === 'unknown') return refused(seen.why);
   const imported: Untimed =
-    seen.kind === 'imported'
-      ? {kind: 'done', detail: `${name} is already imported`}
-      : await importPool(act);
+    seen.kind === 'imported' ? done(`${name} is already imported`) : await importPool(act);
   if (imported.kind !== 'done') return imported;
   const stale = await claim(act);
-  if (stale !== null) return {kind: 'failed', detail: stale};
+  if (stale !== null) return failed(stale);
   const unmounted = (await mountRest(act)) ?? (await openDatasets(act, name));
-  if (unmounted !== null) return {kind: 'failed', detail: unmounted};
+  if (unmounted !== null) return failed(unmounted);
   if (multihost === null) return imported;
   const argv = setMultihost(name, multihost);
   const set = await runStep(act, 'start', argv);
@@ -206,7 +202,7 @@ async function claim(act: PoolAct): Promise<string | null> {
   const {name} = resource;
   const own = context.service.name;
   const read = await call({...act, action: 'status', argv: readEpoch(name)});
-  const found = read.kind === 'exited' && read.code === 0 ? parseEpoch(read.stdout, own) : null;
+  const found = succeeded(read) ? parseEpoch(read.stdout, own) : null;
   if (found !== null && found > context.epoch) {
     const hint = `zpool import ${name}; zfs inherit ${epochKey} ${name}; zpool export ${name}`;
     return (
@@ -218,7 +214,7 @@ async function claim(act: PoolAct): Promise<string | null> {
   if (found === context.epoch) return null;
   const argv = ['zfs', 'set', `${epochKey}=${epochText(own, context.epoch)}`, name];
   const written = await call({...act, action: 'start', argv});
-  if (written.kind !== 'exited' || written.code !== 0) {
+  if (!succeeded(written)) {
     context.log(
       `${name}: the number of this start could not be stored in the pool; the start continues ` +
         'without it. ha uses that number to detect an outdated start',
@@ -229,7 +225,7 @@ async function claim(act: PoolAct): Promise<string | null> {
 
 async function stop(act: PoolAct): Promise<Untimed> {
   const seen = await lookPool(act, act.stats);
-  if (seen.kind === 'absent') return {kind: 'done', detail: `${act.resource.name} is exported`};
+  if (seen.kind === 'absent') return done(`${act.resource.name} is exported`);
   return exportPool(act);
 }
 

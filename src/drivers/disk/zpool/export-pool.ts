@@ -7,7 +7,7 @@
  * If an export hangs, the remaining steps are skipped, because the pool's disks are not responding.
  */
 
-import {call, outcomeOf, sentence, type Untimed} from '../../kit.ts';
+import {call, done, outcomeOf, sentence, type Untimed} from '../../kit.ts';
 import {holdersOf, holdersText} from '../../fs/holders.ts';
 import type {Mount} from '../../kit/mount-table.ts';
 import {onHost} from '../../fs/place.ts';
@@ -58,7 +58,7 @@ async function exportOnce(act: PoolAct, force: 'plain' | 'forced'): Promise<Unti
   }
   if (outcome.kind !== 'failed') return outcome;
   const seen = await lookPool(act, act.stats);
-  return seen.kind === 'absent' ? {kind: 'done', detail: seen.why} : outcome;
+  return seen.kind === 'absent' ? done(seen.why) : outcome;
 }
 
 /**

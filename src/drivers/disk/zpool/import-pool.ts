@@ -13,7 +13,7 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import {isSameHost} from '../../../base/common/ids.ts';
 import type {ZpoolResource} from './type.ts';
 import {proofNeeded, proofRank} from '../../../base/common/proof.ts';
-import {call, commandLine, outcomeOf, refused, sentence} from '../../kit.ts';
+import {call, commandLine, failed, outcomeOf, refused, sentence} from '../../kit.ts';
 import type {Act, ActContext, DriverHost, Ran, Untimed} from '../../kit.ts';
 import {hostIdRefusal} from './host-id-guard.ts';
 import {lookPool} from './look-pool.ts';
@@ -79,8 +79,8 @@ async function importOnce(act: PoolAct, force: 'plain' | 'forced'): Promise<Trie
   }, announceMs);
   const result = await call({...act, action: 'start', argv});
   clearTimeout(timer);
-  const failed = result.kind === 'exited' && result.code !== 0;
-  return {argv, result, fault: failed ? importFault(result.stderr) : null};
+  const isRefused = result.kind === 'exited' && result.code !== 0;
+  return {argv, result, fault: isRefused ? importFault(result.stderr) : null};
 }
 
 function isMissing({fault}: Tried): boolean {
@@ -98,7 +98,7 @@ async function endOf(act: PoolAct, tried: Tried): Promise<Untimed> {
   const text = faultText(act.resource, fault) ?? sentence(argv.join(' '), result);
   const seen = await lookPool(act, act.stats);
   if (seen.kind === 'absent') return refused(text);
-  return {kind: 'failed', detail: `${text}; the pool may have been imported despite this error`};
+  return failed(`${text}; the pool may have been imported despite this error`);
 }
 
 /** Returns an error message that says what to do. Null if ZFS's own message is to be shown. */

@@ -3,22 +3,17 @@
  * of a volume appears later than the command ends.
  */
 
-import {call, sentence, type Call, type ResourceConfig} from '../../kit.ts';
+import {call, sentence, succeeded, type Caller, type ResourceConfig} from '../../kit.ts';
 import {volumeOf} from '../../share/iscsi/trial-names.ts';
 import {untilDevice} from '../../share/iscsi/volume-device.ts';
 
-type Job = Pick<Call, 'host' | 'resource' | 'context'>;
-
-function run(job: Job, action: 'status' | 'start', argv: readonly string[]) {
+function run(job: Caller, action: 'status' | 'start', argv: readonly string[]) {
   const {host, resource} = job;
   return call({host, resource, context: job.context, action, argv});
 }
 
-const isDone = ({kind, code}: Awaited<ReturnType<typeof run>>): boolean =>
-  kind === 'exited' && code === 0;
-
 /** Returns null if the dataset has its key now, or needs none. Otherwise a message. */
-export async function loadKey(job: Job, dataset: string): Promise<string | null> {
+export async function loadKey(job: Caller, dataset: string): Promise<string | null> {
   const asked = ['zfs', 'get', '-H', '-o', 'value', 'keystatus,encryptionroot', dataset];
   // An older ZFS refuses these names, and has no encryption.
   const [status, root = dataset] = (await run(job, 'status', asked)).stdout.split('\n');
@@ -26,7 +21,7 @@ export async function loadKey(job: Job, dataset: string): Promise<string | null>
   // The standard input is empty, so this fails at once if the key must be typed.
   const argv = ['zfs', 'load-key', root];
   const result = await run(job, 'start', argv);
-  if (isDone(result) || (await loadKeyOfParent(job, root))) return null;
+  if (succeeded(result) || (await loadKeyOfParent(job, root))) return null;
   const said = sentence(argv.join(' '), result);
   return `the key of ${dataset} can not be loaded from its keylocation: ${said}`;
 }
@@ -35,7 +30,7 @@ export async function loadKey(job: Job, dataset: string): Promise<string | null>
  * Datasets are sent one by one. So a copy of one that inherits its key is an encryption root
  * without a keylocation. It still has the key of its parent.
  */
-async function loadKeyOfParent(job: Job, root: string): Promise<boolean> {
+async function loadKeyOfParent(job: Caller, root: string): Promise<boolean> {
   const parts = root.split('/');
   const above = parts.map((_, at) => parts.slice(0, at).join('/')).slice(1);
   if (above.length === 0) return false;
@@ -43,7 +38,7 @@ async function loadKeyOfParent(job: Job, root: string): Promise<boolean> {
   const locations = (await run(job, 'status', asked)).stdout.split('\n');
   const nearest = locations.findLast((one) => one.includes('://'));
   if (nearest === undefined) return false;
-  return isDone(await run(job, 'start', ['zfs', 'load-key', '-L', nearest, root]));
+  return succeeded(await run(job, 'start', ['zfs', 'load-key', '-L', nearest, root]));
 }
 
 /** False if the service can do without the resource, or its `pre_start` may still load the key. */
@@ -55,7 +50,7 @@ function needsKeyNow({optional, starts, triggers}: ResourceConfig): boolean {
 }
 
 /** Opens the file systems and volumes below `root` that resources name. Null if that worked. */
-export async function openDatasets(job: Job, root: string): Promise<string | null> {
+export async function openDatasets(job: Caller, root: string): Promise<string | null> {
   for (const one of job.context.service.resources) {
     if (one.disabled || (one.type !== 'fs' && one.type !== 'share.iscsi')) continue;
     const volume = volumeOf(one.device);

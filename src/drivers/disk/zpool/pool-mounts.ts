@@ -6,9 +6,9 @@
  */
 
 import {listBytesMax} from '../../../base/common/limits.ts';
-import {err, ok, type Result} from '../../../base/common/result.ts';
 import {markProperty} from './rules/copy-mark.ts';
-import {call, commandLine, sentence} from '../../kit.ts';
+import {answer, call, commandLine, sentence, succeeded} from '../../kit.ts';
+import type {ProbeOutcome, Ran} from '../../kit.ts';
 import {isWithin, mountAt} from '../../kit/mount-table.ts';
 import {readMounts} from '../../fs/read-mounts.ts';
 import {parseProperties} from '../../fs/zfs-dataset.ts';
@@ -28,30 +28,29 @@ async function output(
   act: PoolAct,
   action: 'status' | 'start',
   argv: readonly string[],
-): Promise<Result<string, string>> {
+): Promise<Ran | string> {
   const result = await call({...act, action, argv, outputBytesMax: listBytesMax});
-  if (result.kind === 'exited' && result.code === 0) return ok(result.stdout);
-  return err(sentence(argv.join(' '), result));
+  return succeeded(result) ? result : sentence(argv.join(' '), result);
 }
 
 /**
  * Lists the file systems that an import is meant to mount, outer ones first. Like ZFS, it leaves
  * out everything below a file system with `canmount=noauto`.
  */
-export async function listWanted(act: PoolAct): Promise<Result<readonly PoolFs[], string>> {
+export async function listWanted(act: PoolAct): Promise<readonly PoolFs[] | string> {
   const columns = ['-o', 'name,canmount,mountpoint'];
   const argv = ['zfs', 'list', '-H', '-r', '-t', 'filesystem', ...columns, act.resource.name];
   const listed = await output(act, 'status', argv);
-  if (!listed.ok) return listed;
+  if (typeof listed === 'string') return listed;
   const wanted: PoolFs[] = [];
   const skipped = new Set<string>();
-  for (const line of listed.value.split('\n').filter((one) => one !== '')) {
+  for (const line of listed.stdout.split('\n').filter((one) => one !== '')) {
     const [name = '', canMount, mountPoint] = line.split('\t');
-    if (mountPoint === undefined) return err('the output of "zfs list" was not understood');
+    if (mountPoint === undefined) return 'the output of "zfs list" was not understood';
     if (canMount === 'noauto' || skipped.has(name.replace(/\/[^/]*$/, ''))) skipped.add(name);
     else if (canMount === 'on' && mountPoint.startsWith('/')) wanted.push({name, mountPoint});
   }
-  return ok(wanted.toSorted((one, other) => one.mountPoint.length - other.mountPoint.length));
+  return wanted.toSorted((one, other) => one.mountPoint.length - other.mountPoint.length);
 }
 
 /**
@@ -61,9 +60,9 @@ export async function listWanted(act: PoolAct): Promise<Result<readonly PoolFs[]
 export async function absentOf(
   {resource, context}: PoolAct,
   wanted: readonly PoolFs[],
-): Promise<Result<readonly PoolFs[], string>> {
+): Promise<readonly PoolFs[] | string> {
   const mounts = await readMounts();
-  if (typeof mounts === 'string') return err(mounts);
+  if (typeof mounts === 'string') return mounts;
   const mounted = new Set(poolMounts(mounts, resource.name).map(({source}) => source));
   const own = context.service.resources.flatMap((one) =>
     one.type === 'fs' && !one.disabled ? [one] : [],
@@ -74,7 +73,7 @@ export async function absentOf(
         one.device === name ||
         (isWithin(mountPoint, one.mountPoint) && mountAt(mounts, one.mountPoint) === null),
     );
-  return ok(wanted.filter((one) => !mounted.has(one.name) && !isLeft(one)));
+  return wanted.filter((one) => !mounted.has(one.name) && !isLeft(one));
 }
 
 /** True if this host is not meant to mount it: it belongs to a container, or is a replica. */
@@ -87,29 +86,30 @@ function isForOthers(properties: ReadonlyMap<string, string>): boolean {
 async function firstUnmounted(
   act: PoolAct,
   wanted: readonly PoolFs[],
-): Promise<Result<Unmounted | null, string>> {
+): Promise<Unmounted | null | string> {
   const absent = await absentOf(act, wanted);
-  if (!absent.ok) return absent;
-  for (const one of absent.value) {
+  if (typeof absent === 'string') return absent;
+  for (const one of absent) {
     // An older ZFS refuses the names of properties that it does not have, so ask for all.
     const argv = ['zfs', 'get', '-H', '-o', 'property,value', 'all', one.name];
     const told = await output(act, 'status', argv);
-    if (!told.ok) return told;
-    const properties = parseProperties(told.value);
+    if (typeof told === 'string') return told;
+    const properties = parseProperties(told.stdout);
     if (properties.get('mounted') !== 'yes' && !isForOthers(properties)) {
-      return ok({...one, properties});
+      return {...one, properties};
     }
   }
-  return ok(null);
+  return null;
 }
 
-/** Describes a file system that should be mounted and is not. Null if there is none. */
-export async function mountFault(
+/** The state of a pool that lacks a mount, or may lack one. Null if it has them all. */
+export async function mountVerdict(
   act: PoolAct,
   wanted: readonly PoolFs[],
-): Promise<Result<string | null, string>> {
+): Promise<ProbeOutcome | null> {
   const found = await firstUnmounted(act, wanted);
-  return found.ok ? ok(found.value === null ? null : faultText(found.value, null)) : found;
+  if (typeof found === 'string') return answer('unknown', found);
+  return found === null ? null : {...answer('unknown', faultText(found, null)), unfit: true};
 }
 
 const isLocked = ({properties}: Unmounted): boolean =>
@@ -128,16 +128,16 @@ function faultText(one: Unmounted, why: string | null): string {
 /** Mounts what the import has left out. Returns null if nothing is missing, or else a message. */
 export async function mountRest(act: PoolAct): Promise<string | null> {
   const wanted = await listWanted(act);
-  if (!wanted.ok) return wanted.error;
+  if (typeof wanted === 'string') return wanted;
   const tried = new Set<string>();
   for (;;) {
-    const found = await firstUnmounted(act, wanted.value);
-    if (!found.ok) return found.error;
-    if (found.value === null) return null;
-    if (tried.has(found.value.name)) return faultText(found.value, null);
-    tried.add(found.value.name);
-    const why = await mountOne(act, found.value);
-    if (why !== null) return faultText(found.value, why);
+    const found = await firstUnmounted(act, wanted);
+    if (typeof found === 'string') return found;
+    if (found === null) return null;
+    if (tried.has(found.name)) return faultText(found, null);
+    tried.add(found.name);
+    const why = await mountOne(act, found);
+    if (why !== null) return faultText(found, why);
   }
 }
 
@@ -150,8 +150,9 @@ async function mountOne(act: PoolAct, one: Unmounted): Promise<string | null> {
     // The standard input is empty, so this fails at once if the key must be typed.
     const root = one.properties.get('encryptionroot') ?? one.name;
     const loaded = await output(act, 'start', ['zfs', 'load-key', root]);
-    if (!loaded.ok) return `its key can not be loaded from its keylocation: ${loaded.error}`;
+    if (typeof loaded === 'string')
+      return `its key can not be loaded from its keylocation: ${loaded}`;
   }
   const mounted = await output(act, 'start', ['zfs', 'mount', one.name]);
-  return mounted.ok ? null : mounted.error;
+  return typeof mounted === 'string' ? mounted : null;
 }
