@@ -8,7 +8,7 @@
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import {call, sentence, stepOf, type Act} from '../kit.ts';
+import {call, sentence, stepOf, succeeded, type Act} from '../kit.ts';
 import {forceCommand, unmountCommand} from './commands.ts';
 import type {Holder} from '../../base/os/parts/storage.ts';
 import {holdersOf, holdersText} from './holders.ts';
@@ -141,7 +141,7 @@ async function unmountOnce(
   argv: readonly string[] = unmountCommand(descent.mountPoint),
 ): Promise<Standing | null> {
   const result = await call({...descent, action: 'stop', argv});
-  if (result.kind === 'exited' && result.code === 0) return null;
+  if (succeeded(result)) return null;
   const detail = sentence(argv.join(' '), result);
   if (!result.ended) return {detail, lingering: true};
   const mounts = await descent.place.mounts();

@@ -7,8 +7,8 @@
 import type {DirectoryResource} from './type.ts';
 import type {VolumeResource} from '../volume/type.ts';
 import {emptyKillTarget} from '../../../base/common/kill-target.ts';
-import {call, commandLine, defineDriver, neutral, onOwnStorage, ready, refusal} from '../../kit.ts';
-import {refused, runStep, sentence, unlessProvided} from '../../kit.ts';
+import {call, commandLine, defineDriver, done, failed, neutral, onOwnStorage} from '../../kit.ts';
+import {ready, refusal, refused, runStep, sentence, succeeded, unlessProvided} from '../../kit.ts';
 import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness, Untimed} from '../../kit.ts';
 import {identify} from '../../kit/device-identity.ts';
 import {ownerCommands} from '../owner.ts';
@@ -28,7 +28,7 @@ export function createDirectoryDriver(host: DriverHost): DefinedDriver<Folder> {
     ready: folderReady,
     killTarget: async () => emptyKillTarget,
     start,
-    stop: async () => ({kind: 'done', detail: 'nothing to stop'}),
+    stop: async () => done('nothing to stop'),
   });
 }
 
@@ -55,7 +55,7 @@ async function linkFault(act: Act<Folder>): Promise<string | null> {
   const result = await call({...act, action: 'status', argv});
   const [link = ''] = result.stdout.split('\n');
   if (link !== '') return `${link} must be a folder, but is a symbolic link`;
-  if (result.kind === 'exited' && result.code === 0) return null;
+  if (succeeded(result)) return null;
   return sentence('find', result);
 }
 
@@ -77,7 +77,7 @@ async function faultInside(act: Act<Folder>): Promise<string | null> {
   const {path} = act.resource;
   const argv = ['test', '!', '-e', path, '-o', '-d', path];
   const result = await call({...act, action: 'status', argv});
-  if (result.kind === 'exited' && result.code === 0) return null;
+  if (succeeded(result)) return null;
   if (result.kind === 'exited' && result.code === 1) {
     return `${path} exists, but is not a folder`;
   }
@@ -106,7 +106,7 @@ async function start(act: Act<Folder>): Promise<Untimed> {
     const outcome = await runStep(act, 'start', argv, commandLine(argv));
     if (outcome.kind !== 'done') return outcome;
     const link = argv[0] === 'mkdir' ? await linkFault(act) : null;
-    if (link !== null) return {kind: 'failed', code: 'unsafe', detail: link};
+    if (link !== null) return failed(link, 'unsafe');
   }
-  return {kind: 'done', detail: `${act.resource.path} exists`};
+  return done(`${act.resource.path} exists`);
 }

@@ -8,7 +8,7 @@
 import {mkdir, readdir, rename, rm, stat, writeFile} from 'node:fs/promises';
 import type {FlagResource} from './type.ts';
 import {emptyKillTarget} from '../../../base/common/kill-target.ts';
-import {answer, defineDriver, unmeasured} from '../../kit.ts';
+import {answer, defineDriver, done, failed, unmeasured} from '../../kit.ts';
 import type {DefinedDriver, DriverHost, ProbeOutcome, Untimed} from '../../kit.ts';
 import {BootFolder, faultOf} from '../../../base/host/boot-folder.ts';
 
@@ -24,8 +24,8 @@ export function createFlagDriver(host: DriverHost): DefinedDriver<FlagResource> 
     probe: ({resource}) => probe(flags, resource.name),
     ready: async () => unmeasured('a flag needs nothing'),
     killTarget: async () => emptyKillTarget,
-    start: ({resource: {name}}) => done(flags.pathOf(name), () => flags.make(name)),
-    stop: ({resource: {name}}) => done(flags.pathOf(name), () => flags.remove(name)),
+    start: ({resource: {name}}) => change(flags.pathOf(name), () => flags.make(name)),
+    stop: ({resource: {name}}) => change(flags.pathOf(name), () => flags.remove(name)),
   });
 }
 
@@ -94,12 +94,12 @@ class Flags {
   }
 }
 
-async function done(path: string, work: () => Promise<void>): Promise<Untimed> {
+async function change(path: string, work: () => Promise<void>): Promise<Untimed> {
   try {
     await work();
-    return {kind: 'done', detail: path};
+    return done(path);
   } catch (error) {
-    return {kind: 'failed', detail: faultOf(path, error)};
+    return failed(faultOf(path, error));
   }
 }
 

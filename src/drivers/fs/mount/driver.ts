@@ -6,8 +6,8 @@
 import {mkdir} from 'node:fs/promises';
 import type {FsResource} from './type.ts';
 import {system} from '../../../base/os/system.ts';
-import {answer, call, commandLine, defineDriver, formatDuration, outcomeOf} from '../../kit.ts';
-import {refused, runStep} from '../../kit.ts';
+import {answer, call, commandLine, defineDriver, done, failed, formatDuration} from '../../kit.ts';
+import {outcomeOf, refused, runStep} from '../../kit.ts';
 import type {DefinedDriver, DriverHost, ProbeOutcome, Untimed} from '../../kit.ts';
 import {mountCommand, unmountCommand} from '../commands.ts';
 import {presentPath, type Identity} from '../../kit/device-identity.ts';
@@ -26,7 +26,7 @@ import {ownerCommands} from '../owner.ts';
 import {askMount} from '../read-mounts.ts';
 import {unmount} from '../unmount.ts';
 import {isOnDisk} from './judge-mount.ts';
-import {lookAtPoint, mountReady, occupiedFault} from './ready.ts';
+import {hasPoint, mountReady, occupiedFault} from './ready.ts';
 
 export function createFsDriver(host: DriverHost): DefinedDriver<FsResource> {
   const known: MountAct['known'] = new Map();
@@ -153,7 +153,7 @@ async function start(act: MountAct): Promise<Untimed> {
   if (outcome.kind !== 'done') return outcome;
   if (!isProtected) return setOwner(act, outcome);
   const detail = `${resource.device} is write-protected, so it was mounted read-only`;
-  return {kind: 'failed', detail};
+  return failed(detail);
 }
 
 function ownerSteps({owner, mountPoint, options}: FsResource): readonly (readonly string[])[] {
@@ -183,7 +183,7 @@ const protectedPattern = /write-protected/;
 function hindranceOf(resource: FsResource, verdict: Seen['verdict']): Untimed | null {
   const {device, mountPoint} = resource;
   if (verdict.kind === 'mounted') {
-    return {kind: 'done', detail: `fs(${device} ${mountPoint}) is already mounted`};
+    return done(`fs(${device} ${mountPoint}) is already mounted`);
   }
   const fault = verdict.kind === 'kept' ? null : occupiedFault(resource, verdict);
   return fault === null ? null : refused(fault, 'busy');
@@ -230,8 +230,9 @@ async function makeMountPoint(act: MountAct): Promise<string | null> {
   const {resource, context} = act;
   const {mountPoint} = resource;
   if (resource.encap) return makeInside(act);
-  const {fault, isThere} = await lookAtPoint(resource);
-  if (fault !== null || isThere === true) return fault;
+  const isThere = await hasPoint(resource);
+  if (typeof isThere === 'string') return isThere;
+  if (isThere) return null;
   try {
     context.log(`create missing mountpoint ${mountPoint}`);
     await mkdir(mountPoint, {recursive: true, mode: 0o755});
@@ -271,27 +272,24 @@ async function stop(act: MountAct): Promise<Untimed> {
   const {resource} = act;
   const {device, mountPoint} = resource;
   const seen = await inspectMount(act);
-  if (typeof seen === 'string') return {kind: 'failed', detail: seen};
+  if (typeof seen === 'string') return failed(seen);
   const {verdict} = seen;
   switch (verdict.kind) {
     case 'elsewhere':
-      return {
-        kind: 'failed',
-        detail:
-          `${device} is mounted on ${verdict.at}, which is not its configured mount point ` +
+      return failed(
+        `${device} is mounted on ${verdict.at}, which is not its configured mount point ` +
           `(${mountPoint}), so ha does not unmount it`,
-      };
+      );
     case 'unsure':
-      return {
-        kind: 'failed',
-        code: 'mismatch',
-        detail: `${unsureText(resource, verdict.by)}. If it is the same disk, unmount it yourself`,
-      };
+      return failed(
+        `${unsureText(resource, verdict.by)}. If it is the same disk, unmount it yourself`,
+        'mismatch',
+      );
     case 'kept':
-      return {kind: 'failed', code: 'busy', detail: keptText(resource, verdict)};
+      return failed(keptText(resource, verdict), 'busy');
     case 'absent':
     case 'in-use':
-      return {kind: 'done', detail: `fs(${device} ${mountPoint}) is already umounted`};
+      return done(`fs(${device} ${mountPoint}) is already umounted`);
     case 'mounted':
       return takeOff(act, seen);
   }
@@ -304,7 +302,7 @@ async function takeOff(act: MountAct, {place}: Seen): Promise<Untimed> {
   if (fault !== null) return {kind: fault.lingering ? 'unknown' : 'failed', ...fault};
   const left = await inspectMount(act);
   if (typeof left !== 'string' && left.verdict.kind === 'kept') {
-    return {kind: 'failed', code: 'busy', detail: keptText(resource, left.verdict)};
+    return failed(keptText(resource, left.verdict), 'busy');
   }
-  return {kind: 'done', detail: `${resource.device} is umounted from ${resource.mountPoint}`};
+  return done(`${resource.device} is umounted from ${resource.mountPoint}`);
 }

@@ -87,12 +87,9 @@ async function pointReady(act: Act<FsResource>, verdict: MountVerdict): Promise<
   const covered = verdict.kind === 'absent' ? onOwnStorage(act, path) : null;
   if (covered !== null) return covered;
   // ZFS makes the mount points of its own file systems.
-  const fault =
-    occupiedFault(resource, verdict) ??
-    (fsType === 'zfs' ? null : (await lookAtPoint(resource)).fault);
-  return unlessProvided(act, fault === null ? ready(`${path} is free`) : refusal(fault), {
-    path,
-  });
+  const seen = occupiedFault(resource, verdict) ?? (fsType === 'zfs' || (await hasPoint(resource)));
+  const found = typeof seen === 'string' ? refusal(seen) : ready(`${path} is free`);
+  return unlessProvided(act, found, {path});
 }
 
 /** Why the mounts of this host prevent the mount. Null if they do not. */
@@ -108,22 +105,18 @@ export function occupiedFault(
   );
 }
 
-/** Checks the mount point, or its nearest existing parent folder if it does not exist yet. */
-export async function lookAtPoint({
-  mountPoint,
-  statMs,
-}: FsResource): Promise<{readonly fault: string | null; readonly isThere?: boolean}> {
+/** Whether the mount point exists, or why it, or else its nearest parent, can not be used. */
+export async function hasPoint({mountPoint, statMs}: FsResource): Promise<boolean | string> {
   let at = mountPoint;
   let found = await identify(at, statMs);
   while (found === 'missing' && at !== '/') found = await identify((at = dirname(at)), statMs);
-  if (found === 'hung')
-    return {fault: `${mountPoint}: the file system at this path does not answer`};
+  if (found === 'hung') return `${mountPoint}: the file system at this path does not answer`;
   if (found === 'missing' || found.kind !== 'folder') {
-    return {fault: `${at} is not a folder, so the mount point can not be used`};
+    return `${at} is not a folder, so the mount point can not be used`;
   }
-  if (found.path === at) return {fault: null, isThere: at === mountPoint};
+  if (found.path === at) return at === mountPoint;
   // Symbolic links are refused, because the mount table lists only resolved paths. A probe would
   // not find the mount under its configured path.
   const link = `${at === mountPoint ? 'it' : at} resolves to ${found.path}`;
-  return {fault: `${mountPoint}: the path must not contain symbolic links, but ${link}`};
+  return `${mountPoint}: the path must not contain symbolic links, but ${link}`;
 }
