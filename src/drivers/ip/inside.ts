@@ -8,7 +8,7 @@ import {readFile} from 'node:fs/promises';
 import {fileURLToPath} from 'node:url';
 import type {IpResource} from './address/type.ts';
 import {sameAddress, type IpAddress} from '../../base/common/ip-address.ts';
-import {answer, call, lastLine, outcomeOf, refused} from '../kit.ts';
+import {answer, call, done, failed, lastLine, outcomeOf, refused} from '../kit.ts';
 import type {Act, Call, ProbeOutcome, ServiceConfig, Untimed} from '../kit.ts';
 import {containerPid} from '../container/first-process.ts';
 import {run} from '../../base/host/run.ts';
@@ -117,11 +117,11 @@ export async function actInside(
   const detail = lastLine(result.stdout);
   if (result.kind === 'exited' && result.code === insideCodes.done) {
     if (action === 'start') void announceOn(key, callOf({...task, action: 'announce'}, pid));
-    return {kind: 'done', detail};
+    return done(detail);
   }
   if (result.kind === 'exited' && result.code === insideCodes.untouched) return refused(detail);
   if (result.kind === 'exited' && result.code === insideCodes.failed) {
-    return {kind: 'failed', detail};
+    return failed(detail);
   }
   const outcome = outcomeOf(`ip ${action}`, result);
   // The helper process may have added the address before it failed, so the result is unknown.

@@ -23,8 +23,8 @@ function provider() {
       world.asked.push(question);
       world.signals.push(signal);
       if (world.mode === 'silent') return new Promise(() => undefined);
-      if (world.mode === 'failing') return {fault: `error ${world.asked.length}`};
-      if (question === 'claim' && world.mode === 'read-only') return {fault: 'forbidden'};
+      if (world.mode === 'failing') return `error ${world.asked.length}`;
+      if (question === 'claim' && world.mode === 'read-only') return 'forbidden';
       if (question === 'claim' && world.mode === 'well') world.holder = 'own';
       return {said: world.holder};
     },

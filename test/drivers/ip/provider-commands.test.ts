@@ -33,6 +33,6 @@ test.each([
   ['no-such-client', 'install'],
 ])('the remedy for "%s" names %s', async (script, word) => {
   const reply = await holder(script);
-  expect(reply).toEqual({fault: expect.stringContaining(word)});
+  expect(reply).toEqual(expect.stringContaining(word));
   expect(JSON.stringify(reply)).not.toContain('hunter2');
 });

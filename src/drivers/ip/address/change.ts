@@ -5,7 +5,7 @@
 
 import type {KnownPlacement} from '../../../base/os/parts/network.ts';
 import {system} from '../../../base/os/system.ts';
-import {call, outcomeOf, refused, type Caller, type Untimed} from '../../kit.ts';
+import {call, done, failed, outcomeOf, refused, type Caller, type Untimed} from '../../kit.ts';
 import type {Held, Interface} from '../../kit/network/interfaces.ts';
 import {addressTable} from '../../kit/network/read-interfaces.ts';
 import {removalOf, type Removal} from './removal.ts';
@@ -37,9 +37,9 @@ function byKernel({context}: Caller, argv: readonly string[], ask: () => string 
   if (context.signal.aborted) return refused(`${command}: cancelled before it began`, 'cancelled');
   context.log(command);
   const fault = ask();
-  if (fault === null) return {kind: 'done', detail: `${command}: confirmed by the kernel`};
+  if (fault === null) return done(`${command}: confirmed by the kernel`);
   context.log(`the kernel refused it: ${fault}`);
-  return {kind: 'failed', detail: `${command}: the kernel refused it: ${fault}`};
+  return failed(`${command}: the kernel refused it: ${fault}`);
 }
 
 async function byProgram(act: Caller, action: 'start' | 'stop', what: Removal): Promise<Untimed> {

@@ -15,8 +15,8 @@ import type {Interface} from '../../kit/network/interfaces.ts';
 import {arpProbe, arpQuestion, claimant, type Bytes} from '../../kit/network/neighbour-packets.ts';
 import {neighboursOn} from '../../kit/network/neighbours.ts';
 import type {LinkSocket} from '../../../base/os/parts/sockets.ts';
-import {Deadline} from '../../../base/os/deadline.ts';
 import {probeCount, type SearchTimes} from '../../../config/times/address-search.ts';
+import {Deadline, succeeded} from '../../kit.ts';
 import {whoAnswers} from './questions.ts';
 
 export interface ConflictQuestion {
@@ -195,5 +195,5 @@ async function askByPing({address, times, signal}: ConflictQuestion): Promise<Co
     signal: AbortSignal.any([signal, enough.signal]),
     ...(isShort && {onSpawn: () => void setTimeout(end, times.pingMs).unref()}),
   });
-  return result.kind === 'exited' && result.code === 0 ? 'it answers ping' : null;
+  return succeeded(result) ? 'it answers ping' : null;
 }

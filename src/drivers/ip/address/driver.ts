@@ -9,7 +9,8 @@ import type {Expectation, ReadyContext} from '../../../failover/types.ts';
 import {noKillTarget, type KillTarget} from '../../../base/common/kill-target.ts';
 import {nodeName} from '../../../base/common/ids.ts';
 import type {IpAddress} from '../../../base/common/ip-address.ts';
-import {answer, Deadline, defineDriver, notReady, ready, refused, unmeasured} from '../../kit.ts';
+import {answer, Deadline, defineDriver, done, failed, notReady, ready, refused} from '../../kit.ts';
+import {unmeasured} from '../../kit.ts';
 import type {ActContext, DefinedDriver, DriverHost, ProbeOutcome, Readiness} from '../../kit.ts';
 import type {Untimed} from '../../kit.ts';
 import {recentReads} from '../../kit/shared-read.ts';
@@ -142,7 +143,7 @@ class IpDriver {
     if (typeof found === 'string') return refused(found);
     const {address, held} = found;
     if (held !== null && held.held.state === 'ok') {
-      return {kind: 'done', detail: `${address.text} is already up on ${held.at.name}`};
+      return done(`${address.text} is already up on ${held.at.name}`);
     }
     // The address of a suspension comes back as it was, also before the carrier does.
     const {resumes = false} = context;
@@ -232,7 +233,7 @@ class IpDriver {
 
   async stop(resource: IpResource, context: ActContext): Promise<Untimed> {
     const address = await this.#addressOf(resource, context);
-    if (typeof address === 'string') return {kind: 'failed', detail: address};
+    if (typeof address === 'string') return failed(address);
     const ended = await (resource.encap
       ? insideCode
           .get()
@@ -245,9 +246,9 @@ class IpDriver {
   async #takeDown(resource: IpResource, address: IpAddress, context: ActContext): Promise<Untimed> {
     this.#announcer.cancel(address);
     const found = await lookUp(address);
-    if (typeof found === 'string') return {kind: 'failed', detail: found};
+    if (typeof found === 'string') return failed(found);
     if (found === null) {
-      return {kind: 'done', detail: `${address.text} is already down on ${resource.device}`};
+      return done(`${address.text} is already down on ${resource.device}`);
     }
     return this.#remove(resource, context, found);
   }
@@ -302,12 +303,10 @@ class IpDriver {
     const {address, prefix} = place;
     const state = address.family === 6 ? await untilSettled(address, context) : 'ok';
     if (state === 'tentative') {
-      return {
-        kind: 'failed',
-        detail:
-          `${address.text} can not be used: it is still tentative, ` +
+      return failed(
+        `${address.text} can not be used: it is still tentative, ` +
           'because duplicate address detection has not finished',
-      };
+      );
     }
     if (state === 'duplicate') {
       const held = {address, prefix, state, secondary: false} as const;
@@ -324,16 +323,14 @@ class IpDriver {
         'detection)';
       const brief = `start aborted due to resource ${resource.rid} conflict`;
       const detail = `${brief}: ${taken}`;
-      return removed.kind === 'done'
-        ? {kind: 'failed', detail, brief}
-        : {...removed, detail, brief};
+      return removed.kind === 'done' ? {...failed(detail), brief} : {...removed, detail, brief};
     }
     const unsaid = await this.#announcer.announce(address, on, context.service.name);
     const isSaid = unsaid === null;
     const skipped = `announcement of ${address.text} skipped: ${unsaid}`;
     context.log(isSaid ? announcementOf(address, on.name) : skipped);
     const detail = `${address.text}/${prefix} is up on ${on.name}`;
-    return {kind: 'done', detail: isSaid ? detail : `${detail}, not announced: ${unsaid}`};
+    return done(isSaid ? detail : `${detail}, not announced: ${unsaid}`);
   }
 }
 

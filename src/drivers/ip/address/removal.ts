@@ -16,6 +16,7 @@ import {system} from '../../../base/os/system.ts';
 import type {Held} from '../../kit/network/interfaces.ts';
 import type {Glimpse} from '../../kit/network/read-interfaces.ts';
 import {switchOf} from '../../../base/os/linux/network-files.ts';
+import {succeeded} from '../../kit.ts';
 
 export interface Removal {
   readonly argv: readonly string[];
@@ -155,6 +156,6 @@ async function routeLines({at: {name}, held}: Held): Promise<readonly string[]> 
 
 /** Returns the output of the command, or an empty text if the command failed. */
 async function listed(argv: readonly string[]): Promise<string> {
-  const {kind, code, stdout} = await run({argv, deadlineMs: listMs});
-  return kind === 'exited' && code === 0 ? stdout : '';
+  const result = await run({argv, deadlineMs: listMs});
+  return succeeded(result) ? result.stdout : '';
 }

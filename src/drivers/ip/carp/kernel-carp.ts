@@ -14,8 +14,8 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {CarpResource} from './type.ts';
-import {answer, formatDuration, notReady, ready, refused, runQuery, runStep} from '../../kit.ts';
-import {unknown, unlessProvided} from '../../kit.ts';
+import {answer, done, failed, formatDuration, notReady, ready, refused} from '../../kit.ts';
+import {runQuery, runStep, unknown, unlessProvided, unsure} from '../../kit.ts';
 import type {Act, DriverHost, ProbeOutcome, Readiness, Untimed} from '../../kit.ts';
 import {isWhole, parseCarpLines} from '../../../base/host/carp/ifconfig-text.ts';
 import type {CarpWays} from './ways.ts';
@@ -58,14 +58,6 @@ function argvFor(resource: CarpResource, action: 'start' | 'stop'): readonly str
   return ['ifconfig', device, 'vhid', String(vhid), ...skew, ...state];
 }
 
-async function ask(
-  act: Act<CarpResource>,
-  argv: readonly string[],
-): Promise<{readonly text: string} | {readonly fault: string}> {
-  const result = await runQuery(act, argv);
-  return typeof result === 'string' ? {fault: result} : {text: result.stdout};
-}
-
 const linkless = 'its interface is down or has no carrier';
 
 /** `isLinkless`: the group is INIT, in which the kernel ignores each requested state. */
@@ -73,22 +65,22 @@ async function look(
   act: Act<CarpResource>,
 ): Promise<CarpVerdict & {readonly isLinkless?: boolean}> {
   const {resource} = act;
-  const seen = await ask(act, ['ifconfig', resource.device]);
-  if ('fault' in seen) return {state: 'unknown', detail: seen.fault, adrift: false};
-  const line = parseCarpLines(seen.text).find(({vhid}) => vhid === resource.vhid) ?? null;
-  return {...judgeCarp(resource, {line, text: seen.text}), isLinkless: line?.state === 'INIT'};
+  const seen = await runQuery(act, ['ifconfig', resource.device]);
+  if (typeof seen === 'string') return {state: 'unknown', detail: seen, adrift: false};
+  const line = parseCarpLines(seen.stdout).find(({vhid}) => vhid === resource.vhid) ?? null;
+  return {...judgeCarp(resource, {line, text: seen.stdout}), isLinkless: line?.state === 'INIT'};
 }
 
 /** A start only changes the advskew of a group that rc.conf has made. */
 async function groupReady(act: Act<CarpResource>): Promise<Readiness> {
   const {resource} = act;
-  const seen = await ask(act, ['ifconfig', resource.device]);
-  if ('fault' in seen) return (/does not exist/.test(seen.fault) ? notReady : unknown)(seen.fault);
-  const line = parseCarpLines(seen.text).find(({vhid}) => vhid === resource.vhid) ?? null;
-  const {state, detail} = judgeCarp(resource, {line, text: seen.text});
-  if (line === null && isWhole(seen.text, resource.device)) return notReady(detail);
+  const seen = await runQuery(act, ['ifconfig', resource.device]);
+  if (typeof seen === 'string') return (/does not exist/.test(seen) ? notReady : unknown)(seen);
+  const line = parseCarpLines(seen.stdout).find(({vhid}) => vhid === resource.vhid) ?? null;
+  const {state, detail} = judgeCarp(resource, {line, text: seen.stdout});
+  if (line === null && isWhole(seen.stdout, resource.device)) return notReady(detail);
   if (state === 'unknown') return unknown(detail);
-  const hasAddress = seen.text.split(/\s+/).includes(resource.address.text);
+  const hasAddress = seen.stdout.split(/\s+/).includes(resource.address.text);
   // The state INIT means that the interface is down or has no carrier.
   return line?.state === 'INIT' || !hasAddress ? notReady(detail) : ready(detail);
 }
@@ -104,8 +96,8 @@ async function probe(act: Act<CarpResource>): Promise<ProbeOutcome> {
   if (isLinkless === true) return {...told, impaired: true, detail: `${detail}: ${linkless}`};
   const demotion = await demotionOf(act);
   if (demotion <= 0) {
-    const preempt = await ask(act, ['sysctl', '-n', 'net.inet.carp.preempt']);
-    if (!('text' in preempt) || preempt.text.trim() !== '0') return told;
+    const preempt = await runQuery(act, ['sysctl', '-n', 'net.inet.carp.preempt']);
+    if (typeof preempt === 'string' || preempt.stdout.trim() !== '0') return told;
     return {...told, impaired: true, detail: `${detail}; ${noPreemption}`};
   }
   const why = `the CARP priority of this host is lowered by ${demotion} (net.inet.carp.demotion)`;
@@ -119,8 +111,8 @@ async function probe(act: Act<CarpResource>): Promise<ProbeOutcome> {
  */
 async function demotionOf(act: Act<CarpResource>): Promise<number> {
   if (isOld(act.resource)) return 0;
-  const seen = await ask(act, ['sysctl', '-n', 'net.inet.carp.demotion']);
-  return 'text' in seen ? Number(seen.text.trim()) || 0 : 0;
+  const seen = await runQuery(act, ['sysctl', '-n', 'net.inet.carp.demotion']);
+  return typeof seen === 'string' ? 0 : Number(seen.stdout.trim()) || 0;
 }
 
 async function turn(act: Act<CarpResource>, action: 'start' | 'stop'): Promise<Untimed> {
@@ -128,24 +120,23 @@ async function turn(act: Act<CarpResource>, action: 'start' | 'stop'): Promise<U
   const wanted = action === 'start' ? 'up' : 'down';
   const before = await look(act);
   if (before.state === 'unknown') {
-    return action === 'start' ? refused(before.detail) : {kind: 'failed', detail: before.detail};
+    return action === 'start' ? refused(before.detail) : failed(before.detail);
   }
   const isStart = action === 'start';
   if (isStart && before.isLinkless === true) return refused(`${before.detail}: ${linkless}`);
-  if (before.state === wanted && !before.adrift) return {kind: 'done', detail: before.detail};
+  if (before.state === wanted && !before.adrift) return done(before.detail);
   const argv = argvFor(resource, action);
   const told = await runStep(act, action, argv);
   if (told.kind !== 'done') return told;
   for (;;) {
     const now = await look(act);
     if (isStart && now.isLinkless === true) {
-      return {kind: 'failed', detail: `${now.detail}: ${linkless}`};
+      return failed(`${now.detail}: ${linkless}`);
     }
-    if (now.state === wanted && !now.adrift) return {kind: 'done', detail: now.detail};
-    if (context.signal.aborted)
-      return {kind: 'unknown', code: 'cancelled', detail: `cancelled: ${now.detail}`};
+    if (now.state === wanted && !now.adrift) return done(now.detail);
+    if (context.signal.aborted) return unsure(`cancelled: ${now.detail}`, 'cancelled');
     if (context.deadline.leftMs <= pauseMs) {
-      return {kind: 'failed', code: 'timed-out', detail: lateText(act, now)};
+      return failed(lateText(act, now), 'timed-out');
     }
     await sleep(pauseMs);
   }

@@ -11,10 +11,10 @@ import type {SimpleAppResource} from '../../app/simple/type.ts';
 import type {CarpResource} from './type.ts';
 import type {IpResource} from '../address/type.ts';
 import {joinKillTargets, noKillTarget, type KillTarget} from '../../../base/common/kill-target.ts';
-import {sameNetwork} from '../../../base/common/ip-address.ts';
+import {sameNetwork, type IpAddress} from '../../../base/common/ip-address.ts';
 import {createSimpleAppDriver} from '../../app/simple/driver.ts';
-import {allOf, answer, formatDuration, notReady, ready, refused, restOf} from '../../kit.ts';
-import {statMs, stepOf, unknown, unlessProvided, withTools} from '../../kit.ts';
+import {allOf, answer, done, failed, formatDuration, notReady, ready, refused} from '../../kit.ts';
+import {restOf, statMs, stepOf, unknown, unlessProvided, unsure, withTools} from '../../kit.ts';
 import type {Act, ActContext, DriverHost, ProbeOutcome, Readiness, Untimed} from '../../kit.ts';
 import {readSecret} from '../../../base/host/secret-file.ts';
 import {interfaceFault, type Interface} from '../../kit/network/interfaces.ts';
@@ -100,7 +100,7 @@ class Ucarp {
     if (held.state === 'down') {
       const source = await sourceFor(resource);
       const rival = `another host answers for ${resource.address.text}`;
-      return broken(`ucarp is not the master: ${'fault' in source ? source.fault : rival}`);
+      return broken(`ucarp is not the master: ${typeof source === 'string' ? source : rival}`);
     }
     const rivals = await this.#ears.rivals(resource);
     const detail = `${held.detail}, ucarp is ${program.detail}`;
@@ -120,7 +120,7 @@ class Ucarp {
   async start(resource: CarpResource, context: ActContext): Promise<Untimed> {
     const before = await this.#look(resource, context);
     if (before.program.state === 'up' && before.held.state === 'up') {
-      return {kind: 'done', detail: before.held.detail};
+      return done(before.held.detail);
     }
     if (before.held.state !== 'down')
       return refused(
@@ -128,7 +128,7 @@ class Ucarp {
           before.held.detail,
       );
     const source = await sourceFor(resource);
-    if ('fault' in source) return refused(source.fault);
+    if (typeof source === 'string') return refused(source);
     if (resource.passwordFile === null) return refused('the section has no key "password_file"');
     const secret = await readSecret(resource.passwordFile);
     if (!secret.ok) return refused(secret.fault);
@@ -138,26 +138,17 @@ class Ucarp {
     for (;;) {
       const seen = glimpse(resource.address);
       const named = `${resource.address.text} on ${seen?.device ?? ''}`;
-      if (seen !== null) return {kind: 'done', detail: named};
+      if (seen !== null) return done(named);
       const program = await this.#program.probe(programOf(resource, ''), restOf(context));
-      if (program.state === 'down')
-        return {kind: 'failed', code: 'exited', detail: 'ucarp exited; see syslog'};
+      if (program.state === 'down') return failed('ucarp exited; see syslog', 'exited');
       if (context.signal.aborted)
-        return {
-          kind: 'unknown',
-          code: 'cancelled',
-          detail: 'cancelled before ucarp became the master',
-        };
+        return unsure('cancelled before ucarp became the master', 'cancelled');
       if (context.deadline.leftMs <= pauseMs) {
         const within = formatDuration(context.deadline.limitMs);
         const why =
           `either another host answers for ${resource.address.text}, ` +
           'or the interface has no carrier';
-        return {
-          kind: 'failed',
-          code: 'timed-out',
-          detail: `ucarp did not become the master within ${within}: ${why}`,
-        };
+        return failed(`ucarp did not become the master within ${within}: ${why}`, 'timed-out');
       }
       await sleep(pauseMs);
     }
@@ -169,7 +160,7 @@ class Ucarp {
     if (ended.kind !== 'done') return ended;
     // If ucarp was killed, the address is still on the interface. It must be removed.
     const left = await this.#addresses.stop(addressOf(resource), restOf(context));
-    return left.kind === 'done' ? {kind: 'done', detail: ended.detail} : left;
+    return left.kind === 'done' ? done(ended.detail) : left;
   }
 
   async #look(
@@ -202,29 +193,30 @@ function addressOf({address, ...resource}: CarpResource): IpResource {
  * Returns the address from which ucarp sends. This is an address of the interface in the same
  * network as the service's address. If there is none, it is the first address of the interface.
  */
-async function sourceFor(resource: CarpResource): Promise<Source> {
+async function sourceFor(resource: CarpResource): Promise<IpAddress | string> {
   const interfaces = await readInterfaces();
-  return typeof interfaces === 'string' ? {fault: interfaces} : sourceIn(interfaces, resource);
+  return typeof interfaces === 'string' ? interfaces : sourceIn(interfaces, resource);
 }
 
-type Source = {readonly text: string} | {readonly fault: string};
-
-function sourceIn(interfaces: readonly Interface[], {address, device}: CarpResource): Source {
+function sourceIn(
+  interfaces: readonly Interface[],
+  {address, device}: CarpResource,
+): IpAddress | string {
   const on = interfaces.find(({name}) => name === device);
   const fault = interfaceFault({device, checkCarrier: true}, on);
-  if (on === undefined || fault !== null) return {fault: fault ?? ''};
+  if (on === undefined || fault !== null) return fault ?? '';
   const own = on.addresses.filter((one) => one.address.family === 4);
   const near = own.find((one) => sameNetwork(one.address, address, one.prefix)) ?? own[0];
   const lacks = `${device} has no IPv4 address that ucarp could use as its source address`;
-  return near === undefined ? {fault: lacks} : {text: near.address.text};
+  return near?.address ?? lacks;
 }
 
 function ucarpReady(act: Act<CarpResource>): Promise<Readiness> {
   const {resource} = act;
   const judge = (interfaces: readonly Interface[]): Readiness => {
     const source = sourceIn(interfaces, resource);
-    return 'fault' in source
-      ? notReady(source.fault)
+    return typeof source === 'string'
+      ? notReady(source)
       : ready(`${resource.device} is up with ${source.text}`);
   };
   return withTools(act, ['ucarp'], () => allOf(interfaceReady(act, judge), passwordReady(act)));

@@ -9,8 +9,8 @@ import type {IpResource} from '../address/type.ts';
 import type {IpAddress} from '../../../base/common/ip-address.ts';
 import {noKillTarget, type KillTarget} from '../../../base/common/kill-target.ts';
 import {digestText} from '../../../base/common/hash.ts';
-import {answer, call, commandLine, defineDriver, notReady, outcomeOf, ready} from '../../kit.ts';
-import {refused, runStep, unmeasured, withTools} from '../../kit.ts';
+import {answer, call, commandLine, defineDriver, done, failed, notReady} from '../../kit.ts';
+import {outcomeOf, ready, refused, runStep, unmeasured, withTools} from '../../kit.ts';
 import type {Act, ActContext, DefinedDriver, DriverHost, ProbeOutcome} from '../../kit.ts';
 import type {Readiness, Untimed} from '../../kit.ts';
 import {processOf} from '../../container/first-process.ts';
@@ -110,12 +110,11 @@ async function start(act: PlugAct): Promise<Untimed> {
   const pid = await processOf(act, container);
   if (typeof pid === 'string') return refused(pid);
   if (pid === 0) return refused(`${container} does not run`, 'absent');
-  if (plug === null)
-    return {kind: 'done', detail: `${container} is in the network ${joined?.network}`};
+  if (plug === null) return done(`${container} is in the network ${joined?.network}`);
   const address = await addressOf(act, plug);
   if (typeof address === 'string') return refused(address);
   if ((await hasAddress(pid, address)) === true) {
-    return {kind: 'done', detail: `${address.text} is already in ${container}`};
+    return done(`${address.text} is already in ${container}`);
   }
   const prefix = plug.prefix ?? (await prefixFor(address, plug));
   if (typeof prefix === 'string') return refused(prefix, 'absent');
@@ -270,7 +269,7 @@ async function makeLink(
     if (index > 0) await change(act, ['ip', 'link', 'del', made]);
     return outcome;
   }
-  return {kind: 'done', detail: name};
+  return done(name);
 }
 
 /**
@@ -294,12 +293,12 @@ async function change(
 async function stop(act: PlugAct): Promise<Untimed> {
   const {container, plug} = act.resource;
   const pid = await processOf(act, container);
-  if (typeof pid === 'string') return {kind: 'failed', detail: pid};
+  if (typeof pid === 'string') return failed(pid);
   if (pid === 0 || plug === null)
-    return {kind: 'done', detail: `nothing to do: the address exists only while ${container} runs`};
+    return done(`nothing to do: the address exists only while ${container} runs`);
   const links = await linksOf(act, pid);
   if ('kind' in links) return links;
   const own = links.find(({alias}) => alias === markOf(act));
-  if (own === undefined) return {kind: 'done', detail: `${plug.name} is not in ${container}`};
+  if (own === undefined) return done(`${plug.name} is not in ${container}`);
   return change(act, [...enter(pid), 'ip', 'link', 'del', own.name], 'stop');
 }

@@ -123,7 +123,8 @@ class Claims {
     if (!isClaimed(resource) || own.word === 'not-ready' || !context.isElsewhere) return own;
     const deadlineMs = deadline.leftMs * readyShare;
     const reply = await this.#ask(resource, {...context, deadlineMs}, 'ready');
-    if ('fault' in reply) return notReady(`${resource.name} could not be claimed: ${reply.fault}`);
+    if (typeof reply === 'string')
+      return notReady(`${resource.name} could not be claimed: ${reply}`);
     return allOf(own, isReady('the provider answers'));
   };
 
@@ -142,7 +143,7 @@ class Claims {
     const act = actOf(this.#host, resource, context);
     const target = resource.address ? null : await this.#plain.killTarget?.(resource, context);
     const address = resource.address?.text ?? target?.addresses?.[0]?.address;
-    if (address === undefined) return {fault: `the name ${resource.name} has no address`};
+    if (address === undefined) return `the name ${resource.name} has no address`;
     return ask(act, question, address);
   }
 

@@ -2,7 +2,7 @@
 
 import {fileURLToPath} from 'node:url';
 import {saidBy} from '../../../../base/common/said-by.ts';
-import {call, lastLine, sentence, type Act, type Ran} from '../../../kit.ts';
+import {call, lastLine, sentence, succeeded, type Act, type Ran} from '../../../kit.ts';
 import {storedVariables, withStored} from '../../../kit/stored.ts';
 import type {IpResource} from '../type.ts';
 import type {Claim} from '../config/claim-keys.ts';
@@ -12,8 +12,8 @@ export type Claimed = IpResource & {readonly claim: Claim};
 /** `ready` is `holder` on a node that does not run the service. */
 export type Question = 'claim' | 'holder' | 'ready';
 
-/** `said` is the last line of the output. A fault has the cause and the remedy. */
-export type Reply = {readonly said: string} | {readonly fault: string};
+/** `said` is the last line of the output. A string is a fault, with the cause and the remedy. */
+export type Reply = {readonly said: string} | string;
 
 const shipped = fileURLToPath(new URL('../../../../../conf/providers/', import.meta.url));
 const machineCharsMax = 300;
@@ -30,7 +30,7 @@ export function commandOf({by}: Claim, question: Question): readonly string[] {
 export async function ask(act: Act<Claimed>, question: Question, address: string): Promise<Reply> {
   const {claim} = act.resource;
   const stored = await storedVariables(act.resource, act.context);
-  if (stored.fault !== null) return {fault: `${stored.fault}. Type: ha check`};
+  if (stored.fault !== null) return `${stored.fault}. Type: ha check`;
   const {environment, hidden} = withStored(claim.environment, stored);
   const result = await call({
     ...act,
@@ -40,11 +40,9 @@ export async function ask(act: Act<Claimed>, question: Question, address: string
     environment: {...environment, HA_ADDRESS: address, HA_MACHINE: claim.machine},
     hidden,
   });
-  if (result.kind === 'exited' && result.code === 0) {
-    return {said: lastLine(result.stdout, machineCharsMax)};
-  }
+  if (succeeded(result)) return {said: lastLine(result.stdout, machineCharsMax)};
   const name = question === 'claim' ? question : 'holder';
-  return {fault: `${saidBy(act.host.node, adviceFor(result))} (${sentence(name, result)})`};
+  return `${saidBy(act.host.node, adviceFor(result))} (${sentence(name, result)})`;
 }
 
 /** The first that fits counts. Some APIs throttle, or refuse a clock, with the code 403. */

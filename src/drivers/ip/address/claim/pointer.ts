@@ -144,7 +144,7 @@ export class Pointer {
     const reply = await settled<Reply>(
       `the command ${question}`,
       () => this.#ports.ask(question, running.stop.signal),
-      (fault) => ({fault}),
+      (fault) => fault,
     );
     if (this.#running !== running) return;
     this.#running = null;
@@ -158,10 +158,10 @@ export class Pointer {
 
   #claimed(reply: Reply): void {
     this.#claimedMs = performance.now();
-    if ('fault' in reply) {
+    if (typeof reply === 'string') {
       // One question tells where the clients go. An API in trouble needs no further ones.
       this.#looks = this.#faults.claim === null ? 0 : 20;
-      this.#faults.claim = reply.fault;
+      this.#faults.claim = reply;
       this.#wantsClaim = true;
       return;
     }
@@ -171,10 +171,10 @@ export class Pointer {
   }
 
   #heard(reply: Reply): void {
-    const isNewFault = 'fault' in reply && this.#faults.holder === null;
+    const isNewFault = typeof reply === 'string' && this.#faults.holder === null;
     this.#looks = isNewFault ? 1 : Math.min(this.#looks + 1, 20);
-    this.#faults.holder = 'fault' in reply ? reply.fault : null;
-    if ('fault' in reply) return;
+    this.#faults.holder = typeof reply === 'string' ? reply : null;
+    if (typeof reply === 'string') return;
     this.#doubtedMs = null;
     this.#stranger = reply.said === this.#ports.settings().machine ? null : reply.said;
     if (this.#stranger !== null) this.#wantsClaim = true;
