@@ -45,9 +45,9 @@ test('none, the same and another one are told apart', async () => {
   const dataset = 'tank/lun0';
   const same = `${share.iqn} 3 600144f0 SN0001 SUN COMSTAR`;
   const answer = (value: string): string => `printf '${dataset}\\t%s\\n' '${value}'`;
-  expect(await read(answer('-'))).toEqual({dataset, value: '-', fault: null});
-  expect(await read(answer(same))).toEqual({dataset, value: same, fault: null});
-  expect((await read(answer('another')))?.fault).toEqual(naming('tank/lun0', '"another"'));
+  expect(await read(answer('-'))).toEqual({dataset, value: '-'});
+  expect(await read(answer(same))).toEqual({dataset, value: same});
+  expect(await read(answer('another'))).toEqual(naming('tank/lun0', '"another"'));
 });
 
 test('a disk that is not on ZFS has none, nor a file on an older ZFS', async () => {
@@ -61,9 +61,8 @@ test.each([
   ['hangs', 'exec sleep 60', /not finished within 1s/],
 ])('a zfs that %s is a fault, and not a disk without an identity', async (name, script, why) => {
   const kept = await read(script, name === 'hangs' ? 1_000 : 15_000);
-  expect(kept).toMatchObject({dataset: 'tank/lun0', value: null});
-  expect(kept?.fault).toEqual(naming(/identity .*tank\/lun0 .*read: /));
-  expect(kept?.fault).toMatch(why);
+  expect(kept).toEqual(naming(/identity .*tank\/lun0 .*read: /));
+  expect(kept).toMatch(why);
 });
 
 test('the log says if the identity could not be stored', async () => {
@@ -71,7 +70,7 @@ test('the log says if the identity could not be stored', async () => {
     const host = {node: nodeName('node1'), programs: {zfs: await folder.script('zfs', script)}};
     const context = contextFor(share);
     const order = actOf(host, share, context);
-    await keepIdentity(order, {dataset: 'tank/lun0', value: '-', fault: null});
+    await keepIdentity(order, {dataset: 'tank/lun0', value: '-'});
     return context.lines.at(-1);
   };
   expect(await lastLine('exit 0')).toMatch(/^zfs set ha:lun.share.1=.* tank\/lun0$/);

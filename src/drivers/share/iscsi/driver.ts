@@ -13,8 +13,8 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import {messageOf} from '../../../base/common/result.ts';
 import type {IscsiShare, LunIdentity} from './type.ts';
 import {Places} from '../../../base/common/places.ts';
-import {allOf, answer, commandLine, Deadline, defineDriver, notReady} from '../../kit.ts';
-import {pathReady, ready, refusal, refused, unlessProvided} from '../../kit.ts';
+import {allOf, answer, commandLine, Deadline, defineDriver, done, failed} from '../../kit.ts';
+import {notReady, pathReady, ready, refusal, refused, unlessProvided, unsure} from '../../kit.ts';
 import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness, Untimed} from '../../kit.ts';
 import {inquire} from './inquiry.ts';
 import {keepIdentity, readKept} from './kept-identity.ts';
@@ -142,11 +142,12 @@ async function probe(act: Act<IscsiShare>, wasServed: boolean): Promise<ProbeOut
 async function shareReady(act: Act<IscsiShare>): Promise<Readiness> {
   const {resource} = act;
   const secret = await readSecret(resource);
-  const fault = typeof secret === 'object' ? secret?.fault : undefined;
   return allOf(
     unlessProvided(act, await serverReady(act)),
     pathReady(act, resource.device, 'device or file'),
-    fault === undefined ? null : unlessProvided(act, refusal(fault), {path: resource.chap!.file}),
+    typeof secret === 'string'
+      ? unlessProvided(act, refusal(secret), {path: resource.chap!.file})
+      : null,
   );
 }
 
@@ -183,7 +184,7 @@ async function start(act: Act<IscsiShare>): Promise<Untimed> {
   const {server, there} = found;
   if (there !== null) {
     const difference = differenceOf(resource, there);
-    if (difference === null) return {kind: 'done', detail: `${iqn} is already served`};
+    if (difference === null) return done(`${iqn} is already served`);
     return refused(
       `${iqn} already exists, but ${difference}. The target was left unchanged`,
       'mismatch',
@@ -193,18 +194,18 @@ async function start(act: Act<IscsiShare>): Promise<Untimed> {
   if (lacks !== null)
     return refused(`this host's iSCSI server does not support ${lacks}`, 'unsupported');
   const secret = await readSecret(resource);
-  if (typeof secret === 'object' && secret !== null) return refused(secret.fault);
+  if (typeof secret === 'string') return refused(secret);
   const kept = await readKept(act);
-  if (kept?.fault != null) return refused(kept.fault);
-  const fault = await open(act, found, secret);
+  if (typeof kept === 'string') return refused(kept);
+  const fault = await open(act, found, secret?.text ?? null);
   if (fault === null) {
     await keepIdentity(act, kept);
-    return {kind: 'done', detail: `${device} is served as naa.${identity.naa}`};
+    return done(`${device} is served as naa.${identity.naa}`);
   }
   // The start has failed before all clients had access. An incomplete target is of no use, so it is
   // removed.
   const dropped = await drop(act, 'start');
-  return {kind: 'failed', detail: fault, ...(dropped === null ? {untouched: true} : {})};
+  return dropped === null ? refused(fault) : failed(fault);
 }
 
 /** Creates the target. The clients get access LAST, after the identity of the disk was checked. */
@@ -293,11 +294,11 @@ async function stop(act: Act<IscsiShare>): Promise<Untimed> {
   const {resource} = act;
   const {iqn, device} = resource;
   const found = await look(act);
-  if (typeof found === 'string') return {kind: 'unknown', detail: found};
-  if (found.there === null) return {kind: 'done', detail: `${iqn} is not served`};
+  if (typeof found === 'string') return unsure(found);
+  if (found.there === null) return done(`${iqn} is not served`);
   if (isForeign(resource, found.there)) {
     if (isTried(resource, found.there)) {
-      return {kind: 'done', detail: `${iqn} serves a test clone made by "ha dr test"`};
+      return done(`${iqn} serves a test clone made by "ha dr test"`);
     }
     const all = found.there.units.map((unit) => unit.device).join(' ');
     return refused(
@@ -307,7 +308,7 @@ async function stop(act: Act<IscsiShare>): Promise<Untimed> {
     );
   }
   const fault = await drop(act, 'stop');
-  if (fault === null) return {kind: 'done', detail: `${iqn} is no longer served`};
+  if (fault === null) return done(`${iqn} is no longer served`);
   return {kind: fault.isUnknown ? 'unknown' : 'failed', detail: fault.text};
 }
 
@@ -340,25 +341,24 @@ const readMsMax = 5_000;
  */
 const pattern = /^[\x21\x23-\x5b\x5d-\x7e]{12,255}$/;
 
-/** Returns the CHAP secret, or null if clients need none. */
-async function readSecret({chap}: IscsiShare): Promise<string | {readonly fault: string} | null> {
+/** Returns the CHAP secret, or why it can not be used. Null if clients need none. */
+async function readSecret({chap}: IscsiShare): Promise<{readonly text: string} | string | null> {
   if (chap === null) return null;
   const {file} = chap;
-  const late = {fault: `${file}: its file system does not answer`};
+  const late = `${file}: its file system does not answer`;
   return inTime({name: `secret ${file}`, deadlineMs: readMsMax, late}, async () => {
     try {
       const {mode} = await stat(file);
       const fault = await accessFault(file, mode);
-      if (fault !== null) return {fault};
+      if (fault !== null) return fault;
       const secret = (await readFile(file, 'utf8')).replace(/\n$/, '');
-      if (pattern.test(secret)) return secret;
-      return {
-        fault:
-          `${file}: the CHAP secret must be one line of 12 to 255 characters, ` +
-          'without spaces, quotes or backslashes',
-      };
+      if (pattern.test(secret)) return {text: secret};
+      return (
+        `${file}: the CHAP secret must be one line of 12 to 255 characters, ` +
+        'without spaces, quotes or backslashes'
+      );
     } catch (error) {
-      return {fault: `${file} can not be read: ${(error as NodeJS.ErrnoException).code}`};
+      return `${file} can not be read: ${(error as NodeJS.ErrnoException).code}`;
     }
   });
 }

@@ -6,18 +6,13 @@
  */
 
 import type {IscsiShare} from './type.ts';
-import {call, sentence, type Act} from '../../kit.ts';
+import {call, sentence, succeeded, type Act} from '../../kit.ts';
 import {volumeOf} from './trial-names.ts';
 
 export interface Kept {
   readonly dataset: string;
-  /** The stored identity. It is `-` if none is stored, and null if it can not be read. */
-  readonly value: string | null;
-  /**
-   * What is wrong with the stored identity. Null if it is the same as in the service file, or if
-   * none is stored.
-   */
-  readonly fault: string | null;
+  /** The stored identity. It is `-` if none is stored. */
+  readonly value: string;
 }
 
 const propertyOf = ({rid}: IscsiShare): string => `ha:lun.${rid.replace('#', '.')}`;
@@ -27,9 +22,10 @@ const valueOf = ({iqn, lun, identity}: IscsiShare): string =>
 
 /**
  * Reads the disk's identity from a property of its ZFS dataset. The disk must be a ZFS volume, or
- * an image file on ZFS in a service that uses ZFS replication. Otherwise returns null.
+ * an image file on ZFS in a service that uses ZFS replication. Otherwise returns null. A string
+ * says that the identity can not be read, or is not that of the service file.
  */
-export async function readKept(act: Act<IscsiShare>, from?: string): Promise<Kept | null> {
+export async function readKept(act: Act<IscsiShare>, from?: string): Promise<Kept | string | null> {
   const {resource, context} = act;
   const {device} = resource;
   const isCopied = context.service.resources.some(({type}) => type === 'task.zfs');
@@ -38,24 +34,21 @@ export async function readKept(act: Act<IscsiShare>, from?: string): Promise<Kep
   const property = propertyOf(resource);
   const argv = ['zfs', 'get', '-H', '-o', 'name,value', property, asked];
   const result = await call({...act, action: 'status', argv});
-  const isExited = result.kind === 'exited';
   // The disk is not on ZFS, or this version of ZFS can not find the dataset of a path.
   const isElsewhere = /not a ZFS filesystem|invalid dataset name/.test(result.stderr);
-  if (isExited && isElsewhere) return null;
+  if (result.kind === 'exited' && isElsewhere) return null;
   const [, dataset, value] = /^([^\t]+)\t(.*)$/m.exec(result.stdout) ?? [];
-  if (!isExited || result.code !== 0 || dataset === undefined || value === undefined) {
-    const why = sentence('zfs get', result);
-    const fault = `the stored identity of ${asked} can not be read: ${why}`;
-    return {dataset: asked, value: null, fault};
+  if (!succeeded(result) || dataset === undefined || value === undefined) {
+    return `the stored identity of ${asked} can not be read: ${sentence('zfs get', result)}`;
   }
-  if (value === '-' || value === valueOf(resource)) return {dataset, value, fault: null};
+  if (value === '-' || value === valueOf(resource)) return {dataset, value};
   const forget = `zfs inherit ${property} ${dataset}`;
   const remedy = `Correct the service file, or remove the stored identity with: ${forget}`;
-  const fault =
+  return (
     `${dataset} has the stored identity "${value}", but the service file says ` +
     `"${valueOf(resource)}". The fields are IQN, LUN, NAA identifier, serial, vendor and ` +
-    `product. ${remedy}`;
-  return {dataset, value, fault};
+    `product. ${remedy}`
+  );
 }
 
 /**
@@ -67,7 +60,7 @@ export async function keepIdentity(act: Act<IscsiShare>, kept: Kept | null): Pro
   const {context} = act;
   const argv = ['zfs', 'set', `${propertyOf(act.resource)}=${valueOf(act.resource)}`];
   const result = await call({...act, action: 'start', argv: [...argv, kept.dataset]});
-  if (result.kind === 'exited' && result.code === 0) return;
+  if (succeeded(result)) return;
   const why = sentence('zfs set', result);
   context.log(
     `the identity of the disk was not stored in ${kept.dataset}: ${why}. ` +

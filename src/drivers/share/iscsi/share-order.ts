@@ -2,11 +2,8 @@
 
 import type {IscsiShare} from './type.ts';
 import {listBytesMax} from '../../../base/common/limits.ts';
-import {call, commandLine, sentence, type Act, type Ran} from '../../kit.ts';
-import type {RunResult} from '../../../base/host/run.ts';
+import {call, commandLine, sentence, succeeded, type Act, type Ran} from '../../kit.ts';
 import type {Command, Look} from './server-types.ts';
-
-const isDone = ({kind, code}: RunResult): boolean => kind === 'exited' && code === 0;
 
 export interface CommandFault {
   readonly text: string;
@@ -21,7 +18,7 @@ export function lookOf(act: Act<IscsiShare>): Look {
     root: act.host.root ?? '',
     async ask(argv, nothing) {
       const result = await run(act, 'status', {argv});
-      if (isDone(result)) return result.stdout;
+      if (succeeded(result)) return result.stdout;
       if (nothing?.test(`${result.stderr}${result.stdout}`) === true) return '';
       throw new Error(said(argv, result));
     },
@@ -72,7 +69,7 @@ export async function runAll(
       argv = command.orElse;
       result = await run(act, action, {argv});
     }
-    if (isDone(result) || (command.mayFail === true && result.kind === 'exited')) continue;
+    if (succeeded(result) || (command.mayFail === true && result.kind === 'exited')) continue;
     const words = command.isSecret === true ? argv.slice(0, 7) : argv;
     return {text: said(words, result), isUnknown: result.began && result.kind !== 'exited'};
   }

@@ -41,7 +41,7 @@ export async function showLuns(at: TrialContext): Promise<readonly string[] | st
       continue;
     }
     const kept = await readKept({host, resource: share, context}, copy);
-    if (kept?.fault != null) return kept.fault;
+    if (typeof kept === 'string') return kept;
     await untilDevice(trial.device, context);
     const outcome = await driver.start(trial, restOf(context));
     if (outcome.kind !== 'done') return `${share.rid}: ${outcome.detail}`;

@@ -5,8 +5,9 @@
  */
 
 import type {NfsClient, NfsShare} from './type.ts';
-import {allOf, answer, call, commandLine, defineDriver, outcomeOf, pathReady} from '../../kit.ts';
-import {ready, refused, unknown, unlessProvided, unmeasured, withTools} from '../../kit.ts';
+import {allOf, answer, call, commandLine, defineDriver, done, failed} from '../../kit.ts';
+import {outcomeOf, pathReady, ready, refused, unknown, unlessProvided} from '../../kit.ts';
+import {unmeasured, withTools} from '../../kit.ts';
 import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness, Untimed} from '../../kit.ts';
 import {identify} from '../../kit/device-identity.ts';
 import {clientWord} from './nfs-client.ts';
@@ -115,13 +116,13 @@ async function stop(act: Act<NfsShare>): Promise<Untimed> {
   const {path} = act.resource;
   const found = await identify(path, statMs);
   const real = typeof found === 'string' ? path : found.path;
-  let outcome: Untimed = {kind: 'done', detail: `${path} is not exported`};
+  let outcome: Untimed = done(`${path} is not exported`);
   for (const one of new Set([real, path])) {
     outcome = await callAll(act, {action: 'stop', path: one});
     if (outcome.kind !== 'failed') return outcome;
     const seen = await readExports(act);
     if (typeof seen !== 'string' && seen.given.length + seen.otherwise.length === 0) {
-      return {kind: 'done', detail: `${path} is not exported`};
+      return done(`${path} is not exported`);
     }
   }
   return outcome;
@@ -138,7 +139,7 @@ interface Calls {
  * clients, unless a command's result is unknown.
  */
 async function callAll(act: Act<NfsShare>, {action, path}: Calls): Promise<Untimed> {
-  let worst: Untimed = {kind: 'done', detail: `${act.resource.path}: ${action} done`};
+  let worst: Untimed = done(`${act.resource.path}: ${action} done`);
   let hasEffect = false;
   for (const argv of commandsOf({...act.resource, path}, action)) {
     const result = await call({...act, action, argv});
@@ -150,7 +151,7 @@ async function callAll(act: Act<NfsShare>, {action, path}: Calls): Promise<Untim
       hasEffect = true;
       continue;
     }
-    if (isLeftOut) return {kind: 'failed', detail: outcome.detail};
+    if (isLeftOut) return failed(outcome.detail);
     // A failed exportfs call can have the flag `untouched`, which tells the caller that nothing
     // needs a rollback. Drop this flag if an earlier call in this loop may have changed an export.
     const {untouched, ...touched} = outcome;

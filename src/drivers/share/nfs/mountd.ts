@@ -10,8 +10,9 @@ import {listBytesMax} from '../../../base/common/limits.ts';
 import {everyone, exportLines, type ExportLine} from '../../../base/common/mountd-exports.ts';
 import * as mountd from '../../../base/os/freebsd/mountd.ts';
 import type {Query} from '../../../base/os/parts/storage.ts';
-import {allOf, answer, call, commandLine, Deadline, defineDriver, notReady} from '../../kit.ts';
-import {pathReady, refused, runStep, sentence, unknown, withTools} from '../../kit.ts';
+import {allOf, answer, call, commandLine, Deadline, defineDriver, done, failed} from '../../kit.ts';
+import {notReady, pathReady, refused, runStep, sentence, succeeded, unknown} from '../../kit.ts';
+import {withTools} from '../../kit.ts';
 import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness, Untimed} from '../../kit.ts';
 import {identify} from '../../kit/device-identity.ts';
 import {isSameClient} from './nfs-client.ts';
@@ -119,26 +120,26 @@ class Share {
     const [seen, listed] = await Promise.all([this.#look(), this.#listed()]);
     if (typeof seen === 'string') return refused(seen);
     if (typeof listed === 'string') return refused(listed);
-    const done = {kind: 'done', detail: `${path} is exported`} as const;
-    if (this.#difference(seen, listed) === null) return done;
+    const reached = done(`${path} is exported`);
+    if (this.#difference(seen, listed) === null) return reached;
     if (seen.written.length === 0 && this.#hasAny(listed)) return refused(foreign(path), 'busy');
     // A reload tells the kernel only about changed options, not about other clients or a new mount
     // (compare_export in usr.sbin/mountd/mountd.c). So old lines go in a reload of their own.
-    const emptied = seen.written.length === 0 ? done : await this.stop();
+    const emptied = seen.written.length === 0 ? reached : await this.stop();
     if (emptied.kind !== 'done') return emptied;
     // Once a folder is exported to everyone, mountd no longer lists its other clients.
     const named = this.#lines.filter((line) => line.listed !== everyone);
     const hasBoth = named.length > 0 && named.length < this.#lines.length;
-    const first = hasBoth ? await this.#give(named) : done;
+    const first = hasBoth ? await this.#give(named) : reached;
     return first.kind === 'done' ? this.#give(this.#lines) : first;
   }
 
   async stop(): Promise<Untimed> {
     const path = this.#path;
-    const done = {kind: 'done', detail: `${path} is not exported`} as const;
+    const reached = done(`${path} is not exported`);
     const before = await this.#look();
-    if (typeof before === 'string') return {kind: 'failed', detail: before};
-    if (before.written.length === 0 && !before.isInKernel) return done;
+    if (typeof before === 'string') return failed(before);
+    if (before.written.length === 0 && !before.isInKernel) return reached;
     const told = await this.#tell([], before.isInKernel);
     if (told !== null) return told;
     // The clients of an earlier configuration must go too.
@@ -152,7 +153,7 @@ class Share {
       const seen = await this.#look();
       return typeof seen === 'string' || seen.isInKernel ? listed : null;
     });
-    return fault === null ? done : {kind: 'failed', code: 'busy', detail: fault};
+    return fault === null ? reached : failed(fault, 'busy');
   }
 
   async #hindrance(): Promise<Untimed | null> {
@@ -178,9 +179,9 @@ class Share {
       if (typeof seen === 'string') return seen;
       return typeof listed === 'string' ? listed : lacking(lines, seen, listed);
     });
-    if (fault === null) return {kind: 'done', detail: `${this.#path} is exported`};
+    if (fault === null) return done(`${this.#path} is exported`);
     const detail = `${this.#path}: ${fault}. mountd writes its reason to /var/log/messages`;
-    return {kind: 'failed', code: 'mismatch', detail};
+    return failed(detail, 'mismatch');
   }
 
   /**
@@ -191,7 +192,7 @@ class Share {
     const texts = lines.map(({text}) => text);
     for (const text of texts) this.#act.context.log(`${mountd.exportsFile}: ${text}`);
     const daemons = (await setLines(this.#root, this.#path, texts)) ?? (await this.#daemons());
-    if (typeof daemons === 'string') return {kind: 'failed', detail: daemons};
+    if (typeof daemons === 'string') return failed(daemons);
     if (daemons.pid === null && !mayStart) return null;
     const argv = daemons.pid === null ? mountd.startCommand : mountd.reloadCommand(daemons.pid);
     const action = lines.length > 0 ? 'start' : 'stop';
@@ -251,9 +252,8 @@ class Share {
   readonly #query: Query = async (argv) => {
     const act = this.#act;
     const result = await call({...act, action: 'status', argv, outputBytesMax: listBytesMax});
-
-    const isDone = result.kind === 'exited' && result.code === 0;
-    return {stdout: result.stdout, fault: isDone ? '' : sentence(commandLine(argv), result)};
+    const fault = succeeded(result) ? '' : sentence(commandLine(argv), result);
+    return {stdout: result.stdout, fault};
   };
 }
 
@@ -291,11 +291,11 @@ async function allLines(file: string): Promise<readonly string[]> {
 const isAbout = (path: string, line: string): boolean => line.split(' ')[0] === path;
 
 function inTurn<Value>(work: () => Promise<Value>): Promise<Value | string> {
-  const done = last
+  const turn = last
     .then(work)
     .catch((error: unknown) => `${exportsFile}: ${(error as NodeJS.ErrnoException).code}`);
-  last = done;
-  return Deadline.in(deadlineMs).race(done, `${exportsFile} is not responding`);
+  last = turn;
+  return Deadline.in(deadlineMs).race(turn, `${exportsFile} is not responding`);
 }
 
 /** The lines of a folder, or an error message. */
