@@ -111,7 +111,7 @@ interface TryPorts extends FencePorts {
 async function tryOnce(fence: FenceConfig, ports: TryPorts): Promise<Try> {
   const untilMs = performance.now() + fence.timeoutMs;
   const device = await reach(fence, ports);
-  if (!device.ok) return {off: false, detail: device.fault};
+  if (typeof device === 'string') return {off: false, detail: device};
   const early = await lookFirst(fence, device, ports);
   if (early !== null) return early;
   if (!(await isPermitted(fence, untilMs, ports))) {
@@ -150,11 +150,7 @@ async function tryOnce(fence: FenceConfig, ports: TryPorts): Promise<Try> {
  * Asks for the power state before `off`, if the fencing looks again or the device has never
  * reported "on". Returns the end of the try, or null if it goes on.
  */
-async function lookFirst(
-  fence: FenceConfig,
-  device: Device & {readonly ok: true},
-  ports: TryPorts,
-): Promise<Try | null> {
+async function lookFirst(fence: FenceConfig, device: Device, ports: TryPorts): Promise<Try | null> {
   const {seenOn, secondLook} = ports;
   if (!hasStatus(fence) || (seenOn.knows(fence) && secondLook === undefined)) return null;
   const {node} = fence;
@@ -199,7 +195,7 @@ async function awaitStrayOff(fence: FenceConfig, ports: FencePorts): Promise<Try
   if (!hasStatus(fence)) return {off: false, detail: 'it has no status'};
   const untilMs = performance.now() + fence.timeoutMs;
   const device = await reach(fence, ports);
-  if (!device.ok) return {off: false, detail: device.fault};
+  if (typeof device === 'string') return {off: false, detail: device};
   for (;;) {
     const {result, text} = await device.call('status');
     const state = powerStateOf(result);
@@ -214,8 +210,9 @@ export async function switchOn(fence: FenceConfig, ports: FencePorts): Promise<s
   let fault: string | null = null;
   for (let count = 0; count <= fence.retries && !ports.signal.aborted; count += 1) {
     const device = await reach(fence, ports);
-    const called = device.ok ? await device.call('on') : {result: null, text: device.fault};
-    ports.log(`fence ${fence.node}, ${device.ok ? '' : 'on: '}${called.text}`);
+    const isReached = typeof device !== 'string';
+    const called = isReached ? await device.call('on') : {result: null, text: device};
+    ports.log(`fence ${fence.node}, ${isReached ? '' : 'on: '}${called.text}`);
     if (called.result?.code === 0) return null;
     fault = called.text;
   }
@@ -229,11 +226,11 @@ export async function switchOn(fence: FenceConfig, ports: FencePorts): Promise<s
 export async function powerOf(fence: FenceConfig, ports: FencePorts): Promise<PowerReport> {
   const sinceMs = performance.now();
   const device = await reach(fence, ports);
-  if (!device.ok) {
-    ports.log(`power check of ${fence.node}: ${device.fault}`);
+  if (typeof device === 'string') {
+    ports.log(`power check of ${fence.node}: ${device}`);
     // A timer may fire a little early.
     const isLate = performance.now() - sinceMs > 0.99 * fence.timeoutMs;
-    return {state: 'unknown', detail: device.fault, ...(isLate && {isLate})};
+    return {state: 'unknown', detail: device, ...(isLate && {isLate})};
   }
   const {result, text} = await device.call('status');
   const state = powerStateOf(result);
@@ -244,22 +241,21 @@ export async function powerOf(fence: FenceConfig, ports: FencePorts): Promise<Po
   return {state, detail: text, ...(result.kind === 'timed-out' && {isLate: true})};
 }
 
-type Device =
-  | {readonly ok: true; readonly call: (action: FenceAction) => Promise<Called>}
-  | {readonly ok: false; readonly fault: string};
+interface Device {
+  readonly call: (action: FenceAction) => Promise<Called>;
+}
 
 /**
  * Prepares a fence device for use: checks the agent and reads the secrets. Returns a function that
  * runs an action on the device. The fence timeout starts now and covers all these actions together.
  */
-async function reach(fence: FenceConfig, ports: FencePorts): Promise<Device> {
+async function reach(fence: FenceConfig, ports: FencePorts): Promise<Device | string> {
   const untilMs = performance.now() + fence.timeoutMs;
   const why = await whyUnfit(fence, ports);
-  if (why !== null) return {ok: false, fault: why};
+  if (why !== null) return why;
   const access = await accessOf(fence.method, fence.timeoutMs);
-  if (!access.ok) return access;
+  if (typeof access === 'string') return access;
   return {
-    ok: true,
     call: async (action) =>
       callOnce({fence, access, action, ports, restMs: Math.max(0, untilMs - performance.now())}),
   };
@@ -288,7 +284,7 @@ interface Called {
 
 async function callOnce(order: {
   readonly fence: FenceConfig;
-  readonly access: Access & {readonly ok: true};
+  readonly access: Access;
   readonly action: FenceAction;
   readonly ports: FencePorts;
   readonly restMs: number;
@@ -320,25 +316,26 @@ function argvOf(method: FenceMethod, action: FenceAction): readonly string[] {
   return action === 'status' ? (method.status ?? []) : method.off;
 }
 
-type Access =
-  | {readonly ok: true; readonly password: string | null; readonly secrets: readonly string[]}
-  | {readonly ok: false; readonly fault: string};
+interface Access {
+  readonly password: string | null;
+  readonly secrets: readonly string[];
+}
 
 /**
  * Returns the password and the other secrets of an agent. The password is read at every use, so
  * that a new one needs no reload.
  */
-async function accessOf(method: FenceMethod, deadlineMs: number): Promise<Access> {
-  if (method.kind === 'command') return {ok: true, password: null, secrets: []};
+async function accessOf(method: FenceMethod, deadlineMs: number): Promise<Access | string> {
+  if (method.kind === 'command') return {password: null, secrets: []};
   const secrets = [...method.parameters]
     .filter(([name]) => isSecretName(name))
     .map(([, value]) => value);
   const {passwordFile: path} = method;
-  if (path === null) return {ok: true, password: null, secrets};
+  if (path === null) return {password: null, secrets};
   const fault = `${path}: its file system does not answer`;
   const read = await Deadline.in(deadlineMs).race(readSecret(path), {ok: false, fault});
-  if (!read.ok) return {ok: false, fault: read.fault};
-  return {ok: true, password: read.text, secrets: [...secrets, read.text]};
+  if (!read.ok) return read.fault;
+  return {password: read.text, secrets: [...secrets, read.text]};
 }
 
 // The input and the exit codes of fence agents (FenceAgentAPI of Debian's fence-agents). The
