@@ -10,7 +10,7 @@ import {runContainer} from './container/image/run-once.ts';
 import {copyTo as btrfs} from './copy/btrfs/driver.ts';
 import {copyOnce as rsync} from './copy/rsync/driver.ts';
 import {copyTo as zfs} from './copy/zfs/copy-to.ts';
-import {Deadline, type DriverHost, type StepOutcome} from './kit.ts';
+import {Deadline, failed, type DriverHost, type StepOutcome} from './kit.ts';
 import type {ResourceGroups} from './kit/resource-groups.ts';
 import {callOnce} from './task/driver.ts';
 import {
@@ -74,7 +74,7 @@ async function carryOut(run: number, order: Order): Promise<void> {
   const outcome = await settled<StepOutcome>(
     `a run of ${order.context.service.name}`,
     () => works[order.work](job as never, order.argument as never),
-    (detail) => ({kind: 'failed', detail, durationMs: deadline.spentMs}),
+    (detail) => ({...failed(detail), durationMs: deadline.spentMs}),
   );
   running.delete(run);
   say({type: 'outcome', outcome});

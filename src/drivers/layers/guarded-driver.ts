@@ -4,11 +4,10 @@
  * probe.
  */
 
-import type {ResourceConfig} from '../../config/types.ts';
-import type {Driver, StepOutcome} from '../../failover/types.ts';
 import {noKillTarget} from '../../base/common/kill-target.ts';
-import type {Readiness} from '../../base/common/readiness.ts';
 import {attempt, settled} from '../../base/host/faults.ts';
+import {unknown, unsure} from '../kit.ts';
+import type {Driver, Readiness, ResourceConfig, StepOutcome} from '../kit.ts';
 
 const code = 'defect';
 
@@ -21,7 +20,7 @@ export function guardedDriver(driver: Driver, {rid, type}: ResourceConfig): Driv
       return settled<StepOutcome>(
         what(action),
         async () => driver[action](resource, context),
-        (detail) => ({kind: 'unknown', code, detail, durationMs: performance.now() - sinceMs}),
+        (detail) => ({...unsure(detail, code), durationMs: performance.now() - sinceMs}),
       );
     };
   return {
@@ -45,11 +44,7 @@ export function guardedDriver(driver: Driver, {rid, type}: ResourceConfig): Driv
         (detail) => ({state: 'unknown', code, verifiable: true, detail}),
       ),
     ready: (resource, context) =>
-      settled<Readiness>(
-        what('check'),
-        async () => driver.ready(resource, context),
-        (detail) => ({word: 'unknown', detail}),
-      ),
+      settled<Readiness>(what('check'), async () => driver.ready(resource, context), unknown),
     start: act('start'),
     stop: act('stop'),
     ...guardedExtras(driver, what),

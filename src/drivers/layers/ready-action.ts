@@ -4,7 +4,7 @@
  */
 
 import {weakestOf} from '../../base/common/readiness.ts';
-import {actOf, call, lastLine, pathReady, programReady, sentence} from '../kit.ts';
+import {actOf, call, lastLine, pathReady, programReady, sentence, unknown} from '../kit.ts';
 import type {Act, Driver, DriverHost, Ran, Readiness, ResourceConfig} from '../kit.ts';
 import {wordsBefore} from '../../base/host/run-as.ts';
 import {readCopyLine, withOrigin} from '../kit/script-copy.ts';
@@ -43,9 +43,9 @@ async function ask(act: ReadyAct): Promise<Readiness> {
   const isThere = cwd !== null && (await pathReady(act, cwd, 'folder')).word === 'ready';
   const runAs = app === null ? null : {...app.runAs, cwd: isThere ? cwd : null};
   const before = runAs === null ? null : await wordsBefore(runAs, act.context);
-  if (before?.ok === false) return {word: 'unknown', detail: before.error};
+  if (before?.ok === false) return unknown(before.error);
   const stored = await storedVariables(app ?? {}, act.context);
-  if (stored.fault !== null) return {word: 'unknown', detail: stored.fault};
+  if (stored.fault !== null) return unknown(stored.fault);
 
   const result = await call({
     ...act,
@@ -64,7 +64,7 @@ function isBinary(output: string): boolean {
 
 function judge(program: string, result: Ran): Readiness {
   const word = result.kind === 'exited' ? wordsByCode[result.code ?? -1] : undefined;
-  if (word === undefined) return {word: 'unknown', detail: sentence(program, result)};
+  if (word === undefined) return unknown(sentence(program, result));
   const {fields, rest} = readCopyLine(result.stdout);
   const line = lastLine(rest, detailCharsMax) || lastLine(result.stderr, detailCharsMax);
   const said = isBinary(rest)

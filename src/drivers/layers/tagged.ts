@@ -3,11 +3,11 @@
  */
 
 import {emptyKillTarget} from '../../base/common/kill-target.ts';
-import {neutral, unmeasured, type Driver, type ResourceConfig, type StepOutcome} from '../kit.ts';
+import {done, neutral, unmeasured} from '../kit.ts';
+import type {Driver, ResourceConfig, StepOutcome} from '../kit.ts';
 
 const leftAlone: StepOutcome = {
-  kind: 'done',
-  detail: 'nothing was done, because the resource has the tag "noaction"',
+  ...done('nothing was done, because the resource has the tag "noaction"'),
   durationMs: 0,
   untouched: true,
 };

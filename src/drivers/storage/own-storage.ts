@@ -33,7 +33,7 @@ export async function storageIdsOf(host: DriverHost, service: ServiceConfig): Pr
   const asked = service.resources.map(async (resource) => {
     if (resource.disabled) return [[resource.rid, unused] as const];
     const read = await readId({host, resource, context});
-    return 'id' in read ? [[resource.rid, read.id] as const] : [];
+    return typeof read === 'string' ? [] : [[resource.rid, read.id] as const];
   });
   return Object.fromEntries((await Promise.all(asked)).flat());
 }
@@ -71,8 +71,8 @@ export class OwnStorage {
     if (found?.kind !== 'same') this.#found.set(resource, 'asking');
     apart(`comparing the storage of ${resource.rid}`, async () => {
       const act = actOf(this.#host, resource, readingContext(service));
-      const failed = (error: unknown): Verdict => ({kind: 'unknown', why: String(error)});
-      this.#found.set(resource, await compare(act).catch(failed));
+      const unread = (error: unknown): Verdict => ({kind: 'unknown', why: String(error)});
+      this.#found.set(resource, await compare(act).catch(unread));
     });
     if (found?.kind !== 'same') return seen;
     return {...seen, impaired: true, detail: `${seen.detail}, but ${found.why}`};
@@ -98,7 +98,7 @@ async function compareSoon(act: Act): Promise<Verdict> {
 async function compare(act: Act): Promise<Verdict> {
   const {host, resource, context} = act;
   const own = await readId(act);
-  if ('fault' in own) return {kind: 'unknown', why: `its UUID can not be read: ${own.fault}`};
+  if (typeof own === 'string') return {kind: 'unknown', why: `its UUID can not be read: ${own}`};
   const {name, nodes} = context.service;
   const state = host.environment?.['HA_STATE'];
   const path = state === undefined ? null : `${state}/own-storage/${name}.${resource.rid}`;
@@ -158,12 +158,12 @@ function groupOf(resource: ResourceConfig, service: ServiceConfig): string | nul
   return service.resources.flatMap(named).find((group) => isVolume(mount.device, group)) ?? null;
 }
 
-async function readId(act: Act): Promise<{readonly id: string} | {readonly fault: string}> {
+async function readId(act: Act): Promise<{readonly id: string} | string> {
   const {resource, context} = act;
   const group = groupOf(resource, context.service);
   const mount = traitsOf(resource).mount?.(resource);
   const device = mount?.isBind === false ? mount.device : '';
-  if (group === null && !device.startsWith('/')) return {fault: 'it is on no disk'};
+  if (group === null && !device.startsWith('/')) return 'it is on no disk';
   // With -p, blkid reads the disk, and not its cache.
   const argv =
     group === null
@@ -171,9 +171,9 @@ async function readId(act: Act): Promise<{readonly id: string} | {readonly fault
       : ['vgs', '--reportformat', 'json', '-o', 'vg_name,vg_uuid', group];
   const program = argv.join(' ');
   const result = await runQuery(stepOf(act, readMs), argv);
-  if (typeof result === 'string') return {fault: result};
+  if (typeof result === 'string') return result;
   const rows = rowsOf(result.stdout, 'vg');
   const uuid = group === null ? result.stdout.trim() : rows.length === 1 && rows[0]!['vg_uuid'];
-  if (typeof uuid !== 'string' || !uuidPattern.test(uuid)) return {fault: `${program}: no UUID`};
+  if (typeof uuid !== 'string' || !uuidPattern.test(uuid)) return `${program}: no UUID`;
   return {id: `${group === null ? 'fs' : 'vg'}:${uuid}`};
 }

@@ -9,8 +9,8 @@ import {ok} from '../../base/common/result.ts';
 import {wordsBefore} from '../../base/host/run-as.ts';
 import {inWorker, confirmEnd} from '../worker/worker-runs.ts';
 import {removeContainer, runContainer} from '../container/image/run-once.ts';
-import {actOf, call, commandLine, Deadline, defineDriver, neutral, outcomeOf} from '../kit.ts';
-import {stepOf, unmeasured} from '../kit.ts';
+import {actOf, call, commandLine, Deadline, defineDriver, done, neutral} from '../kit.ts';
+import {outcomeOf, refused, stepOf, unmeasured} from '../kit.ts';
 import type {Act, DefinedDriver, DriverContext, DriverHost, StepOutcome} from '../kit.ts';
 import {keyOf} from '../kit/resource-groups.ts';
 import {Runs} from '../kit/runs.ts';
@@ -39,7 +39,7 @@ export function createTaskDriver(host: DriverHost): TaskDriver {
     describe: ({rid}, action) => (action === 'start' ? [] : [`cancel ${rid} if it is running`]),
     probe: async () => neutral('a task has no up or down state'),
     ready: async () => unmeasured('a start does not run it'),
-    start: async () => ({kind: 'done', detail: 'nothing to do', untouched: true}),
+    start: async () => ({...done('nothing to do'), untouched: true}),
     async stop(act) {
       const {resource, context} = act;
       const current = await runs.end(keyOf(act), context.deadline);
@@ -56,7 +56,7 @@ export function createTaskDriver(host: DriverHost): TaskDriver {
       runs.run(keyOf({resource, context}), context, async (within) => {
         const refusal = (await unmet?.()) ?? null;
         if (refusal !== null) {
-          return {kind: 'failed', detail: refusal, durationMs: 0, untouched: true};
+          return {...refused(refusal), durationMs: 0};
         }
         const {rid, triggers} = resource;
         const order = {host, action: 'run', context: within} as const;
@@ -108,12 +108,12 @@ export async function callOnce(
   const before = runAs === null ? ok([]) : await wordsBefore(runAs, job.context);
   const stored = await storedVariables(resource.type === 'task' ? resource : {}, job.context);
   const durationMs = job.context.deadline.spentMs;
-  if (!before.ok) return {kind: 'failed', detail: before.error, durationMs, untouched: true};
+  if (!before.ok) return {...refused(before.error), durationMs};
   // Some environment variables are read from files. If such a file can not be read, fail without
   // running the command. The exception is an `on_error` command (`isReport`): its job is to report
   // failures like this one, so it runs without the variable.
   if (stored.fault !== null && order.isReport !== true) {
-    return {kind: 'failed', detail: stored.fault, durationMs, untouched: true};
+    return {...refused(stored.fault), durationMs};
   }
   const variables = withStored(runAs?.environment ?? new Map(), stored);
   const own = {context: job.context, before: before.value, ...variables};

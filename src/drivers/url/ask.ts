@@ -48,7 +48,7 @@ export async function askUrl(
         (question.scheme === 'tcp' ? talk : get)(socket, question).then(resolve, reject);
       });
     });
-    reply = await deadline.race(asked, {kind: 'timed-out', detail: late}, signal).catch(failed);
+    reply = await deadline.race(asked, {kind: 'timed-out', detail: late}, signal).catch(broken);
     socket.destroy();
     if (isConnected || reply.kind !== 'bad') break;
   }
@@ -58,7 +58,7 @@ export async function askUrl(
   return {kind, detail: `${printable(question.shown, 200)}: ${detail}`};
 }
 
-function failed({code = 'an unknown error'}: NodeJS.ErrnoException): Reply {
+function broken({code = 'an unknown error'}: NodeJS.ErrnoException): Reply {
   if (ownErrors.has(code)) return {kind: 'unasked', detail: `no socket can be opened (${code})`};
   if (code === 'ECONNREFUSED') return bad('the connection is refused');
   return bad(`the connection fails (${code})`);

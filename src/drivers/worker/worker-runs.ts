@@ -6,7 +6,7 @@
  */
 
 import {killGraceMs} from '../../base/common/ending.ts';
-import {refused, timed, type StepOutcome, type Untimed} from '../kit.ts';
+import {refused, timed, unsure, type StepOutcome, type Untimed} from '../kit.ts';
 import {keyOf} from '../kit/resource-groups.ts';
 import {endRemains, type Remains} from './remains.ts';
 import {WorkerRun, type Job} from './run.ts';
@@ -61,7 +61,7 @@ export function inWorker<Own extends Job, Argument>(
     const detail = `${name} has ended during the run: ${end}`;
     const stuck = await endLeft(side, job, killGraceMs(deadline.limitMs));
     job.context.log(detail);
-    return stuck ?? {kind: 'unknown', code: 'signalled', detail};
+    return stuck ?? unsure(detail, 'signalled');
   });
 }
 
@@ -79,7 +79,7 @@ async function endLeft({left}: Side, job: Job, graceMs: number): Promise<Untimed
   const fault = faults.find((one) => one !== null);
   if (fault === undefined) return null;
   const detail = `a run of ${job.resource.rid} may not have ended: ${fault}`;
-  return {kind: 'unknown', detail, lingering: true};
+  return {...unsure(detail), lingering: true};
 }
 
 /** Waits until there is a worker, or the run is cancelled. Returns why there is none. */
