@@ -70,14 +70,22 @@ async function endProcesses(tag: string): Promise<void> {
  * Those that `mount` has made end by themselves, a moment after their node. Another run may then
  * have a device of that name, so they are left alone.
  */
-async function detachLoops(directory: string): Promise<void> {
+async function loopsOf(directory: string): Promise<readonly string[]> {
   const columns = 'NAME,AUTOCLEAR,BACK-FILE';
   const list = await must(['losetup', '--list', '--noheadings', '--output', columns]);
-  for (const line of list.split('\n')) {
+  return list.split('\n').flatMap((line) => {
     const [name = '', endsItself, file = ''] = line.trim().split(/\s+/);
-    if (!file.startsWith(`${directory}/`) || endsItself === '1') continue;
-    await must(['losetup', '--detach', name]);
-  }
+    return file.startsWith(`${directory}/`) && endsItself !== '1' ? [name] : [];
+  });
+}
+
+/** A device may go between the list and its detach. So the next list decides, not the exit code. */
+async function detachLoops(directory: string): Promise<void> {
+  await waitFor(`the loop devices of ${directory} are detached`, async () => {
+    const names = await loopsOf(directory);
+    for (const name of names) await runCommand(['losetup', '--detach', name]);
+    return names.length === 0;
+  });
 }
 
 async function unmount(directory: string): Promise<void> {
