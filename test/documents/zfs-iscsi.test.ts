@@ -87,7 +87,7 @@ async function install({ss1, ss2, shared}: Sites): Promise<void> {
   const setUp = async (machine: Machine): Promise<void> => {
     await type(
       machine,
-      `cd / && tar -xzf ${shared}/understudy-0.4.0-illumos.tar.gz
+      `cd / && tar -xzf ${shared}/understudy-0.5.0-illumos.tar.gz
       svccfg import /var/svc/manifest/site/ha.xml
       zpool create sp1 c1t0d0
       (umask 077; printf '${secret}' >/etc/ha/secret.key)
@@ -226,7 +226,7 @@ clusterTest(
   async (cluster) => {
     const {shared} = cluster;
     setClocks(shared, '12:00');
-    await buildKind(shared, {kind: 'illumos', version: '0.4.0'});
+    await buildKind(shared, {kind: 'illumos', version: '0.5.0'});
     const machines = await Machine.install(cluster, {}, {setup: illumosBoot(`${shared}/ahead`)});
     const sites = {ss1: machines[0]!, ss2: machines[1]!, shared};
     for (const step of [install, tryOnClone, loseSite, goBack]) await step(sites);

@@ -13,9 +13,9 @@ const outputMax = 32 * 1024 * 1024;
 export type Release = 'first' | 'next' | 'broken';
 
 const versions: Readonly<Record<Release, string>> = {
-  first: '0.4.0',
-  next: '0.4.1',
-  broken: '0.4.2',
+  first: '0.5.0',
+  next: '0.5.1',
+  broken: '0.5.2',
 };
 
 export const fileOf = (release: Release): string => `understudy_${versions[release]}_amd64.deb`;

@@ -44,36 +44,36 @@ ${lines}`,
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'ha-rpm-'));
   await debianBase();
-  await buildKind(folder, {kind: 'rpm', version: '0.4.0'});
-  await buildKind(folder, {kind: 'rpm', version: '0.4.1'});
+  await buildKind(folder, {kind: 'rpm', version: '0.5.0'});
+  await buildKind(folder, {kind: 'rpm', version: '0.5.1'});
 });
 
 afterAll(() => rm(folder, {recursive: true, force: true}));
 
 test('rpm installs it, upgrades it, and removes what it has installed', async () => {
-  const text = await besideRoot(`install understudy-0.4.0.x86_64.rpm
+  const text = await besideRoot(`install understudy-0.5.0.x86_64.rpm
 chroot $root ha --version
 chroot $root ha init --nodes node1,node2 >/dev/null
 echo '[hb#2]' >>$root/etc/ha/cluster.conf
-install understudy-0.4.1.x86_64.rpm || echo refused
+install understudy-0.5.1.x86_64.rpm || echo refused
 chroot $root ha --version
 printf 'type = multicast\\niface = lo\\n' >>$root/etc/ha/cluster.conf
-install understudy-0.4.1.x86_64.rpm
+install understudy-0.5.1.x86_64.rpm
 chroot $root ha --version
 rpm --root $root -e understudy
 ls $root/etc/ha $root/usr/lib | grep -E 'understudy|cluster'`);
   expect(text).toContain('the new version refuses this configuration. Nothing was replaced.');
   expect(text.match(/^(?:ha .*|refused)$/gm)).toEqual([
-    'ha 0.4.0',
+    'ha 0.5.0',
     'refused',
-    'ha 0.4.0',
-    'ha 0.4.1',
+    'ha 0.5.0',
+    'ha 0.5.1',
   ]);
   expect(text.trim().split('\n').at(-1)).toBe('cluster.conf');
 });
 
 test('the unit is enabled where all others are disabled, unless the site forbids it', async () => {
-  const round = `install understudy-0.4.0.x86_64.rpm
+  const round = `install understudy-0.5.0.x86_64.rpm
 systemctl --root $root is-enabled ha || :
 rpm --root $root -e understudy`;
   const text = await besideRoot(`mkdir -p $root/etc/systemd/system-preset
@@ -95,20 +95,20 @@ test('an upgrade that fails in the middle leaves the old version in charge', asy
       return text === `ha ${version}\ndaemon ${version}\nactive\n`;
     });
   try {
-    await node1.run(`${install('0.4.0')}
+    await node1.run(`${install('0.5.0')}
 ha init --nodes node1,node2 && systemctl start ha`);
-    await running('0.4.0');
+    await running('0.5.0');
     await node1.run(`free=$(df --output=avail -k / | tail -1)
 head -c $((free - 40000))K /dev/zero >/root/fill`);
-    expect((await node1.type(install('0.4.1'))).code).not.toBe(0);
-    await running('0.4.0');
+    expect((await node1.type(install('0.5.1'))).code).not.toBe(0);
+    await running('0.5.0');
     await node1.run('rm /root/fill');
-    await node1.type(`${install('0.4.1')} &
+    await node1.type(`${install('0.5.1')} &
 until [ -e /run/understudy.paused ]; do sleep 0.1; done
 kill -KILL $!`);
-    await running('0.4.0');
-    await node1.run(install('0.4.1'));
-    await running('0.4.1');
+    await running('0.5.0');
+    await node1.run(install('0.5.1'));
+    await running('0.5.1');
     expect(await node1.run('ls -d /usr/lib/understudy*')).toBe('/usr/lib/understudy\n');
   } finally {
     await pair.remove();
@@ -119,7 +119,7 @@ test('rpmlint finds no error', async () => {
   const config = join(folder, 'rpmlint.toml');
   // Whoever publishes the file signs it.
   await writeFile(config, 'Filters = ["no-signature"]\n');
-  const file = join(folder, 'understudy-0.4.0.x86_64.rpm');
+  const file = join(folder, 'understudy-0.5.0.x86_64.rpm');
   // The others take minutes for Node, which is shipped as its makers built it.
   const checks = 'ConfigFilesCheck,DocCheck,FHSCheck,FilesCheck,PostCheck,TagsCheck';
   const answer = call('rpmlint', ['--config', config, '--checks', checks, file]);

@@ -119,7 +119,7 @@ export class Console {
     return {
       ...view,
       at: '2026-01-01T03:00:00Z',
-      version: '0.4.0',
+      version: '0.5.0',
       pid: 1,
       startedAt: '2026-01-01T00:00:00Z',
       grade: 'B',
