@@ -86,7 +86,7 @@ export const excuses: readonly RemediedExcuse<Suspect>[] = [
     covers: ({machine, service}) => machine.resourcesOf(service.name).some((one) => one.isHidden),
   },
   {
-    when: 'Somebody starts a second copy by hand, until a probe finds it or while it is frozen.',
+    when: 'Somebody starts a second copy by hand, until a check finds it or while it is frozen.',
     remedy: 'Use `ha start`.',
     covers: ({byHand, service, machine, rival}) =>
       byHand.isUnnoticed(service, machine.node) ||
