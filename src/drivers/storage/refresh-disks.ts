@@ -8,9 +8,7 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import {Places} from '../../base/common/places.ts';
 import type {ArrayDisks} from '../../base/os/parts/array-disks.ts';
 import {system} from '../../base/os/system.ts';
-import {call} from '../kit/call.ts';
-import {lastLine} from '../../base/host/output.ts';
-import type {Caller} from '../kit/act.ts';
+import {call, lastLine, type Caller} from '../kit.ts';
 
 /** How long to wait for a disk to become ready, and the pause between two checks, ms. */
 const readyMsMax = 5_000;

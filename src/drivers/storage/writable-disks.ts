@@ -1,16 +1,12 @@
 /** Lifts the write protection of disks: after a 3PAR was promoted, and for `promote_rw`. */
 
 import type {DiskSource} from '../../base/common/disk-source.ts';
-import type {ResourceConfig} from '../../config/types.ts';
-import type {Driver, DriverContext, StepOutcome} from '../../failover/types.ts';
 import {system} from '../../base/os/system.ts';
-import type {DriverHost} from '../kit/call.ts';
-import {timed} from '../kit/outcome.ts';
+import {actOf, failed, restOf, timed} from '../kit.ts';
+import type {Act, Driver, DriverContext, DriverHost, ResourceConfig, StepOutcome} from '../kit.ts';
 import {findDisks} from '../disk/scsireserv/disks.ts';
 import {hostTree} from '../disk/scsireserv/paths.ts';
 import {refreshDisks} from './refresh-disks.ts';
-import {actOf, type Act} from '../kit/act.ts';
-import {restOf} from '../kit/context.ts';
 import {traitsOf, storedOn} from '../traits.ts';
 
 function storageOf(resource: ResourceConfig): readonly DiskSource[] {
@@ -43,7 +39,7 @@ export function withWritableDisks(host: DriverHost, driver: Driver, own: Resourc
       if (promoted !== null && promoted.kind !== 'done') return promoted;
       const users = isArray ? context.service.resources.filter(writes) : [resource];
       const detail = await unprotect(users, act);
-      if (detail !== '') return {kind: 'failed', code: 'degraded', detail};
+      if (detail !== '') return failed(detail, 'degraded');
       return promoted ?? driver.start(resource, restOf(act.context));
     });
   return {...driver, start};

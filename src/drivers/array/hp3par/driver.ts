@@ -13,20 +13,12 @@ import type {CopyIntent, GroupSight} from '../rules/copy-types.ts';
 import {judgeCopy} from '../rules/judge-copy.ts';
 import {groupReadiness} from '../rules/ready-copy.ts';
 import type {Hp3parResource} from './type.ts';
-import type {
-  DriverContext,
-  ReadyContext,
-  ProbeOutcome,
-  StepOutcome,
-} from '../../../failover/types.ts';
+import type {ReadyContext} from '../../../failover/types.ts';
 import {proofNeeded, proofRank} from '../../../base/common/proof.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
-import type {DriverHost} from '../../kit/call.ts';
+import {actOf, answer, defineDriver, done, timed} from '../../kit.ts';
+import type {Act, ActContext, DefinedDriver, DriverContext, DriverHost} from '../../kit.ts';
+import type {ProbeOutcome, Readiness, StepOutcome, Untimed} from '../../kit.ts';
 import {lastRunOf} from '../../kit/last-run.ts';
-import {timed, type Untimed} from '../../kit/outcome.ts';
-import {answer} from '../../kit/verdict.ts';
-import {defineDriver, actOf, type Act, type DefinedDriver} from '../../kit/act.ts';
-import type {ActContext} from '../../kit/context.ts';
 
 /** A request from `ha sync`. */
 export interface CopyRun {
@@ -61,7 +53,7 @@ export function createHp3parDriver(given: DriverHost & Partial<CopyHost>): CopyD
     probe: ({resource, context}) => probe(host, resource, context),
     ready: ({resource, context}) => ready(host, resource, context),
     start: (act) => bring(host, act, {intent: 'start', scheduled: false, dryRun: false}),
-    stop: async () => ({kind: 'done', detail: 'replication continues'}),
+    stop: async () => done('replication continues'),
   });
   return {
     ...driver,

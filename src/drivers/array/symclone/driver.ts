@@ -19,18 +19,14 @@ import {
   type CloneSession,
 } from '../rules/clone-sessions.ts';
 import type {SymcloneResource} from './type.ts';
-import type {DriverContext, ProbeOutcome, StepOutcome} from '../../../failover/types.ts';
-import {formatDuration} from '../../../base/common/duration.ts';
 import {listBytesMax} from '../../../base/common/limits.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
-import {refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
-import {answer} from '../../kit/verdict.ts';
+import {actOf, answer, call, Deadline, defineDriver, done, failed} from '../../kit.ts';
+import {formatDuration, refused, runStep, sentence, succeeded, timed} from '../../kit.ts';
+import {unmeasured, withTools} from '../../kit.ts';
+import type {Act, DefinedDriver, DriverContext, DriverHost, ProbeOutcome} from '../../kit.ts';
+import type {StepOutcome, Untimed} from '../../kit.ts';
 import {refreshDisks} from '../../storage/refresh-disks.ts';
 import type {CopyRun} from '../hp3par/driver.ts';
-import {unmeasured} from '../../kit/ready/answers.ts';
-import {withTools} from '../../kit/ready/programs.ts';
-import {Deadline} from '../../../base/os/deadline.ts';
-import {defineDriver, actOf, runStep, type Act, type DefinedDriver} from '../../kit/act.ts';
 
 export interface CloneDriver extends DefinedDriver<SymcloneResource> {
   run(resource: SymcloneResource, context: DriverContext, how: CopyRun): Promise<StepOutcome>;
@@ -58,7 +54,7 @@ export function createSymcloneDriver(host: DriverHost): CloneDriver {
     ready: (act) =>
       withTools(act, [`${programs}/symclone`], async () => unmeasured('the array is not asked')),
     start: (act) => activate(act, false),
-    stop: async () => ({kind: 'done', detail: 'the clones stay as they are'}),
+    stop: async () => done('the clones stay as they are'),
   });
   return {
     ...driver,
@@ -119,7 +115,7 @@ export async function look(act: Act<SymcloneResource>): Promise<readonly CloneSe
   const argv = [`${programs}/${program}`, ...rest];
   const asked = {argv, action: 'status', outputBytesMax: listBytesMax} as const;
   const result = await call({...act, ...asked});
-  if (result.kind !== 'exited' || result.code !== 0) {
+  if (!succeeded(result)) {
     return sentence(`${program} list`, result);
   }
   const read =
@@ -168,7 +164,7 @@ async function activate(act: Act<SymcloneResource>, dryRun: boolean): Promise<Un
   if (sent.kind !== 'done') return sent;
   const isActive = (one: CloneSession): boolean => stageOf(one) === 'active';
   const last = await until(act, {isSettled: isActive, what: 'copied', limitMs: activeMsMax});
-  if (typeof last === 'string') return {kind: 'failed', detail: last};
+  if (typeof last === 'string') return failed(last);
   return usable(last, `activated ${idle.map(textOf).join(' ')}`, act);
 }
 
@@ -183,12 +179,12 @@ async function recreate(
   const sessions = await look(act);
   if (typeof sessions === 'string') return refused(sessions);
   const old = sessions.filter((one) => stageOf(one) !== 'ready');
-  if (old.length === 0) return {kind: 'done', detail: 'the clones are already up to date'};
+  if (old.length === 0) return done('the clones are already up to date');
   const busy = old.filter((one) => !isWhole(one));
   if (busy.length > 0) {
     const detail = `the clones are not fully copied: ${statesOf(busy)}`;
     return scheduled && busy.every((one) => stageOf(one) !== 'other')
-      ? {kind: 'done', detail: `${detail}; this scheduled update was skipped`}
+      ? done(`${detail}; this scheduled update was skipped`)
       : refused(detail);
   }
   if (dryRun) return wouldSend(commandOf(act.resource, 'recreate', 'PAIRS'), old);
@@ -222,11 +218,7 @@ async function restore(act: Act<SymcloneResource>, dryRun: boolean): Promise<Unt
   if (typeof written === 'string') {
     const command = `ha sync restore ${act.context.service.name} --force`;
     const next = `to finish the restore, repeat: ${command}`;
-    return {
-      kind: 'failed',
-      code: 'timed-out',
-      detail: `${written}; the array is still copying; ${next}`,
-    };
+    return failed(`${written}; the array is still copying; ${next}`, 'timed-out');
   }
   const ended = await send(act, 'terminate', written);
   return ended.kind === 'done'
@@ -236,7 +228,7 @@ async function restore(act: Act<SymcloneResource>, dryRun: boolean): Promise<Unt
 
 function wouldSend(words: readonly string[], pairs: readonly CloneSession[]): Untimed {
   const detail = `would send ${words.join(' ')} for ${pairs.map(textOf).join(' ')}`;
-  return {kind: 'done', detail};
+  return done(detail);
 }
 
 function statesOf(sessions: readonly CloneSession[]): string {
@@ -319,17 +311,12 @@ async function usable(
 ): Promise<Untimed> {
   const hidden = sessions.filter(({device}) => device === null).map(({target}) => target);
   if (hidden.length > 0) {
-    return {
-      kind: 'failed',
-      code: 'absent',
-      detail: `${detail}; this host has no device file for ${hidden.join(' ')}`,
-    };
+    return failed(`${detail}; this host has no device file for ${hidden.join(' ')}`, 'absent');
   }
   const faults = await refreshDisks(
     sessions.map(({device}) => device!),
     act,
   );
-  if (faults.length > 0)
-    return {kind: 'failed', code: 'degraded', detail: `${detail}; ${faults.join('; ')}`};
-  return {kind: 'done', detail};
+  if (faults.length > 0) return failed(`${detail}; ${faults.join('; ')}`, 'degraded');
+  return done(detail);
 }

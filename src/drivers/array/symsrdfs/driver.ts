@@ -9,15 +9,14 @@ import {decideSrdf, type SrdfDecision} from '../rules/decide-srdf.ts';
 import {srdfReadiness} from '../rules/ready-copy.ts';
 import {judgeSrdf, readSrdf, type SrdfSight} from '../rules/srdf-pairs.ts';
 import type {SymsrdfsResource} from './type.ts';
-import type {DriverContext, ProbeOutcome, StepOutcome} from '../../../failover/types.ts';
 import {listBytesMax} from '../../../base/common/limits.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
+import {actOf, answer, call, defineDriver, done, failed, outcomeOf, refused} from '../../kit.ts';
+import {sentence, succeeded, timed, unknown, unsure} from '../../kit.ts';
+import type {Act, DefinedDriver, DriverContext, DriverHost, ProbeOutcome} from '../../kit.ts';
+import type {StepOutcome, Untimed} from '../../kit.ts';
 import {lastRunOf} from '../../kit/last-run.ts';
-import {outcomeOf, refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
-import {answer} from '../../kit/verdict.ts';
 import {refreshDisks} from '../../storage/refresh-disks.ts';
 import {lacksProof, type CopyRun} from '../hp3par/driver.ts';
-import {defineDriver, actOf, type Act, type DefinedDriver} from '../../kit/act.ts';
 
 export interface SrdfDriver extends DefinedDriver<SymsrdfsResource> {
   run(resource: SymsrdfsResource, context: DriverContext, how: CopyRun): Promise<StepOutcome>;
@@ -43,11 +42,11 @@ export function createSymsrdfsDriver(host: DriverHost): SrdfDriver {
     ready: async (act) => {
       const {context} = act;
       const sight = await look(act);
-      if (typeof sight === 'string') return {word: 'unknown', detail: sight};
+      if (typeof sight === 'string') return unknown(sight);
       return srdfReadiness(sight, {service: context.service.name, run: lastRunOf(host, context)});
     },
     start: (act) => bring(act, {intent: 'start', dryRun: false}),
-    stop: async () => ({kind: 'done', detail: 'replication continues'}),
+    stop: async () => done('replication continues'),
   });
   return {
     ...driver,
@@ -78,7 +77,7 @@ export async function look(act: Act<SymsrdfsResource>): Promise<SrdfSight | stri
   for (const argv of questions) {
     const asked = {argv, action: 'status', outputBytesMax: listBytesMax} as const;
     const result = await call({...act, ...asked});
-    if (result.kind !== 'exited' || result.code !== 0) {
+    if (!succeeded(result)) {
       return sentence(argv[0]!, result);
     }
     answers.push(result.stdout);
@@ -107,8 +106,7 @@ async function bring(
   const forced = intent === 'start' && context.forced === true;
   for (;;) {
     const sight = await look(act);
-    const fail = (text: string): Untimed =>
-      ran.length === 0 ? refused(text) : {kind: 'unknown', detail: text};
+    const fail = (text: string): Untimed => (ran.length === 0 ? refused(text) : unsure(text));
     if (typeof sight === 'string') return fail(sight);
     const about = {intent, forced, ran, service: context.service.name};
     const decision = decideSrdf(sight, about);
@@ -136,7 +134,7 @@ async function send(
 ): Promise<Untimed | null> {
   const argv = commandOf(resource, words);
   const line = argv.join(' ');
-  if (dryRun) return {kind: 'done', detail: `would send ${line}: ${resource.group} is ${text}`};
+  if (dryRun) return done(`would send ${line}: ${resource.group} is ${text}`);
   const why = isStart && takes ? lacksProof(context, line) : null;
   if (why !== null) return refused(why);
   const result = await call({host, resource, context, action: isStart ? 'start' : 'run', argv});
@@ -159,6 +157,6 @@ async function usable(
 ): Promise<Untimed> {
   const {sight, text, intent, dryRun} = about;
   const faults = intent === 'start' && !dryRun ? await refreshDisks(sight.devices, act) : [];
-  if (faults.length === 0) return {kind: 'done', detail: text};
-  return {kind: 'failed', detail: `${text}; ${faults.join('; ')}`};
+  if (faults.length === 0) return done(text);
+  return failed(`${text}; ${faults.join('; ')}`);
 }
