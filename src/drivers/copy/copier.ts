@@ -5,20 +5,16 @@
  */
 
 import type {CopyBase} from './config/copy.ts';
-import type {ResourceConfig} from '../../config/types.ts';
-import type {DriverContext, StepOutcome} from '../../failover/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Progress} from '../../base/common/progress.ts';
-import type {Result} from '../../base/common/result.ts';
 import type {TrialOrder} from '../../base/common/trial.ts';
 import {confirmEnd} from '../worker/worker-runs.ts';
-import type {DriverHost} from '../kit/call.ts';
+import {defineDriver, done, neutral, unmeasured} from '../kit.ts';
+import type {DefinedDriver, DriverContext, DriverHost, ResourceConfig} from '../kit.ts';
+import type {StepOutcome} from '../kit.ts';
 import {callsKillTarget} from '../kit/calls-kill-target.ts';
 import {keyOf} from '../kit/resource-groups.ts';
 import {Runs} from '../kit/runs.ts';
-import {neutral} from '../kit/verdict.ts';
-import {unmeasured} from '../kit/ready/answers.ts';
-import {defineDriver, type DefinedDriver} from '../kit/act.ts';
 
 export interface CopyOutcome extends StepOutcome {
   /**
@@ -90,7 +86,7 @@ export interface CopyWays<Config> {
     resource: Config,
     node: NodeName | null,
     context: DriverContext,
-  ): Promise<Result<Replaced, string>>;
+  ): Promise<Replaced | string>;
   /**
    * Describes which data would be lost if the service started on this node. Null if nothing would
    * be lost. Absent in drivers whose start does not depend on the replica.
@@ -139,7 +135,7 @@ export function createCopier<Config extends CopyConfig>(
       ...callsKillTarget(host, resource, context),
       suspend: 'end',
     }),
-    start: async () => ({kind: 'done', detail: 'nothing to do', untouched: true}),
+    start: async () => ({...done('nothing to do'), untouched: true}),
     stop: async (act) => confirmEnd(act, await runs.end(keyOf(act), act.context.deadline)),
   });
   return {

@@ -4,11 +4,9 @@
  * cancelled.
  */
 
-import {commandLine} from '../../base/common/shell-word.ts';
-import {call} from '../kit/call.ts';
-import {refused, sentence, type Untimed} from '../kit/outcome.ts';
+import {call, commandLine, Deadline, failed, refused, sentence, succeeded} from '../kit.ts';
+import type {Untimed} from '../kit.ts';
 import type {PlaceJob} from './place.ts';
-import {Deadline} from '../../base/os/deadline.ts';
 
 interface FreezeJob extends PlaceJob {
   readonly resource: PlaceJob['resource'] & {
@@ -40,7 +38,7 @@ export async function betweenTriggers(
   const thaw = {...job, context: {...job.context, signal: new AbortController().signal}};
   const late = after === null ? null : await trigger(thaw, 'postsnap_trigger', after);
   if (fault !== null) return refused(late === null ? fault : `${fault}; ${late}`);
-  return late === null ? null : {kind: 'failed', detail: late};
+  return late === null ? null : failed(late);
 }
 
 /** Runs one of the configured commands. Returns null if the command exited with 0. */
@@ -51,7 +49,7 @@ async function trigger(
 ): Promise<string | null> {
   const within = {...context, deadline: Deadline.in(triggerMsMax)};
   const result = await call({host, resource, context: within, action: 'run', name: 'snap', argv});
-  if (result.kind === 'exited' && result.code === 0) return null;
+  if (succeeded(result)) return null;
   const program = `${key} ${commandLine(argv.slice(0, 1))}`;
   return sentence(program, result);
 }

@@ -2,7 +2,7 @@
 
 import {joint, type Joint, type JointEnd} from '../../base/host/pipeline.ts';
 import {callAt, type Place, type PlaceJob} from './place.ts';
-import type {Ran} from '../kit/outcome.ts';
+import type {Ran} from '../kit.ts';
 
 export interface Stage {
   readonly name: string;

@@ -4,7 +4,7 @@
  */
 
 import {proofNeeded, proofRank} from '../../base/common/proof.ts';
-import type {Untimed} from '../kit/outcome.ts';
+import {done, type Untimed} from '../kit.ts';
 import {judgePromotion, type Promotion} from './zfs/rules/judge-promotion.ts';
 import type {PlaceJob} from './place.ts';
 
@@ -34,7 +34,4 @@ export function judgeStart({context, host}: PlaceJob, facts: Facts): Promotion {
   });
 }
 
-export const unsent = (why: string): Untimed => ({
-  kind: 'done',
-  detail: `the last changes were not sent: ${why}`,
-});
+export const unsent = (why: string): Untimed => done(`the last changes were not sent: ${why}`);

@@ -6,15 +6,11 @@
  */
 
 import {mkdir} from 'node:fs/promises';
-import type {ResourceConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {remoteOptions} from '../../base/common/remote-shell.ts';
-import {commandLine} from '../../base/common/shell-word.ts';
-import {call, type Call, type DriverHost} from '../kit/call.ts';
+import {call, commandLine, Deadline} from '../kit.ts';
+import type {ActContext, Call, DriverHost, Ran, ResourceConfig} from '../kit.ts';
 import type {TellProgress} from './copier.ts';
-import {Deadline} from '../../base/os/deadline.ts';
-import type {ActContext} from '../kit/context.ts';
-import type {Ran} from '../kit/outcome.ts';
 
 export interface PlaceJob {
   readonly host: DriverHost;

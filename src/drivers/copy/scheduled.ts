@@ -3,9 +3,8 @@
 import {copyReadiness, type LastRun} from '../../base/common/copy-readiness.ts';
 import {copyReceivers} from '../../base/common/copy-receivers.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import type {CopyOrigin, Readiness} from '../../base/common/readiness.ts';
-import type {DriverContext} from '../../failover/types.ts';
-import type {DriverHost} from '../kit/call.ts';
+import type {CopyOrigin} from '../../base/common/readiness.ts';
+import type {DriverContext, DriverHost, Readiness} from '../kit.ts';
 import {lastRunOf} from '../kit/last-run.ts';
 import type {CopyBase} from './config/copy.ts';
 

@@ -9,8 +9,8 @@ import type {BtrfsCopyResource} from './type.ts';
 import type {KeepRule} from '../../../base/common/retention.ts';
 import {planRetention} from '../zfs/rules/plan-retention.ts';
 import {inWorker} from '../../worker/worker-runs.ts';
-import type {DriverHost} from '../../kit/call.ts';
-import {refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
+import {actOf, done, failed, refused, sentence, succeeded, timed} from '../../kit.ts';
+import type {DriverHost, Untimed} from '../../kit.ts';
 import {createCopier, type Copier, type CopyOutcome} from '../copier.ts';
 import {betweenTriggers} from '../freeze.ts';
 import {runJoined, slowStage, type Stage} from '../joined.ts';
@@ -30,7 +30,6 @@ import {
   type CopyPoint,
   type Store,
 } from './store.ts';
-import {actOf} from '../../kit/act.ts';
 
 /** Maximum number of parallel transfers, one per node. */
 const nodesMax = 4;
@@ -85,7 +84,7 @@ export async function takeSnapshot(job: BtrfsJob, isFinal: boolean): Promise<Unt
   // them, because the application has already stopped.
   const still = {...job, resource: {...job.resource, before: null, after: null}};
   const fault = await betweenTriggers(isFinal ? still : job, take);
-  return fault ?? {kind: 'done', detail: name};
+  return fault ?? done(name);
 }
 
 export function copyTo(job: BtrfsJob, place: Place): Promise<CopyOutcome> {
@@ -122,26 +121,21 @@ async function copyOnce(
   const {source, goal, common} = ends;
   if (common !== goal) {
     const fault = await send(job, place, ends);
-    if (fault !== null) return {kind: 'failed', detail: fault, asOfMs: common?.timeMs ?? null};
+    if (fault !== null) return {...failed(fault), asOfMs: common?.timeMs ?? null};
   }
   // A transfer counts as successful only if the receiver now lists the snapshot.
   const after = await lookAt(job, place, job.resource.dst);
-  if (typeof after === 'string') return {kind: 'failed', detail: after};
+  if (typeof after === 'string') return failed(after);
   const arrived = after.points.find(({id}) => id === goal.id);
   const node = nameOf(job.host, place);
-  if (arrived === undefined)
-    return {kind: 'failed', detail: `the snapshot ${goal.name} did not arrive on ${node}`};
+  if (arrived === undefined) return failed(`the snapshot ${goal.name} did not arrive on ${node}`);
   const link = `${source.top}/${source.folder}/to.${node}`;
   await order(job, null, ['ln', '-sfn', goal.name, link]);
   const {keepThere} = job.resource;
   await dropOld(job, place, {store: after, rules: keepThere, isHeld: (one) => one === arrived});
   const {label, path} = job.resource.dst;
   const time = new Date(goal.timeMs).toISOString();
-  return {
-    kind: 'done',
-    detail: `${label}:${path} is up to date as of ${time}`,
-    asOfMs: goal.timeMs,
-  };
+  return {...done(`${label}:${path} is up to date as of ${time}`), asOfMs: goal.timeMs};
 }
 
 async function send(
@@ -164,7 +158,7 @@ async function send(
     },
   ];
   const results = await runJoined(job, stages, () => undefined);
-  const bad = results.findIndex(({kind, code}) => kind !== 'exited' || code !== 0);
+  const bad = results.findIndex((one) => !succeeded(one));
   if (bad !== -1 || results.length < stages.length) {
     const at = Math.max(0, bad);
     const program = `${stages[at]!.name} on ${nameOf(job.host, stages[at]!.place)}`;

@@ -2,7 +2,7 @@
 
 import {parseMountInfo} from '../../../base/os/linux/mounts.ts';
 import type {Mount} from '../../kit/mount-table.ts';
-import {sentence} from '../../kit/outcome.ts';
+import {sentence, succeeded} from '../../kit.ts';
 import {callAt, nameOf, type Place, type PlaceJob} from '../place.ts';
 import {mountInfoCommand} from '../../../base/os/linux/snapshot-commands.ts';
 
@@ -22,7 +22,7 @@ export async function mountsWithLabel(
     action: 'status',
     outputBytesMax: 4 * 1_024 * 1_024,
   });
-  if (table.kind !== 'exited' || table.code !== 0) {
+  if (!succeeded(table)) {
     return sentence('cat', table);
   }
   const all = parseMountInfo(table.stdout).filter(({fsType}) => fsType === 'btrfs');

@@ -13,19 +13,16 @@ import {judgeStart, unfinishedText, unsent} from '../judge-start.ts';
 import type {SubvolumeOriginResource} from './type.ts';
 import {isWhole} from '../zfs/rules/judge-promotion.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
-import type {DriverHost} from '../../kit/call.ts';
+import {defineDriver, done, failed, neutral, refused, succeeded, unknown} from '../../kit.ts';
+import type {Act, DefinedDriver, DriverHost, Readiness, Untimed} from '../../kit.ts';
 import {originKillTarget} from '../../kit/calls-kill-target.ts';
 import {byOrder, scheduledReadiness, reportCopied, senderOf, withoutSender} from '../scheduled.ts';
-import {refused, type Untimed} from '../../kit/outcome.ts';
-import {neutral} from '../../kit/verdict.ts';
 import {callAt} from '../place.ts';
 import {renameCommand} from '../../../base/os/linux/snapshot-commands.ts';
 import {copyTo, keepHere, takeSnapshot} from './driver.ts';
 import {writeRun} from './run-number.ts';
 import {absentText, standingOf} from './standing.ts';
 import {drop, lookAt, order, type BtrfsJob, type CopyPoint, type Store} from './store.ts';
-import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
 
 export function createSubvolumeOriginDriver(
   host: DriverHost,
@@ -57,7 +54,7 @@ async function ready(job: BtrfsJob): Promise<Readiness> {
   if (run === null) return withoutSender(job);
   const {rid, src} = job.resource;
   const store = await lookAt(job, null, src);
-  if (typeof store === 'string') return {word: 'unknown', detail: store};
+  if (typeof store === 'string') return unknown(store);
   const {copy, last, asOfMs} = standingOf(store, src.path);
   if (copy === null && (last === 0 || !store.subvolumes.has(src.path))) {
     return scheduledReadiness(job, run, {kind: 'never-whole'});
@@ -93,7 +90,7 @@ async function promote(
   }
   context.log(text);
   const fault = await takeUp(job, store, copy);
-  return fault === null ? {kind: 'done', detail: text} : {kind: 'failed', detail: fault};
+  return fault === null ? done(text) : failed(fault);
 }
 
 /**
@@ -127,8 +124,8 @@ async function isEmpty(job: BtrfsJob, node: NodeName, store: Store): Promise<boo
   const {path} = job.resource.dst;
   if (!store.subvolumes.has(path)) return true;
   const argv = ['find', `${store.top}/${path}`, '-mindepth', '1', '-maxdepth', '1', '-print'];
-  const {kind, code, stdout} = await callAt(job, node, {argv, action: 'status'});
-  return kind === 'exited' && code === 0 && stdout === '';
+  const result = await callAt(job, node, {argv, action: 'status'});
+  return succeeded(result) && result.stdout === '';
 }
 
 /**
@@ -207,7 +204,7 @@ async function handOver(job: BtrfsJob): Promise<Untimed> {
   const store = await lookAt(job, null, resource.src);
   if (typeof store === 'string') return unsent(store);
   if (store.run !== context.epoch) {
-    return {kind: 'done', detail: 'nothing to send, because this node only has a replica'};
+    return done('nothing to send, because this node only has a replica');
   }
   // `forced` means that this stop rolls back a start with `--force`, so the local data might be
   // outdated. A snapshot taken now would still get the latest epoch, and so would count as newer
@@ -229,5 +226,5 @@ async function handOver(job: BtrfsJob): Promise<Untimed> {
   const detail = (await Promise.all(sent)).join('; ');
   context.log(detail);
   await keepHere(job);
-  return {kind: 'done', detail};
+  return done(detail);
 }

@@ -15,7 +15,7 @@
  */
 
 import type {BtrfsCopyResource, Subvolume} from './type.ts';
-import {sentence} from '../../kit/outcome.ts';
+import {sentence, succeeded} from '../../kit.ts';
 import {callAt, nameOf, type Place, type PlaceJob} from '../place.ts';
 import {mountsWithLabel} from './mounts.ts';
 
@@ -77,7 +77,7 @@ export async function order(
   argv: readonly string[],
 ): Promise<string | null> {
   const result = await callAt(job, place, {argv});
-  if (result.kind === 'exited' && result.code === 0) return null;
+  if (succeeded(result)) return null;
   const program = `${argv.slice(0, 3).join(' ')} on ${nameOf(job.host, place)}`;
   return sentence(program, result);
 }
@@ -110,7 +110,7 @@ export async function lookAt(
     callAt(job, place, {argv: listed, action: 'status', outputBytesMax: 16 * 1_024 * 1_024}),
     callAt(job, place, {argv: [...linked, '-printf', String.raw`%f %l\n`], action: 'status'}),
   ]);
-  if (list.kind !== 'exited' || list.code !== 0) {
+  if (!succeeded(list)) {
     return sentence('btrfs subvolume list', list);
   }
   const isNew = links.code === 1 && /No such file/.test(links.stderr);

@@ -5,12 +5,10 @@
  */
 
 import type {RsyncResource} from './type.ts';
-import type {StepOutcome} from '../../../failover/types.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
-import {err, ok, type Result} from '../../../base/common/result.ts';
 import {inWorker} from '../../worker/worker-runs.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
-import {outcomeOf} from '../../kit/outcome.ts';
+import {actOf, call, Deadline, failed, outcomeOf} from '../../kit.ts';
+import type {DriverHost, StepOutcome} from '../../kit.ts';
 import {createCopier, type Copier, type CopyOutcome, type Replaced} from '../copier.ts';
 import type {PlaceJob} from '../place.ts';
 import {
@@ -24,8 +22,6 @@ import {
 } from '../snap/snap.ts';
 import {detached, namePrefix, type Volume} from '../snap/volume.ts';
 import {remoteOptions} from '../../../base/common/remote-shell.ts';
-import {Deadline} from '../../../base/os/deadline.ts';
-import {actOf} from '../../kit/act.ts';
 
 /**
  * The options that OpenSVC uses, without `-v`. They copy hard links, owners, ACLs and extended
@@ -70,7 +66,7 @@ export function rsyncArguments(
 
 /** The snapshots of one sync. They are taken for the first transfer and reused for the others. */
 interface Snapshots {
-  readonly taken: Promise<Result<Taken, string>>;
+  readonly taken: Promise<Taken | string>;
   readonly made: readonly Volume[];
 }
 
@@ -143,24 +139,22 @@ export function createRsyncDriver(host: DriverHost): Copier<RsyncResource> {
 
 async function copySnapshots(
   job: PlaceJob,
-  taken: Result<Taken, string>,
+  taken: Taken | string,
   argv: readonly string[],
   send: typeof copyOnce,
 ): Promise<CopyOutcome> {
-  const failed = (detail: string): StepOutcome => ({
-    kind: 'failed',
-    detail,
-    durationMs: job.context.deadline.spentMs,
-  });
-  if (!taken.ok)
-    return failed(`nothing was copied, because no snapshot could be taken: ${taken.error}`);
-  const outcome = await send(job, onSnapshots(job, taken.value, argv));
+  const {deadline} = job.context;
+  if (typeof taken === 'string') {
+    const detail = `nothing was copied, because no snapshot could be taken: ${taken}`;
+    return {...failed(detail), durationMs: deadline.spentMs};
+  }
+  const outcome = await send(job, onSnapshots(job, taken, argv));
   if (outcome.kind === 'unknown') return outcome;
   // A snapshot that fills up during the transfer becomes invalid. So check the snapshot even if
   // rsync has reported success.
-  const damage = await damageOf(job, taken.value);
-  if (damage !== null) return failed(damage);
-  return outcome.kind === 'done' ? {...outcome, asOfMs: taken.value.asOfMs} : outcome;
+  const damage = await damageOf(job, taken);
+  if (damage !== null) return {...failed(damage), durationMs: deadline.spentMs};
+  return outcome.kind === 'done' ? {...outcome, asOfMs: taken.asOfMs} : outcome;
 }
 
 const copyInWorker: typeof copyOnce = (job, argv) => inWorker('rsync', copyOnce, job, argv);
@@ -190,7 +184,7 @@ async function listReplaced(
   {host, context}: PlaceJob,
   resource: RsyncResource,
   node: NodeName | null,
-): Promise<Result<Replaced, string>> {
+): Promise<Replaced | string> {
   const loud = resource.options
     .map((word) => (/^-[a-zA-Z]+$/.test(word) ? word.replaceAll('q', '') : word))
     .filter((word) => word !== '-' && word !== '--quiet');
@@ -200,14 +194,14 @@ async function listReplaced(
   const {kind, code, stdout, stderr} = result;
   if (kind !== 'exited' || (code !== 0 && code !== vanished)) {
     const told = {...result, stderr: causeIn(stderr)};
-    return err(outcomeOf('rsync', told).detail);
+    return outcomeOf('rsync', told).detail;
   }
   const names = [...stdout.matchAll(/(?<=^|\n)\|[*<>ch][^|\n]*\|([^\n]*)/g)]
     .map(([, name]) => unescaped(name!).replace(/\/$/, ''))
     .filter((name) => name !== '.');
   // Without the statistics, something has suppressed the output.
   const isCut = Buffer.byteLength(stdout) >= listedBytesMax || !stdout.includes('Number of files');
-  return ok({names, isCut});
+  return {names, isCut};
 }
 
 /** rsync prints a control character as `\#` and three octal digits. */

@@ -4,15 +4,12 @@
  */
 
 import type {HandOverResource} from './type.ts';
-import type {DriverHost} from '../../kit/call.ts';
+import {defineDriver, done, neutral, restOf, unknown} from '../../kit.ts';
+import type {DefinedDriver, DriverHost, Untimed} from '../../kit.ts';
 import {originKillTarget} from '../../kit/calls-kill-target.ts';
 import {settled} from '../../../base/host/faults.ts';
-import type {Untimed} from '../../kit/outcome.ts';
-import {neutral} from '../../kit/verdict.ts';
-import {defineDriver, type DefinedDriver} from '../../kit/act.ts';
-import {restOf} from '../../kit/context.ts';
 
-const alone: Untimed = {kind: 'done', detail: 'no daemon runs the transfers', untouched: true};
+const alone: Untimed = {...done('no daemon runs the transfers'), untouched: true};
 
 export function createHandOverDriver(host: DriverHost): DefinedDriver<HandOverResource> {
   const {folders} = host;
@@ -26,7 +23,7 @@ export function createHandOverDriver(host: DriverHost): DefinedDriver<HandOverRe
     ],
     probe: async () => neutral('this resource only acts when the service starts or stops'),
     ready: async ({resource: {copy}, context}) =>
-      folders?.().ready(copy, restOf(context)) ?? {word: 'unknown', detail: alone.detail},
+      folders?.().ready(copy, restOf(context)) ?? unknown(alone.detail),
     killTarget: async ({resource: {copy}, context}) => originKillTarget(host, copy, context),
     start: async ({resource: {copy}, context}) =>
       folders?.().takeOver(copy, restOf(context)) ?? alone,
@@ -38,7 +35,7 @@ export function createHandOverDriver(host: DriverHost): DefinedDriver<HandOverRe
         (text) => text,
       );
       context.log(detail);
-      return {kind: 'done', detail};
+      return done(detail);
     },
   });
 }

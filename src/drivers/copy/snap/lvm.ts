@@ -1,6 +1,5 @@
 /** Snapshots of thick and thin logical volumes, for rsync with `snap = yes`. */
 
-import {err, ok, type Result} from '../../../base/common/result.ts';
 import {rowsOf} from '../../disk/volume-group.ts';
 import type {Mount} from '../../kit/mount-table.ts';
 import type {PlaceJob} from '../place.ts';
@@ -29,31 +28,31 @@ interface Row {
   readonly origin: string;
 }
 
-async function select(job: PlaceJob, which: string): Promise<Result<Row | null, string>> {
+async function select(job: PlaceJob, which: string): Promise<Row | null | string> {
   const fields = 'vg_name,lv_name,lv_attr,lv_tags,origin';
   const argv = ['lvs', '--reportformat', 'json', '-o', fields, '--select', which];
   const printed = await output(job, 'status', argv);
-  if (!printed.ok) return printed;
-  const [row, second] = rowsOf(printed.value, 'lv');
-  if (row === undefined) return ok(null);
-  if (second !== undefined) return err(`more than one logical volume matches ${which}`);
+  if (typeof printed === 'string') return printed;
+  const [row, second] = rowsOf(printed.stdout, 'lv');
+  if (row === undefined) return null;
+  if (second !== undefined) return `more than one logical volume matches ${which}`;
   const text = (key: string): string => (typeof row[key] === 'string' ? row[key] : '');
-  return ok({
+  return {
     group: text('vg_name'),
     name: text('lv_name'),
     letters: text('lv_attr'),
     tags: text('lv_tags').split(','),
     origin: text('origin'),
-  });
+  };
 }
 
 /** Returns the logical volume behind a mount. Its file system must be listed in `mountOptions`. */
-export async function logicalVolume(job: PlaceJob, mount: Mount): Promise<Result<Volume, string>> {
+export async function logicalVolume(job: PlaceJob, mount: Mount): Promise<Volume | string> {
   const [major, minor] = mount.numbers.split(':');
   const found = await select(job, `lv_kernel_major=${major} && lv_kernel_minor=${minor}`);
-  if (!found.ok) return found;
-  if (found.value === null) return err(`lvs does not list ${mount.source}`);
-  return ok(volumeOf(job, found.value, mount.fsType));
+  if (typeof found === 'string') return found;
+  if (found === null) return `lvs does not list ${mount.source}`;
+  return volumeOf(job, found, mount.fsType);
 }
 
 function volumeOf(job: PlaceJob, origin: Row, fsType: string): Volume {
@@ -82,21 +81,20 @@ function volumeOf(job: PlaceJob, origin: Row, fsType: string): Volume {
     mount: (folder) => ['mount', '-t', fsType, '-o', options, `/dev/${snapshot}`, folder],
     async exists(now) {
       const row = await read(now);
-      if (!row.ok) return row;
-      if (row.value === null) return ok(false);
-      return row.value.tags.includes(tag) && row.value.origin === origin.name
-        ? ok(true)
-        : err(
-            `ha needs the name ${snapshot} for its snapshot, but a volume with that name exists. ` +
-              `Either that volume is not a snapshot of ${path}, or it lacks the tag ${tag}. ` +
-              `Rename or remove ${snapshot}`,
-          );
+      if (typeof row === 'string') return row;
+      if (row === null) return false;
+      return row.tags.includes(tag) && row.origin === origin.name
+        ? true
+        : `ha needs the name ${snapshot} for its snapshot, but a volume with that name exists. ` +
+            `Either that volume is not a snapshot of ${path}, or it lacks the tag ${tag}. ` +
+            `Rename or remove ${snapshot}`;
     },
     async damage(now) {
       const row = await read(now);
-      if (!row.ok) return `the state of the snapshot ${snapshot} is unknown: ${row.error}`;
-      if (row.value === null) return `the snapshot ${snapshot} has disappeared`;
-      const {letters} = row.value;
+      if (typeof row === 'string')
+        return `the state of the snapshot ${snapshot} is unknown: ${row}`;
+      if (row === null) return `the snapshot ${snapshot} has disappeared`;
+      const {letters} = row;
       if (letters[4] === 'a' && letters[8] !== 'F') return null;
       return /[IS]/.test(letters[4] ?? '')
         ? `the snapshot ${snapshot} overflowed, because too much data on ${path} changed ` +

@@ -7,7 +7,6 @@
  * leftover snapshot is never mounted, and can not block the deactivation of its volume group.
  */
 
-import {err, ok, type Result} from '../../../base/common/result.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import type {PlaceJob} from '../place.ts';
 import {
@@ -35,36 +34,35 @@ export async function takeSnapshots(
   job: PlaceJob,
   paths: readonly string[],
   made: Volume[],
-): Promise<Result<Taken, string>> {
-  const found = await findSources(job, paths);
-  if (!found.ok) return found;
-  const sources = found.value;
+): Promise<Taken | string> {
+  const sources = await findSources(job, paths);
+  if (typeof sources === 'string') return sources;
   for (const volume of volumesOf(sources)) {
     const fault = await removeSnapshot(job, volume);
-    if (fault !== null) return err(fault);
+    if (fault !== null) return fault;
   }
   const asOfMs = Date.now();
   for (const volume of volumesOf(sources)) {
-    if (job.context.signal.aborted) return err('the sync was cancelled');
+    if (job.context.signal.aborted) return 'the sync was cancelled';
     made.push(volume);
     // lvcreate is never cancelled, because it could leave the service's volume suspended.
     const created = await output(detached(job, createMs), 'run', volume.create);
-    if (!created.ok) return created;
+    if (typeof created === 'string') return created;
   }
   for (const {volume, inside} of outermost(sources)) {
     const fault = (await volume.lacks?.(job, inside)) ?? null;
-    if (fault !== null) return err(fault);
+    if (fault !== null) return fault;
   }
-  return ok({sources, asOfMs});
+  return {sources, asOfMs};
 }
 
 /** Removes the snapshot if it exists and is ours. Returns null if it is gone, otherwise why not. */
 async function removeSnapshot(job: PlaceJob, volume: Volume): Promise<string | null> {
   const exists = await volume.exists(job);
-  if (!exists.ok) return exists.error;
-  if (!exists.value) return null;
+  if (typeof exists === 'string') return exists;
+  if (!exists) return null;
   const removed = await output(job, 'run', volume.remove);
-  return removed.ok ? null : removed.error;
+  return typeof removed === 'string' ? removed : null;
 }
 
 /** Removes snapshots. A failure is only logged, because the next sync tries again. */
@@ -83,7 +81,7 @@ export async function removeLeftovers(job: PlaceJob, paths: readonly string[]): 
   const sources: Source[] = [];
   for (const path of paths) {
     const source = await findSource(job, path);
-    if (source.ok) sources.push(source.value);
+    if (typeof source !== 'string') sources.push(source);
   }
   await removeSnapshots(job, volumesOf(sources));
 }
@@ -139,9 +137,10 @@ export async function foreseeSnapshots(
   argv: readonly string[],
 ): Promise<readonly string[]> {
   const found = await findSources(job, paths);
-  if (!found.ok) return [`# the sync would fail, because no snapshot can be taken: ${found.error}`];
-  const volumes = volumesOf(found.value);
-  const {mounts} = scriptOf(job, found.value);
+  if (typeof found === 'string')
+    return [`# the sync would fail, because no snapshot can be taken: ${found}`];
+  const volumes = volumesOf(found);
+  const {mounts} = scriptOf(job, found);
   return [
     ...volumes.map(({create}) => `${commandLine(create)}  # once for all nodes`),
     commandLine(withOwnMounts),

@@ -2,7 +2,6 @@
 
 import {lstat, realpath, stat} from 'node:fs/promises';
 import {dirname, join, relative} from 'node:path';
-import {err, ok, type Result} from '../../../base/common/result.ts';
 import {
   bindIdentity,
   isWithin,
@@ -30,68 +29,66 @@ export function volumesOf(sources: readonly Source[]): readonly Volume[] {
   return [...new Map(sources.map(({volume}) => [volume.snapshot, volume])).values()];
 }
 
-export async function findSource(job: PlaceJob, path: string): Promise<Result<Source, string>> {
+export async function findSource(job: PlaceJob, path: string): Promise<Source | string> {
   const mounts = await readMounts();
-  if (typeof mounts === 'string') return err(mounts);
-  const folder = await looked(job, folderOf(path));
-  if (!folder.ok) return err(`${path} can not be read: ${folder.error}`);
-  const found = await locate(job, mounts, folder.value);
-  return found.ok
-    ? ok({...found.value, path, folder: folder.value})
-    : err(`${path}: ${found.error}`);
+  if (typeof mounts === 'string') return mounts;
+  const real = await looked(job, folderOf(path));
+  if (typeof real === 'string') return `${path} can not be read: ${real}`;
+  const found = await locate(job, mounts, real.folder);
+  return typeof found === 'string' ? `${path}: ${found}` : {...found, path, folder: real.folder};
 }
 
-async function folderOf(path: string): Promise<string> {
+async function folderOf(path: string): Promise<{readonly folder: string}> {
   const real = await realpath(path);
-  return (await stat(real)).isDirectory() ? real : dirname(real);
+  return {folder: (await stat(real)).isDirectory() ? real : dirname(real)};
 }
 
 async function locate(
   job: PlaceJob,
   mounts: readonly Mount[],
   folder: string,
-): Promise<Result<Location, string>> {
+): Promise<Location | string> {
   const [mount, inside] = [mountAround(mounts, folder), bindIdentity(mounts, folder)?.root];
   if (mount === null || inside === undefined)
-    return err('its file system was not found in the mount table');
+    return 'its file system was not found in the mount table';
   if (mount.fsType === 'btrfs') return inSubvolume(job, mount, folder);
   if (/zfs/.test(mount.fsType)) {
-    return err('it is on ZFS: use type = zfs, which replicates snapshots, or set snap = no');
+    return 'it is on ZFS: use type = zfs, which replicates snapshots, or set snap = no';
   }
   const uuid = await mappedUuid(mount.numbers);
   if (uuid?.startsWith('LVM-') !== true || !mountOptions.has(mount.fsType)) {
-    return err(
+    return (
       `it is on ${mount.source} (${mount.fsType}), where no snapshot is possible. Move it to ` +
-        'btrfs or to an LVM volume with ext4 or XFS, or set snap = no',
+      'btrfs or to an LVM volume with ext4 or XFS, or set snap = no'
     );
   }
   const volume = await logicalVolume(job, mount);
-  return volume.ok ? ok({volume: volume.value, inside}) : volume;
+  return typeof volume === 'string' ? volume : {volume, inside};
 }
 
 /** Returns the sources with their volumes, or an error message if snapshots can not be used. */
 export async function findSources(
   job: PlaceJob,
   paths: readonly string[],
-): Promise<Result<readonly Source[], string>> {
+): Promise<readonly Source[] | string> {
   const mounts = await readMounts();
-  if (typeof mounts === 'string') return err(mounts);
+  if (typeof mounts === 'string') return mounts;
   const sources: Source[] = [];
   for (const path of paths) {
     const source = await findSource(job, path);
-    if (!source.ok) return source;
+    if (typeof source === 'string') return source;
     // Refuse a source that has other file systems mounted below it. In the snapshot their mount
     // points would be empty, so rsync would delete their files on the receiver.
-    const {folder} = source.value;
+    const {folder} = source;
     const [below] = mountsBelow(mounts, folder);
     if (below !== undefined) {
       const hint = 'in "src", list only folders that have no mounts below them';
-      return err(`${below} is mounted below ${folder}, and would not be in the snapshot: ${hint}`);
+      return `${below} is mounted below ${folder}, and would not be in the snapshot: ${hint}`;
     }
-    sources.push(source.value);
+    sources.push(source);
   }
   const fault = await propagationFault(job);
-  return fault === null ? ok(sources) : err(fault);
+  return fault ?? sources;
 }
 
 /**
@@ -102,8 +99,8 @@ export async function findSources(
  */
 async function propagationFault(job: PlaceJob): Promise<string | null> {
   const printed = await output(job, 'status', propagation.query);
-  if (!printed.ok) return printed.error;
-  return printed.value.includes('shared')
+  if (typeof printed === 'string') return printed;
+  return printed.stdout.includes('shared')
     ? null
     : 'mount propagation is not "shared" on this host. rsync runs in its own mount namespace, ' +
         'so file systems that other services unmount would stay in use until the transfer ' +
@@ -132,7 +129,7 @@ const topInode = 256;
  */
 const stubInode = 2;
 
-const show = (job: PlaceJob, path: string): Promise<Result<string, string>> =>
+const show = (job: PlaceJob, path: string) =>
   output(job, 'status', ['btrfs', 'subvolume', 'show', path]);
 
 function fieldOf(text: string, name: string): string | undefined {
@@ -143,25 +140,25 @@ async function inSubvolume(
   job: PlaceJob,
   mount: Mount,
   folder: string,
-): Promise<Result<Location, string>> {
+): Promise<Location | string> {
   let top = folder;
   for (;;) {
     const facts = await looked(job, lstat(top));
-    if (!facts.ok) return err(`${top} can not be read: ${facts.error}`);
-    if (facts.value.ino === topInode) break;
+    if (typeof facts === 'string') return `${top} can not be read: ${facts}`;
+    if (facts.ino === topInode) break;
     if (top === mount.mountPoint) {
-      return err(
+      return (
         `the mount at ${top} shows only a subfolder of a btrfs subvolume: mount the whole ` +
-          'subvolume',
+        'subvolume'
       );
     }
     top = dirname(top);
   }
   const shown = await show(job, top);
-  if (!shown.ok) return shown;
-  const uuid = fieldOf(shown.value, 'UUID');
-  if (uuid === undefined) return err(`btrfs reports no UUID for ${top}`);
-  return ok({volume: volumeOf(job, top, uuid), inside: `/${relative(top, folder)}`});
+  if (typeof shown === 'string') return shown;
+  const uuid = fieldOf(shown.stdout, 'UUID');
+  if (uuid === undefined) return `btrfs reports no UUID for ${top}`;
+  return {volume: volumeOf(job, top, uuid), inside: `/${relative(top, folder)}`};
 }
 
 function volumeOf(job: PlaceJob, top: string, uuid: string): Volume {
@@ -173,26 +170,23 @@ function volumeOf(job: PlaceJob, top: string, uuid: string): Volume {
     mount: (folder) => bindCommand(snapshot, folder),
     async exists(now) {
       const facts = await looked(now, lstat(snapshot));
-      if (!facts.ok) {
-        return facts.error === 'ENOENT' ? ok(false) : err(`${snapshot}: ${facts.error}`);
-      }
-      const foreign = err(
+      if (typeof facts === 'string') return facts === 'ENOENT' ? false : `${snapshot}: ${facts}`;
+      const foreign =
         `${snapshot} is not a read-only snapshot of ${top}, and ha needs this path for its own ` +
-          `snapshot: rename or remove ${snapshot}`,
-      );
-      if (facts.value.ino !== topInode) return foreign;
+        `snapshot: rename or remove ${snapshot}`;
+      if (facts.ino !== topInode) return foreign;
       const shown = await show(now, snapshot);
-      if (!shown.ok) return shown;
-      const isChild = fieldOf(shown.value, 'Parent UUID') === uuid;
-      return isChild && fieldOf(shown.value, 'Flags') === 'readonly' ? ok(true) : foreign;
+      if (typeof shown === 'string') return shown;
+      const isChild = fieldOf(shown.stdout, 'Parent UUID') === uuid;
+      return isChild && fieldOf(shown.stdout, 'Flags') === 'readonly' ? true : foreign;
     },
     async lacks(now, inside) {
       const stubs = ['-type', 'd', '-inum', String(stubInode), '!', '-name', `.${namePrefix}*`];
       const argv = ['find', join(snapshot, inside), ...stubs, '-print', '-quit'];
       const found = await output(now, 'status', argv);
-      if (!found.ok) return found.error;
-      if (found.value === '') return null;
-      const nested = join(top, relative(snapshot, found.value.trimEnd()));
+      if (typeof found === 'string') return found;
+      if (found.stdout === '') return null;
+      const nested = join(top, relative(snapshot, found.stdout.trimEnd()));
       return (
         `${nested} is a nested subvolume, and would be empty in the snapshot: in "src", list ` +
         'only folders that contain no subvolume'

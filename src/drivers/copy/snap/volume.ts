@@ -1,12 +1,8 @@
 /** The common interface to LVM and btrfs snapshots, for rsync with `snap = yes`. */
 
 import {digestText} from '../../../base/common/hash.ts';
-import {err, ok, type Result} from '../../../base/common/result.ts';
-import {commandLine} from '../../../base/common/shell-word.ts';
-import {call} from '../../kit/call.ts';
-import {sentence} from '../../kit/outcome.ts';
+import {call, commandLine, Deadline, sentence, succeeded, type Ran} from '../../kit.ts';
 import type {PlaceJob} from '../place.ts';
-import {Deadline} from '../../../base/os/deadline.ts';
 
 /**
  * An LVM volume or a btrfs subvolume, with the operations on its snapshot. Each resource has at
@@ -20,7 +16,7 @@ export interface Volume {
   /** The command that mounts the snapshot at a folder. */
   mount(folder: string): readonly string[];
   /** Returns whether the snapshot exists, or an error if its name is in use for something else. */
-  exists(job: PlaceJob): Promise<Result<boolean, string>>;
+  exists(job: PlaceJob): Promise<boolean | string>;
   /**
    * Checks that the snapshot has the whole content of the source folder. `inside` is that folder's
    * path within the volume. Returns an error message if something is missing, such as the files of
@@ -54,24 +50,24 @@ export function detached(job: PlaceJob, deadlineMs: number): PlaceJob {
   return {...job, context: {...job.context, deadline: Deadline.in(deadlineMs), signal}};
 }
 
-/** Runs a command, and returns its output. */
+/** Runs a command. Returns why it failed, unless its exit code is 0. */
 export async function output(
   job: PlaceJob,
   action: 'status' | 'run',
   argv: readonly string[],
-): Promise<Result<string, string>> {
+): Promise<Ran | string> {
   const {context} = job;
   const result = await call({host: job.host, resource: job.resource, context, action, argv});
-  if (result.kind === 'exited' && result.code === 0) return ok(result.stdout);
-  return err(sentence(commandLine(argv), result));
+  return succeeded(result) ? result : sentence(commandLine(argv), result);
 }
 
 /**
  * Waits for a file system call, with a timeout. The error is a code such as ENOENT, or "no answer".
  */
-export function looked<Value>(job: PlaceJob, work: Promise<Value>): Promise<Result<Value, string>> {
-  return job.context.deadline.atMost(10_000).race(
-    work.then(ok, (error: NodeJS.ErrnoException) => err(error.code ?? String(error))),
-    err('no answer'),
-  );
+export function looked<Value extends object>(
+  job: PlaceJob,
+  work: Promise<Value>,
+): Promise<Value | string> {
+  const caught = work.catch((error: NodeJS.ErrnoException) => error.code ?? String(error));
+  return job.context.deadline.atMost(10_000).race(caught, 'no answer');
 }

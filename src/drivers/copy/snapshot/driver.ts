@@ -6,13 +6,11 @@
 
 import type {SnapshotResource} from './type.ts';
 import {isOwnSnapshot, snapshotName} from '../zfs/rules/copy-names.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
+import {actOf, call, done, failed, refused, sentence, succeeded, timed} from '../../kit.ts';
+import type {Act, ActContext, DriverHost, Untimed} from '../../kit.ts';
 import {mountsWithLabel} from '../btrfs/mounts.ts';
-import {refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
 import {createCopier, type Copier} from '../copier.ts';
 import {plural} from '../../../base/common/plural.ts';
-import {actOf, type Act} from '../../kit/act.ts';
-import type {ActContext} from '../../kit/context.ts';
 
 /** A dataset or subvolume of which snapshots are taken. */
 interface Source {
@@ -52,8 +50,8 @@ async function snapshotAll(job: Act<SnapshotResource>): Promise<Untimed> {
     if (fault === null) await dropOld(source, resource.keep, context);
     else faults.push(fault);
   }
-  if (faults.length > 0) return {kind: 'failed', detail: faults.join('; ')};
-  return {kind: 'done', detail: plural(sources.length, 'snapshot')};
+  if (faults.length > 0) return failed(faults.join('; '));
+  return done(plural(sources.length, 'snapshot'));
 }
 
 /**
@@ -74,7 +72,7 @@ async function ask(
   argv: readonly string[],
 ): Promise<{readonly text: string} | string> {
   const result = await call({host, resource, context, action: 'run', argv});
-  if (result.kind === 'exited' && result.code === 0) return {text: result.stdout};
+  if (succeeded(result)) return {text: result.stdout};
   const program = argv.slice(0, 3).join(' ');
   return sentence(program, result);
 }

@@ -2,15 +2,13 @@
  * Runs ZFS commands on this host, or on another host over ssh. Also reads the state of a dataset.
  */
 
-import {err, ok, type Result} from '../../../base/common/result.ts';
 import {treeCommand, treeReader, type TreeQuestion} from './rules/read-tree.ts';
 import {faultOfTransfer} from './rules/transfer-faults.ts';
 import type {Tree} from './rules/types.ts';
 import {nextTurn} from '../../../base/host/spawn-turn.ts';
-import {sentence, type Ran} from '../../kit/outcome.ts';
+import {sentence, stepOf, succeeded, type Ran} from '../../kit.ts';
 import {callAt, nameOf, type Place} from '../place.ts';
 import type {CopyJob} from './job.ts';
-import {stepOf} from '../../kit/context.ts';
 
 /** Time limit for a query, ms. A pool with ten thousand snapshots needs some time. */
 const askMsMax = 120_000;
@@ -24,7 +22,7 @@ export async function order(
   argv: readonly string[],
 ): Promise<string | null> {
   const result = await callAt(job, place, {argv});
-  return result.kind === 'exited' && result.code === 0 ? null : wordOf(job, place, {argv, result});
+  return succeeded(result) ? null : wordOf(job, place, {argv, result});
 }
 
 /**
@@ -36,8 +34,7 @@ export async function quietly(
   place: Place,
   argv: readonly string[],
 ): Promise<boolean> {
-  const {kind, code} = await callAt(job, place, {argv, action: 'status'});
-  return kind === 'exited' && code === 0;
+  return succeeded(await callAt(job, place, {argv, action: 'status'}));
 }
 
 /** Runs a query. Returns its output, or the reason why it failed. */
@@ -45,10 +42,9 @@ export async function answerOf(
   job: CopyJob,
   place: Place,
   argv: readonly string[],
-): Promise<Result<string, string>> {
+): Promise<Ran | string> {
   const result = await callAt(job, place, {argv, action: 'status', outputBytesMax: listBytesMax});
-  if (result.kind === 'exited' && result.code === 0) return ok(result.stdout);
-  return err(wordOf(job, place, {argv, result}));
+  return succeeded(result) ? result : wordOf(job, place, {argv, result});
 }
 
 function wordOf(
@@ -101,7 +97,7 @@ export async function lookAt(
       oldPlaces.add(place);
       continue;
     }
-    if (result.kind !== 'exited' || result.code !== 0) {
+    if (!succeeded(result)) {
       if (/dataset does not exist/.test(result.stderr)) return null;
       return wordOf(job, place, {argv, result});
     }

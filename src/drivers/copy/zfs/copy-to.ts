@@ -3,13 +3,13 @@
  * and protects the common snapshot from deletion.
  */
 
-import {formatDuration} from '../../../base/common/duration.ts';
 import {plural} from '../../../base/common/plural.ts';
 import {holdTag, markOf} from './rules/copy-names.ts';
 import {markProperty} from '../../disk/zpool/rules/copy-mark.ts';
 import {latestCommon, planCopy, type CopyEnds, type DatasetPlan} from './rules/plan-copy.ts';
 import type {Dataset, Point, Tree} from './rules/types.ts';
-import {refused, timed, sentence, type Untimed} from '../../kit/outcome.ts';
+import {done, failed, formatDuration, refused, sentence, succeeded, timed} from '../../kit.ts';
+import type {Untimed} from '../../kit.ts';
 import type {CopyOutcome, DatasetTime} from '../copier.ts';
 import {nameOf, withConnection, callAt, type Place} from '../place.ts';
 import {isOld, lookAt, order, quietly} from './ask.ts';
@@ -20,7 +20,6 @@ import {standingOf} from './original-or-copy.ts';
 import {receiveCommand, sendCommand, type Transfer} from './rules/commands.ts';
 import {complaintsOf, sendProgress} from './rules/send-progress.ts';
 import {faultOfTransfer, type TransferFault} from './rules/transfer-faults.ts';
-import type {RunResult} from '../../../base/host/run.ts';
 import {runJoined, slowStage, type Stage} from '../joined.ts';
 
 type Ends = CopyEnds & {readonly target: Tree | null};
@@ -81,7 +80,7 @@ async function copyInRounds(job: CopyJob, place: Place, snapshot?: string): Prom
     if (due.length === 0) return settle({job, place, goal, ends, sealed, faults, sentCount});
     await holdGoal(job, place, goal);
     const unready = await prepare(job, place, ends);
-    if (unready !== null) return {kind: 'failed', detail: unready};
+    if (unready !== null) return failed(unready);
     for (const [index, plan] of due.entries()) {
       const counted = due.length === 1 ? job : countedIn(job, `${index + 1} of ${due.length}`);
       const fault = await send({job: counted, place, ends, sealed}, plan);
@@ -89,10 +88,9 @@ async function copyInRounds(job: CopyJob, place: Place, snapshot?: string): Prom
       else faults.set(plan.path, fault);
     }
   }
-  return {
-    kind: 'failed',
-    detail: `the replica is still incomplete after ${roundsMax} transfers: see the service's log`,
-  };
+  return failed(
+    `the replica is still incomplete after ${roundsMax} transfers: see the service's log`,
+  );
 }
 
 /**
@@ -220,7 +218,7 @@ async function settle(settled: Settled): Promise<Outcome> {
     const more = rest.slice(0, faultsMax - 1);
     const others = rest.length - more.length;
     const tail = others > 0 ? [`and errors in ${plural(others, 'more dataset')}`] : [];
-    return {kind: 'failed', detail: [first, ...more, ...tail].join('; '), asOfMs, datasets};
+    return {...failed([first, ...more, ...tail].join('; ')), asOfMs, datasets};
   }
   const root = ends.target!.datasets[0]!;
   const lacks = await protect(job, place, root);
@@ -234,9 +232,9 @@ async function settle(settled: Settled): Promise<Outcome> {
   for (const warning of warnings) job.context.log(warning);
   const state = `${ends.dst} ${was} up to date as of ${new Date(asOfMs!).toISOString()}${many}`;
   const detail = [state, ...warnings].join('; ');
-  if (lacks.length === 0) return {kind: 'done', detail, asOfMs, datasets};
+  if (lacks.length === 0) return {...done(detail), asOfMs, datasets};
   const but = `${detail}, but ${lacks.join('; ')}`;
-  return {kind: 'failed', detail: but, asOfMs, datasets, hasArrived: true};
+  return {...failed(but), asOfMs, datasets, hasArrived: true};
 }
 
 /**
@@ -290,7 +288,7 @@ async function transfer(job: CopyJob, place: Place, what: Transfer): Promise<Tra
     if (news !== null) job.tell?.(news);
   });
   const ended = results.map((result, index) => ({result, name: stages[index]!.name}));
-  if (ended.length === stages.length && results.every(isDone)) return null;
+  if (ended.length === stages.length && results.every(succeeded)) return null;
   const silent = ended.find(({result}) => !['exited', 'signalled'].includes(result.kind));
   if (silent !== undefined) {
     const {name: program, result} = silent;
@@ -326,7 +324,8 @@ async function strayToken(
   const argv = ['zfs', 'send', '-n', ...sendCommand(what).slice(2)];
   const result = await callAt(job, null, {argv, action: 'status'});
   const node = nameOf(job.host, place);
-  if (!isDone(result)) return faultOfTransfer({...what, node, receiver: '', sender: result.stderr});
+  if (!succeeded(result))
+    return faultOfTransfer({...what, node, receiver: '', sender: result.stderr});
   // The token's own content is printed first, and could imitate such a line.
   const lines = result.stdout.matchAll(/^(?:full|incremental\t[^\t\n]+)\t([^\t\n@]+)@/gm);
   if ([...lines].at(-1)?.[1] === what.from) return null;
@@ -337,5 +336,3 @@ async function strayToken(
       `"zfs receive -A ${what.to}" on ${node}`,
   };
 }
-
-const isDone = ({kind, code}: RunResult): boolean => kind === 'exited' && code === 0;

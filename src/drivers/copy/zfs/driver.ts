@@ -8,8 +8,7 @@
 
 import type {ZfsCopyResource} from './type.ts';
 import {inWorker} from '../../worker/worker-runs.ts';
-import type {DriverHost} from '../../kit/call.ts';
-import {timed} from '../../kit/outcome.ts';
+import {actOf, timed, type DriverHost} from '../../kit.ts';
 import {createCopier, type Copier} from '../copier.ts';
 import {copyTo, lookAtBoth} from './copy-to.ts';
 import {keepHere} from './keep.ts';
@@ -17,7 +16,6 @@ import {lossHere} from './origin.ts';
 import {noteRun} from './original-or-copy.ts';
 import {takeSnapshot, isExcluded} from './snapshot.ts';
 import {tryOut} from './trial.ts';
-import {actOf} from '../../kit/act.ts';
 import type {KeepRule} from '../../../base/common/retention.ts';
 import {plural} from '../../../base/common/plural.ts';
 import {planCopy, type DatasetPlan, type SendStep} from './rules/plan-copy.ts';

@@ -39,8 +39,8 @@ export async function sealedIn(
   const paths = tree.datasets.filter(({encrypted}) => encrypted).map(({path}) => path);
   if (paths.length === 0) return new Set();
   const answer = await answerOf(job, place, marksCommand(dataset));
-  if (!answer.ok) return answer.error;
-  const marked = readMarks(answer.value);
+  if (typeof answer === 'string') return answer;
+  const marked = readMarks(answer.stdout);
   return new Set(paths.filter((path) => !marked.has(`${dataset}${path}`)));
 }
 
@@ -52,8 +52,8 @@ async function isParentEncrypted(
   if (isOld(place) || !name.includes('/')) return false;
   const argv = ['zfs', 'get', '-H', '-o', 'value', 'encryption', parentOf(name)];
   const answer = await answerOf(job, place, argv);
-  if (answer.ok) return !['off', '-'].includes(answer.value.trim());
-  return answer.error.includes('ha: refused: ') ? null : answer.error;
+  if (typeof answer !== 'string') return !['off', '-'].includes(answer.stdout.trim());
+  return answer.includes('ha: refused: ') ? null : answer;
 }
 
 /** Below an encrypted original a dataset is plain on purpose, and the receiver may have no key. */

@@ -14,9 +14,9 @@ import type {NodeName} from '../../../base/common/ids.ts';
 import {finalProperty, markOf, runProperty} from './rules/copy-names.ts';
 import {markProperty} from '../../disk/zpool/rules/copy-mark.ts';
 import {isWhole, lossText} from './rules/judge-promotion.ts';
-import type {Readiness} from '../../../base/common/readiness.ts';
 import type {Tree} from './rules/types.ts';
-import type {DriverHost} from '../../kit/call.ts';
+import {defineDriver, done, failed, neutral, refused, succeeded, unknown} from '../../kit.ts';
+import type {Act, DefinedDriver, DriverHost, Readiness, Untimed} from '../../kit.ts';
 import {originKillTarget} from '../../kit/calls-kill-target.ts';
 import {
   byOrder,
@@ -27,8 +27,6 @@ import {
   withoutSender,
 } from '../scheduled.ts';
 import {untilFree} from '../../kit/until-free.ts';
-import {refused, type Untimed} from '../../kit/outcome.ts';
-import {neutral} from '../../kit/verdict.ts';
 import {openDatasets} from '../../disk/zpool/open-datasets.ts';
 import {lookAt, order, quietly} from './ask.ts';
 import {copyTo} from './copy-to.ts';
@@ -36,7 +34,6 @@ import {copyNameOf, ownOf, type CopyJob} from './job.ts';
 import {keepHere} from './keep.ts';
 import {takeSnapshot} from './snapshot.ts';
 import {standingOf, type Standing} from './original-or-copy.ts';
-import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
 import {callAt} from '../place.ts';
 
 export function createOriginDriver(host: DriverHost): DefinedDriver<ZfsOriginResource> {
@@ -85,7 +82,7 @@ async function ready(job: CopyJob): Promise<Readiness> {
   if (run === null) return withoutSender(job);
   const {src} = job.resource;
   const tree = await lookAt(job, null, src);
-  if (typeof tree === 'string') return {word: 'unknown', detail: tree};
+  if (typeof tree === 'string') return unknown(tree);
   if (tree === null) {
     const isImported = job.context.service.resources.some(
       (one) => one.type === 'disk.zpool' && !one.standby && `${src}/`.startsWith(`${one.name}/`),
@@ -94,7 +91,7 @@ async function ready(job: CopyJob): Promise<Readiness> {
     return scheduledReadiness(job, run, {kind: 'never-whole'});
   }
   const standing = await standingOf(job, null, {dataset: src, tree});
-  if (typeof standing === 'string') return {word: 'unknown', detail: standing};
+  if (typeof standing === 'string') return unknown(standing);
   if (!standing.isCopy) {
     if (standing.last !== null) return scheduledReadiness(job, run, {kind: 'diverged'});
     return scheduledReadiness(job, run, {kind: 'never-whole'}, `${src} is there, but is no copy`);
@@ -146,7 +143,7 @@ async function promote(
   const from = context.forced === true ? undefined : senderOf(job)?.node;
   if (tree === null) {
     if (from !== undefined) return refused(neverWholeText(src, job, from), 'outdated');
-    return {kind: 'done', detail: `${src} is not on this node`, untouched: true};
+    return {...done(`${src} is not on this node`), untouched: true};
   }
   const standing = await standingOf(job, null, {dataset: src, tree});
   if (typeof standing === 'string') return refused(standing);
@@ -177,7 +174,7 @@ async function promote(
   // another program reads the dataset.
   return untilFree(context, async () => {
     const fault = await takeUp(job, wasOriginal);
-    return fault === null ? {kind: 'done', detail: text} : {kind: 'failed', detail: fault};
+    return fault === null ? done(text) : failed(fault);
   });
 }
 
@@ -288,7 +285,7 @@ async function handOver(job: CopyJob): Promise<Untimed> {
   if (standing === null || standing.isCopy) {
     const why =
       standing === null ? 'does not exist on this node' : 'is only a replica on this node';
-    return {kind: 'done', detail: `nothing to send, because ${resource.src} ${why}`};
+    return done(`nothing to send, because ${resource.src} ${why}`);
   }
   const isFinal = context.stillRuns !== true;
   // The commands `before` and `after` pause and resume the application. Skip them if the service
@@ -315,10 +312,10 @@ async function handOver(job: CopyJob): Promise<Untimed> {
   // run the service next. So the local dataset stops being the original, and becomes a copy too.
   const isHandedOver = isFinal && ends.some(({fault}) => fault === null);
   const failure = isHandedOver ? await makeCopy(still) : null;
-  if (failure === null) return {kind: 'done', detail};
+  if (failure === null) return done(detail);
   const warning = `${resource.src} could not be turned into a read-only replica: ${failure}`;
   context.log(warning);
-  return {kind: 'done', detail: `${detail}; ${warning}`};
+  return done(`${detail}; ${warning}`);
 }
 
 /**
@@ -381,9 +378,9 @@ async function writtenWithin(
     return later.flatMap(({name}) => (there.has(name) ? [`${dataset}${path}@${name}`] : []));
   });
   const argv = ['zfs', 'get', '-H', '-p', '-o', 'value', 'written', ...names];
-  const {kind, code, stdout} = await callAt(job, null, {argv, action: 'status'});
-  const values = stdout.trim().split('\n').map(Number);
-  if (kind !== 'exited' || code !== 0 || !values.every((one) => one >= 0)) return null;
+  const result = await callAt(job, null, {argv, action: 'status'});
+  const values = result.stdout.trim().split('\n').map(Number);
+  if (!succeeded(result) || !values.every((one) => one >= 0)) return null;
   const bytes = values.reduce((sum, one) => sum + one, 0);
   return (bytes * ms) / (last.createdMs - first.createdMs);
 }

@@ -9,7 +9,7 @@
 
 import {finalProperty, markOf, runProperty} from './rules/copy-names.ts';
 import type {Tree} from './rules/types.ts';
-import {sentence} from '../../kit/outcome.ts';
+import {sentence, succeeded} from '../../kit.ts';
 import {type Place, callAt} from '../place.ts';
 import {order} from './ask.ts';
 import {copyNameOf, type CopyJob} from './job.ts';
@@ -34,7 +34,7 @@ export async function standingOf(
   const argv = ['zfs', 'get', '-H', '-o', 'value,source', of, dataset];
   const result = await callAt(job, place, {argv, action: 'status'});
   const [, value, source] = /^(-|\d{1,15})\t(.*)\n$/.exec(result.stdout) ?? [];
-  if (result.kind !== 'exited' || result.code !== 0 || value === undefined) {
+  if (!succeeded(result) || value === undefined) {
     const said = sentence(argv.join(' '), result);
     return `could not read which start of the service last wrote to ${dataset}: ${said}`;
   }
@@ -54,8 +54,8 @@ export async function standingOf(
 export async function noteRun(job: CopyJob): Promise<void> {
   const {src} = job.resource;
   const argv = ['zfs', 'get', '-H', '-o', 'value,source', runProperty, src];
-  const {kind, code, stdout} = await callAt(job, null, {argv, action: 'status'});
-  if (kind !== 'exited' || code !== 0 || stdout.endsWith('\tlocal\n')) return;
+  const result = await callAt(job, null, {argv, action: 'status'});
+  if (!succeeded(result) || result.stdout.endsWith('\tlocal\n')) return;
   await order(job, null, ['zfs', 'set', `${runProperty}=${job.context.epoch}`, src]);
 }
 

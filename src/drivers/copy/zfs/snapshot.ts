@@ -1,7 +1,7 @@
 /** Takes the snapshot for one sync. Configured commands can run before and after it. */
 
 import {snapshotName} from './rules/copy-names.ts';
-import type {Untimed} from '../../kit/outcome.ts';
+import {done, type Untimed} from '../../kit.ts';
 import {betweenTriggers} from '../freeze.ts';
 import {lookAt, order} from './ask.ts';
 import {below, copyNameOf, type CopyJob} from './job.ts';
@@ -12,7 +12,7 @@ export async function takeSnapshot(job: CopyJob): Promise<Untimed> {
   const argv = ['zfs', 'snapshot', ...below(job.resource), `${src}@${name}`];
   const fault = await betweenTriggers(job, () => order(job, null, argv));
   if (fault === null || fault.untouched !== true) await dropExcluded(job, name);
-  return fault ?? {kind: 'done', detail: name};
+  return fault ?? done(name);
 }
 
 /**

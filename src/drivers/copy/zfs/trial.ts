@@ -10,10 +10,9 @@ import {holdTag, markOf} from './rules/copy-names.ts';
 import {markProperty} from '../../disk/zpool/rules/copy-mark.ts';
 import {arrivedSnapshots, chooseSnapshot} from './rules/choose-snapshot.ts';
 import type {Point, Tree} from './rules/types.ts';
-import {commandLine} from '../../../base/common/shell-word.ts';
 import type {TrialOrder} from '../../../base/common/trial.ts';
 import {system} from '../../../base/os/system.ts';
-import {refused, type Untimed} from '../../kit/outcome.ts';
+import {commandLine, done, failed, refused, succeeded, type Untimed} from '../../kit.ts';
 import {foreseeLuns, hideLuns, showLuns} from '../../share/iscsi/trial-luns.ts';
 import {loadKey} from '../../disk/zpool/open-datasets.ts';
 import {callAt} from '../place.ts';
@@ -21,14 +20,15 @@ import {lookAt, order, quietly} from './ask.ts';
 import {copyNameOf, type CopyJob} from './job.ts';
 
 export async function tryOut(job: CopyJob, {step, at, dryRun}: TrialOrder): Promise<Untimed> {
-  const root = await copyHere(job);
-  if (root === null) {
+  const copy = await copyHere(job);
+  if (copy === null) {
     const {rid} = job.resource;
     return refused(
       `${job.host.node} has no replica of ${rid}. To test another node's replica, add --node NODE`,
     );
   }
-  if (typeof root !== 'string') return refused(root.fault);
+  if (typeof copy === 'string') return refused(copy);
+  const {root} = copy;
   const trial = trialOf(root);
   const origin = await originOf(job, trial);
   if (origin !== null && !origin.startsWith(`${root}@`)) {
@@ -40,8 +40,8 @@ export async function tryOut(job: CopyJob, {step, at, dryRun}: TrialOrder): Prom
   }
   if (step === 'end') {
     if (origin === null && !dryRun) await hideLuns(lunsAt(job, {root, trial}));
-    if (origin === null) return {kind: 'done', detail: `${root} is not being tested`};
-    if (dryRun) return {kind: 'done', detail: `would delete ${trial}, the test clone of ${origin}`};
+    if (origin === null) return done(`${root} is not being tested`);
+    if (dryRun) return done(`would delete ${trial}, the test clone of ${origin}`);
     return end(job, {root, trial, origin});
   }
   if (origin !== null && step === 'begin') {
@@ -59,7 +59,7 @@ export async function tryOut(job: CopyJob, {step, at, dryRun}: TrialOrder): Prom
   if (dryRun) {
     const shown = `would make ${root}@${chosen.value.name} available in ${trialFolder(job)}`;
     const luns = foreseeLuns(lunsAt(job, {root, trial}));
-    return {kind: 'done', detail: [shown, ...luns].join('\n  ')};
+    return done([shown, ...luns].join('\n  '));
   }
   if (origin !== null) {
     const ended = await end(job, {root, trial, origin});
@@ -96,23 +96,22 @@ export function trialFolder({host, resource, context}: CopyJob): string {
 }
 
 /** The dataset that is marked as a copy of this resource. Null if this node has none. */
-async function copyHere(job: CopyJob): Promise<string | {readonly fault: string} | null> {
+async function copyHere(job: CopyJob): Promise<{readonly root: string} | string | null> {
   const argv = ['zfs', 'get', '-H', '-s', 'local', '-o', 'name,value', markProperty];
-  const {kind, code, stdout, stderr} = await callAt(job, null, {argv, action: 'status'});
-  if (kind !== 'exited' || code !== 0) return {fault: `zfs get: ${stderr.trim() || kind}`};
+  const result = await callAt(job, null, {argv, action: 'status'});
+  if (!succeeded(result)) return `zfs get: ${result.stderr.trim() || result.kind}`;
   const mark = markOf(copyNameOf(job));
-  const rows = stdout.split('\n').map((line) => line.split('\t'));
+  const rows = result.stdout.split('\n').map((line) => line.split('\t'));
   const names = rows.flatMap(([name = '', value]) => (value === mark ? [name] : []));
   // Several datasets can have the mark, if an older replica still exists under another name. In
   // that case, choose the dataset with the configured name (`dst`).
   const {dst} = job.resource;
-  if (names.length < 2 || names.includes(dst))
-    return names.includes(dst) ? dst : (names[0] ?? null);
-  return {
-    fault:
-      `can not tell which dataset to test: the datasets ${names.join(', ')} are each marked ` +
-      `as a replica of ${mark}, and none of them has the configured name ${dst}`,
-  };
+  if (names.includes(dst)) return {root: dst};
+  if (names.length < 2) return names[0] === undefined ? null : {root: names[0]};
+  return (
+    `can not tell which dataset to test: the datasets ${names.join(', ')} are each marked ` +
+    `as a replica of ${mark}, and none of them has the configured name ${dst}`
+  );
 }
 
 /**
@@ -121,8 +120,8 @@ async function copyHere(job: CopyJob): Promise<string | {readonly fault: string}
  */
 async function originOf(job: CopyJob, trial: string): Promise<string | null> {
   const argv = ['zfs', 'get', '-H', '-o', 'value', 'origin', trial];
-  const {kind, code, stdout} = await callAt(job, null, {argv, action: 'status'});
-  return kind === 'exited' && code === 0 ? stdout.trim() : null;
+  const result = await callAt(job, null, {argv, action: 'status'});
+  return succeeded(result) ? result.stdout.trim() : null;
 }
 
 async function begin(
@@ -145,14 +144,14 @@ async function begin(
     const fault = await order(job, null, ['zfs', 'clone', ...own, ...names]);
     if (fault !== null) {
       await end(job, {root, trial, origin});
-      return {kind: 'failed', detail: fault};
+      return failed(fault);
     }
     shown.push(isVolume ? `${system.zfs.volumes}/${trial}${path}` : `${trialFolder(job)}${path}`);
   }
   const luns = await showLuns(lunsAt(job, {root, trial}));
   if (typeof luns === 'string') {
     await end(job, {root, trial, origin});
-    return {kind: 'failed', detail: luns};
+    return failed(luns);
   }
   const time = new Date(point.createdMs).toISOString();
   const lines = [
@@ -160,7 +159,7 @@ async function begin(
     ...shown,
     ...luns,
   ];
-  return {kind: 'done', detail: lines.join('\n  ')};
+  return done(lines.join('\n  '));
 }
 
 /**
@@ -175,7 +174,7 @@ async function end(
   {root, trial, origin}: Trial & {readonly origin: string},
 ): Promise<Untimed> {
   let fault = await hideLuns(lunsAt(job, {root, trial}));
-  if (fault !== null) return {kind: 'failed', detail: fault};
+  if (fault !== null) return failed(fault);
   for (let tries = 0; tries < triesMax; tries += 1) {
     fault = await order(job, null, ['zfs', 'destroy', '-r', trial]);
     if (fault === null || !/busy/.test(fault)) break;
@@ -183,8 +182,8 @@ async function end(
   }
   if (fault !== null && (await originOf(job, trial)) !== null) {
     const who = `to list the processes that use the test clone: fuser -vm ${trialFolder(job)}`;
-    return {kind: 'failed', detail: `${fault} (${who})`};
+    return failed(`${fault} (${who})`);
   }
   await quietly(job, null, ['zfs', 'release', '-r', tagOf(job), origin]);
-  return {kind: 'done', detail: `the test of ${root} has ended, and the test clone was deleted`};
+  return done(`the test of ${root} has ended, and the test clone was deleted`);
 }

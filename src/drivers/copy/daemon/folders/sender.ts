@@ -98,7 +98,7 @@ export class FolderSender {
    */
   async foreign(
     transfer: Transfer,
-    replaced: () => Promise<Result<Replaced, string>>,
+    replaced: () => Promise<Replaced | string>,
   ): Promise<Result<Foreign | null, Hindrance>> {
     const {copy, node, context} = transfer;
     const {dst} = copy.resource;
@@ -109,10 +109,10 @@ export class FolderSender {
     const doubt = this.#doubt(transfer, seen);
     if (doubt === null && seen.changed?.length === 0) return ok(null);
     const found = await replaced();
-    if (!found.ok) return err({exit: exitCodes.failed, text: found.error});
+    if (typeof found === 'string') return err({exit: exitCodes.failed, text: found});
     const changed = doubt === null && seen.changed !== null ? new Set(seen.changed) : null;
-    const names = found.value.names.filter((name) => changed?.has(name) ?? true);
-    const {isCut} = found.value;
+    const names = found.names.filter((name) => changed?.has(name) ?? true);
+    const {isCut} = found;
     if (names.length === 0 && !isCut) return ok(null);
     const why = doubt ?? 'they were written there, after the last transfer';
     return ok({why, files: {names, isCut}});
