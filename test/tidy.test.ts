@@ -10,6 +10,7 @@ import {describe, expect, test} from 'vitest';
 import {checkCircles, checkFolderCircles} from './tidy/circles.ts';
 import {codeOnly} from './tidy/code-only.ts';
 import {checkDependencies, checkOpenings} from './tidy/documents.ts';
+import {checkDrivers} from './tidy/drivers.ts';
 import {projectRoot, readFiles, type Check, type TextFile} from './tidy/files.ts';
 import {checkForbiddenText} from './tidy/forbidden-text.ts';
 import {checkLibraries} from './tidy/imports.ts';
@@ -41,6 +42,7 @@ describe('the project', () => {
     ['has no files that import each other in a circle', checkCircles],
     ['has no folders that import each other in a circle', checkFolderCircles],
     ['keeps what only one system has behind the port', checkPort],
+    ['has drivers with one import and one way to fail', checkDrivers],
     ['keeps lines within 100 columns', checkWidth],
     ['keeps files within 500 lines', checkLength],
     ['has no work that was put off', checkUnfinished],
@@ -216,6 +218,31 @@ describe('what only one system has', () => {
     "import {x} from '../os/linux/b.ts';",
   ])('%j passes in a driver', (line) => {
     expect(checkPort([sample('src/drivers/a.ts', line)])).toEqual([]);
+  });
+});
+
+describe('a driver', () => {
+  const kit = sample('src/drivers/kit.ts', "export * from './kit/act.ts';");
+  const found = (line: string) => checkDrivers([kit, sample('src/drivers/fs/a.ts', '', line)]);
+
+  test.each([
+    "import type {Act} from '../kit/act.ts';",
+    "return {kind: 'failed', detail};",
+    "return {\n  kind: 'done',\n  code: 'busy',\n  detail: 'x',\n};",
+    "if (result.kind === 'exited' && result.code === 0) go();",
+    "if (kind !== 'exited' || code !== 0) go();",
+    'type Read = Lun | {readonly fault: string};',
+  ])('may not write %j', (line) => {
+    expect(found(line)).toEqual([expect.stringMatching(/^src\/drivers\/fs\/a.ts:2: /)]);
+  });
+
+  test.each([
+    "import {failed} from '../kit.ts';",
+    "import {untilFree} from '../kit/until-free.ts';",
+    'return {...failed(detail), brief};',
+    'type Read = Lun | {readonly fault: string; readonly isAway: boolean};',
+  ])('may write %j', (line) => {
+    expect(found(line)).toEqual([]);
   });
 });
 
