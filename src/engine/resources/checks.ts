@@ -43,7 +43,10 @@ export function onProcessEnded(
 /** Begins a round of the checks that are due. */
 export function checkDue(engine: Engine, service: ServiceRuntime): void {
   const enabled = service.config.resources.filter(({disabled}) => !disabled);
-  const isDue = (one: ResourceConfig): boolean => dueMsOf(service, one) <= engine.nowMs;
+  const hasCome = (one: ResourceConfig): boolean => dueMsOf(service, one) <= engine.nowMs;
+  // A primary fails with its instance. Found alone, that would be restarted as a standby is.
+  const isDue = (one: ResourceConfig): boolean =>
+    hasCome(one) || (isRunning(service) && hasCome(instanceOf(service.config, one) ?? one));
   if (!enabled.some(isDue)) return;
   // Whether a service that was only found running may be repaired depends on all of it.
   if (enabled.length === 1 || (isRunning(service) && service.announcement.isFound)) {

@@ -228,6 +228,17 @@ describe('a process that has ended', () => {
     expect(end(new Node({a: {}, b: {}}))).toContain('start a');
   });
 
+  it('has the primary checked with its instance, so that restart = 0 holds for it', () => {
+    const node = new Node({
+      'a': {part: 'instance', standby: true, restart: 0},
+      'a.primary': {part: 'primary', restart: 0},
+    });
+    expect(node.desk.state()).toBe('STARTED');
+    node.is.set('a.primary', 'down');
+    expect(end(node)).toEqual(['stop a.primary', 'stop a', 'start a']);
+    expect(node.desk.state()).toBe('START_FAILED');
+  });
+
   it('changes nothing for a resource without checks', () => {
     expect(end(new Node({a: {repair: {checkIntervalMs: 0}}, b: {}}))).toEqual([]);
   });
