@@ -34,7 +34,7 @@ const share: IscsiShare = {
   chap: null,
 };
 
-async function read(script: string, deadlineMs = 15_000): Promise<Kept | null> {
+async function read(script: string, deadlineMs = 15_000): Promise<Kept | string | null> {
   const zfs = await folder.script('zfs', script);
   const host = {node: nodeName('node1'), programs: {zfs}};
   const context = contextFor(share, {deadlineMs});
