@@ -39,7 +39,7 @@ export function unheardOf(question: Question, gone: readonly PeerRuntime[]): Ref
     (name) => isListed(service, name) && hasForgotten(engine, service, name),
   );
   if (lost !== undefined) {
-    const why = `${lost} has lost its saved state, and its replica might have newer data`;
+    const why = `${lost} has an old saved state or none, and its replica might have newer data`;
     return unsafe('copy-unheard', `${why}: compare the two`);
   }
   const removed = doubted.find((name) => !isListed(service, name) && wasInRecord(service, name));
@@ -97,7 +97,7 @@ export function settleDoubts(engine: Engine, service: ServiceRuntime): void {
   }
 }
 
-/** True if the node has lost its saved state, and so can not tell whether it has written. */
+/** True if the saved state of the node is old or lost, so it can not tell if it has written. */
 export function hasForgotten(engine: Engine, service: ServiceRuntime, node: NodeName): boolean {
   const {copies, replica, config} = service;
   const report = copies.heard.get(node);

@@ -158,7 +158,7 @@ function take(
     isDerived && own?.epoch === record.epoch && !(own.version === 0 && isSameQuorum(own, record));
   if (!isRevised && (!isNewer(record, own) || isRival(record, own))) return;
   const isNamed = record.writer === engine.node || record.copies.includes(engine.node);
-  // A power cut can cost the last record. More is only missing after a reinstall or a restore.
+  // A power cut can cost the last record. If more is missing, it may have been a restore.
   const isRepeated = record.version === 0 && record.writer === own?.writer;
   const isNext = isRepeated || (own?.epoch === record.epoch && own.version + 1 >= record.version);
   const isGap =

@@ -5,6 +5,7 @@
  * - L20: a writer that has its disk or its witness goes on, whatever becomes of its only standby.
  */
 
+import {isNewer, type CopyRecord} from '../../../base/common/copy-record.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {Command} from '../../../state/types.ts';
 import type {Action} from '../actions.ts';
@@ -12,6 +13,7 @@ import type {Copy} from '../copies/copy.ts';
 import {commonOf, lackOf, origin, type Point} from '../copies/history.ts';
 import type {Client, Replication} from '../replication.ts';
 import type {DaemonEvent, Observer} from '../observer.ts';
+import type {DurableEffect} from '../storage.ts';
 import type {World} from '../world.ts';
 import {ByHand} from './by-hand.ts';
 import {Circumstances} from './circumstances.ts';
@@ -45,6 +47,13 @@ const forgotten: Excuse<ReadonlySet<NodeName>> = {
   covers: (nodes) => nodes.size > 0,
 };
 
+const outrun: Excuse<readonly number[]> = {
+  when:
+    'A copy that the last writer awaits has missed two or more records, because its daemon was ' +
+    'away. That looks like a restore, and the same command must help.',
+  covers: (missed) => missed.some((count) => count >= 2),
+};
+
 type Loss = 'old' | 'empty' | undefined;
 
 interface Traces {
@@ -69,7 +78,7 @@ export const untraced: readonly Excuse<Traces>[] = [
   },
 ];
 
-export const unwritten = [switchedOff, forgotten];
+export const unwritten = [switchedOff, forgotten, outrun];
 
 /** The other rules take each node to be able to start the service. */
 export function checksOfCopies(world: World, replication: Replication, report: Report) {
@@ -102,6 +111,11 @@ class Writes implements Observer, Client {
   /** What has become of the state directory of a node since it last confirmed a write. */
   readonly #losses = new Map<NodeName | null, Loss>();
   readonly #forgetful = new Set<NodeName>();
+  /** The nodes on which no daemon has run since their state directory was replaced. */
+  readonly #replaced = new Set<NodeName>();
+  #record: CopyRecord | null = null;
+  /** How many records each node could not hear, since it last knew the newest and was sure. */
+  readonly #missed = new Map<NodeName, number>();
   /** When each node last was no healthy writer. */
   readonly #unfitMs = new Map<NodeName, number>();
 
@@ -127,6 +141,7 @@ class Writes implements Observer, Client {
   onStateReplaced(node: NodeName): void {
     const isEmpty = this.#world.machine(node).storage.accepted === null;
     this.#losses.set(node, isEmpty ? 'empty' : 'old');
+    this.#replaced.add(node);
     if (this.#needs(node)) this.#forgetful.add(node);
   }
 
@@ -134,11 +149,28 @@ class Writes implements Observer, Client {
   onDaemon(node: NodeName, event: DaemonEvent): void {
     const isUnsaved = event === 'down' && this.#world.machine(node).storage.mode === 'full';
     if (isUnsaved && this.#needs(node)) this.#forgetful.add(node);
+    if (event === 'up') this.#replaced.delete(node);
+  }
+
+  onDurable(node: NodeName, effect: DurableEffect): void {
+    const saved = effect.type === 'persist-service' ? effect.facts.copies : undefined;
+    if (saved === undefined) return;
+    if (isNewer(saved.record, this.#record)) {
+      this.#record = saved.record;
+      for (const other of this.#world.nodes) {
+        const isAwake = this.#world.daemon(other)?.paused === false;
+        if (other === node || (isAwake && this.#world.connects(node, other))) continue;
+        this.#missed.set(other, (this.#missed.get(other) ?? 0) + 1);
+      }
+    }
+    if (saved.unsure !== true && !isNewer(this.#record!, saved.record)) this.#missed.delete(node);
   }
 
   onPromoted(copy: Copy): void {
     this.#writer = copy;
     this.#forgetful.clear();
+    // Its start may have begun before that node went.
+    for (const node of this.#replaced) if (this.#needs(node)) this.#forgetful.add(node);
     if (!copy.isForced || !this.#isForceGiven) this.#check(copy, 'is promoted');
     this.#confirmed = commonOf(copy.head, this.#confirmed);
   }
@@ -162,13 +194,18 @@ class Writes implements Observer, Client {
         this.#complain('L19', null, 'no write is confirmed, though all faults have ended');
         return false;
       }
-      if (world.clock.nowMs() === fromMs + forceMs && forgotten.covers(this.#forgetful)) {
+      if (world.clock.nowMs() === fromMs + forceMs && this.#mayAskForForce()) {
         const command = `start ${world.config.services[0]!.name} --force`;
         world.apply({verb: 'ha', node: this.#writer!.node, command});
       }
       world.runUntil(world.clock.nowMs() + lookMs);
     }
     return true;
+  }
+
+  #mayAskForForce(): boolean {
+    const missed = this.#writer?.awaited.copies.map((node) => this.#missed.get(node) ?? 0);
+    return forgotten.covers(this.#forgetful) || outrun.covers(missed ?? []);
   }
 
   #needs(node: NodeName): boolean {
