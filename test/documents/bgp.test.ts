@@ -5,7 +5,7 @@ import {join} from 'node:path';
 import {expect} from 'vitest';
 import {must} from '../cluster/harness/command.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
-import {askStatus} from '../cluster/kit/status.ts';
+import {askStatus, askView} from '../cluster/kit/status.ts';
 import {page} from '../docs/pages.ts';
 import {siteIn, startAt} from '../emulators/hypervisors/site.ts';
 import type {Machine} from '../recipes/kit/machine.ts';
@@ -48,8 +48,16 @@ recipeTest('bgp', {
       await untilServedBy(first);
       expect(await untilReady(machines, 'site')).toBe(first);
     };
+    // For a moment after any move the status is not OK, so the cause has to be there too.
     const expectNotOk = async (): Promise<void> => {
-      for (const {node} of machines) expect((await askStatus(node)).level).not.toBe('OK');
+      for (const {name, node} of machines) {
+        await waitFor(`${name} knows of the failed check`, async () => {
+          const {instances} = (await askView(node)).services[0]!;
+          const checks = instances.find((one) => one.node === first.name)?.readiness?.checks;
+          return checks?.some(({about, word}) => about === 'track#1' && word === 'not-ready');
+        });
+        expect((await askStatus(node)).level).not.toBe('OK');
+      }
     };
 
     // BIRD runs, but has no session.
