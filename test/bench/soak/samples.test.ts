@@ -1,9 +1,9 @@
 import {expect, test} from 'vitest';
 import {compared, type Sample} from './samples.ts';
 
-const metBy = (values: readonly (number | null)[]): readonly (boolean | null)[] => {
+const metBy = (values: readonly (number | null)[], of = 'node1 ha') => {
   const sampleOf = (value: number | null): Sample =>
-    value === null ? [] : [{of: 'node1 ha', unit: 'MB', value}];
+    value === null ? [] : [{of, unit: 'MB', value}];
   return compared(values.map(sampleOf)).map(({met}) => met);
 };
 
@@ -17,4 +17,9 @@ test('what grows all the time misses its target', () => {
 
 test('a program that comes late and stays misses its target', () => {
   expect(metBy([null, null, null, 20])).toEqual([false]);
+});
+
+test('the book of alerts may fill for half of the run, and no longer', () => {
+  expect(metBy([10, 20, 30, 30], 'node1 alerts.json')).toEqual([true]);
+  expect(metBy([10, 20, 30, 40], 'node1 alerts.json')).toEqual([false]);
 });

@@ -23,11 +23,15 @@ const allowedFactor = 1.1;
 /** These parts of the state grow up to a limit that a run does not reach, and then begin anew. */
 const records = /^(?:journal|actions|facts(?=-\d+\.log|$))/;
 
+/** It has the faults of the last hour, so it still fills in the second half hour. */
+const book = 'alerts.json';
+
 export function sampleOf(node: ClusterNode): Sample {
   const used = pidsInGroup(dirname(node.processesFile)).flatMap(usageOf);
   const programs = [...Map.groupBy(used, ({name}) => name), ['all processes', used] as const];
   const state = node.path('/var/lib/ha');
-  const kindOf = (name: string): string => records.exec(name)?.[0] ?? 'other state';
+  const kindOf = (name: string): string =>
+    records.exec(name)?.[0] ?? (name === book ? book : 'other state');
   const sumOf = (names: readonly string[]): number =>
     names.reduce((sum, name) => sum + kilobytesOf(join(state, name)), 0);
   const size = (name: string, value: number) => ({of: `${node.name} ${name}`, unit: 'kB', value});
@@ -83,15 +87,17 @@ export function lineOf(sample: Sample): string {
  */
 export function compared(samples: readonly Sample[]): readonly Row[] {
   const length = Math.floor(samples.length / 4);
-  const [early, late] = [samples.slice(length, 2 * length), samples.slice(-length)];
+  const [second, third] = [1, 2].map((at) => samples.slice(at * length, (at + 1) * length));
+  const late = samples.slice(-length);
   const keyOf = ({of, unit}: Reading): string => `${of} ${unit}`;
   const medianIn = (part: readonly Sample[], key: string): number =>
     medianOf(part.map((sample) => sample.find((one) => keyOf(one) === key)?.value ?? 0));
-  const all = new Map([...early, ...late].flat().map((one) => [keyOf(one), one]));
+  const all = new Map(samples.flat().map((one) => [keyOf(one), one]));
   return [...all].flatMap(([key, {of, unit, isRecord}]) => {
+    const [which, early] = of.endsWith(book) ? ['third', third!] : ['second', second!];
     const [before, value] = [medianIn(early, key), medianIn(late, key)];
     if (before === 0 && value === 0) return [];
-    const beside = `${figure(before)} in the second quarter`;
+    const beside = `${figure(before)} in the ${which} quarter`;
     const target = isRecord ? {} : {atMost: Number((before * allowedFactor).toPrecision(4))};
     return [row({what: of, at: 'last quarter', value, unit, beside, ...target})];
   });
