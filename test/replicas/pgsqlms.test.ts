@@ -8,7 +8,7 @@ import {pageBlocks} from '../recipes/kit/blocks.ts';
 import {Client} from '../recipes/kit/client.ts';
 import {Machine} from '../recipes/kit/machine.ts';
 import {postgresqlTraffic} from '../recipes/kit/postgresql.ts';
-import {readyMs, untilMissed, untilReady} from '../recipes/kit/ready.ts';
+import {activeIfReady, readyMs, untilMissed} from '../recipes/kit/ready.ts';
 import {typeBlocks} from '../recipes/kit/type-blocks.ts';
 
 vi.setConfig({testTimeout: 1_500_000});
@@ -74,6 +74,22 @@ ha apply`;
 
 const boot = ['install -d -o postgres -g postgres /run/postgresql'];
 
+/**
+ * Returns the active machine, once its agent has found the standby connected, and given it 1000.
+ * Before that the standby is ready by a score from before the promotion. The first `monitor` of the
+ * primary replaces that with -1000 if the standby has not yet reached the address.
+ */
+function untilFollowed(machines: readonly Machine[]): Promise<Machine> {
+  const look = async (): Promise<Machine | undefined> => {
+    const active = await activeIfReady(machines, 'db');
+    if (active === undefined) return undefined;
+    const standby = machines.find((machine) => machine !== active)!;
+    const json = await standby.type('ha status db --json || true');
+    return /"score": ?1000\b/.test(json) ? active : undefined;
+  };
+  return waitFor('the primary has given its standby a score', look, readyMs);
+}
+
 clusterTest(
   'PostgreSQL under pgsqlms goes through switches, crashes and power cuts',
   {bmcs: true, disk: 'none'},
@@ -83,7 +99,7 @@ clusterTest(
     const client = await Client.plug(cluster, postgresqlTraffic);
     const expectWell = async (story: string, active: Machine): Promise<void> => {
       await client.served();
-      expect((await untilReady(machines, 'db')).name, story).toBe(active.name);
+      expect((await untilFollowed(machines)).name, story).toBe(active.name);
       expect(await client.missing(), story).toEqual([]);
       console.info(story);
     };
@@ -93,7 +109,7 @@ clusterTest(
     await typeBlocks(machines, clusterBlocks);
     await node1.type(service);
     // The agent may find that the other copy has received as much, and elect that one.
-    if ((await untilReady(machines, 'db')) === node2) await node2.type('ha switch db');
+    if ((await untilFollowed(machines)) === node2) await node2.type('ha switch db');
     await client.start();
     await expectWell('the first start', node1);
     await node1.type('ha switch db');
