@@ -208,7 +208,7 @@ cloudTest(
 
     // Its claims are confirmed, but have no effect.
     cloud.setMode('late');
-    await untilImpaired(pair, 'node2', /routes it to server 1/);
+    await untilImpaired(pair, 'node2', /routes it to server 1, not to node2; if that lasts/);
     cloud.setMode('well');
     await waitFor('node2 serves the clients', async () => (await cloud.fetch(80)) === 'node2');
     expect(cloud.deliver()).toBeGreaterThan(0);
