@@ -143,6 +143,8 @@ archive_command = 'a=${base}/node1/lib/archive; [ ! -e $a.away -a ! -e $a/%f ] &
     );
 
     await one.sql(`select pg_create_physical_replication_slot('ha_node2', true)`);
+    // A probe may use a look from a moment ago, so one has to pass before the node leaves.
+    await untilSql(one, slotNames, 'ha_backup ha_node2');
     world.nodes.pop();
     await untilSql(one, slotNames, 'ha_backup');
     expect(existsSync(`${one.data}/ha-slots`)).toBe(true);
