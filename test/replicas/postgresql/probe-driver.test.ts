@@ -53,6 +53,17 @@ function suspend(pid: number): () => void {
   return resume;
 }
 
+/** While it rests. In a flush it holds a lock that each commit needs. */
+async function suspendWalWriter(node: Node): Promise<() => void> {
+  const pid = childOf(node, 'walwriter');
+  for (;;) {
+    const resume = suspend(pid);
+    const event = await node.sql(`select wait_event from pg_stat_activity where pid = ${pid}`);
+    if (event === 'WalWriterMain') return resume;
+    resume();
+  }
+}
+
 function admit(node: Node, ...lines: readonly string[]): void {
   writeFileSync(`${node.root}/pg_hba.conf`, `${lines.join('\n')}\n`);
   process.kill(postmasterOf(node), 'SIGHUP');
@@ -229,8 +240,15 @@ real('a frozen postmaster is found, although the kept connection answers', patie
 real('a primary whose disk holds its writes leaves, unless commits pass', patient, async () => {
   const {world, one, skip} = await pair('autovacuum = off');
   const later = async (ms: number) => (skip(ms), (await round(one)).primary);
-  const resume = suspend(childOf(one, 'walwriter'));
-  for (let at = 0; at < 12; at += 1) expect(isFailure(await later(8_000))).toBe(false);
+  const resume = await suspendWalWriter(one);
+  for (let at = 0; at < 12; at += 1) {
+    expect(isFailure(await later(8_000))).toBe(false);
+    // A trial takes real time, which the moved clock must not outrun.
+    await eventually(async () => {
+      const {state, impaired} = await later(0);
+      expect([state, impaired]).toEqual(['up', undefined]);
+    });
+  }
   resume();
 
   // To open it blocks, as on a frozen file system.
