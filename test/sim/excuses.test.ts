@@ -139,6 +139,22 @@ describe('the rule about hiccups', () => {
     });
   });
 
+  it('lets data stay suspended beside a node that is off, if nobody knows since when', () => {
+    const away = `boot node3; ${up}; crash node3; run 30s`;
+    const story = (begin: string, end: string): string =>
+      `cluster nodes=3 disks=0 quorum=stop; service web class=data; ${away}; ` +
+      `${begin} node1; run 25s; ${end} node1; run 200s`;
+    // An engine that never goes on with a suspended service.
+    const doubting: StepFunction = (engine, input, nowMs) => {
+      if (engine.services.some(({lease}) => lease.suspension !== null))
+        engine.guard.measured.clear();
+      return engineStep(engine, input, nowMs);
+    };
+    expect(play(story('kill-daemon', 'start-daemon'))).toEqual({broken: null});
+    expect(play(story('pause', 'resume'))).toEqual({broken: null});
+    expect(play(story('pause', 'resume'), doubting)).toEqual({broken: 'L6'});
+  });
+
   it('notices a service that is resumed late', () => {
     // The fault ends at 42 s, and the clock of a machine begins with its boot.
     const slow: StepFunction = (engine, input, nowMs) =>

@@ -100,6 +100,9 @@ function isAbsenceForgotten({world, service, owner, left, restarted}: Hiccup): b
   return restarted.has(owner) || (hasCrashed && restarted.size > 0);
 }
 
+/** The suspension can not be resumed. It is given up once the silent node is proven out. */
+const isInDoubt = (hiccup: Hiccup): boolean => isAbsenceForgotten(hiccup) && reachesReserve(hiccup);
+
 type OutageExcuse = Excuse<Hiccup> & {readonly costs: Harm};
 
 const ownExcuses: readonly OutageExcuse[] = [
@@ -123,7 +126,7 @@ const ownExcuses: readonly OutageExcuse[] = [
       'A majority is the lease, a node is off, and after the restart of a daemon ' +
       '[nobody knows](#the-end-of-a-suspension) since when.',
     costs: 'restart',
-    covers: (hiccup) => isAbsenceForgotten(hiccup) && reachesReserve(hiccup),
+    covers: isInDoubt,
   },
   {
     when: 'At the end of the lease a process waits for its storage, and neither freezes nor dies.',
@@ -219,7 +222,7 @@ export const staysDown: readonly Excuse<Hiccup>[] = [
     covers: (hiccup) =>
       hiccup.service.serviceClass === 'data' &&
       isNodeOff(hiccup) &&
-      (hiccup.suffered.has('restart') || hiccup.suffered.has('reset')),
+      (hiccup.suffered.has('restart') || hiccup.suffered.has('reset') || isInDoubt(hiccup)),
   },
   {
     when: 'Its stop always takes longer than `stop_timeout`, so that none can confirm its end.',
