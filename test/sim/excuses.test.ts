@@ -62,6 +62,11 @@ describe('an excuse', () => {
       'a disk that is copied in a split',
       `cluster; service web; ${up}; cut * *>*; copy-disks node2`,
     ],
+    [
+      'a copied disk whose last slot is read after the split',
+      'cluster links=1 dead=5s lease=short; service web; noise 10300247; boot node1; boot node2; ' +
+        'run 75116ms; cut * *>*; run 299ms; copy-disks node2',
+    ],
   ])('covers %s', (_title, text) => {
     const takers: string[] = [];
     const watched: StepFunction = (engine, input, nowMs) => {

@@ -220,7 +220,10 @@ export class Circumstances implements Observer {
     const back = this.#known.of(keyOf(other), keyOf(own));
     const mine = world.configured(own.node);
     const isCloned = own.isClone || this.#cloned.has(other.node);
-    const slotMs = own.isClone || other.isClone ? -Infinity : ledger.heardMs(own.node, other.node);
+    const hasCopy = this.#hasCopy(own.node, other.node);
+    // A copy may hold a last slot that is read after newer heartbeats have arrived on a link.
+    const readMs = ledger[hasCopy ? 'latestMs' : 'heardMs'](own.node, other.node);
+    const slotMs = own.isClone || other.isClone ? -Infinity : readMs;
     const heardMs = Math.max(known.heardMs, slotMs);
     const renews =
       world.daemon(other.node)?.paused === false &&
@@ -230,7 +233,7 @@ export class Circumstances implements Observer {
       isCloned,
       contradicts: heardMs > Math.max(known.confirmedMs, known.confirmingMs) || renews,
       believesUsDead: back.confirmedMs < Infinity && back.heardMs <= back.confirmedMs,
-      hasUnseenCopy: this.#hasCopy(own.node, other.node) && !known.isCopyEvident,
+      hasUnseenCopy: hasCopy && !known.isCopyEvident,
     };
   }
 }
