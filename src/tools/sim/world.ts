@@ -135,6 +135,11 @@ export class World {
     return this.#files.config;
   }
 
+  /** True if the files that the nodes have read last are not the same on all. */
+  get hasDifferentFiles(): boolean {
+    return new Set([...this.#nodes.values()].map(({loaded}) => loaded.config.digest)).size > 1;
+  }
+
   /** The configuration on this node, and when it was last changed. */
   configured(node: NodeName): SimNode['configured'] {
     return this.#node(node).configured;

@@ -74,7 +74,10 @@ export const unsettled: Excuse<AtNode> = {
   covers: ({ledger, node}) => {
     const engine = ledger.world.daemon(node)?.engine;
     const nodes = engine === undefined ? [] : view(engine, engine.nowMs).nodes;
-    return nodes.some(({configSkew, leaving}) => configSkew || leaving);
+    if (nodes.some(({configSkew, leaving}) => configSkew || leaving)) return true;
+    // The status shows no skew while a change is to end it. That needs the same files on all nodes.
+    const isSkewed = [...(engine?.peers.values() ?? [])].some((peer) => peer.isSkewed);
+    return isSkewed && ledger.world.hasDifferentFiles;
   },
 };
 
