@@ -62,11 +62,11 @@ export const memory: readonly Defect[] = [
     by: {scenario: 'total-partition'},
   },
   {
-    name: 'a reload begins each right anew',
+    name: 'a reload begins each lease anew',
     file: 'engine/reload.ts',
     find: 'engine.leasesLeft = leasesLeft(engine);',
     replace: 'leasesLeft(engine);',
-    by: {scenario: 'reload-after-cut'},
+    by: {scenario: 'reload-without-disk'},
   },
   {
     name: 'damping is ignored',

@@ -27,11 +27,11 @@ export const orders: readonly Defect[] = [
     by: {scenario: 'manual-takeover'},
   },
   {
-    name: 'a monitor that is due keeps a daemon busy until its look has ended',
-    file: 'engine/service/plans.ts',
-    find: 'service.probes.planAt(null);',
-    replace: '',
-    by: {scenario: 'unfrozen-when-a-look-is-due'},
+    name: 'a monitor that is due keeps a daemon busy until its probe has ended',
+    file: 'engine/turn/probes.ts',
+    find: 'service.probes.planAt(nextProbe(engine, service));\n  if (service.plan === null)',
+    replace: 'if (service.plan === null)',
+    by: {seeds: 20},
   },
   {
     name: 'a dry run changes the engine that it is asked of',
