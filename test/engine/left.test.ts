@@ -79,3 +79,23 @@ describe('a node that left', () => {
     expect([one.state(), one.waiting()]).toEqual(['STARTING', 'nothing']);
   });
 });
+
+it('a new daemon heeds a maintenance that the last one has only heard announced', () => {
+  const config = clusterConfig({serviceClass: 'address'});
+  const [one, two] = [new Desk(config), new Desk(config, {node: node2})] as const;
+  one.probe('down');
+  two.probe('up');
+  run([one, two], 6_000);
+  const unannounced = one.engine.facts.peers;
+  two.command({verb: 'shutdown', keep: true, keepMs: 600_000});
+  run([one, two], 1_000);
+  // It lacks the order, which would tell it the same.
+  const stateWith = (peers: typeof unannounced): string => {
+    const next = new Desk(config, {incarnation: 2, nowMs: one.nowMs, nodeFacts: {peers}});
+    next.probe('down');
+    next.runUntil(next.nowMs + 60_000);
+    return next.state();
+  };
+  expect(stateWith(unannounced)).toBe('STARTING');
+  expect(stateWith(one.engine.facts.peers)).toBe('STOPPED');
+});

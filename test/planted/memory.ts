@@ -101,7 +101,7 @@ export const memory: readonly Defect[] = [
     file: 'engine/turn/peer-memory.ts',
     find: 'if (known === null || known.keepingUntil === null) return null;',
     replace: "if (known === null || known.keepingUntil !== '') return null;",
-    by: {scenario: 'kept-rolled-back'},
+    by: {test: 'test/engine/left.test.ts', title: 'heeds a maintenance'},
   },
   {
     name: 'a life that follows at once on another is answered',

@@ -1,6 +1,6 @@
 /** Every planted defect still fits its file. quick.test.ts and main.ts look for them. */
 
-import {readFileSync} from 'node:fs';
+import {existsSync, readFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect, it} from 'vitest';
 import {projectRoot} from '../tidy/files.ts';
@@ -17,6 +17,13 @@ describe('the planted defects', () => {
 
   it.each(catalogue)('$name: fits', (defect) => {
     expect(misfit(sourceOf(defect.file), defect)).toBeNull();
+  });
+
+  it('name tests and scenarios that exist', () => {
+    const files = catalogue.flatMap(({by}) =>
+      'test' in by ? [by.test] : 'scenario' in by ? [`test/scenarios/${by.scenario}.txt`] : [],
+    );
+    expect(files.filter((file) => !existsSync(join(projectRoot, file)))).toEqual([]);
   });
 
   it('do not fit where the text is gone, there twice, or the same', () => {

@@ -29,7 +29,7 @@ export const rights: readonly Defect[] = [
     file: 'engine/proof/last-node.ts',
     find: 'Math.max(issuedMs + leaseMs / 2,',
     replace: 'Math.max(issuedMs + leaseMs * 2,',
-    by: {test: 'test/engine/proof/last-node.test.ts'},
+    by: {test: 'test/engine/proof/long-lease.test.ts'},
   },
   {
     name: 'a right that was lost counts again at once',

@@ -65,7 +65,7 @@ export const starts: readonly Defect[] = [
     file: 'state/claims.ts',
     find: 'return nowMs - unableSinceMs >= config.timing.graceMs;',
     replace: 'return nowMs < 0 && config.timing.graceMs > 0;',
-    by: {scenario: 'three-owner-half-cut'},
+    by: {scenario: 'three-cut-pair-with-etcd'},
   },
   {
     name: 'an unfreeze of all believes the old state',
