@@ -263,3 +263,16 @@ describe('a start by force after the repair', () => {
     expect(play(text(fault), idle, 20_000)).toEqual({broken});
   });
 });
+
+it('excuses a skew that the status does not show only while the files differ', () => {
+  // An engine that starts nothing, and takes its peer for skewed.
+  const stuck: StepFunction = (engine, input, nowMs) => {
+    for (const one of engine.services) one.config = {...one.config, orchestrate: 'no'};
+    const effects = engineStep(engine, input, nowMs);
+    for (const peer of engine.peers.values()) peer.isSkewed = true;
+    return effects;
+  };
+  const story = (edit: string): string => `cluster; service web; ${up}; ${edit}; run 120s`;
+  expect(play(story('skew node2'), stuck)).toEqual({broken: null});
+  expect(play(story('run 1s'), stuck)).toEqual({broken: 'L7'});
+});
