@@ -15,6 +15,8 @@ export interface Findings {
   readonly list: () => readonly Finding[];
 }
 
+const endChars = 480;
+
 export function collectFindings(): Findings {
   const kept: Record<Finding['severity'], Finding[]> = {error: [], warning: [], note: []};
   const told = new Set<string>();
@@ -35,7 +37,7 @@ export function collectFindings(): Findings {
       line: place.line,
       severity,
       code,
-      message: printable(message),
+      message: printable(shortened(message)),
       hint: printable(hint ?? remedy),
     });
   };
@@ -45,6 +47,12 @@ export function collectFindings(): Findings {
     return all;
   };
   return {report, list};
+}
+
+/** A name may be as long as a line. The two ends of its message still say what is wrong. */
+function shortened(message: string): string {
+  if (message.length <= 2 * endChars + 3) return message;
+  return `${message.slice(0, endChars)}...${message.slice(-endChars)}`.toWellFormed();
 }
 
 /**
