@@ -4,6 +4,7 @@
  */
 
 import {createInterface} from 'node:readline';
+import {collectGarbage} from '../../base/host/collect-garbage.ts';
 import {readJournal, type TailQuery} from '../../journal/io/read-journal.ts';
 import type {JournalRecord} from '../../journal/types.ts';
 
@@ -57,4 +58,5 @@ for await (const line of createInterface({input: process.stdin})) {
   if (step === 'drop') reads.delete(id);
   else if (step === 'next') sendPiece(id);
   else await begin(id, step.query);
+  if (reads.size === 0) collectGarbage();
 }

@@ -6,6 +6,7 @@
 
 import {LineSplitter} from '../../operator/control/line-splitter.ts';
 import {lineBytesMax} from '../../operator/control/types.ts';
+import {collectingFlag} from '../../base/host/collect-garbage.ts';
 import {programUrl, startHelper, type Helper} from '../../base/host/start-helper.ts';
 import type {TailQuery} from '../../journal/io/read-journal.ts';
 import type {ReaderOrder, ReaderPiece} from './journal-reader-process.ts';
@@ -108,7 +109,7 @@ export class JournalReader {
     const splitter = new LineSplitter(lineBytesMax);
     const helper = startHelper({
       script: programUrl(new URL('./journal-reader-process.js', import.meta.url)),
-      flags,
+      flags: [...flags, collectingFlag],
       argument: this.#directory,
       onText: (text) => {
         for (const line of splitter.push(Buffer.from(text, 'latin1'))) {

@@ -7,6 +7,7 @@
  */
 
 import {err, messageOf, ok, type Result} from '../../../base/common/result.ts';
+import {collectGarbage, collectingFlag} from '../../../base/host/collect-garbage.ts';
 import {attempt} from '../../../base/host/faults.ts';
 import {leanFlags, startHelper, type Helper} from '../../../base/host/start-helper.ts';
 import {LineSplitter} from '../line-splitter.ts';
@@ -72,7 +73,7 @@ export class Errands<Job> {
     return startHelper({
       script,
       environment,
-      flags: ['--max-old-space-size=192', ...leanFlags],
+      flags: ['--max-old-space-size=192', collectingFlag, ...leanFlags],
       argument: 'errands',
       onText: (text) =>
         attempt(
@@ -104,13 +105,20 @@ export function serveErrands(
 ): void {
   const tell = (said: Said): void => void process.stdout.write(`${JSON.stringify(said)}\n`);
   const splitter = new LineSplitter(lineBytesMax);
+  let openCount = 0;
+  const finish = (id: number, outcome: Outcome): void => {
+    tell({id, outcome});
+    openCount -= 1;
+    if (openCount === 0) collectGarbage();
+  };
   process.stdin.on('end', () => process.exit(0));
   process.stdin.on('data', (bytes: Buffer) => {
     for (const line of splitter.push(bytes)) {
       const {id, job} = JSON.parse(line) as {id: number; job: never};
+      openCount += 1;
       work(job, (log) => tell({log})).then(
-        (value) => tell({id, outcome: ok(value)}),
-        (error: unknown) => tell({id, outcome: err(messageOf(error))}),
+        (value) => finish(id, ok(value)),
+        (error: unknown) => finish(id, err(messageOf(error))),
       );
     }
   });
