@@ -5,7 +5,7 @@
 
 import {execFile} from 'node:child_process';
 import {existsSync} from 'node:fs';
-import {copyFile, mkdir, symlink, writeFile} from 'node:fs/promises';
+import {copyFile, mkdir, readdir, stat, symlink, writeFile} from 'node:fs/promises';
 import {promisify} from 'node:util';
 
 const call = promisify(execFile);
@@ -59,4 +59,18 @@ export async function makeLxcContainer(
 /** Whatever became of it: nothing of it is left. */
 export async function endLxcContainer(folder: string, name: string): Promise<void> {
   await call('lxc-stop', ['-P', folder, '-n', name, '-k']).catch(() => undefined);
+  // lxc-stop does not know a container whose watcher has died.
+  const root = await identityOf(`${folder}/${name}/rootfs`);
+  if (root === null) return;
+  for (const pid of (await readdir('/proc')).filter((entry) => /^\d+$/.test(entry))) {
+    if ((await identityOf(`/proc/${pid}/root`)) === root)
+      await call('kill', ['-9', pid]).catch(() => undefined);
+  }
+}
+
+function identityOf(path: string): Promise<string | null> {
+  return stat(path).then(
+    ({dev, ino}) => `${dev}:${ino}`,
+    () => null,
+  );
 }
