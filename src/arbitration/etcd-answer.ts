@@ -96,10 +96,7 @@ function judgeError(detail: string, status: number, code: number | null): Refusa
  * server that is not etcd.
  */
 function judgeText(status: number, text: string): Refusal {
-  const said = text
-    .trim()
-    .split(/\s*\n\s*/, 1)[0]!
-    .slice(0, 200);
+  const said = text.trim().split('\n', 1)[0]!.trimEnd().slice(0, 200);
   if (commonName.test(said)) {
     const remedy =
       'if user authentication is enabled in etcd, ' +

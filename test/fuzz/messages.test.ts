@@ -15,7 +15,7 @@ import {encodeSlot} from '../../src/heartbeat/slot.ts';
 import {hashName} from '../../src/base/common/hash.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import * as frames from '../heartbeat/cluster-of-frames.ts';
-import {expectModest, play} from './play.ts';
+import {expectModest, expectQuick, play} from './play.ts';
 import {spoiled} from './spoil.ts';
 
 const key = {id: 1, secret: new Uint8Array(32).fill(7)};
@@ -163,6 +163,10 @@ describe('an answer of etcd', () => {
     ['the answers to its parts', {header, succeeded: true, responses: []}],
   ])('that lacks %s ends no lease', (_what, body) => {
     expect(rowsOf(JSON.stringify(body))).toMatchObject({ok: false});
+  });
+
+  it('that is no JSON is not read anew from each blank of a long gap', () => {
+    expectQuick(() => expect(rowsOf(`a${' '.repeat(200_000)}b`)).toBeNull());
   });
 
   it('to a lease that is kept is read, or is none', () => {

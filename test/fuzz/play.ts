@@ -17,14 +17,16 @@ const msMax = 60_000 + 10 * rounds;
 const growthMax = 100;
 
 export function play<Input>(inputs: fc.Arbitrary<Input>, holds: (input: Input) => void): void {
-  const property = fc.property(inputs, (input) => {
-    const before = process.cpuUsage();
-    holds(input);
-    const {user} = process.cpuUsage(before);
-    expect(user / 1_000, 'ms of the processor').toBeLessThan(cpuMsMax);
-  });
+  const property = fc.property(inputs, (input) => expectQuick(() => holds(input)));
   // It looks for the smallest input that fails, but not for ever.
   fc.assert(property, {numRuns: rounds, seed, interruptAfterTimeLimit: msMax});
+}
+
+export function expectQuick(read: () => unknown): void {
+  const before = process.cpuUsage();
+  read();
+  const {user} = process.cpuUsage(before);
+  expect(user / 1_000, 'ms of the processor').toBeLessThan(cpuMsMax);
 }
 
 /** It is data, and not much more of it than came in. */

@@ -31,7 +31,7 @@ import {readFenceMetadata} from '../../src/base/common/fence-agent.ts';
 import {treeReader} from '../../src/drivers/copy/zfs/rules/read-tree.ts';
 import {samples as arrays} from '../arrays/samples.ts';
 import {carpResource} from '../drivers/carp/resource.ts';
-import {expectModest, play} from './play.ts';
+import {expectModest, expectQuick, play} from './play.ts';
 import * as given from './samples.ts';
 import {shortened, spoiled} from './spoil.ts';
 import {hintOfDevd} from '../../src/base/os/freebsd/events.ts';
@@ -93,6 +93,22 @@ describe('the text of a program, spoiled, is data or no answer', () => {
       else expect(() => parseTargets(text)).toThrow(/tgtadm .*unknown format/);
     });
   });
+});
+
+it.each([
+  ['sg_persist, keys', 'follow:\n    0', '\n'],
+  ['sg_persist, reservation', 'type: W', ' '],
+  ['sg_persist, reservation', 'follows', '\n'],
+  ['mount -p', 'rw\t\t1', ' '],
+  ['mount -p', 'da0p2', ' /a'],
+  ['showrcopy groups', 'MYRC', ' '],
+])('%s is not read anew from each blank of a long gap: after %j, %j', (name, place, blank) => {
+  const [read, ...samples] = readers[name]!;
+  const found = samples.filter((sample) => sample.includes(place));
+  expect(found).not.toEqual([]);
+  for (const sample of found) {
+    expectQuick(() => read(sample.replace(place, `${place}${blank.repeat(200_000)}.`)));
+  }
 });
 
 const has = (found: readonly Interface[] | null, address: string): string => {

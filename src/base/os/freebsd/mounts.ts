@@ -70,9 +70,12 @@ async function mounts(query: Query): Promise<readonly Mount[] | string> {
  */
 export function parseMountTable(text: string): readonly Mount[] {
   return text.split('\n').flatMap((line): readonly Mount[] => {
-    const [, source, mountPoint = '', fsType = '', options = ''] =
-      /^(\S.*?)\s+(\/.*?)\s+(\S+)\s+(\S+)\s+\d+ \d+$/.exec(line) ?? [];
-    if (source === undefined) return [];
+    const end = /\s(\S+)\s+(\S+)\s+\d+ \d+$/.exec(line);
+    const names = line.slice(0, end?.index ?? 0).trimEnd();
+    const gap = names.search(/\s\//);
+    if (end === null || gap === -1 || /^\s/.test(names)) return [];
+    const [source, mountPoint] = [names.slice(0, gap).trimEnd(), names.slice(gap + 1)];
+    const [, fsType = '', options = ''] = end;
     const isReadOnly = options.split(',').includes('ro');
     return [{numbers: '', root: '/', mountPoint, fsType, source, isReadOnly}];
   });

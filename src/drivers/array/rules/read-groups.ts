@@ -88,8 +88,9 @@ function humanRow(line: string): Row | null {
   if (line.trim() === '') return {kind: 'blank'};
   const words = line
     .trim()
-    .replace(/\s+(?=\(\d[\d.]*%\))/, '')
-    .split(/\s+/);
+    .replaceAll(/\s+/g, ' ')
+    .replace(/ (?=\(\d[\d.]*%\))/, '')
+    .split(' ');
   if (/^\s*LocalVV\s/.test(line) || humanHeading.test(line)) return {kind: 'heading'};
   const fields = [...words.slice(0, 5), words.slice(5).join(' ')];
   const kind = /^\s/.test(line) ? 'volume' : 'group';

@@ -67,10 +67,10 @@ export interface CopyGroup {
 }
 
 /** Matches the progress that an array may print after a status: `Syncing (42%)`. */
-const progress = /\s*\(\d{1,3}(?:\.\d+)?%\)$/;
+const progress = /\(\d{1,3}(?:\.\d+)?%\)$/;
 
 export function withoutProgress(text: string): string {
-  return text.replace(progress, '');
+  return progress.test(text) ? text.replace(progress, '').trimEnd() : text;
 }
 
 export function wordOf<Known extends string>(list: readonly Known[], text: string): Word<Known> {

@@ -42,7 +42,9 @@ export function parseKeys(text: string): readonly string[] | null {
   const count = /^(\d+) registered reservation keys?(?: follows?:|\.)/i.exec(said)?.[1];
   if (count === undefined) return null;
   const rest = text.slice(head.index + head[0].length);
-  const keys = [...rest.matchAll(/^\s*(0x[0-9a-f]+)\s*$/gim)].map(([, key]) => parseKey(key!));
+  const keys = [...rest.matchAll(/^[ \t]*(0x[0-9a-f]+)[ \t]*$/gim)].map(([, key]) =>
+    parseKey(key!),
+  );
   const known = keys.filter((key) => key !== null);
   return known.length === Number(count) ? known : null;
 }
@@ -51,8 +53,8 @@ export function parseKeys(text: string): readonly string[] | null {
 export function parseReservation(text: string): Holder | 'none' | null {
   if (!/PR generation=0x[0-9a-f]+,/i.test(text)) return null;
   if (/there is NO reservation held/i.test(text)) return 'none';
-  const key = /^\s*Key\s*=\s*(0x[0-9a-f]+)/im.exec(text)?.[1];
-  const type = /type\s*[:=]\s*(.+?)\s*$/im.exec(text)?.[1];
+  const key = /^[ \t]*Key\s*=\s*(0x[0-9a-f]+)/im.exec(text)?.[1];
+  const type = /type\s*[:=]\s*(\S.*)/i.exec(text)?.[1]?.trimEnd();
   if (key === undefined || type === undefined) return null;
   // A reservation of the type "all registrants" has no single holder, so its key is 0.
   return {key: parseKey(key) ?? '0x0', type: types[type.toLowerCase()] ?? null};
