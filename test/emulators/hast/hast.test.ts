@@ -2,8 +2,8 @@
 
 import {once} from 'node:events';
 import {existsSync, readFileSync, writeFileSync} from 'node:fs';
-import {connect} from 'node:net';
-import {afterEach, beforeEach, describe, expect, it} from 'vitest';
+import {connect, createServer} from 'node:net';
+import {afterEach, beforeEach, describe, expect, it, onTestFinished} from 'vitest';
 import {eventually} from '../../eventually.ts';
 import {HastPair} from './pair.ts';
 
@@ -98,6 +98,27 @@ describe('the emulated hastd', () => {
         'syncstart d1',
       ]),
     );
+  });
+
+  it('counts as dirty what is still on its way to a node that came back', async () => {
+    pair.setFaults('node1', {lingerMs: 600_000});
+    await pairUp();
+    await pair.halt('node2');
+    await eventually(() => expect(list('node1')).toContain('status: degraded'));
+    write('node1', 'alone');
+    await eventually(() => expect(list('node1')).toContain('dirty: 65536'));
+    // It greets the primary, and then stores nothing.
+    const slow = createServer((socket) => {
+      socket
+        .on('error', () => undefined)
+        .resume()
+        .write('{"localcnt":0}\n');
+    });
+    const [, port] = /on node2 \{ listen \S+:(\d+)/.exec(readFileSync(pair.conf, 'utf8'))!;
+    slow.listen(Number(port), '127.0.0.1');
+    onTestFinished(() => void slow.close());
+    await eventually(() => expect(list('node1')).toContain('status: complete'));
+    expect(list('node1')).toContain('dirty: 65536');
   });
 
   it('finds a split brain where both wrote alone', async () => {

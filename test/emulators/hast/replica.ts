@@ -191,7 +191,20 @@ export class Replica {
   #arrived(extent: number): void {
     const left = (this.#sent.get(extent) ?? 1) - 1;
     if (left > 0) this.#sent.set(extent, left);
-    else this.#sent.delete(extent);
+    else {
+      this.#sent.delete(extent);
+      this.#synced(extent);
+    }
+  }
+
+  /** sbin/hastd/primary.c: sync_thread() cleans an extent only after the other node has it. */
+  #synced(extent: number): void {
+    const metadata = this.metadata!;
+    if (!metadata.dirty.includes(extent)) return;
+    metadata.dirty = metadata.dirty.filter((one) => one !== extent);
+    if (metadata.dirty.length > 0) return;
+    this.#keep();
+    this.#owner.hook('syncdone');
   }
 
   /** sbin/hastd/primary.c: write_complete() counts up at the first write without the other. */
@@ -309,12 +322,11 @@ export class Replica {
     for (const extent of missing) {
       this.#hand(extent, this.#shadow.subarray(extent * bytes, (extent + 1) * bytes));
     }
-    metadata.dirty = [];
+    metadata.dirty = [...missing];
     this.#isCounted = false;
     metadata.remotecnt = peer.localcnt ?? metadata.remotecnt;
     this.#keep();
-    if (missing.length > 0) this.#owner.hook('syncdone');
-    else this.#owner.log('Nodes are in sync.');
+    if (missing.length === 0) this.#owner.log('Nodes are in sync.');
   }
 
   #store(extent: number, data: string): void {
