@@ -12,7 +12,7 @@ import {compare} from './placement/compare.ts';
 import {generateCib} from './placement/generate.ts';
 import {play} from './placement/play.ts';
 
-const fixed = [9, 61, 66, 117, 181];
+const fixed = [9, 61, 66, 86, 117, 133, 181, 198];
 const [first, last] = process.env['CLUSTERS']?.split('-').map(Number) ?? [];
 const seeds =
   first === undefined

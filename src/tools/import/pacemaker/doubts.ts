@@ -18,6 +18,8 @@ export function nameDoubts(
   for (const unit of running) {
     nameEqualNodes(source, unit);
     nameSettings(source, unit);
+    nameSeparate(source, unit);
+    nameStoppedScores(source, unit);
     for (const one of unit.enabled) {
       nameMember(source, unit, one);
       nameNegative(source, one);
@@ -76,6 +78,37 @@ function nameSettings({differences}: UnitSource, {name, enabled}: Unit): void {
   if (unmanaged === undefined) return;
   const text = `ha neither starts nor moves ${name}, because ${unmanaged.id} was unmanaged.`;
   differences.add(enabled, {effect: 'fewer'}, text);
+}
+
+/** Two resources share a service because a third one needs both. Nothing else tied them. */
+function nameSeparate({cib, ties, fates, differences}: UnitSource, unit: Unit): void {
+  const isOwn = (one: Primitive): boolean => unit.enabled.includes(one);
+  const followers = ties
+    .filter(
+      ({kind, score, first}) =>
+        kind === 'colocation' && score === infinity && first.members.some(isOwn),
+    )
+    .filter(
+      ({first, second}) =>
+        !second.members.some((one) => cib.resourceOf(one) === cib.resourceOf(first.members[0]!)),
+    )
+    .flatMap(({second}) => second.members);
+  const leaders = unit.resources.filter(
+    ({members}) => !members.some((one) => followers.includes(one)),
+  );
+  if (leaders.length < 2 || unit.enabled.every((one) => fates.get(one)!.nodes.length < 2)) return;
+  const text =
+    `Pacemaker could put ${leaders.map(({id}) => id).join(', ')} on different nodes, and then ` +
+    'stopped what needs them together. ha keeps them on one node.';
+  differences.add(unit.enabled, {effect: 'any'}, text);
+}
+
+function nameStoppedScores({locations, differences}: UnitSource, unit: Unit): void {
+  for (const one of unit.members.filter((member) => !unit.enabled.includes(member))) {
+    const {scores} = locations.of(one);
+    if ([...unit.scores.keys()].every((node) => (scores.get(node) ?? 0) >= 0)) continue;
+    differences.lost(unit.enabled, `the negative score of ${one.id}, which is disabled`);
+  }
 }
 
 function nameMember(source: UnitSource, unit: Unit, one: Primitive): void {

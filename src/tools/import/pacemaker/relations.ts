@@ -83,7 +83,7 @@ function outcomeOf(source: UnitSource, tie: Tie, {units, found}: Known): Outcome
   }
   if (strange !== null) return lost(`ha has no ${kind} with ${strange}`);
   if (to === from) return inside(tie, from);
-  const relations = keysOf(source, {tie, from, to}).map((key) => ({key, from, to, tie}));
+  const relations = keysOf(source, {tie, from, to}, units).map((key) => ({key, from, to, tie}));
   if (relations.some(isWait) && waitsFor(to, from, found)) {
     return lost(`${to.name} already waits for ${from.name}, so ${from.name} now starts first`);
   }
@@ -109,7 +109,11 @@ function inside({kind, first, second, score}: Tie, {name, members}: Unit): Outco
   return isKept ? holds : lost(`this contradicts another order in the service ${name}`);
 }
 
-function keysOf(source: UnitSource, pair: Omit<Relation, 'key'>): readonly RelationKey[] {
+function keysOf(
+  source: UnitSource,
+  pair: Omit<Relation, 'key'>,
+  units: readonly Unit[],
+): readonly RelationKey[] {
   const {tie, from, to} = pair;
   const {kind, first, score} = tie;
   if (kind === 'order') {
@@ -117,7 +121,8 @@ function keysOf(source: UnitSource, pair: Omit<Relation, 'key'>): readonly Relat
     if (score === 0 || first.isInstance) return ['soft_parents'];
     // Pacemaker waited for every instance, and so for the one beside the child.
     const isEverywhere =
-      to.instances === to.scores.size && [...from.scores.keys()].every((one) => to.scores.has(one));
+      fillsItsNodes(source, to, units) &&
+      [...from.scores.keys()].every((one) => to.scores.has(one));
     const isBeside = from.instances === null && isEverywhere;
     const isLocal = to.instances !== null && (isBeside || isInterleaved(source.cib, tie));
     return isLocal ? ['parents', 'hard_affinity'] : ['parents'];
@@ -126,6 +131,21 @@ function keysOf(source: UnitSource, pair: Omit<Relation, 'key'>): readonly Relat
   // Its `nodes` are already limited to those that have an instance.
   if (first.isInstance) return [];
   return [score === infinity || followsPrimary(source, pair) ? 'hard_affinity' : 'soft_affinity'];
+}
+
+/** True for a clone with an instance on each of its nodes, wherever other services run. */
+function fillsItsNodes({ties}: UnitSource, clone: Unit, units: readonly Unit[]): boolean {
+  const needed = new Set([clone]);
+  for (const unit of needed) {
+    if (unit.instances !== unit.scores.size) return false;
+    for (const {kind, first, second, score} of ties) {
+      if (kind !== 'colocation' || unitWith(units, second.members) !== unit) continue;
+      const other = unitWith(units, first.members);
+      if (other !== undefined && score === -infinity) return false;
+      if (other !== undefined && score === infinity && !first.isInstance) needed.add(other);
+    }
+  }
+  return true;
 }
 
 /**
