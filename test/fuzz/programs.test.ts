@@ -102,12 +102,14 @@ it.each([
   ['mount -p', 'rw\t\t1', ' '],
   ['mount -p', 'da0p2', ' /a'],
   ['showrcopy groups', 'MYRC', ' '],
-])('%s is not read anew from each blank of a long gap: after %j, %j', (name, place, blank) => {
+  ['devd', 'CARP ', 'a'],
+  ['etab', 'fsid=7)', '('],
+])('%s is not read anew from each part of a long run: after %j, %j', (name, place, part) => {
   const [read, ...samples] = readers[name]!;
   const found = samples.filter((sample) => sample.includes(place));
   expect(found).not.toEqual([]);
   for (const sample of found) {
-    expectQuick(() => read(sample.replace(place, `${place}${blank.repeat(200_000)}.`)));
+    expectQuick(() => read(sample.replace(place, `${place}${part.repeat(200_000)}.`)));
   }
 });
 

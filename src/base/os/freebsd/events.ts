@@ -15,7 +15,8 @@ const devdSystems = new Set(['CARP', 'DEVFS', 'IFNET']);
 export function hintOfDevd(line: string): Hint | null {
   if (!line.startsWith('!')) return null;
   const values = new Map<string, string>();
-  for (const [, key = '', quoted, bare = ''] of line.matchAll(/([\w-]+)=(?:"([^"]*)"|(\S*))/g)) {
+  const pairs = line.matchAll(/(?<![\w-])([\w-]+)=(?:"([^"]*)"|(\S*))/g);
+  for (const [, key = '', quoted, bare = ''] of pairs) {
     values.set(key, quoted ?? bare);
   }
   const valueOf = (key: string): string => values.get(key) ?? '';

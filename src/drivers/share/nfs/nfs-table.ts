@@ -90,7 +90,7 @@ interface Export {
  */
 export function parseEtab(text: string): readonly Export[] {
   return text.split('\n').flatMap((line) => {
-    const [, path, client, options = ''] = /^(\S+)\t(\S+?)\((.*)\)$/.exec(line.trim()) ?? [];
+    const [, path, client, options = ''] = /^(\S+)\t([^\s(]+)\((.*)\)$/.exec(line.trim()) ?? [];
     if (path === undefined || client === undefined) return [];
     return [{path: unescaped(path), client: unescaped(client), options: options.split(',')}];
   });
