@@ -16,7 +16,7 @@ import {parseSchedule} from '../../src/base/common/schedule/parse.ts';
 import {noNodeFacts} from '../../src/state/saved-state.ts';
 import {gettingStarted, openhaFiles, parse, webService, withDisk} from '../config/support.ts';
 import {startedHere, web} from '../engine/rig.ts';
-import {expectModest, play} from './play.ts';
+import {expectModest, expectQuick, play} from './play.ts';
 import {spoiled} from './spoil.ts';
 
 /** A place, a cause and a remedy that fit on a screen. */
@@ -149,6 +149,10 @@ describe('a spoiled text is data or a fault', () => {
   ])('%s', (_name, read, sample) => {
     play(spoiled([sample]), (text) => expectModest(read(text), text));
   });
+});
+
+it('the last line of hast.conf is looked through once, and not from each of its #', () => {
+  expectQuick(() => expect(parseHastConf('#'.repeat(250_000)).ok).toBe(true));
 });
 
 it('a long word is looked through once for secrets, and not from each of its letters', () => {

@@ -26,7 +26,7 @@ export interface HastFault {
 
 /** Size limit for the file. A real file has a few hundred bytes. */
 const textCharsMax = 256 * 1_024;
-const pattern = /(?<comment>#[^\n]*(?=\n))|(?<word>[A-Za-z0-9._/:[\]-]+)|(?<brace>[{}])/g;
+const pattern = /(?<comment>#[^\n]*)|(?<word>[A-Za-z0-9._/:[\]-]+)|(?<brace>[{}])/g;
 
 const inComment = {inComment: true} as const;
 
@@ -38,10 +38,13 @@ export function readTokens(text: string): readonly Token[] | HastFault {
     return {line: 1, message: `the file is too long: more than ${textCharsMax} characters`};
   }
   const tokens: Token[] = [];
-  const lastHash = text.indexOf('#', text.lastIndexOf('\n') + 1);
+  const lastLine = text.lastIndexOf('\n') + 1;
+  const lastHash = text.indexOf('#', lastLine);
+  // Without a newline after it, a `#` begins no comment.
+  const scanned = text.slice(0, lastLine) + text.slice(lastLine).replaceAll('#', ' ');
   let line = 1;
   let countedTo = 0;
-  for (const {0: found, index, groups = {}} of text.matchAll(pattern)) {
+  for (const {0: found, index, groups = {}} of scanned.matchAll(pattern)) {
     line += text.slice(countedTo, index).split('\n').length - 1;
     countedTo = index;
     const {word, brace} = groups;
