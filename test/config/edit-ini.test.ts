@@ -55,6 +55,15 @@ describe('setting a key', () => {
     );
   });
 
+  it.each([
+    ['a control character', 'start = \0yes'],
+    ['too many characters', `start = ${'y'.repeat(100_000)}`],
+  ])('keeps a line below it that has %s, which is no part of its value', (_what, line) => {
+    const damaged = `[DEFAULT]\nenv = TST\n  ${line}\n`;
+    expect(set(damaged, 'env', 'PRD')).toBe(damaged.replace('TST', 'PRD'));
+    expect(unset(damaged, 'env')).toBe(damaged.replace('env = TST\n', ''));
+  });
+
   it('keeps the line ends of the file, and gives the last line one', () => {
     expect(set('[a]\r\nx=1', 'a.y', '2')).toBe('[a]\r\nx=1\r\ny = 2\r\n');
     expect(set('', 'a.y', '2')).toBe('[a]\ny = 2\n');

@@ -8,6 +8,7 @@ import {err, ok, type Result} from '../../base/common/result.ts';
 import type {ConfigCode} from '../findings/codes.ts';
 import {quote, silent} from '../findings/findings.ts';
 import {readIni, stripComment, unquote, type IniEntry, type IniSection} from '../read/ini.ts';
+import {readLines} from '../read/lines.ts';
 import {valueCharsMax} from '../findings/limits.ts';
 
 /** Identifies one key in a file: its section, its name, and the text after `@`. */
@@ -162,6 +163,8 @@ export function linesOf(lines: readonly string[], line: number): readonly number
   }
   const depth = depthOf(lines[line - 1]!);
   for (let at = line; at < lines.length; at += 1) {
+    // The reader leaves out a damaged line, so it is no part of the value.
+    if (readLines('', lines[at]!, silent)[0]?.line !== 1) continue;
     const text = lines[at]!.trim();
     if (text === '') break;
     if (stripComment(text) === '') continue;
