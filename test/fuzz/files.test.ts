@@ -155,6 +155,11 @@ it('the last line of hast.conf is looked through once, and not from each of its 
   expectQuick(() => expect(parseHastConf('#'.repeat(250_000)).ok).toBe(true));
 });
 
+it('an unclosed text of Python is looked through once, and not from each of its quotes', () => {
+  const source = `a = 1\nb = '${"\\'".repeat(100_000)}\n`;
+  expectQuick(() => expect(readPython(source)).toMatchObject({ok: false, error: {line: 2}}));
+});
+
 it('a long word is looked through once for secrets, and not from each of its letters', () => {
   const text = `${'7'.repeat(500_000)} PASSWORD=x`;
   expect(hideSecretWords(text, '***')).toBe(text.replace('=x', '=***'));

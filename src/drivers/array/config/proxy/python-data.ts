@@ -61,6 +61,8 @@ function tokensOf(source: string): readonly Token[] {
   for (let at = 0; at < source.length;) {
     const [kind, text] = tokenAt(source, at);
     if (kind !== 'skip') tokens.push({kind, text, line});
+    // An unclosed text is refused. Each quote inside it would look for the end anew.
+    if (text === "'" || text === '"') break;
     line += text.split('\n').length - 1;
     at += text.length;
   }
