@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest';
 import {configCodes} from '../../src/config/findings/codes.ts';
 import {setKey} from '../../src/config/edit/ini.ts';
 import {parseHastConf} from '../../src/drivers/disk/hast/config/parse.ts';
-import {readOcfMetadata} from '../../src/config/read/ocf-metadata.ts';
+import {ocfTimeMs, readOcfMetadata} from '../../src/config/read/ocf-metadata.ts';
 import {readProxyFile} from '../../src/drivers/array/config/proxy/proxy-file.ts';
 import {readPython} from '../../src/drivers/array/config/proxy/python-data.ts';
 import type {Finding} from '../../src/config/findings/place.ts';
@@ -158,6 +158,11 @@ it('the last line of hast.conf is looked through once, and not from each of its 
 it('an unclosed text of Python is looked through once, and not from each of its quotes', () => {
   const source = `a = 1\nb = '${"\\'".repeat(100_000)}\n`;
   expectQuick(() => expect(readPython(source)).toMatchObject({ok: false, error: {line: 2}}));
+});
+
+it("a long gap in an agent's time is looked through once, and not from each blank", () => {
+  expectQuick(() => expect(ocfTimeMs(`2${' '.repeat(200_000)}0s`)).toBeNull());
+  expect(ocfTimeMs(' 20 s ')).toBe(20_000);
 });
 
 it('a long word is looked through once for secrets, and not from each of its letters', () => {

@@ -155,7 +155,7 @@ const unitMs: Readonly<Record<string, number>> = {
  * not a duration.
  */
 export function ocfTimeMs(text: string | undefined): number | null {
-  const match = /^\s*(\d{1,9})\s*([a-z]{0,4})\s*$/i.exec(text ?? '');
+  const match = /^(\d{1,9})\s*([a-z]{0,4})$/i.exec(text?.trim() ?? '');
   const unit = unitMs[match?.[2]?.toLowerCase() ?? 'none'];
   if (match === null || unit === undefined) return null;
   const ms = Math.round(Number(match[1]) * unit);
