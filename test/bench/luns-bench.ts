@@ -1,6 +1,7 @@
 /**
  * `ha dr test` with ten disks, beyond the clone itself: each is served by a real tgtd, asked what
- * it is, and opened. Beside it the commands of tgt alone, as a shell runs them.
+ * it is, and opened. Beside it the commands of tgt alone, as a shell runs them. There is no
+ * pool: a script answers as `zfs get` does for a dataset without a stored identity.
  */
 
 import {spawn, spawnSync} from 'node:child_process';
@@ -44,12 +45,14 @@ export async function lunsBench(): Promise<readonly Row[]> {
     const admin = join(folder, 'tgtadm');
     const script = `#!/bin/sh\necho "$*" >>${calls}\nexec /usr/sbin/tgtadm -C ${control} "$@"\n`;
     writeFileSync(admin, script, {mode: 0o755});
+    const zfs = join(folder, 'zfs');
+    writeFileSync(zfs, "#!/bin/sh\nprintf 'tank/web\\t-\\n'\n", {mode: 0o755});
     for (let index = 0; index < count; index += 1) {
       writeFileSync(join(folder, `lun${index}`), '');
       truncateSync(join(folder, `lun${index}`), 1 << 20);
     }
     const [service] = accept({'cluster.conf': twoLinks, 'web.conf': confOf()}).services;
-    const host = {node: nodeName('node1'), programs: {tgtadm: admin}};
+    const host = {node: nodeName('node1'), programs: {tgtadm: admin, zfs}};
     const context = contextFor(service!.resources[0]!, {service: service!, deadlineMs: 120_000});
     const place = {source: 'tank/web', root: 'tank/web', trial: 'tank/web.trial', folder};
     const beganMs = performance.now();
