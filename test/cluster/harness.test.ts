@@ -1,16 +1,18 @@
 /** The harness itself: what the cluster tests rely on must be true before they mean anything. */
 
-import {existsSync, readFileSync, readdirSync} from 'node:fs';
+import {existsSync, mkdtempSync, readFileSync, readdirSync, rmSync} from 'node:fs';
+import {utimesSync, writeFileSync} from 'node:fs';
+import {tmpdir} from 'node:os';
 import {spawn} from 'node:child_process';
 import {fileURLToPath} from 'node:url';
 import {setTimeout as delay} from 'node:timers/promises';
-import {describe, expect, test} from 'vitest';
+import {describe, expect, onTestFinished, test} from 'vitest';
 import {clusterTest, withStallRetry} from './harness/cluster-test.ts';
 import type {Cluster} from './harness/cluster.ts';
 import {must} from './harness/command.ts';
 import {diskPath, type ClusterNode, type NodeProcess} from './harness/node.ts';
 import {clusterObstacle} from './harness/obstacle.ts';
-import {claimRun, runsDirectory} from './harness/run-names.ts';
+import {claimRun, isOwned, renewClaim, runsDirectory} from './harness/run-names.ts';
 import {makeSlow} from './harness/slow-path.ts';
 import {startStallWitness} from './harness/stall-witness.ts';
 import {waitFor} from './harness/wait-for.ts';
@@ -306,6 +308,16 @@ describe('clean-up', () => {
     child.kill('SIGKILL');
     await waitFor('its helper swept it', async () => (await leftOvers(tag)).length === 0);
   });
+});
+
+test('a long run in another name space is swept unless it renews its claim', () => {
+  const directory = mkdtempSync(`${tmpdir()}/ha-claim-`);
+  onTestFinished(() => rmSync(directory, {recursive: true}));
+  writeFileSync(`${directory}/owner`, '7 1 pid:[1]');
+  utimesSync(`${directory}/owner`, 0, 0);
+  expect(isOwned(directory)).toBe(false);
+  renewClaim(directory);
+  expect(isOwned(directory)).toBe(true);
 });
 
 describe('the stall witness', () => {

@@ -6,7 +6,7 @@
 
 import {readFileSync, writeFileSync} from 'node:fs';
 import {loadavg} from 'node:os';
-import {join} from 'node:path';
+import {dirname, join} from 'node:path';
 import {setTimeout as delay} from 'node:timers/promises';
 import {addressOf} from '../../chaos/postgresql/clients.ts';
 import {equipment, faultsOf, setUp, unblock} from '../../chaos/postgresql/database.ts';
@@ -15,6 +15,7 @@ import {recipeSection, replaced, undamped} from '../../chaos/postgresql/set-up.t
 import {explained} from '../../cluster/harness/cluster-test.ts';
 import {startCluster} from '../../cluster/harness/cluster.ts';
 import {clusterObstacle} from '../../cluster/harness/obstacle.ts';
+import {renewClaim} from '../../cluster/harness/run-names.ts';
 import {startOnStation} from '../../cluster/harness/station-process.ts';
 import {row, type Row} from '../measure.ts';
 import {compared, lineOf, sampleOf, type Sample} from './samples.ts';
@@ -113,6 +114,7 @@ async function watch({cluster}: Database, lengthMs: number, counts: () => object
   const beganMs = performance.now();
   for (let dueMs = sampleMs; dueMs <= lengthMs; dueMs += sampleMs) {
     await delay(Math.max(0, beganMs + dueMs - performance.now()));
+    renewClaim(dirname(cluster.shared));
     const found = cluster.nodes.map(sampleOf);
     samples.push(found.flat());
     say(`minute ${dueMs / 60_000}, load ${loadavg()[0]!.toFixed(1)}: ${JSON.stringify(counts())}`);

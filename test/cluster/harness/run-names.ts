@@ -3,7 +3,8 @@
  * the tag of its run, so that two runs can not collide and a dead run can be found and swept.
  */
 
-import {mkdirSync, readFileSync, readlinkSync, renameSync, statSync, writeFileSync} from 'node:fs';
+import {mkdirSync, readFileSync, readlinkSync, renameSync, statSync} from 'node:fs';
+import {utimesSync, writeFileSync} from 'node:fs';
 import {basename, join} from 'node:path';
 
 /** Not below /tmp or /run: a node covers those with its own. */
@@ -45,8 +46,13 @@ export function claimRun(): RunNames {
 /** The name space of our processes: `.ci/run` has one of its own. */
 const processesHere = (): string => readlinkSync('/proc/self/ns/pid');
 
-/** Longer than any run: whoever lives in another name space can not be looked up, ms. */
+/** Whoever lives in another name space can not be looked up, so its claim lasts this long, ms. */
 const runMsMax = 2 * 3_600_000;
+
+/** A run that may last longer calls this now and then, or a test beside it would sweep it. */
+export function renewClaim(directory: string): void {
+  utimesSync(join(directory, 'owner'), new Date(), new Date());
+}
 
 /** True while the process that claimed the run lives. */
 export function isOwned(directory: string): boolean {
