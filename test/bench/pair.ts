@@ -121,10 +121,10 @@ export class Pair {
         return null;
       case 'write-slot': {
         side.sent.push(effect);
-        const {disk} = effect;
+        const {disk, sequence} = effect;
         const done = {disk, issuedMs: this.nowMs, fault: null};
-        this.give(side, {type: 'disk-state', action: 'read', ...done});
-        return {type: 'disk-state', action: 'write', ...done};
+        this.give(side, {type: 'disk-state', action: 'write', sequence, ...done});
+        return {type: 'disk-state', action: 'read', ...done};
       }
       case 'probe':
         return probed(effect.service, side.up.has(effect.service) ? 'up' : 'down');

@@ -6,6 +6,7 @@
 import {randomBytes} from 'node:crypto';
 import {existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
+import {explained} from '../cluster/harness/cluster-test.ts';
 import {startCluster, type Cluster, type ClusterOptions} from '../cluster/harness/cluster.ts';
 import {clusterObstacle} from '../cluster/harness/obstacle.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
@@ -56,6 +57,8 @@ export async function withStage(
     }
     await stage.untilReady();
     return await work(stage);
+  } catch (error) {
+    throw explained(error, cluster);
   } finally {
     const stalls = await cluster.close();
     for (const {lengthMs} of stalls) {
