@@ -14,6 +14,7 @@
  */
 #include <errno.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -235,6 +236,8 @@ static int serve(char **argv)
   }
   int door = listen_on(argv[2]);
   if (door < 0) return perror(argv[2]), SYNTAX;
+  /* A client may lose its power before it has read the answer. */
+  signal(SIGPIPE, SIG_IGN);
   puts("ready");
   fflush(stdout);
   struct pollfd wait[] = {{.fd = door, .events = POLLIN}, {.fd = 0, .events = POLLIN}};
