@@ -2,7 +2,7 @@
  * Runs a command for one of OpenSVC's predefined groups of services. For example, `allupservices`
  * are the services that run on this node, and `allprimaryservices` are those that list this node
  * first in `nodes`. With `--node`, that node takes the place of this one. If the command fails for
- * one service, it still runs for the others.
+ * one service, it still runs for the others. After Ctrl-C it does not.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -32,7 +32,7 @@ const catchAll: Readonly<Record<string, Takes>> = {
  * Runs the command for each service in the group. Returns the exit code of the first failure, or 0.
  */
 export async function runForAll(invocation: Invocation, verb: Verb): Promise<number> {
-  const [name = '', ...rest] = invocation.operands;
+  const [name = ''] = invocation.operands;
   const local = {...invocation, flags: {...invocation.flags, node: undefined}};
   const seen = needDaemon(invocation, await askView(local, null));
   if (typeof seen === 'number') return seen;
@@ -44,9 +44,32 @@ export async function runForAll(invocation: Invocation, verb: Verb): Promise<num
     );
     return exitCodes.noSuch;
   }
+  const names = meant.map((service) => service.name);
+  return runInTurn(invocation, verb, names);
+}
+
+async function runInTurn(
+  invocation: Invocation,
+  verb: Verb,
+  names: readonly string[],
+): Promise<number> {
+  const [, ...rest] = invocation.operands;
+  const interrupt = new AbortController();
+  // A command takes Ctrl-C only for the end of its own wait.
+  const onInterrupt = (listener: () => void): (() => void) =>
+    invocation.world.onInterrupt(() => {
+      interrupt.abort();
+      listener();
+    });
+  const world = {...invocation.world, onInterrupt};
   let exit: number = exitCodes.done;
-  for (const service of meant) {
-    const ended = await verb({...invocation, operands: [service.name, ...rest]});
+  for (const [index, name] of names.entries()) {
+    if (interrupt.signal.aborted) {
+      const left = names.slice(index).map(printable).join(', ');
+      world.stderr.write(`ha: interrupted, so nothing was done for: ${left}\n`);
+      return exitCodes.failed;
+    }
+    const ended = await verb({...invocation, world, operands: [name, ...rest]});
     if (exit === exitCodes.done) exit = ended;
   }
   return exit;

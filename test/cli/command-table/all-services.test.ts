@@ -2,6 +2,7 @@
 
 import {describe, expect, test} from 'vitest';
 import {nodeName} from '../../../src/base/common/ids.ts';
+import {naming} from '../../naming.ts';
 import {healthy, other, own, service} from '../../status/views.ts';
 import {orders, Place, serve} from '../cli.ts';
 
@@ -49,6 +50,19 @@ describe('a name for several services', () => {
     });
     expect((await place.ha(['restart', 'allupservices'])).exit).toBe(6);
     expect(orders(daemon)).toEqual(['node1: restart', 'node1: restart']);
+  });
+
+  test('stops no further service after Ctrl-C, and names those that are left', async () => {
+    const place = new Place();
+    const daemon = await serve(place, view, (_request, exchange) => {
+      exchange.reply({kind: 'progress', text: 'stopping'});
+    });
+    const {exit, stderr} = await place.ha(['stop', 'allservices'], {
+      terminal: true,
+      onStderr: (text, hands) => void (text.includes('stopping') && hands.interrupt()),
+    });
+    expect(orders(daemon)).toEqual(['node1: freeze-stop for *']);
+    expect([exit, stderr]).toEqual([1, naming('mail', 'db')]);
   });
 
   test('that means none says so', async () => {
