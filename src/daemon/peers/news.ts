@@ -22,6 +22,7 @@ import {readHostId, type HostId} from '../../base/common/host-id.ts';
 import {serviceName, type NodeName} from '../../base/common/ids.ts';
 import {saidBy} from '../../base/common/said-by.ts';
 import {Deadline} from '../../base/os/deadline.ts';
+import {apart} from '../../base/host/faults.ts';
 import {hostIdHere} from '../../base/host/host-id.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {poolsOn} from '../../config/service/pools.ts';
@@ -102,6 +103,7 @@ export class PeerNews {
   /** The nodes that have answered the last request. */
   readonly #answering = new Set<NodeName>();
   #own: News | null = null;
+  #isComparing = false;
 
   /** Does not ask yet. Call `poll` for the first round. */
   constructor(ports: NewsPorts) {
@@ -127,10 +129,15 @@ export class PeerNews {
     this.#poller.soon();
   }
 
-  /** Call this after any change that the engine reports. */
+  /** Call this after any change that the engine reports. One step may report a thousand. */
   heard(): void {
-    if (this.#own === null) return;
-    if (printOf(this.#own) !== printOf(this.#now())) this.poll();
+    if (this.#own === null || this.#isComparing) return;
+    this.#isComparing = true;
+    const compare = (): void => {
+      this.#isComparing = false;
+      if (printOf(this.#own!) !== printOf(this.#now())) this.poll();
+    };
+    queueMicrotask(() => apart('comparing the news of this node', compare));
   }
 
   /** Call this when another node can be reached again. */

@@ -149,3 +149,18 @@ test('an alarm of the other node names it where it speaks of "this node"', async
     expect(two.reported().alarms).toMatchObject([{text: "renew node1's key"}]),
   );
 });
+
+test('many changes of one step make a node read its alarms once', async () => {
+  let readCount = 0;
+  const alarms = (): readonly AlarmView[] => {
+    readCount += 1;
+    return [];
+  };
+  const [one] = pair({alarms});
+  await one.own();
+  for (const expected of [2, 3]) {
+    for (let count = 0; count < 100; count += 1) one.heard();
+    await Promise.resolve();
+    expect(readCount).toBe(expected);
+  }
+});
