@@ -113,7 +113,7 @@ export type Scope =
   | {readonly kind: 'cluster'};
 
 export type Input = News & {
-  /** More heartbeats have arrived. No timer is judged before the last of them. */
+  /** More heartbeats or answers of probes have arrived. The engine acts after the last one. */
   readonly hasMore?: true;
   /** How long the input has waited for the engine, ms. A long wait counts as a stall. */
   readonly waitedMs?: number;

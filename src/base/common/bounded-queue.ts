@@ -38,6 +38,10 @@ export class BoundedQueue<Item> {
     return true;
   }
 
+  peek(): Item | undefined {
+    return this.#items[this.#head];
+  }
+
   shift(): Item | undefined {
     if (this.#size === 0) return undefined;
     const item = this.#items[this.#head];

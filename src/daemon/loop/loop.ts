@@ -60,6 +60,13 @@ interface Waiting<Given extends Input = Input> {
   readonly done: (() => void) | undefined;
 }
 
+/**
+ * The engine acts once for a row of these. With many services each act takes so long that the last
+ * answers would be late. That counts as a stall, which gives the engine still more to do.
+ */
+const isAnswer = (input: Input | undefined): boolean =>
+  input?.type === 'probe-result' || input?.type === 'ready-result';
+
 export class Loop {
   readonly #ports: LoopPorts;
   readonly #lag = new LagMeter();
@@ -160,6 +167,11 @@ export class Loop {
     while (this.#queue.size > 0 && this.#running) {
       const {input, givenMs, done} = this.#queue.shift()!;
       const waitedMs = this.#ports.nowMs() - Math.max(givenMs, this.#startedMs);
+      const isEarly = this.#ports.nowMs() - startMs <= turnMsMax;
+      if (isEarly && isAnswer(input) && isAnswer(this.#queue.peek()?.input)) {
+        this.#step({...input, waitedMs, hasMore: true}, done);
+        continue;
+      }
       this.#step({...input, waitedMs}, done);
       // What has become due meanwhile waits for the next poll.
       if (this.#ports.nowMs() - startMs > turnMsMax || this.#isDue()) break;
@@ -188,7 +200,7 @@ export class Loop {
     const lateMs = nowMs - this.#ports.nextDueMs();
     if (lateMs >= 0 && input.hasMore !== true) this.#lag.add(lateMs);
     const effects = this.#ports.step(input, nowMs);
-    // Those who follow the engine look at it after the last heartbeat.
+    // Those who follow the engine look at it after the last input of the row.
     if (input.hasMore === true && effects.length === 0) done?.();
     else this.#ports.submit(effects, done);
   }

@@ -4,7 +4,7 @@ import {setTimeout as wait} from 'node:timers/promises';
 import {afterEach, describe, expect, onTestFinished, test, vi} from 'vitest';
 import {LagMeter} from '../../../src/daemon/loop/lag.ts';
 import {Loop} from '../../../src/daemon/loop/loop.ts';
-import {linkId} from '../../../src/base/common/ids.ts';
+import {linkId, serviceName} from '../../../src/base/common/ids.ts';
 import type {Effect, Input} from '../../../src/state/types.ts';
 import {eventually} from '../../eventually.ts';
 
@@ -55,6 +55,28 @@ describe('the loop', () => {
     const {seen} = started({beatMs: 5});
     await eventually(() => expect(seen.length).toBeGreaterThan(5));
     expect(new Set(seen)).toEqual(new Set(['tick']));
+  });
+
+  test.each([
+    ['once for a row of answers, and before any other input', 0, [4, 5, 6]],
+    ['at the end of a turn that a row of answers has used up', 6, [3, 4, 5, 6]],
+  ])('lets the engine act %s', async (_title, stepMs, expected) => {
+    let count = 0;
+    const actedAt: number[] = [];
+    const step = (input: Input): readonly Effect[] => {
+      count += 1;
+      if (input.hasMore !== true) actedAt.push(count);
+      return [];
+    };
+    const nowMs = (): number => count * stepMs;
+    const loop = new Loop({nowMs, nextDueMs: () => Infinity, step, submit: () => {}});
+    loops.push(loop);
+    loop.start();
+    const answer: Input = {type: 'ready-result', service: serviceName('web'), checks: []};
+    const inputs: Input[] = [answer, answer, answer, answer, {type: 'drained'}, answer];
+    for (const input of inputs) loop.give(input);
+    await eventually(() => expect(count).toBe(inputs.length));
+    expect(actedAt).toEqual(expected);
   });
 
   test('does not wake for a deadline that a heartbeat has moved', () => {
