@@ -8,6 +8,7 @@ import {view} from '../../../engine/index.ts';
 import type {EngineView, InstanceView} from '../../../state/view.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
+import type {Holdings} from '../holdings.ts';
 import type {World} from '../world.ts';
 import {flexService, isExcused, type Excuse, type Report} from './rule.ts';
 
@@ -125,7 +126,7 @@ function checkTrue(
     const onHost = world.daemon(node)!.service(service.name) ?? service;
     const active = world.machine(node).isActive(onHost.name);
     const wrong =
-      (state === 'STARTED' && !active) ||
+      (state === 'STARTED' && !active && !hasAllUp(world.machine(node).holdings, onHost)) ||
       ((state === 'STOPPED' || state === 'START_FAILED' || state === 'START_READY') && active);
     if (!wrong || isExcused(untrue, {service, seen, isActive: active})) continue;
     const text =
@@ -133,6 +134,12 @@ function checkTrue(
       `but its resources are ${active ? 'active' : 'down'}`;
     report({rule: 'L4', node, service: service.name, text});
   }
+}
+
+/** A resource that was started as a standby, and is none after an edit, needs no new start. */
+function hasAllUp(holdings: Holdings, {name, resources}: ServiceConfig): boolean {
+  const own = resources.filter((one) => !one.standby && !one.disabled && !one.neutral);
+  return own.length > 0 && own.every((one) => holdings.at(holdings.keyOf(name, one))?.up === true);
 }
 
 function checkOnce(views: Views, service: ServiceConfig, report: Report): void {
