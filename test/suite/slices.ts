@@ -160,7 +160,9 @@ export const slices: readonly Slice[] = [
     {name: 'bench/daemon', steps: ['bench engine codec journal cli daemon starts ready parallel']},
     {name: 'bench/takeover', steps: ['bench cluster many proof guard web']},
     {name: 'bench/storage', steps: ['bench arrays luns replication hast carp']},
-    {name: 'bench/growth', steps: ['bench growth reload']},
+    {name: 'bench/largest', steps: ['bench growth reload --commands addresses']},
+    {name: 'bench/growth', steps: ['bench growth --commands single']},
+    {name: 'bench/allservices', steps: ['bench growth --commands allservices']},
     {name: 'bench/hiccups', steps: ['bench hiccups']},
   ].map(alone),
 ];

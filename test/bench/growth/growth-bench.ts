@@ -130,7 +130,10 @@ function unknownCommands(): readonly string[] {
     .filter((name) => !measured.has(name) && unmeasured[name] === undefined);
 }
 
-/** `only`: the lines to measure, among which `addresses` names those of addresses.ts. Null: all. */
+/**
+ * `only`: the lines to measure, or null for all. `addresses` names those of addresses.ts,
+ * `allservices` those with that word, and `single` the others.
+ */
 export async function growthBench(
   only: readonly string[] | null,
   idleMs: number,
@@ -142,7 +145,10 @@ export async function growthBench(
 }
 
 async function commandRows(only: readonly string[] | null): Promise<readonly Row[]> {
-  const lines = measuredLines.filter(({line}) => only === null || only.includes(line));
+  const groupOf = (line: string) => (line.endsWith('allservices') ? 'allservices' : 'single');
+  const lines = measuredLines.filter(
+    ({line}) => only === null || only.includes(line) || only.includes(groupOf(line)),
+  );
   if (lines.length === 0) return [];
   const atMostMs = turnMsMax();
   const all: Costs[] = [];
