@@ -106,8 +106,10 @@ async function sent(): Promise<readonly Row[]> {
       const [copied] = await node1.drive(conf, {deadlineMs: 600_000}, 'copy sync#1 node2');
       if (copied?.kind !== 'done') throw new Error(copied?.detail);
       wholeMs.push(copied.durationMs!);
-      const [, took = ''] = /came in (\S+)/.exec(copied.lines.join('\n')) ?? [];
-      oursMs.push(parseDuration(took)!);
+      const [, took = ''] = / took (\S+)/.exec(copied.lines.join('\n')) ?? [];
+      const tookMs = parseDuration(took);
+      if (tookMs === null) throw new Error(`no time of a transfer in: ${copied.lines.join('; ')}`);
+      oursMs.push(tookMs);
       await node2.run('sh', '-c', releaseAll);
       await node2.run('zfs', 'destroy', '-r', 'dr/ours');
     }
