@@ -259,6 +259,13 @@ function happen(scene: Scene, {kind, draw, afterMs}: Event): void {
 }
 
 describe('the deciding core', () => {
+  it('does not wake for the deadline of a watchdog that is no longer configured', () => {
+    const desk = new Desk(configs[1]!);
+    desk.engine.watchdog.leaseEndsMs = desk.nowMs + 100;
+    desk.runUntil(desk.nowMs + 200);
+    expect(desk.engine.dueMs).toBeGreaterThan(desk.nowMs);
+  });
+
   it('takes whatever the shell may tell it, and answers no order twice', () => {
     const events = fc.array(event, {minLength: 10, maxLength: 120});
     play(fc.tuple(fc.nat(configs.length - 1), events), ([first, list]) => {

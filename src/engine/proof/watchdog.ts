@@ -69,7 +69,11 @@ export function tendWatchdog(
   const {watchdog, nowMs} = engine;
   const config = watchdogOf(engine);
   const mayForfeit = engine.config.quorum?.policy === 'self-fence';
-  if (config === null && watchdog.state === 'off' && !mayForfeit) return;
+  if (config === null && watchdog.state === 'off' && !mayForfeit) {
+    // After a reload a former deadline would stay due for ever.
+    watchdog.leaseEndsMs = Infinity;
+    return;
+  }
   const isWanted = watchdog.isLeft || isNeeded(engine);
   if (watchdog.state === 'off' || (watchdog.state === 'failed' && nowMs >= watchdog.retryMs)) {
     // Do not arm the watchdog during a shutdown: nothing would feed it after the daemon has exited.
