@@ -155,8 +155,6 @@ export interface OwnLease {
 export interface LastLease {
   /** The first of our heartbeats that announces it. */
   readonly sequence: number;
-  /** True if our entry in etcd announces it too. */
-  inArbiter: boolean;
   /** When it ends on each disk and in etcd, by the last write or renewal that announced it. */
   readonly disksMs: Map<DiskId, number>;
   arbiterMs: number;

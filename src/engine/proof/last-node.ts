@@ -18,7 +18,7 @@ import {markAllDirty, type Engine} from '../../state/state.ts';
 
 /** Begins or ends the long lease. Called in each turn, before anything reads this node's lease. */
 export function tendLastLease(engine: Engine): void {
-  const {config, peers, services} = engine;
+  const {config, services} = engine;
   if (!isWanted(engine)) {
     if (engine.lastLease === null) return;
     // A node that comes back during an outage must first acknowledge our heartbeats.
@@ -26,16 +26,11 @@ export function tendLastLease(engine: Engine): void {
     if (!services.some((one) => !isDown(one.state) && ordinary.isOver(one))) endLastLease(engine);
     return;
   }
-  const inArbiter =
-    config.arbiter !== null && [...peers.values()].every((peer) => hasLeftArbiter(engine, peer));
-  if (engine.lastLease !== null) engine.lastLease.inArbiter ||= inArbiter;
-  else if (inArbiter || config.disks.length > 0) {
-    const sequence = engine.sequence + 1;
-    engine.lastLease = {sequence, inArbiter, disksMs: new Map(), arbiterMs: -Infinity};
-    const leaseMs = announcedLeaseMs(engine) || config.arbiter!.ttlMs + arbiterExtraMs(engine);
-    const detail = `the lease of this node now lasts ${formatDuration(leaseMs)}`;
-    notify(engine, `all other nodes have shut down, so ${detail}`);
-  }
+  if (engine.lastLease !== null || (config.arbiter === null && config.disks.length === 0)) return;
+  engine.lastLease = {sequence: engine.sequence + 1, disksMs: new Map(), arbiterMs: -Infinity};
+  const leaseMs = announcedLeaseMs(engine) || config.arbiter!.ttlMs + arbiterExtraMs(engine);
+  const detail = `the lease of this node now lasts ${formatDuration(leaseMs)}`;
+  notify(engine, `all other nodes have shut down, so ${detail}`);
 }
 
 export function endLastLease(engine: Engine): void {
@@ -69,7 +64,6 @@ function hasShutDown(engine: Engine, peer: PeerRuntime): boolean {
   return (peer.leaving && isLastReport) || hasLeftArbiter(engine, peer);
 }
 
-/** Only a release that understands `extraMs` writes `left`. */
 function hasLeftArbiter({arbiter}: Engine, {name, latestIncarnation}: PeerRuntime): boolean {
   const member = arbiter.rows.get(name)?.member;
   return member?.left === true && member.life >= latestIncarnation;
@@ -83,7 +77,7 @@ export function announcedLeaseMs({config, lastLease}: Engine): number {
 
 /** How long our entry in etcd asks other nodes to wait after their takeover claim. */
 export function arbiterExtraMs({config, lastLease}: Engine): number {
-  return lastLease?.inArbiter === true ? extraLeaseMs(config.arbiter?.ttlMs ?? 0) : 0;
+  return lastLease === null ? 0 : extraLeaseMs(config.arbiter?.ttlMs ?? 0);
 }
 
 /** Call this after a successful write of our slot, with the number of the heartbeat in it. */
@@ -103,7 +97,7 @@ export function noteSlotWritten(
 /** Call this when etcd has granted or renewed our lease. No claim is written before that ends. */
 export function noteLeaseHeld(engine: Engine): void {
   const {lastLease, arbiter, config, node} = engine;
-  if (lastLease?.inArbiter !== true) return;
+  if (lastLease === null) return;
   const extraMs = arbiter.rows.get(node)?.member?.extraMs ?? 0;
   lastLease.arbiterMs = arbiter.lease.untilMs + heldMs(extraMs, config.timing.clockErrorRatio);
 }
