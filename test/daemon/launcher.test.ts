@@ -101,17 +101,19 @@ describe('the launcher', () => {
     expect(said.pid).toBe(said.spawned);
   });
 
-  test('gives a daemon with many services a larger young heap', async () => {
+  test('gives a larger young heap and a compiler only to a daemon with many services', async () => {
     const conf = mkdtempSync(join(tmpdir(), 'ha-launcher-conf-'));
-    const youngMb = async (): Promise<number> => {
+    const chosen = async () => {
       const {flags} = await launch(['daemon', '--conf', conf]);
-      return Number(/--max-semi-space-size=(\d+)/.exec(flags.join(' '))?.[1]);
+      const youngMb = Number(/--max-semi-space-size=(\d+)/.exec(flags.join(' '))?.[1]);
+      return {youngMb, compiles: !flags.includes('--no-maglev')};
     };
-    const few = await youngMb();
+    const few = await chosen();
     for (let count = 0; count < 300; count += 1) writeFileSync(join(conf, `${count}.conf`), '');
-    const many = await youngMb();
+    const many = await chosen();
     rmSync(conf, {recursive: true});
-    expect(many).toBeGreaterThan(few);
+    expect(many.youngMb).toBeGreaterThan(few.youngMb);
+    expect([few.compiles, many.compiles]).toEqual([false, true]);
   });
 
   test.each(['service', 'hb', 'p26.opensvc.com'])(

@@ -7,7 +7,7 @@
 import {LineSplitter} from '../../operator/control/line-splitter.ts';
 import {lineBytesMax} from '../../operator/control/types.ts';
 import {collectingFlag} from '../../base/host/collect-garbage.ts';
-import {programUrl, startHelper, type Helper} from '../../base/host/start-helper.ts';
+import {leanFlags, programUrl, startHelper, type Helper} from '../../base/host/start-helper.ts';
 import type {TailQuery} from '../../journal/io/read-journal.ts';
 import type {ReaderOrder, ReaderPiece} from './journal-reader-process.ts';
 
@@ -16,7 +16,7 @@ const readsMax = 8;
 /** If the process takes longer for one piece, it is killed, and all its reads fail. */
 const pieceMsMax = 30_000;
 const idleMs = 30_000;
-const flags = ['--max-old-space-size=512', '--max-semi-space-size=4', '--disable-sigusr1'];
+const flags = ['--max-old-space-size=512', collectingFlag, ...leanFlags];
 
 /** One life of the process. */
 interface Life {
@@ -109,7 +109,7 @@ export class JournalReader {
     const splitter = new LineSplitter(lineBytesMax);
     const helper = startHelper({
       script: programUrl(new URL('./journal-reader-process.js', import.meta.url)),
-      flags: [...flags, collectingFlag],
+      flags,
       argument: this.#directory,
       onText: (text) => {
         for (const line of splitter.push(Buffer.from(text, 'latin1'))) {
