@@ -50,6 +50,7 @@ test.each([
   ['src/a.ts', false],
   ['test/new.test.ts', false],
   ['docs/evidence.json', true],
+  ['docs/figures.json', true],
   ['README.md', true],
 ])('after a change of %s a run is about the commit: %s', (path, isAbout) => {
   const {root, write} = repository();

@@ -53,8 +53,8 @@ function git(root: string, ...words: readonly string[]): string | null {
 
 /** The commit that a run would test. Null if there is none, or if the files differ from it. */
 export function testedCommit(root = projectRoot): string | null {
-  // A run itself changes these two.
-  const changed = git(root, 'status', '--porcelain', '--', '.', `:!${evidenceFile}`, ':!README.md');
+  const butResults = [evidenceFile, 'docs/figures.json', 'README.md'].map((path) => `:!${path}`);
+  const changed = git(root, 'status', '--porcelain', '--', '.', ...butResults);
   return changed === '' ? git(root, 'rev-parse', '--short=9', 'HEAD') : null;
 }
 

@@ -81,7 +81,8 @@ export function recipeTest(name: string, recipe: Recipe): void {
 /** `gaps`: of the power cuts, the shortest first. */
 function publishGaps(page: string, plannedMs: number, gaps: readonly number[]): void {
   const cuts = {value: gaps[gaps.length >> 1]!, worst: gaps.at(-1)!, runs: gaps.length};
-  publish(`recipes/${page}`, 'The page, typed on two nodes. A client writes every 200 ms.', [
+  const how = `The page, typed on two nodes${isLong ? ', beside other tests' : ''}.`;
+  publish(`recipes/${page}`, `${how} A client writes every 200 ms.`, [
     row({what: 'the rehearsal with `ha switch`', value: plannedMs, unit: 'ms', runs: 1}),
     row({what: 'power cuts of the active node', unit: 'ms', ...cuts}),
   ]);
