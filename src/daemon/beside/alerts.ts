@@ -3,7 +3,7 @@
  * them and searches the journals, so neither can delay a heartbeat.
  */
 
-import {messageOf} from '../../base/common/result.ts';
+import {settled} from '../../base/host/faults.ts';
 import {programUrl} from '../../base/host/start-helper.ts';
 import type {AlertConfig} from '../../config/options/alert.ts';
 import type {Answer} from '../../operator/alerts/answer.ts';
@@ -34,7 +34,6 @@ const stayMs = 10_000;
 const journalsMs = 30_000;
 
 export class Alerts {
-  readonly #ports: Ports;
   readonly #errands: Errands<AlertJob>;
   readonly #watch: Watch;
   readonly #closeTests: () => void;
@@ -47,7 +46,6 @@ export class Alerts {
   constructor(ports: Ports) {
     const {node, options, call, say} = ports;
     const {state, run} = options;
-    this.#ports = ports;
     this.#errands = new Errands({
       script: programUrl(new URL('../../operator/alerts/io/main.js', import.meta.url)),
       environment: Object.fromEntries(
@@ -107,11 +105,7 @@ export class Alerts {
 
   async #look(): Promise<void> {
     this.#isCalm = this.#hasNews = false;
-    try {
-      await this.#watch.look();
-    } catch (error) {
-      this.#ports.say(`alerts: ${messageOf(error)}`);
-    }
+    await settled('checking for alerts', () => this.#watch.look(), String);
     this.#plan(this.#watch.isCalm && !this.#hasNews ? lookMs.calm : lookMs.busy);
   }
 }

@@ -4,6 +4,7 @@
  */
 
 import {randomUUID} from 'node:crypto';
+import {settled} from '../../../base/host/faults.ts';
 import type {AlertConfig} from '../../../config/options/alert.ts';
 import type {DaemonView} from '../../control/daemon-view.ts';
 import {isPresent} from '../../status/model.ts';
@@ -191,7 +192,8 @@ export class Watch {
    * ask for them. Never rejects.
    */
   #keep(teller: Teller): Promise<void> {
-    this.#keeping = this.#keeping.then(() => this.#save(teller));
+    const save = (): Promise<void> => this.#save(teller);
+    this.#keeping = this.#keeping.then(() => settled('saving the alerts', save, () => undefined));
     return this.#keeping;
   }
 
