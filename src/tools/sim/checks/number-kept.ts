@@ -38,6 +38,8 @@ export const noPlace: readonly Excuse<AtService>[] = [
   },
 ];
 
+const claimsToBeUp = (state?: string): boolean => state === 'STARTED' || state === 'FROZEN_START';
+
 export class NumberKept implements Observer {
   readonly #ledger: Ledger;
   readonly #contact: Contact;
@@ -76,8 +78,11 @@ export class NumberKept implements Observer {
     if (states.filter((state) => state === 'STARTED').length > flex.target) {
       return [{...duty, node: null, text: 'the service keeps more instances than flex_target'}];
     }
-    if (states.filter((state) => !isDown(state) && state !== 'START_READY').length >= flex.target)
-      return [];
+    const placed = states.filter((state) => !isDown(state) && state !== 'START_READY');
+    const outside = living.filter(
+      (node) => !nodes.includes(node) && claimsToBeUp(ledger.state(node, name)?.state),
+    );
+    if (placed.length + outside.length >= flex.target) return [];
     const text = 'the service lacks an instance, although this node could run it';
     return own
       .filter((_, index) => states[index] === 'STOPPED' || states[index] === 'START_READY')
