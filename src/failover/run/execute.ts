@@ -247,7 +247,8 @@ class PlanRun {
         outcome: {kind: 'done', detail, durationMs: this.#nowMs() - begunMs},
       });
     }
-    const unmet = step.requires.length === 0 ? null : yield* this.#unmet(step);
+    // A further start would run beside the process that hangs, once its storage is back.
+    const unmet = before.lingering === true ? before.detail : yield* this.#unmet(step);
     if (unmet !== null) {
       const durationMs = this.#nowMs() - begunMs;
       const outcome = {kind: 'failed', detail: unmet, durationMs, untouched: true} as const;

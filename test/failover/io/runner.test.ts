@@ -324,6 +324,30 @@ describe('a resource with a process that can not be ended', () => {
     expect((await rig.runner.probe(web)).state).toBe('down');
   });
 
+  test.each([true, false])(
+    'is started again only when that is gone (standby: %s)',
+    async (standby) => {
+      const child = spawn('sleep', ['600'], {detached: true, stdio: 'ignore'});
+      onTestFinished(() => void child.kill('SIGKILL'));
+      const stuck = {...done, kind: 'unknown', lingering: true, stuckGroup: child.pid!} as const;
+      const down: ProbeOutcome = {state: 'down', verifiable: true, detail: 'down'};
+      let startCount = 0;
+      const start = (): Promise<StepOutcome> => {
+        startCount += 1;
+        return Promise.resolve(stuck);
+      };
+      use(driverOf({start, probe: () => Promise.resolve(down)}));
+      const web = serviceOf([appResource({standby})]);
+      await rig.run(web);
+      expect(await rig.run(web)).toMatchObject({kind: 'failed', clean: standby});
+      expect(startCount).toBe(1);
+      child.kill('SIGKILL');
+      await once(child, 'exit');
+      await rig.run(web);
+      expect(startCount).toBe(2);
+    },
+  );
+
   test('is never seen down again by this daemon if its group is not known', async () => {
     const down: ProbeOutcome = {state: 'down', verifiable: true, detail: 'down'};
     const stop = (): Promise<StepOutcome> =>
