@@ -334,6 +334,8 @@ export class Replica {
     const part = Buffer.from(data, 'base64');
     const at = extent * this.metadata!.extentsize;
     writeSync(file, part, 0, part.length, at);
+    // The real one writes to a raw disk. Here a power cut would lose what is in the page cache.
+    fsyncSync(file);
     closeSync(file);
     this.#say({stored: extent});
     if (this.#timer !== null) part.copy(this.#shadow, at);
