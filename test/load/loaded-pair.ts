@@ -112,9 +112,34 @@ export class LoadedPair {
     }
   }
 
-  /** What should never have happened. */
+  /** Each node has its addresses, and nginx answers. */
+  async untilResumed(): Promise<void> {
+    const own = {
+      node1: {port: 8081, addresses: '10.50.0.100,10.50.0.102'},
+      node2: {port: 8082, addresses: '10.50.0.101'},
+    };
+    for (const [name, {port, addresses}] of Object.entries(own)) {
+      const node = this.cluster.node(name);
+      await waitFor(`${name} serves on ${addresses}`, async () => {
+        await node.must(['curl', '-sfm', '5', `http://127.0.0.1:${port}/`]);
+        const found = (await node.must(['ip', '-4', '-o', 'address'])).match(/10\.50\.0\.10\d/g);
+        return found?.toSorted().join() === addresses;
+      });
+    }
+  }
+
+  /** What should never happen while the lease holds. */
   harm(): readonly string[] {
     const changes = this.#monitors.flatMap((one) => one.output().split('\n').filter(Boolean));
+    return [
+      ...this.lastingHarm(),
+      ...(changes.length === 3 ? [] : [`the addresses have changed:\n${changes.join('\n')}`]),
+      ...this.cluster.nodes.flatMap(({directory}) => guardActs(join(directory, 'state'))),
+    ];
+  }
+
+  /** What not even a suspension may cost. */
+  lastingHarm(): readonly string[] {
     const workers = this.cluster.nodes.flatMap((node) =>
       linesOf(node.path('/run/workers')).map((pid) => ({
         what: `process ${pid} of a service on ${node.name}`,
@@ -123,10 +148,8 @@ export class LoadedPair {
     );
     return [
       ...this.cluster.nodes.filter(({isOn}) => !isOn).map(({name}) => `${name} was reset`),
-      ...(changes.length === 3 ? [] : [`the addresses have changed:\n${changes.join('\n')}`]),
       ...(workers.length === 4 ? [] : [`${workers.length} programs were started instead of 4`]),
       ...workers.filter(({isAlive}) => !isAlive).map(({what}) => `${what} has ended`),
-      ...this.cluster.nodes.flatMap(({directory}) => guardActs(join(directory, 'state'))),
     ];
   }
 }

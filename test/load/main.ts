@@ -18,6 +18,11 @@ import {Pressure, pressureObstacle} from './pressure.ts';
 
 /** Longer than the default lease and dead time, ms. */
 const beyondLeaseMs = 10_000;
+/**
+ * The pauses that "The short lease" in rules.md allows with `dead = 2750ms`, ms: one that costs
+ * nothing, and one that may suspend a service, but moves none.
+ */
+const [freeMsMax, suspendingMs] = [900, 1_500];
 const chance = new Chance(1);
 
 const ha = (node: ClusterNode, ...words: readonly string[]): Promise<string> =>
@@ -31,16 +36,18 @@ async function untilAnswers(node: ClusterNode): Promise<void> {
   await waitFor(`the daemon of ${node.name} answers`, () => askStatus(node));
 }
 
+async function stall(node: ClusterNode, ms: number): Promise<void> {
+  await node.freeze();
+  await sleep(ms);
+  node.thaw();
+}
+
 const troubles: Record<string, (pair: LoadedPair, node: ClusterNode) => Promise<void>> = {
   'the daemon is killed and restarted': async (_, node) => {
     await killDaemon(node);
     await untilAnswers(node);
   },
-  'the node stalls': async (_, node) => {
-    await node.freeze();
-    await sleep(chance.between(200, 1_500));
-    node.thaw();
-  },
+  'the node stalls': (_, node) => stall(node, chance.between(200, freeMsMax)),
   'the daemon is away with --keep': async (pair, node) => {
     pair.halt(node.name, true);
     await ha(node, 'daemon', 'stop', '--keep', '--yes');
@@ -81,14 +88,29 @@ async function play(pair: LoadedPair, minutes: number): Promise<number> {
   return count;
 }
 
+/** Whether such a stall outlasts the lease depends on when the last heartbeat was sent. */
+async function stallForLonger(pair: LoadedPair): Promise<void> {
+  for (const node of pair.cluster.nodes) {
+    for (let count = 0; count < 4; count += 1) {
+      await stall(node, suspendingMs);
+      await sleep(chance.between(3_000, 6_000));
+      await pair.untilWhole();
+      await pair.untilResumed();
+      if (pair.lastingHarm().length > 0) throw new Error('a long stall has ended a service');
+    }
+  }
+}
+
 async function run(pair: LoadedPair, pressure: Pressure, minutes: number): Promise<string[]> {
   try {
     await pair.start(pressure);
     pressure.begin();
     const count = await play(pair, minutes);
+    if (pair.harm().length > 0) throw new Error('a service was harmed');
+    await stallForLonger(pair);
     const {kills, faults} = pressure.counts();
     console.log(`${count} troubles, ${kills} kills for lack of memory, ${faults} pages read again`);
-    return [...pair.harm(), ...(kills > 0 ? [] : ['the memory was never exhausted'])];
+    return kills > 0 ? [] : ['the memory was never exhausted'];
   } catch (error) {
     return [String(error), ...pair.harm()];
   } finally {
@@ -108,7 +130,7 @@ async function main(): Promise<number> {
   try {
     const found = await run(new LoadedPair(cluster), pressure, minutes);
     if (found.length === 0) {
-      console.log('passed: no service was ended, and the guard never acted');
+      console.log('passed: no service was ended, and none suspended within the lease');
       return 0;
     }
     const path = join(tmpdir(), 'ha-load.txt');
