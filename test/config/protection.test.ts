@@ -1,4 +1,4 @@
-import {describe, expect, it} from 'vitest';
+import {describe, expect, it, vi} from 'vitest';
 import {lostProtection} from '../../src/config/times/protection.ts';
 import {accept, twoLinks, webService, withDisk} from './support.ts';
 
@@ -34,10 +34,10 @@ describe('a change', () => {
     ['check = yes', '', 'app#1 has no check'],
     ['check = yes', 'check = yes\noptional = yes', 'moves nothing'],
     ['check = yes', 'check = yes\nleftovers = keep', 'can not end app#1'],
-  ])('of %j to %j is a loss, and its reverse is none', (from, to, loss) => {
+  ])('of %j to %j is a loss, and its reverse is none', async (from, to, loss) => {
     const [before, after] = [accept(whole), edited(from, to)];
-    expect(lostProtection(before, after).join('\n')).toContain(loss);
-    expect(lostProtection(after, before)).toEqual([]);
+    expect((await lostProtection(before, after)).join('\n')).toContain(loss);
+    expect(await lostProtection(after, before)).toEqual([]);
   });
 
   it.each([
@@ -45,16 +45,33 @@ describe('a change', () => {
     ['name = blue', 'name = blue\ndead = 9s'],
     ['data\nnodes = node1 node2', 'data\nnodes = node2 node1'],
     [disk, '[arbitrator#1]\ntype = etcd\nendpoints = http://10.0.0.9:2379\n'],
-  ])('of %j to %j loses nothing', (from, to) => {
-    expect(lostProtection(accept(whole), edited(from, to))).toEqual([]);
+  ])('of %j to %j loses nothing', async (from, to) => {
+    expect(await lostProtection(accept(whole), edited(from, to))).toEqual([]);
   });
 
-  it('names each loss once, with its services', () => {
+  it('names each loss once, with its services', async () => {
     const other = service.replace('/web/', '/db/');
     const files = {'cluster.conf': twoLinks, 'web.conf': service, 'db.conf': other};
     const after = accept({...files, 'cluster.conf': twoLinks.replace(secondLink, '')});
-    expect(lostProtection(accept(files), after)).toEqual([
+    expect(await lostProtection(accept(files), after)).toEqual([
       expect.stringMatching(/db.*web: one broken link/),
     ]);
+  });
+
+  it('pauses between many resources, and loses no service by that', async () => {
+    const apps = Array.from({length: 64}, (_, at) => `[app#${at}]\nstart = /opt/{name}/${at}\n`);
+    const configOf = (count: number, keys: string) => {
+      const text = `[DEFAULT]\nnodes = node1 node2\n${keys}${apps.join('')}`;
+      const files = Array.from({length: count}, (_, at) => [`s${at}.conf`, text] as const);
+      return accept({'cluster.conf': withDisk, ...Object.fromEntries(files)});
+    };
+    const pause = vi.fn<() => Promise<void>>(() => Promise.resolve());
+    const lossesOf = (count: number) =>
+      lostProtection(configOf(count, ''), configOf(count, 'orchestrate = no\n'), pause);
+
+    await lossesOf(2);
+    expect(pause).not.toHaveBeenCalled();
+    expect(await lossesOf(33)).toEqual([expect.stringMatching(/ 30 more: no node takes over/)]);
+    expect(pause).toHaveBeenCalledTimes(4);
   });
 });

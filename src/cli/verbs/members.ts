@@ -88,7 +88,7 @@ export async function node(invocation: Invocation): Promise<number> {
   if (fault !== null) return refuse(invocation, fault);
   const what = `${action} the node ${names.join(' by ')}`;
   const {config} = await reparse(reading.files, new Map());
-  const losses = config && after.config ? lostProtection(config, after.config) : [];
+  const losses = config && after.config ? await lostProtection(config, after.config) : [];
   return carryOut(invocation, {...exchange, view, losses}, {what, write: writesOf(changed)});
 }
 

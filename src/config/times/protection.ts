@@ -21,13 +21,40 @@ type Measure = readonly [loss: string, amount: number | boolean];
 const measures = (all: readonly Measure[]): Measures =>
   new Map(all.map(([loss, amount]) => [loss, Number(amount)]));
 
-/** One line for each loss, with the services that it concerns. */
-export function lostProtection(before: ClusterConfig, after: ClusterConfig): readonly string[] {
+/** So many resources take about 10 ms. */
+const resourcesPerTurn = 512;
+
+/**
+ * One line for each loss, with the services that it concerns. The largest configuration takes over
+ * a second, so a daemon passes a `pause` in which it sends its heartbeats.
+ */
+export async function lostProtection(
+  before: ClusterConfig,
+  after: ClusterConfig,
+  pause?: () => Promise<unknown>,
+): Promise<readonly string[]> {
+  const lossesOf = comparer(before, after);
+  const losses: {readonly loss: string; readonly name: string}[] = [];
+  let count = 0;
+  for (const service of after.services) {
+    losses.push(...lossesOf(service).map((loss) => ({loss, name: service.name})));
+    count += service.resources.length;
+    if (count < resourcesPerTurn) continue;
+    count = 0;
+    await pause?.();
+  }
+  return [...Map.groupBy(losses, ({loss}) => loss)].map(
+    ([loss, all]) => `less protection for ${someOf(all.map(({name}) => name))}: ${loss}`,
+  );
+}
+
+/** Returns a function that names the losses of one service of `after`. */
+function comparer(before: ClusterConfig, after: ClusterConfig): (now: ServiceConfig) => string[] {
   const oldNames = new Map(renamesBetween(before, after).map(({from, to}) => [to, from]));
   const old = new Map(before.services.map((service) => [service.name, service]));
   // The proofs depend on few keys of a service, and there may be a thousand services.
   const known = new Map<string, readonly string[]>();
-  const losses = after.services.flatMap((now) => {
+  return (now) => {
     const was = old.get(oldNames.get(now.name) ?? now.name);
     if (was === undefined) return [];
     const stay = was.nodes.filter((node) => now.nodes.includes(node));
@@ -45,11 +72,8 @@ export function lostProtection(before: ClusterConfig, after: ClusterConfig): rea
       ...(isWeaker ? [`the class falls from ${was.serviceClass} to ${now.serviceClass}`] : []),
       ...known.get(key)!,
       ...fallen(ofChecks(was), ofChecks(now)),
-    ].map((loss) => ({loss, name: now.name}));
-  });
-  return [...Map.groupBy(losses, ({loss}) => loss)].map(
-    ([loss, all]) => `less protection for ${someOf(all.map(({name}) => name))}: ${loss}`,
-  );
+    ];
+  };
 }
 
 const rankOf = ({serviceClass}: ServiceConfig): number => serviceClasses.indexOf(serviceClass);

@@ -1,6 +1,7 @@
 /** Checks the files as a reload on this node would, with the staged files in place of the old. */
 
 import {lstat, readdir} from 'node:fs/promises';
+import {setImmediate as nextTurn} from 'node:timers/promises';
 import {newDoubleClaims} from '../../config/service/claims.ts';
 import {renamesBetween} from '../../config/service/renames.ts';
 import {lostProtection} from '../../config/times/protection.ts';
@@ -77,7 +78,7 @@ async function checkWith(
   if (admission.way === 'refuse') return err(refusal('HA_APPLY_UNSAFE', ...admission.lines));
   const known = new Set(ports.inForce().findings.map(({message}) => message));
   const fresh = findings.filter(({message}) => !known.has(message));
-  const losses = lostProtection(ports.config(), config);
+  const losses = await lostProtection(ports.config(), config, nextTurn);
   return ok({
     config,
     facts: read.value.files.facts,

@@ -1,5 +1,6 @@
 /** The parts of the daemon that only some clusters need. `loadCode` loads them. */
 
+import {setImmediate as nextTurn} from 'node:timers/promises';
 import {lazy, type Lazy} from '../../base/common/lazy.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {upgradeRemedy} from './start-failure.ts';
@@ -35,6 +36,6 @@ export async function lossesOf(
   after: ClusterConfig,
 ): Promise<readonly string[]> {
   const unloaded = await loadForCommand(lossCode);
-  if (unloaded === null) return lossCode.get().lostProtection(before, after);
+  if (unloaded === null) return lossCode.get().lostProtection(before, after, nextTurn);
   return [`it is not known whether this costs protection: ${unloaded.replaceAll('\n', ' ')}`];
 }
