@@ -32,18 +32,17 @@ function serviceTexts(count: number, timeout: string): ReadonlyMap<string, strin
 }
 
 /** On a busy machine a reload may take longer than `ha` waits for its end. Then it asks again. */
-async function reload(cluster: MeasuredCluster): Promise<Omit<Cost, 'wallMs'>> {
+async function reload(cluster: MeasuredCluster): Promise<Pick<Cost, 'turnMs' | 'workMs'>> {
   const costs: Cost[] = [];
   for (let count = 0; count < triesMax; count += 1) {
     const cost = await cluster.cost('daemon reload');
     costs.push(cost);
     if (cost.exit !== exitCodes.unreachable) break;
   }
-  const {exit} = costs.at(-1)!;
-  if (exit !== exitCodes.done)
-    throw new Error(`the reload this daemon ended with exit code ${exit}`);
+  const {exit, output} = costs.at(-1)!;
+  if (exit !== exitCodes.done) throw new Error(`the reload ended with ${exit}: ${output}`);
   const turnMs = Math.max(...costs.map((cost) => cost.turnMs));
-  return {exit, turnMs, workMs: costs.reduce((sumMs, cost) => sumMs + cost.workMs, 0)};
+  return {turnMs, workMs: costs.reduce((sumMs, cost) => sumMs + cost.workMs, 0)};
 }
 
 export async function reloadBench(): Promise<readonly Row[]> {

@@ -22,6 +22,8 @@ export interface Cost {
   /** The time until the command has ended, ms. */
   readonly wallMs: number;
   readonly exit: number | null;
+  /** The beginning of what it has printed. */
+  readonly output: string;
 }
 
 export interface MeasuredCluster {
@@ -62,7 +64,7 @@ export async function startMeasured(
       const beforeMs = usedMs();
       const words = line.replace('SVC', 's5').split(' ');
       const sinceMs = performance.now();
-      const {pid, status} = spawnSync(ha, words, {env, maxBuffer: outputBytesMax});
+      const {pid, status, stdout, stderr} = spawnSync(ha, words, {env, maxBuffer: outputBytesMax});
       const wallMs = performance.now() - sinceMs;
       const daemonsMs = usedMs() - beforeMs;
       return {
@@ -70,6 +72,7 @@ export async function startMeasured(
         turnMs: await longestTurn(),
         wallMs,
         exit: status,
+        output: `${stderr.toString('utf8', 0, 1_000)}${stdout.toString('utf8', 0, 1_000)}`,
       };
     },
     close: () => {

@@ -45,7 +45,17 @@ function costOf(cluster: MeasuredCluster, one: MeasuredLine, round: number): Pro
   return cluster.cost(one.line);
 }
 
-async function costsAt(count: number, lines: typeof measuredLines): Promise<Costs> {
+/** How each line has ended at its first time. */
+type Exits = Map<string, Cost['exit']>;
+
+/** A line that ends otherwise has done other work, so its costs could not be compared. */
+function checkExit(exits: Exits, line: string, {exit, output}: Cost): void {
+  if (!exits.has(line)) exits.set(line, exit);
+  if (exit === exits.get(line)) return;
+  throw new Error(`ha ${line} has ended with ${exits.get(line)}, and now with ${exit}:\n${output}`);
+}
+
+async function costsAt(count: number, lines: typeof measuredLines, exits: Exits): Promise<Costs> {
   process.stderr.write(`bench: ${count} services ...\n`);
   const cluster = await startMeasured(
     new Map(Array.from({length: count}, (_, index) => [`s${index}`, serviceConf])),
@@ -57,6 +67,7 @@ async function costsAt(count: number, lines: typeof measuredLines): Promise<Cost
     for (let round = 0; round < repetitions; round += 1) {
       for (const one of lines.filter(({isLong}) => isLong !== true || round === 0)) {
         const cost = await costOf(cluster, one, round);
+        checkExit(exits, one.line, cost);
         costs.set(one.line, [...(costs.get(one.line) ?? []), cost]);
       }
     }
@@ -88,8 +99,6 @@ function growthOf(workMs: readonly number[]): number {
 
 function rowsOf(line: string, all: readonly Costs[], atMostMs: number): readonly Row[] {
   const costs = all.map((one) => one.get(line) ?? []);
-  const exits = new Set(costs.flat().map(({exit}) => exit));
-  if (exits.size > 1) throw new Error(`ha ${line} ended with ${[...exits].join(' and ')}`);
   const workMs = costs.map((one) => medianOf(one.map(({workMs: ms}) => ms)));
   const turnMs = medianOf((costs.at(-1) ?? []).map(({turnMs: ms}) => ms));
   const what = `ha ${line}`;
@@ -152,7 +161,8 @@ async function commandRows(only: readonly string[] | null): Promise<readonly Row
   if (lines.length === 0) return [];
   const atMostMs = turnMsMax();
   const all: Costs[] = [];
-  for (const count of counts) all.push(await costsAt(count, lines));
+  const exits: Exits = new Map();
+  for (const count of counts) all.push(await costsAt(count, lines, exits));
   const names = [...new Set(lines.map(({line}) => line))];
   const rows = names.flatMap((line) => rowsOf(line, all, atMostMs));
   return names.includes('apply') ? [...rows, ...applyRows(all)] : rows;
