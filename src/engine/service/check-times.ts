@@ -5,6 +5,12 @@ import type {ResourceConfig} from '../../config/types.ts';
 import {isDown} from '../../state/claims.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 
+/**
+ * The probe interval after a probe without a clear result, ms. It is short, because no node starts
+ * the service until the result is clear. It applies even if the service is not monitored.
+ */
+export const unclearProbeMs = 5_000;
+
 export function isRunning({state}: Pick<ServiceRuntime, 'state'>): boolean {
   return state === 'STARTED' || state === 'FROZEN_START';
 }
@@ -18,7 +24,7 @@ export function dueMsOf(service: ServiceRuntime, resource: ResourceConfig): numb
   const {config, probes, plan, leftover, lease} = service;
   if (probes.isRunning || plan !== null || leftover !== null || lease.suspension !== null)
     return Infinity;
-  const intervalMs = resource.disabled ? 0 : intervalOf(config, resource);
+  const intervalMs = resource.disabled ? 0 : checkIntervalMs(service, resource);
   const last = service.checks.get(resource.rid);
   const isAsked = service.ready.wantedMs !== null;
   const isWatched = service.side === null && (isAsked || last?.isAiling === true);
@@ -28,6 +34,17 @@ export function dueMsOf(service: ServiceRuntime, resource: ResourceConfig): numb
   if (last?.isPending === true) return service.sinceMs;
   const lastMs = Math.max(last?.atMs ?? service.probeAtMs ?? -Infinity, service.sinceMs);
   return Math.min(lastMs + intervalMs, last?.againMs ?? Infinity);
+}
+
+/**
+ * A running resource without regular checks is still probed at times, as when a freeze ends. If
+ * that has left a doubt, it is checked until there is none. Nothing else would end its fault.
+ */
+function checkIntervalMs(service: ServiceRuntime, resource: ResourceConfig): number {
+  const intervalMs = intervalOf(service.config, resource);
+  if (intervalMs > 0 || !isRunning(service)) return intervalMs;
+  const fault = service.faults.find(({rid}) => rid === resource.rid);
+  return fault?.kind === 'unknown' || fault?.severity === 'note' ? unclearProbeMs : 0;
 }
 
 export function nextCheckMs(service: ServiceRuntime): number {

@@ -19,7 +19,7 @@ import {noteHealth} from '../resources/health.ts';
 import {mustTakeDown} from '../service/leftovers.ts';
 import {noteReprobed} from '../service/probe-freshness.ts';
 import {ranHere, sendEvent} from '../service/machine.ts';
-import {isRunning} from '../service/check-times.ts';
+import {isRunning, unclearProbeMs} from '../service/check-times.ts';
 import {checkDue, noteChecks} from '../resources/checks.ts';
 import {isAlive} from '../../state/peer.ts';
 import {deadIn, isUnfit} from '../resources/dead-resources.ts';
@@ -55,11 +55,6 @@ import {activeStates, type Cause, type ProbeState} from '../../base/common/words
  * somebody has started by hand.
  */
 const restingProbeFactor = 6;
-/**
- * The probe interval after a probe without a clear result, ms. It is short, because no node starts
- * the service until the result is clear. It applies even if the service is not monitored.
- */
-const unclearProbeMs = 5_000;
 /**
  * The probe interval while the replicas on other nodes are out of date, ms. It applies even if the
  * service is not monitored.
