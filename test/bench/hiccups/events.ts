@@ -35,11 +35,13 @@ const outage = (what: string, faultMs: number): Pick<Hiccup, 'title' | 'faultMs'
 
 function pause(name: string, ms: number, onBoth: boolean): Hiccup {
   const strike: Hiccup['strike'] = async ({cluster: {network}}, node) => {
+    // On a busy machine each command takes long, and must not make the pause longer.
+    const over = sleep(ms);
     await node.freeze();
     // The kernel of a paused machine answers nothing either.
     await network.impair({from: node.name});
-    await sleep(ms);
-    await network.heal();
+    await over;
+    await network.unimpair();
     node.thaw();
   };
   const what = onBoth ? 'pause of both machines' : 'pause of the machine';

@@ -133,10 +133,15 @@ export class Network {
     await must(argv, {input: `table ip disguise { ${chain} }\n`});
   }
 
-  /** Every packet passes again and every cable is plugged in. */
-  async heal(): Promise<void> {
+  /** Ends all impairments, with one command. */
+  async unimpair(): Promise<void> {
     this.#impairments = [];
     await this.#apply();
+  }
+
+  /** Every packet passes again and every cable is plugged in. */
+  async heal(): Promise<void> {
+    await this.unimpair();
     await this.#nft(`${duplicates}\ndelete ${duplicates}`);
     for (const station of this.#stations) await this.plugIn(station);
   }
