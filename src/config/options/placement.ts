@@ -87,7 +87,7 @@ export const plainPlacement: Placement = {
  * first node.
  */
 export function isPlain(placement: Placement): boolean {
-  return placement === plainPlacement || placementLines(placement).length === 0;
+  return Object.values(placement).every((one) => one === plainPlacement.policy || one.length === 0);
 }
 
 /**

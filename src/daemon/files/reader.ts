@@ -15,7 +15,6 @@ import {err, ok, type Result} from '../../base/common/result.ts';
 import {Deadline} from '../../base/os/deadline.ts';
 import {programUrl, startHelper, type Helper} from '../../base/host/start-helper.ts';
 import {deepFreeze} from '../../config/deep-freeze.ts';
-import {plainPlacement} from '../../config/options/placement.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {upgradeRemedy, type StartFailure} from '../process/start-failure.ts';
 import type {Reading, Source} from './reading.ts';
@@ -86,12 +85,6 @@ export async function readInChild(
   return err({exit: exitCodes.failed, lines});
 }
 
-/** The engine skips a service without relations by the identity of its placement. */
-function adopt(service: ServiceConfig): ServiceConfig {
-  const isPlain = isDeepStrictEqual(service.placement, plainPlacement);
-  return deepFreeze(isPlain ? {...service, placement: plainPlacement} : service);
-}
-
 /** Returns a function that takes the child's output. `done` gets the reading, or a fault. */
 function collector(
   before: ClusterConfig | undefined,
@@ -102,7 +95,7 @@ function collector(
   const take = (piece: Piece): void => {
     if ('service' in piece) {
       const old = known.get(piece.service.name);
-      services.push(isDeepStrictEqual(old, piece.service) ? old! : adopt(piece.service));
+      services.push(isDeepStrictEqual(old, piece.service) ? old! : deepFreeze(piece.service));
     } else {
       const {config} = piece.rest;
       done({...piece.rest, config: config && deepFreeze({...config, services})});

@@ -10,7 +10,6 @@ import {
   isByOrder,
   isPlain,
   parentOf,
-  plainPlacement,
   standbySuffix,
   unwrittenText,
   type PlacementPolicy,
@@ -63,7 +62,7 @@ export function presentState(engine: Engine, name: ServiceName, node: NodeName):
 /** Returns why relations to other services prevent a start on this node. Null if they do not. */
 export function unmetHere(engine: Engine, service: ServiceRuntime): Cause | null {
   const {placement} = service.config;
-  if (placement === plainPlacement) return null;
+  if (isPlain(placement)) return null;
   const missing = missingParent(engine, placement);
   if (missing !== null) return cause('parent-down', missing);
   const apart = unfitFor(engine, service.config, engine.node);
@@ -298,7 +297,7 @@ const related = new WeakMap<readonly ServiceConfig[], readonly ServiceConfig[]>(
 
 /** Kept, or each change of a state would pass over all services. */
 function withRelations(services: readonly ServiceConfig[]): readonly ServiceConfig[] {
-  const found = related.get(services) ?? services.filter((one) => one.placement !== plainPlacement);
+  const found = related.get(services) ?? services.filter((one) => !isPlain(one.placement));
   related.set(services, found);
   return found;
 }

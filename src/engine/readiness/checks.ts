@@ -1,7 +1,7 @@
 /** Lists everything that decides whether this node could start a service that it does not run. */
 
 import {notChecked, type AgedCheck, type Check} from '../../base/common/readiness.ts';
-import {parentOf, plainPlacement} from '../../config/options/placement.ts';
+import {isPlain, parentOf} from '../../config/options/placement.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import {unfitFor, upNode} from '../placement/relations.ts';
 import {isDead} from '../resources/dead-resources.ts';
@@ -128,7 +128,7 @@ function failureChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly
 
 function placementChecks(engine: Engine, {config}: ServiceRuntime): readonly AgedCheck[] {
   const {placement} = config;
-  if (placement === plainPlacement) return [];
+  if (isPlain(placement)) return [];
   const found = {about: 'placement', word: 'not-ready', ageMs: 0} as const;
   // What `hard_affinity` asks for is taken over too, so it need not be up here yet.
   // That the node of the primary has no standby is no fault, and a standby reports its own.

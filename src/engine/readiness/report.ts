@@ -1,6 +1,6 @@
 /** Makes one word of the checks of a service, sends it to the other nodes, and hears theirs. */
 
-import {plainPlacement} from '../../config/options/placement.ts';
+import {isPlain} from '../../config/options/placement.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {saidBy} from '../../base/common/said-by.ts';
 import {holdsMove, readyBitsOf, readyClaimOf, weakestOf} from '../../base/common/readiness.ts';
@@ -27,7 +27,7 @@ export function needsMove(engine: Engine, service: ServiceRuntime): boolean {
   const {retry, ready, config} = service;
   const mayBe =
     retry.mark !== null ||
-    config.placement !== plainPlacement ||
+    !isPlain(config.placement) ||
     [...ready.answers.values()].some(({check}) => isMended(check));
   return mayBe && startChecks(engine, service).some(isMended);
 }

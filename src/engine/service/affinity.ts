@@ -3,7 +3,7 @@
  * its rules no longer allow. The usual rules for a start then bring it up where they do.
  */
 
-import {plainPlacement} from '../../config/options/placement.ts';
+import {isPlain} from '../../config/options/placement.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {reachOn} from '../placement/reach.ts';
 import {readyOn} from '../placement/ready-nodes.ts';
@@ -22,7 +22,7 @@ import {no, type Refusal} from '../../ownership/refusal.ts';
 
 export function keepAffinity(engine: Engine, service: ServiceRuntime): void {
   const {state, plan, config} = service;
-  if (state !== 'STARTED' || plan !== null || config.placement === plainPlacement) return;
+  if (state !== 'STARTED' || plan !== null || isPlain(config.placement)) return;
   if (config.removed === true || engine.leaving !== 'no' || isHandsOff(engine, service)) return;
   const broken =
     missingPartner(engine, service) ??

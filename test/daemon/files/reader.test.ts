@@ -4,7 +4,6 @@ import {existsSync, mkdirSync, readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {afterEach, beforeEach, expect, test, vi} from 'vitest';
 import {exitCodes} from '../../../src/base/common/exit-codes.ts';
-import {plainPlacement} from '../../../src/config/options/placement.ts';
 import {acceptedOf, keepAccepted} from '../../../src/daemon/files/accepted-files.ts';
 import {withAccepted} from '../../../src/daemon/files/former-files.ts';
 import {readConf} from '../../../src/daemon/files/read-conf.ts';
@@ -49,7 +48,6 @@ test('the data is what the parser gives, frozen, also if it is larger than a pip
   expect(reading.config?.services).toHaveLength(201);
   expect(reading).toEqual(await readSource(source()));
   expect(Object.isFrozen(reading.config?.services[7]?.resources[0])).toBe(true);
-  expect(reading.config?.services[7]?.placement).toBe(plainPlacement);
   expect(Object.isFrozen(reading.config?.timing)).toBe(true);
 });
 
