@@ -55,7 +55,8 @@ export class Network {
       'link set lo up',
       ...network.links.flatMap((link) => [
         `link add br${link} type bridge mcast_snooping 0 forward_delay 0 stp_state 0`,
-        `link set br${link} up`,
+        // Else it takes the lowest address of its ports, and a new station hides it for a minute.
+        `link set br${link} address 02:00:00:00:ff:0${link} up`,
       ]),
     ]);
     await network.#apply();
