@@ -15,6 +15,7 @@ import {sendEvent} from './machine.ts';
 import {runnerOf} from './orders.ts';
 import {pauseAfter} from './retry-pace.ts';
 import {isUntilCleared} from '../../state/facts.ts';
+import {countInstances} from '../../state/instances.ts';
 import {writable, type Engine} from '../../state/state.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
 
@@ -32,7 +33,7 @@ export function tendRetry(engine: Engine, service: ServiceRuntime): void {
   const hasNews = isAnotherOff(engine, service);
   const refused = forbidden(engine, service);
   if (refused !== null) wait(service, refused.cause, engine.nowMs + checkMs);
-  else if (!movesByItself(service) && runnerOf(engine, service) === null) wait(service, null, null);
+  else if (!movesByItself(service) && !runsElsewhere(engine, service)) wait(service, null, null);
   else if (obstacle !== null) tendObstacle(engine, service, {obstacle, hasNews});
   else if (hasLostDisks(engine, service) && runnerOf(engine, service) !== null) {
     clear(
@@ -125,6 +126,13 @@ function clear(engine: Engine, service: ServiceRuntime, why: Cause): void {
 function movesByItself({config, autostarted}: ServiceRuntime): boolean {
   const {orchestrate, retry} = config;
   return orchestrate === 'ha' || retry === undefined || (orchestrate === 'start' && !autostarted);
+}
+
+/** Of a clone, the other nodes must have all instances. */
+function runsElsewhere(engine: Engine, service: ServiceRuntime): boolean {
+  const {flex} = service.config;
+  const isMet = flex !== undefined && countInstances(engine, service).up.length >= flex.target;
+  return isMet || runnerOf(engine, service) !== null;
 }
 
 /** True if another node was switched off since the last start or check. */
