@@ -200,7 +200,7 @@ const notLeaving = {
   leaving: 'no',
   keepMs: 0,
   leaveOrder: null,
-  goodbyesLeft: 0,
+  goodbye: null,
   keepSequence: 0,
   isPatching: false,
 } as const;

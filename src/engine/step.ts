@@ -26,7 +26,7 @@ import {ownLeaseDueMs, tendOwnLease} from './proof/own-lease.ts';
 import {onFenceNews} from './proof/fencing.ts';
 import {newsDueMs, sendDue} from './turn/frames.ts';
 import {recordJudged} from './proof/verdict-log.ts';
-import {continueLeave, endLeave} from './commands/leave.ts';
+import {continueLeave, countGoodbye, endLeave} from './commands/leave.ts';
 import {onLeftover} from './service/leftovers.ts';
 import {outliveLater} from './turn/recovered-incarnation.ts';
 import {sendEvent} from './service/machine.ts';
@@ -245,7 +245,8 @@ function act(engine: Engine): readonly ServiceRuntime[] {
   tendChange(engine);
   refreshHolds(engine);
   tendArbiter(engine, beat);
-  if (sendDue(engine)) endLeave(engine);
+  if (sendDue(engine)) countGoodbye(engine);
+  endLeave(engine);
   recordJudged(engine);
   return beat ? engine.services : reviewed;
 }

@@ -210,7 +210,8 @@ export interface Engine {
   /** How many ms the other nodes are asked to refrain from a takeover during maintenance. */
   keepMs: number;
   leaveOrder: LeaveOrder | null;
-  goodbyesLeft: number;
+  /** The final heartbeats: the number and the time of the first, and how many are still to go. */
+  goodbye: {readonly sequence: number; readonly sinceMs: number; left: number} | null;
   /**
    * The sequence number of our first heartbeat that announced a shutdown with `--keep`, which
    * leaves the services running. 0 if none was sent.

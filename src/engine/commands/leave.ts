@@ -16,7 +16,7 @@ import {runsRoleCommand} from '../service/role-commands.ts';
 import {stopStandby} from '../resources/standby.ts';
 import {giveOrder} from '../orders/write.ts';
 import {rememberSlots} from '../proof/last-node.ts';
-import {dateOf, markAllDirty, type Engine} from '../../state/state.ts';
+import {dateOf, markAllDirty, type Engine, type MediumRuntime} from '../../state/state.ts';
 import {guardHoldsLeave, sayLeftGuarded} from '../proof/guard.ts';
 import {holdsLeave, sayLeftArmed} from '../proof/watchdog.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -47,7 +47,6 @@ export function beginLeave(
   engine.leaving = command.keep ? 'keeping' : 'stopping';
   engine.keepMs = command.keepMs;
   engine.keepSequence = command.keep ? engine.sequence + 1 : 0;
-  engine.goodbyesLeft = goodbyeCount;
   if (command.keep) orderKeep(engine, asked.actor);
   engine.announce = true;
   if (!command.keep) for (const service of engine.services) stopForLeave(engine, service);
@@ -121,17 +120,30 @@ export function continueLeave(engine: Engine): void {
   // essential, because the daemon probes every service when it starts again.
   reply(engine, order.id, answer(exit, text), {unrecorded: 'same'});
   engine.leaveOrder = null;
+  engine.goodbye = {sequence: engine.sequence + 1, sinceMs: engine.nowMs, left: goodbyeCount};
+}
+
+/** Counts the final heartbeats. Called after each heartbeat that was sent. */
+export function countGoodbye(engine: Engine): void {
+  const {goodbye} = engine;
+  if (goodbye === null) return;
+  if (engine.leaving === 'gone' && goodbye.left === goodbyeCount) rememberSlots(engine);
+  goodbye.left -= 1;
 }
 
 /**
- * Counts the final heartbeats, and makes the daemon exit after the last one. Called after each
- * heartbeat that was sent.
+ * Makes the daemon exit once the final heartbeats are sent, and are on each disk that works. A
+ * daemon that starts later finds the goodbye only there.
  */
 export function endLeave(engine: Engine): void {
-  if (engine.leaving === 'no' || engine.leaveOrder !== null || engine.goodbyesLeft === 0) return;
-  if (engine.leaving === 'gone' && engine.goodbyesLeft === goodbyeCount) rememberSlots(engine);
-  engine.goodbyesLeft -= 1;
-  if (engine.goodbyesLeft > 0) return;
+  const {goodbye, config, media, nowMs} = engine;
+  if (goodbye === null || goodbye.left > 0) return;
+  const isAwaited = ({id, faults, writeSequence = 0}: MediumRuntime): boolean =>
+    faults.write === null &&
+    writeSequence < goodbye.sequence &&
+    config.disks.some((disk) => disk.id === id && nowMs < goodbye.sinceMs + disk.ioMs);
+  if (media.some(isAwaited)) return;
+  engine.goodbye = null;
   const failed = engine.leaving === 'gone' && engine.services.some(isStillActive);
   engine.out.push({type: 'exit', code: failed ? exitCodes.failed : exitCodes.done});
 }
