@@ -3,6 +3,7 @@
 import type {Bid} from '../../../src/base/common/roles.ts';
 import {doubtCopy} from '../../../src/ownership/copies.ts';
 import {hasForgotten, settleDoubts} from '../../../src/ownership/doubts.ts';
+import {mayGoOnUnheard, promisesToRead} from '../../../src/ownership/doubts.ts';
 import {isAlive} from '../../../src/state/peer.ts';
 import {Replica} from '../../../src/state/replica.ts';
 import {cases, node1, node2, node3, node4, now, type Scene, type Twist} from './scene.ts';
@@ -18,7 +19,7 @@ import {
   recordOf,
   reports,
 } from './twists.ts';
-import {row, says, silent, three, witness} from './twists.ts';
+import {diskless, row, says, silent, three, witness} from './twists.ts';
 
 const doubt = ({engine, service}: Scene) =>
   doubtCopy(
@@ -354,4 +355,49 @@ cases('a doubt ends', settled, [awaited, standby, leased], {
   'not if the record was not read': [false, confirmed(), broken()],
   'not if it has lost its state': [false, left(), reports({record: null})],
   'not with its removal': [false, left(), lapsed(node4)],
+});
+
+/** Data on a disk that is no lease for it: only fencing proves node2 out. */
+const byFencing: Twist = [
+  {web: {serviceClass: 'data'}, fence: 'off'},
+  copying('awaited'),
+  recorded(node2, [node1]),
+];
+const byLease = {web: {serviceClass: 'exclusive'}} as const;
+const doubting: Twist = ({service}) => service.replica.hear(node2, {nowMs: now, isLeased: true});
+const promises = ({engine, service}: Scene) => promisesToRead(engine, service);
+
+cases('a standby promises to read the stored record', promises, [byFencing, doubting], {
+  'while it can read the disk': [true],
+  'not while it can not': [false, disk({fault: 'EIO'})],
+  'not while it does not write to the disk': [false, disk({writeMs: ago(60_000)})],
+  'while etcd has an entry of the writer': [true, witness],
+  'not while it has none': [false, witness, row({member: null})],
+  'not while etcd is away': [false, witness, etcdFault('unreachable')],
+  'not without a disk or etcd': [false, diskless],
+  'not of a service that may run twice': [false, {web: {serviceClass: 'address'}}],
+  'not where a lease is the proof': [false, byLease],
+  'not for a copy that is not awaited': [false, copying('mirror')],
+  'not to itself': [false, recorded(node1, [node2])],
+});
+
+cases('a standby promises nothing', promises, [], {
+  'without a record': [false],
+  'before it has its doubt': [false, byFencing],
+});
+
+const goesOn = (s: Scene) => mayGoOnUnheard(s.engine, s.service, s.peer);
+const said = (readsStore: boolean, sequence = 100): Twist =>
+  copies({hasPromised: true, sent: {word: {readsStore}, sequence} as never});
+
+cases('the writer may go on unheard', goesOn, [byFencing, disk({fault: 'EIO'})], {
+  'not if this node can not read, and has promised nothing': [false],
+  'not by a word that was no promise': [false, said(true), copies({hasPromised: false})],
+  'not if it has sent nothing': [false, copies({hasPromised: true, sent: null})],
+  'if it can read': [true, disk({fault: null})],
+  'if a lease is the proof': [true, byLease],
+  'while the promise stands': [true, said(true)],
+  'until it has heard the end of the promise': [true, said(false, 101)],
+  'not after that': [false, said(false)],
+  'if the heartbeat may have had no room for that': [true, said(false), own({isPartial: true})],
 });
