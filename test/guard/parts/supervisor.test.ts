@@ -6,7 +6,7 @@ import {err, ok, type Result} from '../../../src/base/common/result.ts';
 import type {Hello, ToGuard} from '../../../src/guard/messages.ts';
 import {Supervisor, type Line} from '../../../src/guard/supervisor.ts';
 import type {GuardNews, GuardOrder, GuardReport, Term} from '../../../src/guard/types.ts';
-import {clusterConfig} from '../../engine/rig.ts';
+import {clusterConfig, node1} from '../../engine/rig.ts';
 import {program, web} from '../rig.ts';
 import {machine, orderAt} from './host.ts';
 
@@ -18,7 +18,7 @@ function site() {
   const {host, world, log, runTo} = machine();
   const [sent, reports] = [[] as ToGuard[], [] as GuardReport[]];
   const starts: ((line: Result<Line, string>) => void)[] = [];
-  const files = {service: config.services[0]!, askCount: 0};
+  const files = {service: config.services[0]!, askCount: 0, config, leaseId: 'a'};
   const supervisor = new Supervisor({
     host,
     offsetMs: 1_000,
@@ -27,8 +27,8 @@ function site() {
     ask: (_service, _resources, done) => ((files.askCount += 1), done([program])),
     pack: ({epoch}) => `stop ${epoch}`,
     watch: () => 'watch',
-    request: () => expect.unreachable('no order has `ask`'),
-    packRequest: (order) => order,
+    request: () => ({node: node1, config: files.config, leaseId: files.leaseId}),
+    packRequest: ({leaseId}) => `request ${leaseId}`,
     prepare: () => log('prepare'),
     start: (done) => (log('start'), void starts.push(done)),
     resetFault: () => 'EPERM',
@@ -233,6 +233,51 @@ describe('a guard', () => {
     order(null);
     answer(line);
     expect([runTo(60_000), files.askCount]).toEqual([['6000 2 gets order'], 4]);
+  });
+});
+
+describe('with the short lease', () => {
+  const ask = {sinceMs: 10, atMs: 1_300, diskMs: 8_000, arbiterMs: 9_000, addressesMs: 6_000};
+  const short = {stopMs: 2_000, endMs: 2_000};
+
+  it('a guard gets the times of its request by its own clock', () => {
+    const {sent, order} = holding();
+    order({}, {ask});
+    const shifted = {sinceMs: 1_010, atMs: 2_300, diskMs: 9_000, arbiterMs: 10_000};
+    expect(sent.at(-1)).toEqual({
+      order: orderAt(1_000, {}, {ask: {...shifted, addressesMs: 7_000}}),
+    });
+  });
+
+  it('it gets the request once, and again for new files, a new lease or as a successor', () => {
+    const {supervisor, files, line, sent, order, begin} = holding();
+    const requests = (): unknown => {
+      order({}, {ask});
+      return sent.splice(0).filter((one) => 'request' in one);
+    };
+    expect([requests(), requests()]).toEqual([[{request: 'request a'}], []]);
+    files.config = {...config};
+    expect(requests()).toEqual([{request: 'request a'}]);
+    files.leaseId = 'b';
+    expect(requests()).toEqual([{request: 'request b'}]);
+    supervisor.closed(line);
+    files.leaseId = 'c';
+    expect(requests()).toEqual([]);
+    begin(3);
+    expect(requests()).toEqual([{request: 'request c'}]);
+  });
+
+  it.each([
+    ['a granted request', 1_010, 8_200],
+    ['no request from before the lease became short', 1_009, 2_200],
+  ])('the stand-in follows %s', (_title, askedMs, killedMs) => {
+    const {supervisor, line, order, answer, runTo} = holding();
+    order(short, {ask});
+    answer(line);
+    runTo(1_500);
+    const untilMs = {service: 9_000, addresses: 7_000};
+    supervisor.hear(line, {grant: {askedMs, atMs: 2_500, untilMs}});
+    expect(runTo(60_000)).toEqual([`${killedMs} kill`, `${killedMs} news`]);
   });
 });
 
