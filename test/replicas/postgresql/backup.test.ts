@@ -23,7 +23,8 @@ clusterTest(
     mkdirSync(`${cluster.shared}/backup`, {mode: 0o755});
     const mount = `mkdir -p /srv/backup; mount --bind ${cluster.shared}/backup /srv/backup`;
     for (const machine of machines) await machine.type(mount);
-    await typeBlocks(machines, recipeSection('Back up'));
+    // The schedule is open at whatever hour this runs.
+    await typeBlocks(machines, replaced(recipeSection('Back up'), '02:00-04:00', '00:00-23:59'));
     await sql(one, `create table notes as select 'a' n`);
 
     await cutPower(cluster, one);
