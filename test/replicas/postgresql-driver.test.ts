@@ -82,8 +82,11 @@ real('the data of a node', slow, () => {
     await one.sql(
       ...Array.from({length: 24}, () => ['select pg_switch_wal()', 'checkpoint']).flat(),
     );
-    await one.probe('primary');
-    expect(await one.sql('checkpoint', 'select count(*) from pg_replication_slots')).toBe('0');
+    // The first probe may share a look that the watch has taken during those writes.
+    await eventually(async () => {
+      await one.probe('primary');
+      expect(await one.sql('checkpoint', 'select count(*) from pg_replication_slots')).toBe('0');
+    });
     await two.must('start', 'instance');
     if (!existsSync(`${two.data}.old`)) await restartWhenBroken(two);
     await world.settle([two]);
