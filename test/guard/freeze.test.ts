@@ -42,7 +42,8 @@ async function writerIn(home: string, suffix = '') {
   onTestFinished(async () => {
     killAll(set);
     await until('the group is empty', () => membersOf(set).length === 0);
-    removeGroups(set.group);
+    // A process that is no longer listed holds the group until its exit is complete.
+    await expect.poll(() => removeGroups(set.group), {timeout: 10_000}).toBeUndefined();
     rmSync(folder, {recursive: true});
   });
   const written = (): number => statSync(`${folder}/log`).size;
