@@ -46,6 +46,15 @@ const questions: readonly ArbiterQuestion[] = [
   {kind: 'mark', peer: node2, leaseId: '77', entry: {by: node1, life: 3}},
   {kind: 'read'},
   {kind: 'release', leaseId: '77'},
+  {kind: 'term', leaseId: '77', entry: {life: 3, isShort: false}},
+  {kind: 'term', leaseId: '77', entry: {life: 3, isShort: true}, revision: 20},
+  {
+    kind: 'mark',
+    peer: node2,
+    leaseId: '77',
+    entry: {by: node1, life: 3},
+    short: {termRevision: 21, memberRevision: 14},
+  },
 ];
 
 /** An entry as etcd shows it; `value` as text, sealed for its key. */
@@ -182,6 +191,31 @@ describe('an answer of etcd', () => {
       'a mark',
       [kv('out/node1', {by: 'node2', life: 3})],
       {...none, mark: {by: 'node2', life: 3, revision: 41}},
+    ],
+    [
+      'a member that has left, with its configuration',
+      [kv('member/node1', {...member, config: 'a1b2', left: true})],
+      {...none, member: {...member, config: 'a1b2', left: true, revision: 41}},
+    ],
+    [
+      'no goodbye where it is odd',
+      [kv('member/node1', {...member, config: 7, left: 'true'})],
+      {...none, member: {...member, revision: 41}},
+    ],
+    [
+      'a short lease',
+      [kv('term/node1', {life: 3, isShort: true})],
+      {...none, term: {life: 3, isShort: true, revision: 41}},
+    ],
+    [
+      'the long lease where the term is odd',
+      [kv('term/node1', {isShort: 'true'})],
+      {...none, term: {life: 0, isShort: false, revision: 41}},
+    ],
+    [
+      'the long lease where no member wrote the term',
+      [kv('term/node1', {}, {value: '<other>'})],
+      {...none, term: {life: 0, isShort: false, revision: 41}},
     ],
     ['a node that is no longer configured', [kv('node/node9', {life: 1})], none],
     ['another kind of entry', [kv('else/node1', {life: 1})], none],

@@ -1,5 +1,10 @@
 import {describe, expect, it} from 'vitest';
-import {decodeReply, encodeEcho} from '../../src/arbitration/icmp-echo.ts';
+import {
+  decodeReply,
+  decodeReply6,
+  encodeEcho,
+  encodeEcho6,
+} from '../../src/arbitration/icmp-echo.ts';
 
 const echo = {id: 0x1234, sequence: 7, token: Uint8Array.of(1, 2, 3, 4, 5, 6, 7, 8)};
 const header = [0x45, 0, 0, 36, 0, 0, 0, 0, 64, 1, 0, 0, 10, 50, 0, 99, 10, 50, 0, 1];
@@ -54,5 +59,27 @@ describe('an echo', () => {
       odd[0] = first;
       expect(decodeReply(odd)).toBeNull();
     }
+  });
+});
+
+describe('an echo over IPv6', () => {
+  const request = encodeEcho6(echo);
+  const reply = Uint8Array.of(129, 0, 0xab, 0xcd, ...request.subarray(4));
+
+  it('is a request of RFC 4443 that leaves the checksum to the kernel', () => {
+    expect(Buffer.from(request).toString('hex')).toBe('80000000123400070102030405060708');
+  });
+
+  it('comes back as what was asked', () => {
+    expect(decodeReply6(reply)).toEqual(echo);
+  });
+
+  it.each([
+    ['the request itself', request],
+    ['another code', reply.with(1, 1)],
+    ['a byte less', reply.subarray(0, -1)],
+    ['a byte more', Uint8Array.of(...reply, 0)],
+  ])('is not answered by %s', (_title, bytes) => {
+    expect(decodeReply6(bytes)).toBeNull();
   });
 });

@@ -125,6 +125,19 @@ describe('a question of the journal', () => {
     expect(errorOf(changed(['peer', 'fence'], fence))).toBe('none');
   });
 
+  it.each<readonly [string, unknown, unknown]>([
+    ['peer.unguarded', 'service', 'node'],
+    ['peer.unguarded', 'frozen', true],
+    ['peer.hearsay', {node: 'node3', ageMs: 400, restMs: 1_600}, {node: 'node3'}],
+    ['peer.short', {onDisks: true, byMajority: false}, {onDisks: 'yes', byMajority: false}],
+    ['peer.arbiter.lease', 'held', 'gone'],
+    ['peer.arbiter.lease', 'renewed', 1],
+  ])('may have %s = %j, but not %j', (name, good, bad) => {
+    const path = name.split('.');
+    expect(errorOf(changed(path, good))).toBe('none');
+    expect(errorOf(changed(path, bad))).toEqual(naming('damaged', path.at(-1)!));
+  });
+
   it('takes as many media as there can be', () => {
     expect(errorOf(changed(['peer', 'links'], Array(64).fill(silentLink)))).toBe('none');
     expect(errorOf({...kept(), takeover: 'manual'})).toBe('none');

@@ -101,7 +101,7 @@ const elsewhere: Readonly<Record<string, readonly [why: string, place: string]>>
   D24: ['it only withholds a goodbye, a fencing or a confirmation', 'test/ownership/signs.test.ts'],
   D25: ['it only withholds an expired lease', 'test/ownership/signs.test.ts'],
   D26: ['it only withholds every automatic proof', 'test/ownership/signs.test.ts'],
-  D27: ['it only ends a lease sooner', 'test/scenarios/short-lease-disk.txt'],
+  D27: ['it only ends a lease sooner', 'test/arbitration/short-lease.test.ts'],
   D17: ['a frozen instance is a clause of may-start', 'test/scenarios/frozen-owner-dies.txt'],
   D19: ['two that are ready are ranked by may-start', 'test/scenarios/unfrozen-at-once.txt'],
   D20: [
@@ -141,7 +141,7 @@ describe('the rules', () => {
 
   it('have all a situation, or a place where they are kept', () => {
     const decided = situations.flatMap(({change}) => verdictOn(change).clauses);
-    const all = Array.from({length: 26}, (_, index) => `D${index + 1}`);
+    const all = Array.from({length: 27}, (_, index) => `D${index + 1}`);
     const missing = all.filter((rule) => !decided.includes(rule) && !(rule in elsewhere));
     expect(missing).toEqual([]);
     expect(Object.keys(elsewhere).filter((rule) => decided.includes(rule))).toEqual([]);

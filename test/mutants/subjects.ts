@@ -25,7 +25,7 @@ const subjects: readonly Subject[] = [
   subject(
     'the verdict',
     '{judge/{judge,leases,signs-of-life},arbitration/question}',
-    '{arbitration/{judge,rules,kept-question},ownership/{signs,rules/verdicts}}',
+    '{arbitration/{judge,rules,short-lease,kept-question},ownership/{signs,rules/verdicts}}',
     97,
   ),
   subject('ownership', 'ownership/*', 'ownership/rules/*', 95),
