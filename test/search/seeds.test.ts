@@ -1,6 +1,11 @@
 /** The seeds that have once broken a rule. The slices of the suite `seeds` play new ones. */
 
-import {seedsTest} from '../sim/seeds-test.ts';
+import {spawnSync} from 'node:child_process';
+import {join} from 'node:path';
+import {expect, it} from 'vitest';
+import {projectRoot} from '../tidy/files.ts';
+
+const limitMs = 300_000;
 
 const failedOnce = [
   107, 130, 5_614, 5_620, 7_807, 71_074, 132_015, 200_083, 300_210, 300_407, 2_000_071, 2_071_088,
@@ -9,4 +14,13 @@ const failedOnce = [
   10_300_247, 13_300_620,
 ];
 
-for (const seed of failedOnce) seedsTest(seed, seed);
+it.each(failedOnce)('seed %i breaks no rule', {timeout: limitMs}, (seed) => {
+  const words = ['simulate', '--from', String(seed), '--seeds', '1'];
+  const {status, stdout, stderr} = spawnSync(
+    process.execPath,
+    [join(projectRoot, 'src/cli/main.ts'), ...words],
+    {encoding: 'utf8', timeout: limitMs},
+  );
+  expect(status, stdout + stderr).toBe(0);
+  expect(stdout).toMatch(new RegExp(`^1 .* ${seed}:`));
+});

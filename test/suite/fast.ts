@@ -17,7 +17,7 @@ export const long: readonly string[] = [
   'recipes/*',
   'cluster/**/*',
 
-  'daemon/process/boundary*',
+  'daemon/{apply/apply,process/boundary*}',
   'daemon/{unit-file,guard-unit,replicas,large-cluster,key-change,copies,data-copies,array-copies}',
   'daemon/{daemon,two-daemons,launcher,bad-input,refused-files,state-directory,foreign-writer}',
   'daemon/{tasks/tasks,files/former-files,removed-node}',

@@ -64,9 +64,21 @@ const slow = 'test --clean-root --slow';
 /** Fast tests whose daemons do more as root: they make cgroups. */
 const alsoAsRoot = 'test/promises/surroundings test/demo';
 
+/** The first seed and the count, for each kind of run. The gate always plays the same ones. */
+const gateSeeds = [
+  [1, 60],
+  [3_000_000, 40],
+  [4_000_000, 40],
+  [5_000_000, 40],
+  [6_000_000, 40],
+  [13_000_000, 20],
+  [16_000_000, 20],
+].map(([first, count]) => `sim --keep-going --seeds ${count} --from ${first}`);
+
 export const slices: readonly Slice[] = [
-  // The cluster tests wait for the most part, which leaves enough time for the lint.
+  // The cluster tests wait for the most part, which leaves enough time for the lint and the seeds.
   {name: 'gate/lint', steps: ['lint'], runs: 'idle'},
+  {name: 'gate/seeds', steps: gateSeeds, runs: 'idle'},
   {name: 'gate/cluster', steps: [`${slow} --project=cluster`]},
   ...[
     {name: 'gate/fast', steps: ['test --clean-root --stranger']},

@@ -88,10 +88,11 @@ test('each stage of the chaos is played', () => {
   expect(played).toEqual(expect.arrayContaining(names));
 });
 
-test('the gate runs the checks, the fast tests as a stranger, and all the others', () => {
+test('the gate runs the checks, seeds, the fast tests as a stranger, and all the others', () => {
   expect(textOf('.ci/run')).toMatch(/ npm run test:gate\n$/);
   expect(named(['gate']).map((slice) => slice.steps[0])).toEqual([
     'lint',
+    'sim --keep-going --seeds 60 --from 1',
     'test --clean-root --slow --project=cluster',
     'test --clean-root --stranger',
     'test --clean-root --slow --project=!cluster',
@@ -116,7 +117,7 @@ test.each([
 test.each([
   ['pure', 'test/common/duration.test.ts'],
   ['pure', 'test/sim/scenarios.test.ts'], // it starts first, beside the other pure files
-  ['processes', 'test/sim/seeds.test.ts'], // by what it imports
+  ['processes', 'test/cli/documents.test.ts'], // by what it imports
   ['processes', 'test/power-cut/facts.test.ts'], // it replaces node:fs
   ['root', 'test/conformance/lvm.test.ts'],
   ['cluster', 'test/recipes/nfs.test.ts'],

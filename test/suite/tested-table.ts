@@ -69,7 +69,7 @@ const rows: readonly Row[] = [
   {
     platform: 'the rules, in memory',
     tests: 'Simulated clusters, models, planted defects, mutations and spoiled input.',
-    slices: /^(?:seeds|search|planted|mutants|fuzz)\//,
+    slices: /^(?:seeds|search|planted|mutants|fuzz)\/|^gate\/seeds$/,
   },
 ];
 
