@@ -4,11 +4,11 @@ import {defineConfig, type TestProjectInlineConfiguration} from 'vitest/config';
 import {BaseSequencer, type TestSpecification} from 'vitest/node';
 import {pinned} from './test/screens/pinned.ts';
 import {needOf, testFiles, type Need} from './test/suite/needs.ts';
-import {isFast, long, longRank} from './test/suite/fast.ts';
+import {long, longRank, partOf} from './test/suite/fast.ts';
 
-/** `fast` for `npm test`, `slow` for `npm run test:slow`; anything else is both. */
-const part = process.env['HA_TEST_PART'];
-const files = testFiles().filter((path) => part !== (isFast(path) ? 'slow' : 'fast'));
+/** `fast` for `npm test`, `slow` for `npm run test:slow`, `all` where files are named. */
+const part = process.env['HA_TEST_PART'] ?? 'all';
+const files = testFiles().filter((path) => part === 'all' || part === partOf(path));
 
 function project(
   need: Need,

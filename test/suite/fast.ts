@@ -1,6 +1,6 @@
 /**
- * The fast test files, which are those of `npm test`, and the order in which the files start. A run
- * writes the time of each file to node_modules/.cache/test-times.txt.
+ * Which test files are fast, slow or nightly, and the order in which they start. A run writes the
+ * time of each file to node_modules/.cache/test-times.txt.
  */
 
 import {matchesGlob} from 'node:path';
@@ -50,6 +50,16 @@ export const essential: readonly string[] = [
   'sim/scenarios',
 ];
 
+/** They replay a page of the manual on a cluster, and the gate has no time for them. */
+export const guides: readonly string[] = [
+  'cluster/zfs-iscsi',
+  'cluster/pacemaker-migration',
+  'cluster/second-day',
+];
+
+/** Of the recipes the gate plays these. `npm run test:recipes` plays all. */
+export const slowRecipes = 'recipes/{bare,haproxy,nginx}';
+
 export const isNamed = (path: string, pattern: string): boolean =>
   matchesGlob(path, `test/${pattern}.test.ts`);
 
@@ -59,9 +69,16 @@ export function longRank(path: string): number {
 }
 
 /** A new test that waits, or needs root or a package, is left to the gate without being listed. */
-export function isFast(path: string): boolean {
+function isFast(path: string): boolean {
   const need = needOf(path);
   if (need !== 'pure' && need !== 'processes') return false;
   if (essential.some((pattern) => isNamed(path, pattern))) return true;
   return need === 'pure' && longRank(path) === -1;
+}
+
+/** The fast files are those of `npm test`. The gate runs them and the slow ones. */
+export function partOf(path: string): 'fast' | 'slow' | 'nightly' {
+  if (isFast(path)) return 'fast';
+  const isLeft = isNamed(path, 'recipes/*') && !isNamed(path, slowRecipes);
+  return isLeft || guides.some((pattern) => isNamed(path, pattern)) ? 'nightly' : 'slow';
 }

@@ -67,7 +67,7 @@ export function needOf(path: string): Need {
   return 'pure';
 }
 
-/** Every test file of the gate. */
+/** Every test file of vitest.config.ts. */
 export function testFiles(): readonly string[] {
   const exclude = apart.map((name) => `test/${name}/**`);
   return globSync('test/**/*.test.ts', {cwd: projectRoot, exclude});

@@ -9,8 +9,8 @@ import {postgresqlStages} from '../chaos/postgresql/stages.ts';
 import {stages} from '../chaos/stages.ts';
 import {subjectsNamed} from '../mutants/subjects.ts';
 import {projectRoot, readFiles} from '../tidy/files.ts';
-import {essential, isFast, isNamed, long} from './fast.ts';
-import {apart, needOf} from './needs.ts';
+import {essential, isNamed, long, partOf} from './fast.ts';
+import {apart, needOf, testFiles} from './needs.ts';
 import {named, scriptOf, slices, suiteOf} from './slices.ts';
 
 const onDisk = readFiles('test')
@@ -35,7 +35,7 @@ async function listed(part: string, ...options: readonly string[]): Promise<read
 
 test('each test file is in one project of one command', {timeout: 300_000}, async () => {
   const [fast, slower] = [await listed('fast'), await listed('slow')];
-  const all = [...fast, ...slower];
+  const all = [...fast, ...slower, ...(await listed('nightly'))];
   expect(await listed('all')).toEqual(all.toSorted());
   for (const name of apart.filter((one) => suites.includes(one))) {
     all.push(...(await listed('all', '--config', `test/${name}/vitest.config.ts`)));
@@ -54,6 +54,14 @@ test.each(apart)('each file of test/%s is in one slice, and each word names a fi
   // A suite that names no file runs all of them.
   expect(files.filter((path) => begins.length > 0 && slicesOf(path) !== 1)).toEqual([]);
   expect(begins.filter((begin) => !files.some((path) => path.startsWith(begin)))).toEqual([]);
+});
+
+test('each file that the gate leaves out is a recipe, or is named by a slice', () => {
+  const words = steps.flatMap((step) => step.split(' '));
+  const left = testFiles().filter((path) => partOf(path) === 'nightly');
+  expect(left).toContain('test/recipes/nfs.test.ts');
+  const others = left.filter((path) => !path.startsWith('test/recipes/'));
+  expect(others.filter((path) => !words.includes(path))).toEqual([]);
 });
 
 test('each subject of the mutants is in one slice, whole', () => {
@@ -88,7 +96,7 @@ test('each stage of the chaos is played', () => {
   expect(played).toEqual(expect.arrayContaining(names));
 });
 
-test('the gate runs the checks, seeds, the fast tests as a stranger, and all the others', () => {
+test('the gate runs the checks, seeds, the fast tests as a stranger, and the slow ones', () => {
   expect(textOf('.ci/run')).toMatch(/ npm run test:gate\n$/);
   expect(named(['gate']).map((slice) => slice.steps[0])).toEqual([
     'lint',
@@ -111,7 +119,7 @@ test.each([
   ['test/config/io/writers.test.ts', false], // essential, but it needs root
   ['test/power-cut/facts.test.ts', false], // short, but not pure
 ])('%s is part of npm test: %s', (path, isPart) => {
-  expect(isFast(path)).toBe(isPart);
+  expect(partOf(path) === 'fast').toBe(isPart);
 });
 
 test.each([
