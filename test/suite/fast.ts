@@ -58,7 +58,7 @@ export const guides: readonly string[] = [
 ];
 
 /** Of the recipes the gate plays these. `npm run test:recipes` plays all. */
-export const slowRecipes = 'recipes/{bare,haproxy,nginx}';
+const slowRecipes = 'recipes/{bare,haproxy,nginx}';
 
 export const isNamed = (path: string, pattern: string): boolean =>
   matchesGlob(path, `test/${pattern}.test.ts`);
