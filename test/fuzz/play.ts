@@ -31,7 +31,8 @@ export function expectQuick(read: () => unknown): void {
 
 /** It is data, and not much more of it than came in. */
 export function expectModest(read: unknown, text: string): void {
-  const chars = JSON.stringify(plain(read))?.length ?? 0;
+  // JSON spells one character with up to six.
+  const chars = JSON.stringify(plain(read))?.replaceAll(/\\(?:u.{4}|.)/g, '.').length ?? 0;
   expect(chars, 'characters kept').toBeLessThan(growthMax * (text.length + 100));
 }
 

@@ -95,6 +95,15 @@ describe('the text of a program, spoiled, is data or no answer', () => {
   });
 });
 
+it('counts a control character that is kept as one character, like a letter', () => {
+  for (const letter of ['a', '\0']) {
+    // Each word may begin a variable, which is the most that the reader of ps keeps.
+    const text = `12 1 12 12 S ${`A=${letter.repeat(50)} `.repeat(1_000)}`;
+    expectModest(parsePs(text, text), text);
+    expect(() => expectModest(text.repeat(101), text)).toThrow(/characters kept/);
+  }
+});
+
 it.each([
   ['sg_persist, keys', 'follow:\n    0', '\n'],
   ['sg_persist, reservation', 'type: W', ' '],
