@@ -3,7 +3,7 @@
  * daemon that ends without having been told to is remembered: that is a finding.
  */
 
-import {rmSync, writeFileSync} from 'node:fs';
+import {existsSync, rmSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import type {Pair} from '../cluster/kit/pair.ts';
@@ -17,6 +17,8 @@ const orderMsMax = 240_000;
 
 /** More than a small state directory takes. */
 const fillerBytes = 8_000_000;
+/** The state directory may be filled again between two starts. */
+const startsMax = 3;
 
 export type Role = 'daemon' | 'guard';
 
@@ -25,6 +27,10 @@ export interface OldNode {
   readonly name: string;
   readonly program: string;
 }
+
+/** It has refused to start, and a service manager would try again. One that ran has logged first. */
+const foundNoRoom = (daemon: NodeProcess): boolean =>
+  daemon.hasEnded() && /^ha daemon: .*\(HA_STORAGE_FULL\)/.test(daemon.output());
 
 export class Hands {
   readonly pair: Pair;
@@ -91,7 +97,7 @@ export class Hands {
     });
   }
 
-  async #revive(name: string): Promise<void> {
+  async #revive(name: string, starts = 1): Promise<void> {
     if (!this.isOn(name)) {
       if (!this.#switchedOff.delete(name)) this.resets += 1;
       await this.pair.node(name).untilOff();
@@ -105,6 +111,10 @@ export class Hands {
       return this.#revive(name); // It was reset meanwhile.
     }
     const daemon = this.pair.daemon(name);
+    if (foundNoRoom(daemon) && starts < startsMax) {
+      await waitFor(`${name} has room again`, () => !existsSync(this.#filler(name)));
+      return this.#revive(name, starts + 1);
+    }
     this.#daemons.set(name, daemon);
     this.#watch(name, daemon);
   }
