@@ -58,7 +58,7 @@ export default defineConfig({
       project('processes', {sequence: {groupOrder: 2}}),
       project('root', {sequence: {groupOrder: 2}}),
       // A run in which the machine stood still is repeated, twice at most.
-      project('cluster', {maxWorkers: 6, testTimeout: 400_000, sequence: {groupOrder: 3}}),
+      project('cluster', {testTimeout: 400_000, sequence: {groupOrder: 3}}),
     ],
   },
 });
