@@ -28,7 +28,7 @@ export interface OldNode {
   readonly program: string;
 }
 
-/** It has refused to start, and a service manager would try again. One that ran has logged first. */
+/** It has refused to start: one that ran has logged first. A service manager tries again. */
 const foundNoRoom = (daemon: NodeProcess): boolean =>
   daemon.hasEnded() && /^ha daemon: .*\(HA_STORAGE_FULL\)/.test(daemon.output());
 
