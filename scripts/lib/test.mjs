@@ -46,7 +46,7 @@ function sayLeft(left) {
   for (const [count, place] of rows) say(`${String(count).padStart(5)} ${place}`);
   say('  npm run lint              types, lint rules and format');
   say('  npm test -- test/daemon   all tests of one folder or file');
-  say('  .ci/run                   the gate: as root on Debian, installs packages, 45 minutes');
+  say('  .ci/run                   the gate: as root on Debian, installs packages, 50 minutes');
   say('longer ones: npm run test:nightly -- --list');
 }
 

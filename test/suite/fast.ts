@@ -57,6 +57,20 @@ export const guides: readonly string[] = [
   'cluster/second-day',
 ];
 
+/** Long tests of optional parts. The gate has time only for the shorter ones of each part. */
+export const extras: readonly string[] = [
+  'cluster/drill',
+  'cluster/hast',
+  'cluster/disaster-site',
+  'cluster/keepalived-migration',
+  'cluster/web-certificate',
+  'drivers/sync/btrfs-copy',
+  'drivers/container-image',
+  'drivers/container-lxc',
+  'alerts/stories',
+  'web/page/scenes',
+];
+
 /** Of the recipes the gate plays these. `npm run test:recipes` plays all. */
 const slowRecipes = 'recipes/{bare,haproxy,nginx}';
 
@@ -80,5 +94,6 @@ function isFast(path: string): boolean {
 export function partOf(path: string): 'fast' | 'slow' | 'nightly' {
   if (isFast(path)) return 'fast';
   const isLeft = isNamed(path, 'recipes/*') && !isNamed(path, slowRecipes);
-  return isLeft || guides.some((pattern) => isNamed(path, pattern)) ? 'nightly' : 'slow';
+  const isListed = [...guides, ...extras].some((pattern) => isNamed(path, pattern));
+  return isLeft || isListed ? 'nightly' : 'slow';
 }

@@ -1,7 +1,7 @@
 /** All tests, in slices of at most 20 minutes. suite.test.ts fails for a test that has none. */
 
 import {neighbourCommit} from '../upgrade/version.ts';
-import {guides} from './fast.ts';
+import {extras, guides} from './fast.ts';
 
 /** On two idle cores. */
 export const minutesMax = 20;
@@ -121,7 +121,10 @@ export const slices: readonly Slice[] = [
     arrays: 'array-proxy clones remote-copy',
     guides: 'getting-started openha opensvc restore standby-storage',
   }),
-  {name: 'guides', steps: [`test:slow ${guides.map((one) => `test/${one}.test.ts`).join(' ')}`]},
+  ...Object.entries({guides, extras}).map(([name, files]) => ({
+    name,
+    steps: [`test:slow ${files.map((one) => `test/${one}.test.ts`).join(' ')}`],
+  })),
   ...byFiles('replicas', {
     postgresql: 'postgresql',
     others: 'clone mariadb order pgsqlms redis role-screens',
