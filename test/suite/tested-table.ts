@@ -63,13 +63,20 @@ const rows: readonly Row[] = [
   },
   {
     platform: 'AWS, Azure, Google, Hetzner, OpenStack',
-    tests: 'Never a real cloud. Their own clients run against our mocks.',
+    tests: 'Never a real cloud. Their own clients run against our mocks; of Azure only the login.',
     slices: /^providers\//,
   },
   {
     platform: 'the rules, in memory',
     tests: 'Simulated clusters, models, planted defects, mutations and spoiled input.',
     slices: /^(?:seeds|search|planted|mutants|fuzz)\/|^gate\/seeds$/,
+  },
+  {
+    platform: 'speed and size',
+    tests:
+      'Benchmarks on two cores. Some [targets are missed](docs/internals/benchmark-parts.md), ' +
+      'and the long benchmarks fail for that.',
+    slices: /^bench\//,
   },
 ];
 
