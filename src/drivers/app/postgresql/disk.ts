@@ -1,23 +1,21 @@
 /** Judges the copy of this node from its files, if no server can be asked about it. */
 
-import {readdir, stat} from 'node:fs/promises';
-import {dataBytes, dataFile, hasFile, onDisk, readControl, seemsStandby} from './files.ts';
+import {stat} from 'node:fs/promises';
+import {dataFile, hasFile, onDisk, readControl, seemsStandby} from './files.ts';
 import type {Control} from './files.ts';
 import {recoveryOf, type Postmaster} from './postmaster.ts';
 import {mayRest, type Copy} from './rules/following.ts';
-import {historyOf} from './rules/look.ts';
 import {markFile, readMark} from './rules/mark.ts';
 import {states} from './rules/states.ts';
 import {segmentName} from './rules/wal.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
+import {shortAmong, timelinesOf, walNames} from './timelines.ts';
 import {endOfWal} from './waldump.ts';
 
 export interface Stored extends Copy {
   /** True if a primary has shut it down, so that it can go on without a recovery. */
   readonly isClean: boolean;
 }
-
-const historyBytesMax = 2_000_000;
 
 /** True if the instance is up without a server: see `mayRest`. */
 export function rests(server: Server): boolean {
@@ -64,13 +62,14 @@ export async function storedCopy(server: Server, checked = {upTo: 0}): Promise<S
   const folder = `${server.resource.data}/pg_wal`;
   const [control, names, mark, version, hasLabel] = await Promise.all([
     readControl(server),
-    onDisk(`list ${folder}`, () => readdir(folder)),
+    walNames(server),
     dataFile(server, markFile),
     dataFile(server, 'PG_VERSION'),
     hasFile(server, 'backup_label'),
   ]);
-  const {history, begins} = await timelinesOf(server, control, names ?? []);
-  const files = {control, begins, names: new Set(names)};
+  const {history, begins} = await timelinesOf(server, control, names);
+  const short = await shortAmong(server, control, begins);
+  const files = {control, begins, names: new Set(names.filter((name) => !short.includes(name)))};
   const fileOf = (position: number) => fileFor(position, files);
   const end = await endOfWal(server, control, (position) => fileOf(position)?.name, checked);
   const last = fileOf((end ?? 1) - 1);
@@ -95,28 +94,6 @@ export async function storedCopy(server: Server, checked = {upTo: 0}): Promise<S
     receives: false,
     isPaused: false,
   };
-}
-
-/** The newest history, and where the timeline of the last checkpoint and each later one begins. */
-async function timelinesOf(server: Server, control: Control, names: readonly string[]) {
-  const newest = names
-    .filter((name) => /^[0-9A-F]{8}\.history$/.test(name))
-    .toSorted()
-    .at(-1);
-  const text = newest && (await dataBytes(server, `pg_wal/${newest}`, 0, historyBytesMax));
-  const history = historyOf(text?.toString() ?? '');
-  const begins = new Map([[control.timeline, 0]]);
-  const own = history.findIndex(({timeline}) => timeline === control.timeline);
-  // A timeline that has parted before the last checkpoint is not that of this copy.
-  if (own >= 0 && history[own]!.end > control.checkpoint) {
-    for (let at = own; at < history.length; at += 1) {
-      const {timeline, end} = history[at]!;
-      // Nor is one that has parted before what was replayed, although its files may have arrived.
-      if (timeline === control.consistentTimeline && end < control.consistentAt) break;
-      begins.set(history[at + 1]?.timeline ?? Number.parseInt(newest!, 16), end);
-    }
-  }
-  return {history, begins};
 }
 
 interface Files {

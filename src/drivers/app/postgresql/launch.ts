@@ -7,6 +7,7 @@ import {findPostmaster, halt, recoveryOf, type Postmaster} from './postmaster.ts
 import {overruling} from './rules/settings.ts';
 import {asTrouble, Server, Trouble} from './server.ts';
 import {surround} from './surroundings.ts';
+import {removeShortFiles} from './timelines.ts';
 
 export const withoutArchive = 'restore_command=';
 /** With these, the cause of a failure is in the log that ha knows, and in English. */
@@ -21,6 +22,7 @@ const replayMs = 60_000;
 
 /** `asked` are settings that nothing overrules. */
 export async function launch(server: Server, asked: readonly string[] = []): Promise<Postmaster> {
+  await removeShortFiles(server);
   let settings = asked;
   let started = await launchWith(server, settings);
   for (const remedy of [raised, archiveless]) {

@@ -19,6 +19,7 @@ import {isOpen, type Copy} from './rules/following.ts';
 import {doubtAbout, keepsTimeline} from './rules/promotion.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 import {foreignText} from './start.ts';
+import {shortFiles} from './timelines.ts';
 
 /** How long a checkpoint may delay a stop. */
 const checkpointMs = 10_000;
@@ -83,7 +84,11 @@ async function endRecovery(server: Server, first: Postmaster, own: Copy): Promis
   let here = first;
   reload(here);
   // BEFORE the promotion, whose checkpoint removes WAL, if the server admits us.
-  if (isOpen(own)) await keepWal(server, here);
+  const [short] = await Promise.all([shortFiles(server), isOpen(own) && keepWal(server, here)]);
+  if (short.length > 0) {
+    await halt(server);
+    here = await launch(server);
+  }
   if (!(await promoted(server, here))) {
     server.context.log('restore_command hangs, so the promotion goes on without the archive');
     await halt(server);
