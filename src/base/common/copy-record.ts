@@ -34,7 +34,7 @@ export interface Quorum {
 export interface CopyRecord extends Quorum {
   /** The epoch in which `writer` has started. */
   readonly epoch: number;
-  /** Counts the records of one epoch from 1. It is 0 if the writer has not made the record. */
+  /** One more than that of the record before. It is 0 if the writer has not made the record. */
   readonly version: number;
   /** It has every confirmed write. */
   readonly writer: NodeName;

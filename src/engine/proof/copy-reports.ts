@@ -159,11 +159,9 @@ function take(
   if (!isRevised && (!isNewer(record, own) || isRival(record, own))) return;
   const isNamed = record.writer === engine.node || record.copies.includes(engine.node);
   // A power cut can cost the last record. If more is missing, it may have been a restore.
-  const isRepeated = record.version === 0 && record.writer === own?.writer;
-  const isNext = isRepeated || (own?.epoch === record.epoch && own.version + 1 >= record.version);
   const isGap =
     !isLive &&
-    !isNext &&
+    !isNext(engine, own, record) &&
     record.isBlank !== true &&
     [...replica.doubts.values()].some(({cause}) => cause === 'unheard');
   // A node that knows no record may have lost one that it held for a majority.
@@ -176,6 +174,16 @@ function take(
   // The writer waits until this node sends the record too.
   if (sendCopies(engine, service)) announceService(engine, service);
   markDirty(engine, service);
+}
+
+/** True if no record lies between the two. A node that lacks its own start may have written. */
+function isNext({node}: Engine, own: CopyRecord | null, record: CopyRecord): boolean {
+  if (own === null) return false;
+  if (record.version === 0 && record.writer === own.writer) return true;
+  if (record.epoch === own.epoch) return record.version <= own.version + 1;
+  // peer 0.4: it counts from 1 in each epoch, so one of its later records may pass for the next.
+  const isNextStart = record.epoch === own.epoch + 1 && record.version === own.version + 1;
+  return isNextStart && record.writer !== node;
 }
 
 function awaitsCopies({replica, config}: ServiceRuntime): boolean {

@@ -82,9 +82,12 @@ export function firstRecord(engine: Engine, service: ServiceRuntime): Pick<Groun
 }
 
 function firstOf(engine: Engine, service: ServiceRuntime): CopyRecord {
-  const first = {epoch: service.epoch, version: 1, writer: engine.node};
+  const first = {epoch: service.epoch, version: nextVersion(service), writer: engine.node};
   return {...first, ...allOf(successorsOf(engine, service))};
 }
+
+/** It goes on across starts, so that a node can tell how many records it has missed. */
+const nextVersion = ({replica}: ServiceRuntime): number => (replica.record?.version ?? 0) + 1;
 
 /** The living nodes that have all that this node starts on. */
 function successorsOf(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
@@ -234,7 +237,7 @@ function write(engine: Engine, service: ServiceRuntime, copying: Copying): boole
   if (isNewRun || record.version === 0 || !isSameQuorum(quorum, record)) {
     const known = isNewRun || record.version === 0 ? eachAlone(others) : [record];
     const open = [...copies.open.filter((one) => !isSameQuorum(one, known[0] ?? one)), ...known];
-    const version = isNewRun ? 1 : record.version + 1;
+    const version = nextVersion(service);
     publish(engine, service, {...run, version, copies: quorum.copies, acks: quorum.acks}, open);
   }
   const isSure = owner && !service.announcement.isFound && service.lease.suspension === null;

@@ -240,6 +240,46 @@ describe('a node with a new daemon', () => {
     expect(one.state).toBe('STARTED');
   });
 
+  /** All nodes lose their power during a start on `node`. node2 has saved no new record. */
+  function cutInStart(node: NodeName, before?: (site: Site) => void): ReturnType<typeof pair> {
+    const found = pair(bare);
+    const [site, one, two] = found;
+    const early = two.facts!.copies!;
+    before?.(site);
+    const starter = site.machines.get(node)!;
+    starter.hangs = true;
+    if (node === node1) site.boot(node1);
+    else one.desk!.command({verb: 'switch', service: web, to: node});
+    site.run(15_000);
+    expect(starter.state).toBe('STARTING');
+    expect(one.facts!.copies!.record).toMatchObject({writer: node, acks: 1});
+    starter.hangs = false;
+    two.facts = {...two.facts!, copies: early};
+    for (const name of [node1, node2]) site.boot(name);
+    site.run(30_000);
+    return found;
+  }
+
+  it('may have lost the first record of a start in a power cut', () => {
+    const [, one, two] = cutInStart(node1);
+    expect([one.state, two.facts!.copies!.unsure]).toEqual(['STARTED', undefined]);
+  });
+
+  it('looks restored if it lacks a record before that one too', () => {
+    const [, one, two] = cutInStart(node1, (site) => {
+      for (const says of [{behind: true}, {shared: true}] as const) {
+        site.machines.get(node1)!.says = says;
+        site.run(5_000);
+      }
+    });
+    expect([one.state, two.state]).toEqual(['copy-unheard', 'copy-behind']);
+  });
+
+  it('looks restored if it lacks the record of its own start', () => {
+    const [, , two] = cutInStart(node2);
+    expect([two.facts!.copies!.unsure, two.starts]).toEqual([true, []]);
+  });
+
   it('does not forget the last writer when an edit takes that out of the service', () => {
     const [site, one, two] = afterBoth(() => undefined);
     two.desk = null;

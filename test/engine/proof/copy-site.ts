@@ -32,6 +32,8 @@ export class Machine {
   /** What its resource reports while it is up. */
   says: Partial<ProbeOutcome> = {shared: true};
   refuses = false;
+  /** Whether its starts never end. */
+  hangs = false;
   isAlone = false;
   readonly starts: ActionPlan[] = [];
   /** Changes the frames that it sends. */
@@ -138,6 +140,7 @@ export class Site {
 
   #act(machine: Machine, plan: ActionPlan): void {
     const isStart = plan.kind === 'start';
+    if (isStart && machine.hangs) return;
     if (isStart && machine.refuses) return machine.desk!.finish('failed', true, {untouched: true});
     if (isStart) machine.starts.push(plan);
     machine.isUp = isStart;
