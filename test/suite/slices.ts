@@ -77,13 +77,14 @@ const gateSeeds = [
 ].map(([first, count]) => `sim --keep-going --seeds ${count} --from ${first}`);
 
 export const slices: readonly Slice[] = [
-  // Lint and seeds get the time that the slow tests leave. The cluster tests leave too little, and
-  // a slice that runs alone would wait for the last seed, with one core idle.
+  // The cluster tests wait for the most part, which leaves enough time for the lint and the seeds.
   {name: 'gate/lint', steps: ['lint'], runs: 'idle'},
   {name: 'gate/seeds', steps: gateSeeds, runs: 'idle'},
   {name: 'gate/cluster', steps: [`${slow} --project=cluster`]},
-  {name: 'gate/programs', steps: [`${slow} --project=!cluster`, `${slow} ${alsoAsRoot}`]},
-  alone({name: 'gate/fast', steps: ['test --clean-root --stranger']}),
+  ...[
+    {name: 'gate/fast', steps: ['test --clean-root --stranger']},
+    {name: 'gate/programs', steps: [`${slow} --project=!cluster`, `${slow} ${alsoAsRoot}`]},
+  ].map(alone),
 
   simulated('storms', 300_000, 200),
   simulated('dense', 610_000, 40, ' --dense'),

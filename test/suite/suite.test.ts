@@ -102,14 +102,9 @@ test('the gate runs the checks, seeds, the fast tests as a stranger, and the slo
     'lint',
     'sim --keep-going --seeds 60 --from 1',
     'test --clean-root --slow --project=cluster',
-    'test --clean-root --slow --project=!cluster',
     'test --clean-root --stranger',
+    'test --clean-root --slow --project=!cluster',
   ]);
-});
-
-test('in the gate only the fast tests wait for the lint and the seeds', () => {
-  const waiting = named(['gate']).filter(({runs}) => runs === 'alone');
-  expect(waiting.map(({name}) => name)).toEqual(['gate/fast']);
 });
 
 test('each pattern of the long and the essential files names one', () => {
