@@ -1,7 +1,7 @@
 /** Judges the copy of this node from its files, if no server can be asked about it. */
 
 import {stat} from 'node:fs/promises';
-import {dataFile, hasFile, onDisk, readControl, seemsStandby} from './files.ts';
+import {dataFile, hasFile, list, onDisk, readControl, seemsStandby} from './files.ts';
 import type {Control} from './files.ts';
 import {recoveryOf, type Postmaster} from './postmaster.ts';
 import {mayRest, type Copy} from './rules/following.ts';
@@ -9,7 +9,7 @@ import {markFile, readMark} from './rules/mark.ts';
 import {states} from './rules/states.ts';
 import {segmentName} from './rules/wal.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
-import {shortAmong, timelinesOf, walNames} from './timelines.ts';
+import {shortAmong, timelinesOf} from './timelines.ts';
 import {endOfWal} from './waldump.ts';
 
 export interface Stored extends Copy {
@@ -62,7 +62,7 @@ export async function storedCopy(server: Server, checked = {upTo: 0}): Promise<S
   const folder = `${server.resource.data}/pg_wal`;
   const [control, names, mark, version, hasLabel] = await Promise.all([
     readControl(server),
-    walNames(server),
+    list(folder),
     dataFile(server, markFile),
     dataFile(server, 'PG_VERSION'),
     hasFile(server, 'backup_label'),

@@ -1,7 +1,7 @@
 /** The files of the data directory, and those that ha writes for the server. */
 
 import * as fs from 'node:fs';
-import {access, open, stat, statfs} from 'node:fs/promises';
+import {access, open, readdir, stat, statfs} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {inTime} from '../../../base/host/in-time.ts';
 import {readSecret} from '../../../base/host/secret-file.ts';
@@ -33,6 +33,11 @@ export async function onDisk<Value>(
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
     throw error;
   }
+}
+
+/** Empty if there is no such folder. */
+export async function list(folder: string): Promise<readonly string[]> {
+  return (await onDisk(`list ${folder}`, () => readdir(folder))) ?? [];
 }
 
 /** The beginning of a file in the data directory. */

@@ -7,13 +7,11 @@
 
 import {readdir, readlink} from 'node:fs/promises';
 import {basename, dirname} from 'node:path';
-import {onDisk} from './files.ts';
+import {list, onDisk} from './files.ts';
 import {Trouble, type Server} from './server.ts';
 
 const shell = (server: Server, script: string, ...words: readonly string[]): Promise<string> =>
   server.run(['sh', '-ec', script, 'sh', ...words], {action: 'start'});
-const list = async (folder: string): Promise<readonly string[]> =>
-  (await onDisk(`list ${folder}`, () => readdir(folder))) ?? [];
 /** Null for all that is not a link. */
 const targetOf = (path: string): Promise<string | null> =>
   onDisk(`read ${path}`, () => readlink(path).catch(() => null));

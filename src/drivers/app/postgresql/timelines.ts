@@ -5,19 +5,13 @@
  * panics. So no server starts or is promoted with such a short file.
  */
 
-import {readdir} from 'node:fs/promises';
-import {dataBytes, onDisk, readControl, type Control} from './files.ts';
+import {dataBytes, list, readControl, type Control} from './files.ts';
 import {historyOf} from './rules/look.ts';
 import {pageAddressAt, segmentName} from './rules/wal.ts';
 import type {Server} from './server.ts';
 
 const historyBytesMax = 2_000_000;
 const readBytes = 2 ** 20;
-
-export async function walNames({resource}: Server): Promise<readonly string[]> {
-  const folder = `${resource.data}/pg_wal`;
-  return (await onDisk(`list ${folder}`, () => readdir(folder))) ?? [];
-}
 
 /** The newest history, and where the timeline of the last checkpoint and each later one begins. */
 export async function timelinesOf(server: Server, control: Control, names: readonly string[]) {
@@ -78,7 +72,7 @@ async function hasPages(
 }
 
 export async function shortFiles(server: Server): Promise<readonly string[]> {
-  const names = await walNames(server);
+  const names = await list(`${server.resource.data}/pg_wal`);
   // Without two files for one place, no program needs to run.
   const places = names.filter((name) => /^[0-9A-F]{24}$/.test(name)).map((name) => name.slice(8));
   if (new Set(places).size === places.length) return [];
