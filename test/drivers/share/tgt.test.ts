@@ -126,7 +126,8 @@ describe.skipIf(!hasTgt)('a disk over the network', {timeout: 60_000}, () => {
     const open = `/proc/${server.pid}/fd`;
     const flags: number[] = [];
     for (const file of await readdir(open)) {
-      if ((await readlink(`${open}/${file}`)) !== share.device) continue;
+      // It may still be closing the connection of the last tgtadm.
+      if ((await readlink(`${open}/${file}`).catch(() => null)) !== share.device) continue;
       const info = await readFile(`/proc/${server.pid}/fdinfo/${file}`, 'utf8');
       flags.push(Number.parseInt(/^flags:\s*(\d+)$/m.exec(info)![1]!, 8));
     }
