@@ -86,6 +86,20 @@ test('an idle slice runs beside an ordinary one, but not beside one that runs al
   expect(ended.at(-1)).toBe('bench passed');
 });
 
+test('after the ordinary slices two idle ones run at a time, each of them once', async () => {
+  const {results, ended} = night(
+    [
+      {...slice('lint', 'meet lint seeds'), runs: 'idle'},
+      {...slice('seeds', 'meet seeds lint'), runs: 'idle'},
+      slice('cluster', 'pass'),
+    ],
+    10_000,
+  );
+  expect(await results).toHaveLength(3);
+  expect(ended[0]).toBe('cluster passed');
+  expect(ended.slice(1).toSorted()).toEqual(['lint passed', 'seeds passed']);
+});
+
 test('--list prints the plan, and an unknown name or a wrong time is refused', () => {
   const typing = (...words: readonly string[]) =>
     spawnSync(process.execPath, ['scripts/run.mjs', 'test:nightly', '--list', ...words], {

@@ -32,19 +32,24 @@ export interface Result {
   readonly failedSteps: readonly string[];
 }
 
-/** The idle slices run beside the ordinary ones, and after both come those that must be alone. */
+/**
+ * The idle slices run beside the ordinary ones, and two at a time when those have ended. Last come
+ * those that must be alone.
+ */
 export async function runSlices(plan: readonly Planned[], runner: Runner): Promise<Result[]> {
-  const inTurn = async (runs: Planned['runs']): Promise<readonly Result[]> => {
-    const results: Result[] = [];
-    for (const slice of plan.filter((one) => one.runs === runs)) {
+  const results: Result[] = [];
+  const queueOf = (runs: Planned['runs']): Planned[] => plan.filter((one) => one.runs === runs);
+  const workOff = async (queue: Planned[]): Promise<void> => {
+    for (let slice = queue.shift(); slice !== undefined; slice = queue.shift()) {
       const result = await runSlice(slice, runner);
       runner.ended(result);
       results.push(result);
     }
-    return results;
   };
-  const sideBySide = await Promise.all([inTurn(undefined), inTurn('idle')]);
-  return [...sideBySide.flat(), ...(await inTurn('alone'))];
+  const idle = queueOf('idle');
+  await Promise.all([workOff(queueOf(undefined)).then(() => workOff(idle)), workOff(idle)]);
+  await workOff(queueOf('alone'));
+  return results;
 }
 
 async function runSlice(slice: Planned, runner: Runner): Promise<Result> {
