@@ -26,6 +26,8 @@ export interface Hiccup {
 /** Shorter than the dead time, and longer than the lease. */
 const [shortMs, longMs] = [4_000, 12_000];
 const networkDownMs = 2_000;
+/** Half of what a product has to spare. */
+const overrunMsMax = 500;
 
 const lasting = (what: string, ms: number): string => `${what}, ${ms / 1_000} s`;
 const outage = (what: string, faultMs: number): Pick<Hiccup, 'title' | 'faultMs'> => ({
@@ -36,13 +38,16 @@ const outage = (what: string, faultMs: number): Pick<Hiccup, 'title' | 'faultMs'
 function pause(name: string, ms: number, onBoth: boolean): Hiccup {
   const strike: Hiccup['strike'] = async ({cluster: {network}}, node) => {
     // On a busy machine each command takes long, and must not make the pause longer.
-    const over = sleep(ms);
+    const [beganMs, over] = [performance.now(), sleep(ms)];
     await node.freeze();
     // The kernel of a paused machine answers nothing either.
     await network.impair({from: node.name});
     await over;
     await network.unimpair();
     node.thaw();
+    // The last one can be late all the same, which would count against the product.
+    const tookMs = Math.round(performance.now() - beganMs);
+    if (tookMs > ms + overrunMsMax) throw new Error(`the pause has lasted ${tookMs} ms`);
   };
   const what = onBoth ? 'pause of both machines' : 'pause of the machine';
   return {name, ...outage(what, ms), onBoth, strike};
