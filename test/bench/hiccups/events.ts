@@ -121,6 +121,8 @@ const ofPair: readonly Hiccup[] = [
     strike: ({installed}, node) => installed.crash(node),
   },
   {name: 'network', ...outage('restart of the network', networkDownMs), strike: restartNetwork},
+  {name: 'power', ...outage('power cut', bootMs), strike: cutPower},
+  // After the takeovers: until its next probe a server that was restarted by hand slows them.
   {
     name: 'application',
     title: 'restart of the application',
@@ -129,7 +131,6 @@ const ofPair: readonly Hiccup[] = [
     strike: (_site, node) => node.must([script, 'restart']),
   },
   {name: 'var', title: lasting('full /var', longMs), faultMs: 0, needs: 'server', strike: fillVar},
-  {name: 'power', ...outage('power cut', bootMs), strike: cutPower},
 ];
 
 /** Those of the last node come last: a site that is alone stays so. */
