@@ -58,12 +58,21 @@ function plays({product, plug}: Entrant, {needs, isAlone = false}: Hiccup): bool
   return product !== loneMachine || !isAlone;
 }
 
-async function playAll(entrant: Entrant, events: readonly Hiccup[], turn: number): Promise<Harms> {
-  const harms = new Map<Hiccup, Harm | null>(events.map((one) => [one, null]));
-  const queue = events.values();
-  const drain = async (index: number): Promise<void> => {
+function builtLanes(entrant: Entrant, eventCount: number, turn: number): Promise<Lane[]> {
+  const build = async (index: number): Promise<Lane> => {
     await sleep(staggerMs * (turn + index * Object.keys(entrants).length));
     const lane = new Lane(entrant, {isTimed: false});
+    await lane.run('ready', (site) => site.moveHome());
+    return lane;
+  };
+  const length = Math.ceil(eventCount / eventsPerLane);
+  return Promise.all(Array.from({length}, (_, index) => build(index)));
+}
+
+async function playAll(lanes: readonly Lane[], events: readonly Hiccup[]): Promise<Harms> {
+  const harms = new Map<Hiccup, Harm | null>(events.map((one) => [one, null]));
+  const queue = events.values();
+  const drain = async (lane: Lane): Promise<void> => {
     for (const hiccup of queue) {
       const attempt = (): Promise<Harm | null> => lane.run(hiccup.name, (on) => play(on, hiccup));
       // An earlier event may have left something behind. The second attempt has a new site.
@@ -73,8 +82,7 @@ async function playAll(entrant: Entrant, events: readonly Hiccup[], turn: number
     }
     await lane.close();
   };
-  const length = Math.ceil(events.length / eventsPerLane);
-  await Promise.all(Array.from({length}, (_, index) => drain(index)));
+  await Promise.all(lanes.map(drain));
   return harms;
 }
 
@@ -168,9 +176,13 @@ export async function hiccupsBench(choice: Choice): Promise<readonly Row[]> {
     .filter(({product}) => events.has('timed') && product !== loneMachine)
     .map((entrant) => new Lane(entrant, {isTimed: true}));
   const quiet = await quietRows(lanes, choice);
-  const played = field.map(async (entrant, turn) => {
+  const built = field.map(async (entrant, turn) => {
     const own = hiccups.filter((one) => events.has(one.name) && plays(entrant, one));
-    return [entrant.product.name, await playAll(entrant, own, turn)] as const;
+    return {name: entrant.product.name, own, sites: await builtLanes(entrant, own.length, turn)};
   });
+  // No event begins before all sites stand: building them delays clients and faults by seconds.
+  const played = (await Promise.all(built)).map(
+    async ({name, own, sites}) => [name, await playAll(sites, own)] as const,
+  );
   return [...quiet, ...eventRows(new Map(await Promise.all(played)))];
 }
