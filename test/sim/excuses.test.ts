@@ -8,7 +8,7 @@ import type {StepFunction} from '../../src/tools/sim/daemon-ports.ts';
 import {runSchedule} from '../../src/tools/sim/explore.ts';
 import {parseScenario} from '../../src/tools/sim/scenario.ts';
 import type {TimedAction} from '../../src/tools/sim/schedule.ts';
-import {writable} from '../../src/state/state.ts';
+import {markDirty, writable} from '../../src/state/state.ts';
 
 interface Played {
   readonly broken: string | null;
@@ -160,6 +160,29 @@ describe('the rule about hiccups', () => {
     expect(play(story('pause', 'resume'), doubting)).toEqual({broken: 'L6'});
   });
 
+  it.each([
+    [null, 'none', '8s'],
+    ['L6', 'none', '2s'],
+    [null, 'exclusive', '25s'],
+    ['L6', 'exclusive', '3s'],
+  ])('breaks %s if a child stops for a parent of class %s, silent for %s', (broken, kind, time) => {
+    const services =
+      `service dns flex=2+2+2 class=${kind}; ` + 'service web nodes=2+1 parents=dns@node1';
+    const fault = `cut * *>*; disk node1 * eio; run ${time}`;
+    const story = `cluster; ${services}; ${up}; run 30s; ${fault}; ${mend}`;
+    // An engine that takes the parent for stopped one second after the fault has begun.
+    const hasty: StepFunction = (engine, input, nowMs) => {
+      const [dns, web] = engine.services;
+      if (engine.node === 'node2' && nowMs > 51_000 && web!.state === 'STARTED' && nowMs < 52_000) {
+        dns!.config = {...dns!.config, nodes: [engine.node]};
+        markDirty(engine, web!);
+      }
+      return engineStep(engine, input, nowMs);
+    };
+    expect(play(story)).toEqual({broken: null});
+    expect(play(story, hasty)).toEqual({broken});
+  });
+
   it('notices a service that is resumed late', () => {
     // The fault ends at 42 s, and the clock of a machine begins with its boot.
     const slow: StepFunction = (engine, input, nowMs) =>
@@ -208,6 +231,12 @@ describe('a rule with a time limit', () => {
     };
     expect(play(text)).toEqual({broken: null});
     expect(play(text, lazy)).toEqual({broken: rule});
+  });
+
+  it('L13 counts a frozen instance that runs as a partner', () => {
+    const services = 'service dns flex=2+2+2; service web affinity=dns';
+    const text = `cluster; ${services}; ${up}; ha node1 freeze-start dns; run 120s`;
+    expect(play(text)).toEqual({broken: null});
   });
 });
 

@@ -10,8 +10,9 @@ import {
   leasesOf,
   stopReserveMs,
 } from '../../../config/times/inequalities.ts';
+import {hasShortLease} from '../../../config/times/short-lease.ts';
 import {isPlain, parentOf} from '../../../config/options/placement.ts';
-import type {ServiceConfig} from '../../../config/types.ts';
+import type {ClusterConfig, ServiceConfig} from '../../../config/types.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {Action} from '../actions.ts';
 import type {World} from '../world.ts';
@@ -46,6 +47,8 @@ export interface Hiccup {
   readonly moved: ReadonlySet<ServiceName>;
   /** The services that the owner was about to take over. */
   readonly awaited: ReadonlySet<ServiceName>;
+  /** The nodes on which each service ran when the fault began. */
+  readonly homes: ReadonlyMap<ServiceName, readonly NodeName[]>;
 }
 
 function hasWatchdog({world, owner, service}: Hiccup): boolean {
@@ -59,16 +62,18 @@ function natures({world, owner, service}: Hiccup): readonly string[] {
     .map(({behaviour}) => behaviour.nature);
 }
 
+function renewalMs({disks, arbiter, timing}: ClusterConfig): number {
+  return Math.max(timing.beatMs, arbiter?.renewMs ?? 0, ...disks.map((one) => one.renewMs));
+}
+
 /** True if the fault may have left no more of the lease than the reserve for the stop. */
 function reachesReserve({world: {config}, service, faultMs, isAlone}: Hiccup): boolean {
   const leases = leasesOf(config);
   if (leases.length === 0) return false;
-  const {disks, arbiter, timing} = config;
-  const ageMs = Math.max(timing.beatMs, arbiter?.renewMs ?? 0, ...disks.map((one) => one.renewMs));
   const leaseMs = Math.min(...leases.map((one) => one.leaseMs));
   const extraMs = isAlone && !isLeasedByMajority(config) ? extraLeaseMs(leaseMs) : 0;
   // The last renewal before the fault, and the first one after it, may each be an interval away.
-  return faultMs + 2 * ageMs >= leaseMs + extraMs - stopReserveMs(service, leases);
+  return faultMs + 2 * renewalMs(config) >= leaseMs + extraMs - stopReserveMs(service, leases);
 }
 
 function mustStop(hiccup: Hiccup): boolean {
@@ -178,6 +183,19 @@ function hasRelativeMoved({service: {placement}, moved, awaited}: Hiccup): boole
   return [...needed, ...hardAffinity, ...hardAntiAffinity].some((name) => moved.has(name));
 }
 
+/** No node may be left to start the parent, so this need not show as a move. */
+function isParentProvedOut({world: {config}, owner, service, homes, faultMs}: Hiccup): boolean {
+  const {beatMs, deadMs} = config.timing;
+  if (faultMs + 2 * beatMs < deadMs) return false;
+  const leaseMs = Math.min(...leasesOf(config).map((one) => one.leaseMs));
+  const isLeaseOver = hasShortLease(config) || faultMs + 2 * renewalMs(config) >= leaseMs;
+  return service.placement.parents.map(parentOf).some(({service: name, node}) => {
+    const kind = config.services.find((one) => one.name === name)?.serviceClass;
+    const isElsewhere = (node === null ? homes.get(name) : [node])?.includes(owner) === false;
+    return isElsewhere && (kind === 'none' || kind === 'address' || isLeaseOver);
+  });
+}
+
 export const outageExcuses: readonly OutageExcuse[] = [
   ...ownExcuses,
   {
@@ -189,6 +207,11 @@ export const outageExcuses: readonly OutageExcuse[] = [
     when: 'A service of its `parents` or hard affinities is stopped, or is to be taken over.',
     costs: 'restart',
     covers: hasRelativeMoved,
+  },
+  {
+    when: 'A parent runs on another node, which is silent until it is proved out.',
+    costs: 'restart',
+    covers: isParentProvedOut,
   },
 ];
 

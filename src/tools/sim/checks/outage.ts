@@ -76,8 +76,6 @@ interface Episode extends Hiccup {
   readonly resetFor: Set<ServiceName>;
   readonly moved: Set<ServiceName>;
   readonly awaited: Set<ServiceName>;
-  /** The nodes on which each service ran when the fault began. */
-  readonly homes: ReadonlyMap<ServiceName, readonly NodeName[]>;
 }
 
 export class Outage implements Observer {

@@ -98,10 +98,12 @@ export class Overdue implements Observer {
     const heard = world.nodes.filter(
       (other) => other !== node && this.#ledger.contactMs(node, other) > 0,
     );
+    const isBeside = (friend: ServiceName): boolean =>
+      runs(friend, node) || this.#ledger.state(node, friend)?.state === 'FROZEN_START';
     return (
       placement.hardAntiAffinity.some((foe) => runs(foe, node)) ||
       placement.hardAffinity.some(
-        (friend) => !runs(friend, node) && heard.some((other) => runs(friend, other)),
+        (friend) => !isBeside(friend) && heard.some((other) => runs(friend, other)),
       )
     );
   }
