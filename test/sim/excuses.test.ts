@@ -166,8 +166,8 @@ describe('the rule about hiccups', () => {
     [null, 'exclusive', '25s'],
     ['L6', 'exclusive', '3s'],
   ])('breaks %s if a child stops for a parent of class %s, silent for %s', (broken, kind, time) => {
-    const services =
-      `service dns flex=2+2+2 class=${kind}; ` + 'service web nodes=2+1 parents=dns@node1';
+    const tie = 'parents=dns@node1';
+    const services = `service dns flex=2+2+2 class=${kind}; service web nodes=2+1 ${tie}`;
     const fault = `cut * *>*; disk node1 * eio; run ${time}`;
     const story = `cluster; ${services}; ${up}; run 30s; ${fault}; ${mend}`;
     // An engine that takes the parent for stopped one second after the fault has begun.
