@@ -21,7 +21,12 @@ debian13Test(
   {bmcs: true, disk: 'none'},
   async (machines, cluster) => {
     for (const machine of machines) await machine.type(chooseCipher);
-    await typeBlocks(machines, section('Set up'));
+    const setUp = section('Set up');
+    await typeBlocks(machines, setUp.slice(0, 1));
+    // A person takes more than a minute for the rest, and by then autovacuum has done this.
+    for (const machine of machines)
+      await machine.type('cd /; runuser -u postgres -- psql -c analyze');
+    await typeBlocks(machines, setUp.slice(1));
     const first = await untilReady(machines, 'db');
     const asked = `cd /; runuser -u postgres -- psql -XtAc 'show server_version'`;
     expect(await first.type(asked)).toMatch(/^17\./);

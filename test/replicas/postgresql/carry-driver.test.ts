@@ -57,30 +57,69 @@ host replication all 192.0.2.0/24 reject\nhost all all all reject`,
     ]);
   });
 
-  test('a database in which anything was made is neither stopped nor set aside', async () => {
-    const world = await World.of(2);
-    const [one, two] = world.nodes;
-    const databases = new Map([[two!.data, {carried: {settings: ''}} as DatabaseFact]]);
-    world.host = {inForce: () => ({databases})};
-    await two!.crash();
-    await one!.must('start', 'instance');
-    await world.promote(one!);
-    await two!.initdb();
-    const control = (...words: string[]) =>
-      asOwner(`${programs}/pg_ctl`, '-D', two!.data, '-l', `${two!.data}.log`, ...words);
-    await asOwner('mkdir', '-p', `${two!.root}/lib/socket`);
-    const start = ['start', '-o', `-p ${port} -k ${two!.root}/lib/socket -c listen_addresses=`];
-    await control(...start);
-    expect((await two!.probe('instance')).state).toBe('unknown');
-    two!.keys = keys[0]!;
-    expect((await two!.probe('instance')).state).toBe('down');
-
-    const client = ['-h', `${two!.root}/lib/socket`, '-p', port, '-d', 'template1'];
-    await asOwner(`${programs}/psql`, ...client, '-c', 'create table mine ()');
-    expect((await two!.probe('instance')).state).toBe('unknown');
-    expect(await two!.act('start', 'instance')).toMatchObject({code: 'busy'});
+  test.each([
+    ['template1', 'create table mine ()'],
+    ['postgres', 'create database mine'],
+    ['postgres', `select lo_from_bytea(42, 'mine')`],
+  ])('data is neither stopped nor set aside after, in %s: %s', async (database, command) => {
+    const {two, control, type} = await besidePackage();
+    await type(database, command);
+    expect((await two.probe('instance')).state).toBe('unknown');
+    expect(await two.act('start', 'instance')).toMatchObject({code: 'busy'});
     await control('stop');
-    expect(await two!.act('start', 'instance')).toMatchObject({code: 'mismatch'});
-    expect(await readdir(`${two!.root}/lib`)).toEqual(['data', 'data.log', 'socket']);
+    expect(await two.act('start', 'instance')).toMatchObject({code: 'mismatch'});
+    expect(await readdir(`${two.root}/lib`)).toEqual(['data', 'data.log', 'socket']);
+  });
+
+  test('a server is not stopped while it has a role, a view or the like', async () => {
+    const {two, type} = await besidePackage();
+    for (const [object, rest] of [
+      ['role mine', ''],
+      ['schema mine', ''],
+      ['view mine', 'as select 1'],
+      ['function mine()', `returns int language sql as 'select 1'`],
+    ]) {
+      await type('postgres', `create ${object} ${rest}`);
+      expect((await two.probe('instance')).state, object).toBe('unknown');
+      await type('postgres', `drop ${object}`);
+      expect((await two.probe('instance')).state, object).toBe('down');
+    }
+  });
+
+  test('the database of a package is set aside also after its autovacuum has run', async () => {
+    const {two, type} = await besidePackage();
+    // As that does: long statistics get numbers from the counter of the user's objects.
+    await type('postgres', 'analyze');
+    await type('postgres', 'checkpoint');
+    const counter = await type('postgres', 'select next_oid from pg_control_checkpoint()');
+    expect(Number(counter)).toBeGreaterThan(16_384);
+    expect((await two.probe('instance')).state).toBe('down');
+    await two.must('start', 'instance');
+    expect(await readdir(`${two.root}/lib`)).toContainEqual(
+      expect.stringMatching(/^data\.unused-/),
+    );
   });
 });
+
+/** The first node is the primary. On the second one runs a new database that ha has not started. */
+async function besidePackage() {
+  const world = await World.of(2);
+  const [one, two] = [world.nodes[0]!, world.nodes[1]!];
+  const databases = new Map([[two.data, {carried: {settings: ''}} as DatabaseFact]]);
+  world.host = {inForce: () => ({databases})};
+  await two.crash();
+  await one.must('start', 'instance');
+  await world.promote(one);
+  await two.initdb();
+  const control = (...words: string[]) =>
+    asOwner(`${programs}/pg_ctl`, '-D', two.data, '-l', `${two.data}.log`, ...words);
+  const socket = `${two.root}/lib/socket`;
+  await asOwner('mkdir', '-p', socket);
+  await control('start', '-o', `-p ${port} -k ${socket} -c listen_addresses=`);
+  expect((await two.probe('instance')).state).toBe('unknown');
+  two.keys = keys[0]!;
+  expect((await two.probe('instance')).state).toBe('down');
+  const type = (database: string, command: string) =>
+    asOwner(`${programs}/psql`, '-h', socket, '-p', port, '-d', database, '-XAtc', command);
+  return {two, control, type};
+}

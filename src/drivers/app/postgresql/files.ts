@@ -123,7 +123,6 @@ export interface Control {
   readonly consistentTimeline: number;
   /** True until the WAL was replayed that a fetch or a rewind has come with. */
   readonly isCopying: boolean;
-  readonly nextOid: number;
   readonly pageBytes: number;
   readonly segmentBytes: number;
   /** What the primary had when it wrote the WAL that was replayed last. */
@@ -147,7 +146,6 @@ export async function readControl(server: Server, data = server.resource.data): 
     consistentTimeline: Number(field("Min recovery ending loc's timeline")),
     isCopying: positionOf(field('Backup start location')) > 0,
     pageBytes: Number(field('WAL block size')),
-    nextOid: Number(field("Latest checkpoint's NextOID")),
     segmentBytes: Number(field('Bytes per WAL segment')),
     limits: Object.entries(sharedLimits).map(([name, shown]) => [
       name,

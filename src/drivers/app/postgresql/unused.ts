@@ -6,44 +6,67 @@
 import {existsSync} from 'node:fs';
 import {dirname} from 'node:path';
 import {unitsOf} from './config/check-host.ts';
-import {hasFile, isNewcomer, readControl, type Control} from './files.ts';
+import {dataBytes, hasFile, isNewcomer, list, readControl, type Control} from './files.ts';
 import {exists} from './offer.ts';
 import {findPostmaster, halt, type Postmaster} from './postmaster.ts';
 import {asTrouble, type Server} from './server.ts';
 
-/** Each table, role, function or database that is made after initdb gets a number from here on. */
+/**
+ * What is made after initdb gets a number from here on, and its files are named by that number.
+ * The counter itself tells nothing: autovacuum draws from it within a minute.
+ */
 const firstNormalOid = 16_384;
+const databasesOfInitdb = 3;
+const largeObjectsFile = 2_613;
 
-const isFresh = ({nextOid, timeline}: Control): boolean =>
-  nextOid < firstNormalOid && timeline === 1;
+/** True if the files hold no database, table, tablespace or large object of a user. */
+async function isFresh(server: Server, {timeline}: Control): Promise<boolean> {
+  const numbersIn = async (folder: string): Promise<readonly number[]> =>
+    (await list(`${server.resource.data}/${folder}`))
+      .map((name) => Number.parseInt(name, 10))
+      .filter(Number.isInteger);
+  const databases = await numbersIn('base');
+  if (timeline !== 1 || databases.length !== databasesOfInitdb) return false;
+  for (const folder of ['base', 'pg_tblspc', ...databases.map((one) => `base/${one}`)]) {
+    if ((await numbersIn(folder)).some((one) => one >= firstNormalOid)) return false;
+  }
+  for (const one of databases) {
+    const begin = await dataBytes(server, `base/${one}/${largeObjectsFile}`, 0, 1);
+    if (begin?.length !== 0) return false;
+  }
+  return true;
+}
 
 async function mayBeUnused(server: Server): Promise<boolean> {
   if (server.resource.carried === undefined || !(await isNewcomer(server))) return false;
   return !(await hasFile(server, 'recovery.signal')) && !(await hasFile(server, 'backup_label'));
 }
 
-/** True if nothing was ever made in this data. Only after a clean shutdown do its files tell. */
+/** True if nothing is stored in this data. After a crash its WAL may have more than its files. */
 export async function isUnusedData(server: Server, control: Control): Promise<boolean> {
-  return control.state === 'shut down' && isFresh(control) && (await mayBeUnused(server));
+  return control.state === 'shut down' && (await mayBeUnused(server)) && isFresh(server, control);
 }
 
-const othersCommand = `select count(*) from pg_stat_activity
-  where backend_type in ('client backend', 'walsender') and application_name <> 'ha check'`;
+/** Counts the other clients, and the objects that have no file. */
+const usesCommand = `select count(*) from (
+  select from pg_stat_activity
+  where backend_type in ('client backend', 'walsender') and application_name <> 'ha check'
+  ${['pg_roles', 'pg_namespace', 'pg_type', 'pg_proc']
+    .map((catalog) => `union all select from ${catalog} where oid >= ${firstNormalOid}`)
+    .join(' ')}) as uses`;
 
-/** True if a server runs on such data without ha, and has no client. */
+/** True if a server runs on such data without ha, and has no client, role or other object. */
 export async function isUnusedServer(server: Server): Promise<boolean> {
   const {memory} = server;
   const here = (await mayBeUnused(server)) ? await findPostmaster(server) : null;
   if (here?.isOurs !== false || memory.usedPid === here.pid) return false;
   const hasNothing = async (): Promise<boolean> => {
-    if (!isFresh(await readControl(server))) memory.usedPid = here.pid;
+    if (!(await isFresh(server, await readControl(server)))) memory.usedPid = here.pid;
     return memory.usedPid !== here.pid;
   };
+  // A client may have made something and left between the first two questions.
   const asked = async (): Promise<boolean> =>
-    (await hasNothing()) &&
-    // The files tell only what was made before the last checkpoint.
-    (await server.sql(here, ['checkpoint', othersCommand])).trim() === '0' &&
-    hasNothing();
+    (await hasNothing()) && (await server.sql(here, [usesCommand])).trim() === '0' && hasNothing();
   const isUnused = (await asked().catch(asTrouble)) === true;
   server.hangUp(here);
   return isUnused;
