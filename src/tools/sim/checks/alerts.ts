@@ -187,6 +187,10 @@ function isCovered({key, kind, service, node}: Cause, views: readonly DaemonView
   return views.some((seen) => {
     if (kind === 'LINK') return problemsOf(seen).some(({id}) => id === key);
     if (kind === 'UNPROTECTED') return !isProtected(seen);
+    const isBroken = problemsOf(seen).some(
+      (one) => one.code === 'RESOURCE_BROKEN' && one.service === service && one.node === node,
+    );
+    if (kind === 'RESOURCE_UNKNOWN' && isBroken) return true;
     const found = seen.services.find(({name}) => name === service);
     if (kind === 'FROZEN' && found?.frozen === true && runsTwice(found)) return true;
     const word = found?.instances.find((one) => one.node === node)?.readiness?.word ?? 'ready';
