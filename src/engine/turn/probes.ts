@@ -39,7 +39,7 @@ import {
 import {stopUnclear} from '../service/unclear.ts';
 import {tendFailedStop} from '../service/failed-stop.ts';
 import {runnerOf} from '../service/orders.ts';
-import {owesStop} from '../service/owed-stop.ts';
+import {owesStop, wasStartedHere} from '../service/owed-stop.ts';
 import {restoreAddresses} from '../resources/removed-addresses.ts';
 import {onResourceDown} from '../resources/repair.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -240,14 +240,18 @@ function finishInterrupted(engine: Engine, service: ServiceRuntime, probe: Servi
 function takeBroken(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   const asked = probe.resources.filter(countsAtAll);
   // A resource has died while there was no daemon, or the guard has removed the addresses.
-  const hasLost = probe.partial && ranHere(engine, service) && !mayBeMoved(engine, service);
+  const isAdopted = probe.partial && isAdoptedAlone(engine, service);
+  // In epoch 0 no daemon has ever started it, so no other node can have run it in between.
+  const isOwn = ranHere(engine, service) || (isAdopted && service.epoch === 0);
+  const isDue = isOwn || (isAdopted && deadIn(service, probe).length > 0);
+  const hasLost = probe.partial && isDue && !mayBeMoved(engine, service);
   const broken = asked.filter((one) => one.broken === true || (hasLost && one.state === 'down'));
   const isClear = asked.every((one) => one.broken === true || one.state !== 'unknown');
   const {freeze, failed, interrupted} = service;
   if (broken.length === 0 || !isClear || !probe.verifiable) return false;
   if (freeze !== null || failed === 'stop' || interrupted !== null) return false;
   const detail = broken.map((one) => `${one.rid}: ${one.detail}`).join('; ');
-  if (ranHere(engine, service)) {
+  if (isOwn) {
     const why = cause(
       'adopted',
       'the service was started on this node and not stopped since. It still counts as running, ' +
@@ -263,6 +267,13 @@ function takeBroken(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
   notice(engine, 'warning', service, why);
   sendEvent(engine, service, {type: 'stop', failed: service.failed !== null, cause: why});
   return true;
+}
+
+/** True if the service has counted as running here without being owned, and no other runs it. */
+function isAdoptedAlone(engine: Engine, service: ServiceRuntime): boolean {
+  if (service.owner || !wasStartedHere(engine, service) || isHandsOff(engine, service))
+    return false;
+  return passOthers({engine, service, reading: new Reading(engine)}).ok;
 }
 
 /**
