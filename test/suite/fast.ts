@@ -57,7 +57,7 @@ export const guides: readonly string[] = [
   'cluster/second-day',
 ];
 
-/** Long tests of optional parts. The gate has time only for the shorter ones of each part. */
+/** Long tests of optional parts and rare cases. The gate has time only for the shorter ones. */
 export const extras: readonly string[] = [
   'cluster/drill',
   'cluster/hast',
@@ -67,7 +67,17 @@ export const extras: readonly string[] = [
   'drivers/sync/btrfs-copy',
   'drivers/container-image',
   'drivers/container-lxc',
+  'drivers/disk-emulated',
+  'drivers/ip/container-address',
+  'drivers/sync/rsync-snap',
+  'drivers/sync/symclone',
+  'drivers/task-container',
+  'drivers/zfs/origin',
+  'conformance/fence-hypervisors',
+  'daemon/large-cluster',
+  'daemon/process/boundary',
   'alerts/stories',
+  'web/lasting',
   'web/page/scenes',
 ];
 
