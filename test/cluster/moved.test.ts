@@ -52,7 +52,7 @@ esac
 `;
   const options = {
     serviceClass: 'data',
-    dead: '15s',
+    dead: '15s', // a killed daemon must be back before its node counts as silent
     extra: {part},
     resources: ['[app#2]', `script = ${script}`, 'start = yes', 'stop = yes', 'check = yes'],
   } as const;
