@@ -41,6 +41,8 @@ export class ByHand implements Observer {
     const {world} = this.#ledger;
     const service = world.config.services.find(({name}) => name === plan.service);
     if (action !== 'start' || service === undefined) return;
+    // A standby may run beside any copy of the service, so its start ignores none.
+    if (plan.steps.every(({standby}) => standby)) return;
     for (const other of world.nodes) {
       const sinceMs = other === node ? null : this.#sinceMs(other, service.name);
       if (sinceMs === null) continue;
