@@ -305,3 +305,31 @@ it('excuses a skew that the status does not show only while the files differ', (
   expect(play(story('skew node2'), stuck)).toEqual({broken: null});
   expect(play(story('run 1s'), stuck)).toEqual({broken: 'L7'});
 });
+
+describe('a copy that was started by hand on a frozen node', () => {
+  it('stays excused if another node starts only its standby', () => {
+    const story =
+      `cluster nodes=3; service web class=data promotable=yes restarts=1; ${up}; boot node3; ` +
+      'run 20s; ha node1 freeze --node; ha node2 freeze --node; ha node3 freeze --node; run 1s; ' +
+      'die node3 web; appear node2 web; run 1s; ha node3 unfreeze --node; run 60s';
+    expect(play(story)).toEqual({broken: null});
+  });
+
+  it('is not excused once another node starts the service in spite of it', () => {
+    // An engine on node2 that takes each probe for "down".
+    const blind: StepFunction = (engine, input, nowMs) => {
+      if (engine.node !== 'node2' || input.type !== 'probe-result') {
+        return engineStep(engine, input, nowMs);
+      }
+      const resources = input.probe.resources.map((one) => ({...one, state: 'down' as const}));
+      const probe = {...input.probe, state: 'down' as const, resources};
+      return engineStep(engine, {...input, probe}, nowMs);
+    };
+    const story =
+      `cluster; service web class=data restarts=1; ${up}; ha node1 freeze --node; ` +
+      'ha node2 freeze --node; run 1s; die node1 web; appear node2 web; run 1s; ' +
+      'ha node1 unfreeze --node; run 60s';
+    expect(play(story)).toEqual({broken: null});
+    expect(play(story, blind)).toEqual({broken: 'S1'});
+  });
+});
