@@ -4,6 +4,7 @@ import {spawnSync} from 'node:child_process';
 import {existsSync, mkdtempSync, readFileSync, rmSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
+import {setTimeout as sleep} from 'node:timers/promises';
 import {ha, startTwoDaemons} from '../two-daemons.ts';
 
 /** A machine that does other things as well must not change what is measured. */
@@ -13,6 +14,9 @@ const meter = new URL('meter.mjs', import.meta.url).href;
 const tickMs = 10;
 const signals = ['SIGINT', 'SIGTERM'] as const;
 const outputBytesMax = 2 ** 28;
+/** Daemons are at rest when they use at most a tick in such a window. */
+const restWindowMs = 200;
+const restWindowsMax = 1_500;
 
 export interface Cost {
   /** Processor time of the command and of both daemons, ms. */
@@ -29,7 +33,8 @@ export interface Cost {
 export interface MeasuredCluster {
   /** Folder with the configuration of the first node. */
   readonly conf: string;
-  readonly cost: (line: string) => Promise<Cost>;
+  /** `withAftermath`: the work that the daemons do after the command has ended counts too. */
+  readonly cost: (line: string, options?: {readonly withAftermath: boolean}) => Promise<Cost>;
   readonly close: () => void;
 }
 
@@ -59,13 +64,14 @@ export async function startMeasured(
   for (const signal of signals) process.on(signal, stop);
   return {
     conf: daemons.environment['HA_CONF'] ?? '',
-    cost: async (line) => {
+    cost: async (line, {withAftermath} = {withAftermath: false}) => {
       await longestTurn();
       const beforeMs = usedMs();
       const words = line.replace('SVC', 's5').split(' ');
       const sinceMs = performance.now();
       const {pid, status, stdout, stderr} = spawnSync(ha, words, {env, maxBuffer: outputBytesMax});
       const wallMs = performance.now() - sinceMs;
+      if (withAftermath) await untilRest(usedMs, line);
       const daemonsMs = usedMs() - beforeMs;
       return {
         workMs: read(`${file}.${pid}`) + daemonsMs,
@@ -82,12 +88,20 @@ export async function startMeasured(
   };
 }
 
+/** Waits until `usedMs` has stopped growing. `line` names the command in the error. */
+export async function untilRest(usedMs: () => number, line: string): Promise<void> {
+  for (let window = 0; window < restWindowsMax; window += 1) {
+    const beforeMs = usedMs();
+    await sleep(restWindowMs);
+    if (usedMs() - beforeMs <= tickMs) return;
+  }
+  throw new Error(`the daemons are still busy long after ha ${line}`);
+}
+
 async function askTurn(pid: number, file: string): Promise<number> {
   process.kill(pid, 'SIGWINCH');
   while (!existsSync(file) || readFileSync(file, 'utf8') === '') {
-    await new Promise((resolve) => {
-      setTimeout(resolve, 10);
-    });
+    await sleep(10);
   }
   return read(file);
 }

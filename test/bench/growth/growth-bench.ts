@@ -42,7 +42,8 @@ function costOf(cluster: MeasuredCluster, one: MeasuredLine, round: number): Pro
   // A time limit is among the settings on which the nodes must agree.
   const edited = `${serviceConf}start_timeout = ${40 + round}s\n`;
   if (one.isAfterEdit === true) writeFileSync(join(cluster.conf, 's5.conf'), edited);
-  return cluster.cost(one.line);
+  // An unfreeze ends before the probes that it causes, and the next line must not pay for them.
+  return cluster.cost(one.line, {withAftermath: true});
 }
 
 /** How each line has ended at its first time. */
