@@ -33,6 +33,19 @@ describe.runIf(canUnshare).concurrent('an address', {timeout: 120_000}, () => {
     });
   });
 
+  test('is refused with the hardware address of an owner that has others near it', async () => {
+    // Telling such a host from a proxy takes every round of questions, and ping has answered long
+    // before. Of the 12 other addresses 8 are asked for, so 2 to 6 of those are the owner's.
+    const seen = await inOwnNetwork(`
+      sh('ip addr flush dev d0; ip addr add 10.9.1.17/28 dev d0');
+      sh('for n in $(seq 18 23) 30; do ip -n owner addr add 10.9.1.$n/28 dev e0; done');
+      const driver = createIpDriver({node: 'node1'});
+      const start = () => driver.start(...on(ip('10.9.1.30', 28)));
+      return [await start(), await start(), await start()];`);
+    const refusal = {kind: 'failed', detail: naming('conflict', '02:00:00:00:00:02', 'd0')};
+    expect(seen).toMatchObject([refusal, refusal, refusal]);
+  });
+
   test('comes back with its prefix although the host has lost its own address', async () => {
     const seen = await inOwnNetwork(`
       const driver = createIpDriver({node: 'node1'});

@@ -16,7 +16,7 @@ import {arpProbe, arpQuestion, claimant, type Bytes} from '../../kit/network/nei
 import {neighboursOn} from '../../kit/network/neighbours.ts';
 import type {LinkSocket} from '../../../base/os/parts/sockets.ts';
 import {probeCount, type SearchTimes} from '../../../config/times/address-search.ts';
-import {Deadline, succeeded} from '../../kit.ts';
+import {succeeded} from '../../kit.ts';
 import {whoAnswers} from './questions.ts';
 
 export interface ConflictQuestion {
@@ -82,10 +82,9 @@ async function settle(
   const pingFinds = byPing.then(async (found) => {
     pinged = found;
     if (found === null) return arpSettles;
-    // Ping has found a host. Wait briefly for its ARP reply too, so that the error message can name
-    // its MAC address.
-    const byMac = await Deadline.in(pingSeconds * 1_000).race(byArp, null);
-    return byMac ?? found;
+    // Ping has found a host. Wait for its ARP reply too, so that the error message can name its MAC
+    // address. ARP asks only a fixed number of times.
+    return (await byArp) ?? found;
   });
   return Promise.race([arpSettles, pingFinds]);
 }
