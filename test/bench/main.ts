@@ -18,7 +18,8 @@
  */
 
 import {writeFileSync} from 'node:fs';
-import {cpus, loadavg} from 'node:os';
+import {cpus} from 'node:os';
+import {setTimeout as sleep} from 'node:timers/promises';
 import {parseArgs} from 'node:util';
 import {clientsBench} from './address/clients-bench.ts';
 import {keepalivedBench} from './address/keepalived-bench.ts';
@@ -36,7 +37,7 @@ import {hastBench} from './hast-bench.ts';
 import {hiccupsBench} from './hiccups/hiccups-bench.ts';
 import {journalBench} from './journal-bench.ts';
 import {lunsBench} from './luns-bench.ts';
-import {table, type Row} from './measure.ts';
+import {busyCores, table, type Row} from './measure.ts';
 import {memoryBench} from './memory-bench.ts';
 import {methodOf} from './methods.ts';
 import {parallelBench} from './parallel-bench.ts';
@@ -136,7 +137,10 @@ async function main(): Promise<number> {
     process.stderr.write('bench: expected --minutes of 2 or more\n');
     return 2;
   }
-  const load = loadavg()[0] ?? 0;
+  // The load average would count the slice that has just ended.
+  const before = cpus();
+  await sleep(2_000);
+  const load = busyCores(before, cpus());
   console.log(`${new Date().toISOString().slice(0, 10)}, ${machine()}, load ${load.toFixed(2)}`);
   if (load > busyShare * cpus().length) {
     process.stderr.write('bench: this machine is busy; what follows may not mean much\n');

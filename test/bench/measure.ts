@@ -1,5 +1,7 @@
 /** Durations, percentiles, and the row that every benchmark hands to the table. */
 
+import type {CpuInfo} from 'node:os';
+
 /** What a figure of the manual says beside its value. */
 interface Published {
   /** How many measurements are behind it. Only a row that says this gets into the manual. */
@@ -60,6 +62,18 @@ export function samplesUs(count: number, work: (index: number) => void): number[
     samples.push(timeUs(() => work(warmUp + index)));
   }
   return samples;
+}
+
+type Cores = readonly Pick<CpuInfo, 'times'>[];
+
+/** How many cores were at work between two answers of `os.cpus()`, on average. */
+export function busyCores(before: Cores, after: Cores): number {
+  const sum = (cores: Cores, kinds: readonly (keyof CpuInfo['times'])[]): number =>
+    cores.flatMap(({times}) => kinds.map((kind) => times[kind])).reduce((all, ms) => all + ms, 0);
+  const work = ['user', 'nice', 'sys', 'irq'] as const;
+  const workMs = sum(after, work) - sum(before, work);
+  const idleMs = sum(after, ['idle']) - sum(before, ['idle']);
+  return (after.length * workMs) / (workMs + idleMs);
 }
 
 export interface Plain extends Published {
