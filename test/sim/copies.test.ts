@@ -21,3 +21,33 @@ run 40s`);
   expect(stage.confirmedBy('node1') > before).toBe(goesOn);
   expect(stage.broken).toEqual([]);
 });
+
+const hungWriters = ['script', 'postgresql'].flatMap((kind) =>
+  ['disks=1', 'disks=0 etcd=yes lease=short'].flatMap((proof) =>
+    ['', 'suspend=0ms'].map((guard) => [kind, proof, guard]),
+  ),
+);
+
+test.each(hungWriters)(
+  'a writer whose daemon has hung keeps the writes of a successor that has crashed: %s %s %s',
+  (kind, proof, guard) => {
+    const stage = new Stage(`cluster links=1 dead=2.75s ${proof}
+service db copies=${kind} monitor=2s ${guard}
+boot node1
+boot node2
+run 25s
+pause node1
+run 30s
+crash node2
+run 5s
+boot node2
+run 30s`);
+    const [first, second] = [stage.confirmedBy('node1'), stage.confirmedBy('node2')];
+    stage.do('resume node1');
+    stage.run(60_000);
+    expect(second).toBeGreaterThan(0);
+    expect(stage.broken).toEqual([]);
+    expect(stage.confirmedBy('node1')).toBe(first);
+    expect(stage.confirmedBy('node2')).toBeGreaterThan(second);
+  },
+);

@@ -262,10 +262,23 @@ function runOf(
     isLiving(engine, node) && isDown(claimOf(service, engine.peers.get(node)!)?.state);
   const isLeft = service.state === 'STARTED' && otherNodes(engine, service).every(yields);
   if (record.writer === writer && !(isContested && isLeft)) return {epoch: record.epoch, writer};
-  if (!isLeft || new NodeLease(engine).isOver(service)) return null;
+  if (!isLeft || mayBeOvertaken(engine, service, record)) return null;
   service.copies.start = null;
   service.copies.reports.clear();
   return {epoch: record.epoch + 1, writer};
+}
+
+/**
+ * True if the other writer may have started after the lease of this run had ended. Its writes are
+ * then the later ones, also if it has stopped since, and has renewed that lease by acknowledging a
+ * heartbeat. Only a start by hand can come after a newer record of another writer.
+ */
+function mayBeOvertaken(engine: Engine, service: ServiceRuntime, {writer}: CopyRecord): boolean {
+  const nodeLease = new NodeLease(engine);
+  if (!nodeLease.bind(service)) return false;
+  if (writer !== engine.node && !service.byHand) return true;
+  const isEnded = service.lease.suspension !== null || engine.guard.doomed.has(service.config.name);
+  return isEnded || nodeLease.isOver(service);
 }
 
 /** `base` counts until the feed has reported. */
