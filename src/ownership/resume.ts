@@ -49,10 +49,31 @@ export function notSimple({engine, service: {config}}: Question): Refusal | null
 }
 
 /** Refuses unless this node has really obtained a new lease, or all acknowledgements. */
-export function unrenewed({engine, service}: Question): Refusal | null {
+export function unrenewed(question: Question): Refusal | null {
+  const {engine, service} = question;
   if (engine.duplicateNode) return no('duplicate-node', `another machine is called ${engine.node}`);
   if (!new NodeLease(engine, 'proven').isOver(service)) return null;
-  return no('no-right', `${engine.node} has no lease, and not all other nodes acknowledge it`);
+  const lack = `${engine.node} has no lease, and not all other nodes acknowledge it`;
+  return claimStays(question) ?? no('no-right', lack);
+}
+
+/**
+ * Beside a takeover claim etcd grants a lease only to a node that runs nothing, or that all others
+ * acknowledge. So this refuses for good if only nodes that are off have not answered.
+ */
+function claimStays({engine, service}: Question): Refusal | null {
+  const {config, arbiter, peerView} = engine;
+  const {markedUs, rows} = arbiter;
+  if (markedUs === null || config.disks.length > 0) return null;
+  const rivals = contenders(engine, service);
+  const awaited = peersOf(engine, service).filter(
+    ({name}) => rivals.includes(name) && (peerView.echoSentMs(name) ?? -1) <= markedUs.seenMs,
+  );
+  const isOff = (peer: PeerRuntime): boolean =>
+    !isAlive(peer) && rows.get(peer.name)?.present === null;
+  if (awaited.length === 0 || !awaited.every(isOff)) return null;
+  const why = 'the witness has a takeover claim against this node';
+  return no('outcome-unknown', `${why}, and ${awaited[0]!.name} is not there to acknowledge it`);
 }
 
 /**

@@ -5,7 +5,7 @@ import {StartRequest} from '../../../src/ownership/start-request.ts';
 import {cases, db, node1, node2, node3, now, web, type Scene, type Twist} from './scene.ts';
 import {ago, broken, claim, copying, disk, etcd, file, heard, here, left} from './twists.ts';
 import {majority, noClaim, noLease, on, own, peer, recorded, reports, says} from './twists.ts';
-import {sharing, silent, stillSlot, three, witness} from './twists.ts';
+import {row, sharing, silent, stillSlot, three, witness} from './twists.ts';
 
 function refusal({engine, service, reading}: Scene): unknown {
   const request = new StartRequest(engine, service, reading);
@@ -141,6 +141,14 @@ cases('beside a silent peer, by etcd, it', refusal, [suspended, witness, silent(
   'not with a claim against this node': ['higher-epoch', etcd({markedUs: {}})],
   'not without a lease': ['arbiter-unreachable', noLease, heard({echoMs: now})],
   'waits for a third node that is heard': ['arbiter-wait', three, etcd({markedUs: {}})],
+});
+
+const claimed: Twist = [suspended, three, witness, noLease, etcd({markedUs: {seenMs: ago(100)}})];
+
+cases('beside a claim, and a silent peer that it awaits, it', refusal, [claimed, silent()], {
+  'is given up if that peer has no lease': [unknown, heard({echoMs: now}, node3)],
+  'waits if it has one': ['no-right', row({present: {}}), heard({echoMs: now}, node3)],
+  'waits for the answer of a living peer': ['no-right', heard({echoMs: ago(100)}, node3)],
 });
 
 const newsAt =
