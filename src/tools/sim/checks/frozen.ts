@@ -6,6 +6,7 @@
 
 import type {Command, RecordEntry} from '../../../state/types.ts';
 import type {ActionPlan} from '../../../failover/types.ts';
+import type {GuardNews} from '../../../guard/types.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
 
@@ -42,6 +43,7 @@ export const frozenActs: readonly Excuse<Act>[] = [
 export const frozenNodeStops: readonly Excuse<{
   readonly reason: string;
   readonly isAnswered: boolean;
+  readonly isBegun: boolean;
 }>[] = [
   {
     when: 'Only the node is frozen, and the stop has another reason than the end of a lease.',
@@ -50,6 +52,10 @@ export const frozenNodeStops: readonly Excuse<{
   {
     when: 'A lease ends before all nodes have answered the freeze of the node.',
     covers: ({isAnswered}) => !isAnswered,
+  },
+  {
+    when: 'The guard had begun the stop before that answer, and the daemon completes it.',
+    covers: ({isBegun}) => isBegun,
   },
 ];
 
@@ -89,6 +95,8 @@ export class FrozenSilence implements Observer {
    * stop, even if the service is frozen. So does a daemon whose stop has waited for children.
    */
   readonly #unfinished = new Set<string>();
+  /** The services that the guard began to stop while no freeze of their node was answered. */
+  readonly #doomed = new Set<string>();
   /** The services that were just resumed, and may get their addresses back. */
   readonly #resumed = new Set<string>();
   /** For `node/other`: `Ledger.turn` when `other` had first heard the node's freeze. */
@@ -113,6 +121,10 @@ export class FrozenSilence implements Observer {
       if (facts?.underWay === 'stop') this.#unfinished.add(key);
       else this.#unfinished.delete(key);
     }
+  }
+
+  onGuard(node: NodeName, {service, kind}: GuardNews): void {
+    if (kind === 'stopping' && !this.#isAnswered(node)) this.#doomed.add(`${node}/${service}`);
   }
 
   onEffects({node}: Turn): void {
@@ -149,8 +161,10 @@ export class FrozenSilence implements Observer {
       const stops = data['from'] === 'STARTED' && data['to'] === 'STOPPING';
       const mayStop = !this.#frozen.has(key) || stopVerbs.has(this.#lastVerb.get(key) ?? 'probe');
       if (data['to'] === 'STOPPING' && mayStop) this.#unfinished.add(key);
+      if (data['to'] === 'STOPPED') this.#doomed.delete(key);
       if (!stops || !this.#frozen.has(node)) return;
-      if (isExcused(frozenNodeStops, {reason, isAnswered: this.#isAnswered(node)})) return;
+      const stop = {reason, isAnswered: this.#isAnswered(node), isBegun: this.#doomed.has(key)};
+      if (isExcused(frozenNodeStops, stop)) return;
       const text = `the service is stopped (${reason}) although the node is frozen`;
       this.#report({rule: 'S6', node, service, text});
     } else if (kind === 'verdict' && data['decision'] === 'take') {

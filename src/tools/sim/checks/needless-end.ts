@@ -52,6 +52,13 @@ export const unleased: readonly Excuse<Pick<GuardNews, 'kind'>>[] = [
   },
 ];
 
+export const completed: readonly Excuse<{readonly isBegun: boolean}>[] = [
+  {
+    when: 'The daemon completes a stop that the guard has begun. That act of the guard is checked.',
+    covers: ({isBegun}) => isBegun,
+  },
+];
+
 export class NeedlessEnd implements Observer {
   readonly #ledger: Ledger;
   readonly #contact: Contact;
@@ -61,6 +68,8 @@ export class NeedlessEnd implements Observer {
   readonly #returnedMs = new Map<NodeName, number>();
   /** The frozen services that all have heard of, as `node/service`. */
   readonly #frozen = new Set<string>();
+  /** The services that the guard has begun to stop, as `node/service`. */
+  readonly #doomed = new Set<string>();
   readonly #keeping = new Set<number>();
   readonly #kept = new Set<NodeName>();
 
@@ -99,6 +108,7 @@ export class NeedlessEnd implements Observer {
 
   onGuard(node: NodeName, {service, kind}: GuardNews, atMs: number): void {
     if (kind === 'reset') this.#checkReset(node, service, atMs);
+    if (kind === 'stopping') this.#doomed.add(`${node}/${service}`);
     if (kind === 'stopped' || kind === 'resumed') return;
     if (isExcused(unleased, {kind})) return;
     const why = this.#whyMayRun(node, service, atMs);
@@ -109,7 +119,10 @@ export class NeedlessEnd implements Observer {
   onDecision({node, effects}: Turn): void {
     for (const effect of effects) {
       if (effect.type !== 'record' || effect.entry.kind !== 'transition') continue;
-      const {service, cause} = effect.entry;
+      const {service, cause, data} = effect.entry;
+      const key = `${node}/${service}`;
+      if (data['to'] === 'STOPPED') this.#doomed.delete(key);
+      if (isExcused(completed, {isBegun: this.#doomed.has(key)})) continue;
       const isLost = cause.reason === 'lease-lost' || cause.reason === 'guard-suspended';
       if (isLost && service !== null) this.#checkContact(node, service);
     }
