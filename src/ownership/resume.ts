@@ -63,17 +63,24 @@ export function unrenewed(question: Question): Refusal | null {
  */
 function claimStays({engine, service}: Question): Refusal | null {
   const {config, arbiter, peerView} = engine;
-  const {markedUs, rows} = arbiter;
+  const {markedUs} = arbiter;
   if (markedUs === null || config.disks.length > 0) return null;
   const rivals = contenders(engine, service);
   const awaited = peersOf(engine, service).filter(
     ({name}) => rivals.includes(name) && (peerView.echoSentMs(name) ?? -1) <= markedUs.seenMs,
   );
-  const isOff = (peer: PeerRuntime): boolean =>
-    !isAlive(peer) && rows.get(peer.name)?.present === null;
-  if (awaited.length === 0 || !awaited.every(isOff)) return null;
+  if (awaited.length === 0 || !awaited.every((peer) => isOff(engine, peer))) return null;
   const why = 'the witness has a takeover claim against this node';
   return no('outcome-unknown', `${why}, and ${awaited[0]!.name} is not there to acknowledge it`);
+}
+
+/** Nobody hears it, and it has no lease. After `--keep` it would forbid a new start too. */
+function isOff({arbiter, config, nowMs, peers}: Engine, peer: PeerRuntime): boolean {
+  const {present, member} = arbiter.rows.get(peer.name) ?? {};
+  const hears = ({witness}: PeerRuntime): boolean =>
+    nowMs < (witness.get(peer.name)?.advancedMs ?? -Infinity) + config.timing.deadMs;
+  const isKept = peer.keepingUntilMs !== null || member?.keeping === true;
+  return present === null && !isKept && !isAlive(peer) && ![...peers.values()].some(hears);
 }
 
 /**

@@ -5,7 +5,7 @@ import {StartRequest} from '../../../src/ownership/start-request.ts';
 import {cases, db, node1, node2, node3, now, web, type Scene, type Twist} from './scene.ts';
 import {ago, broken, claim, copying, disk, etcd, file, heard, here, left} from './twists.ts';
 import {majority, noClaim, noLease, on, own, peer, recorded, reports, says} from './twists.ts';
-import {row, sharing, silent, stillSlot, three, witness} from './twists.ts';
+import {member, row, sharing, silent, stillSlot, three, witness} from './twists.ts';
 
 function refusal({engine, service, reading}: Scene): unknown {
   const request = new StartRequest(engine, service, reading);
@@ -143,20 +143,27 @@ cases('beside a silent peer, by etcd, it', refusal, [suspended, witness, silent(
   'waits for a third node that is heard': ['arbiter-wait', three, etcd({markedUs: {}})],
 });
 
-const claimed: Twist = [suspended, three, witness, noLease, etcd({markedUs: {seenMs: ago(100)}})];
-
-cases('beside a claim, and a silent peer that it awaits, it', refusal, [claimed, silent()], {
-  'is given up if that peer has no lease': [unknown, heard({echoMs: now}, node3)],
-  'waits if it has one': ['no-right', row({present: {}}), heard({echoMs: now}, node3)],
-  'waits for the answer of a living peer': ['no-right', heard({echoMs: ago(100)}, node3)],
-});
-
 const newsAt =
   (ms: number): Twist =>
   ({engine}) =>
     engine.peers
       .get(node3)!
       .witness.set(node2, {incarnation: 1, sequence: 1, advancedMs: ago(ms), heardMs: null});
+
+const claimed: Twist = [suspended, three, witness, noLease, etcd({markedUs: {seenMs: ago(100)}})];
+const awaits: Twist = [claimed, silent(), heard({echoMs: now}, node3)];
+
+cases('beside a claim, and a silent peer that it awaits, it', refusal, awaits, {
+  'is given up if that peer has no lease': [unknown],
+  'waits if it has one': ['no-right', row({present: {}})],
+  'waits without a claim': ['no-right', etcd({markedUs: null})],
+  'waits for the answer of a living peer': ['no-right', heard({echoMs: ago(100)}, node3)],
+  'waits if the third node hears that peer': ['no-right', newsAt(4_999)],
+  'is given up a dead time later': [unknown, newsAt(5_000)],
+  'waits after `--keep`': ['no-right', peer({keepingUntilMs: now})],
+  'waits if only etcd knows of that': ['no-right', member({keeping: true})],
+  'waits if a disk can give the lease': ['no-right', {disks: 1}, broken()],
+});
 
 cases('beside a silent peer, by a majority, it', refusal, [suspended, majority, silent()], {
   'resumes if nobody has heard the peer': [null],
