@@ -51,3 +51,25 @@ run 30s`);
     expect(stage.confirmedBy('node2')).toBeGreaterThan(second);
   },
 );
+
+test('of two writers, the one that the operator keeps gets the record', () => {
+  const stage = new Stage(`cluster links=1 disks=1 watchdog=5s
+service db copies=postgresql class=data
+boot node1
+boot node2
+run 25s
+ha node1 shutdown --keep
+run 40s`);
+  const writers = () =>
+    ['node1', 'node2'].map((node) => stage.engine(node).services[0]!.replica.record?.writer);
+  stage.order('node2', 'confirm-dead node1');
+  for (const line of ['start-daemon node1', 'ha node2 freeze-stop db']) {
+    stage.run(20_000);
+    stage.do(line);
+  }
+  stage.run(20_000);
+  expect(writers()).toEqual(['node2', 'node2']);
+  stage.do('ha node1 unfreeze db');
+  stage.run(20_000);
+  expect(writers()).toEqual(['node1', 'node1']);
+});

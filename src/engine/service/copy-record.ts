@@ -262,7 +262,7 @@ function runOf(
     isLiving(engine, node) && isDown(claimOf(service, engine.peers.get(node)!)?.state);
   const isLeft = service.state === 'STARTED' && otherNodes(engine, service).every(yields);
   if (record.writer === writer && !(isContested && isLeft)) return {epoch: record.epoch, writer};
-  if (!isLeft || mayBeOvertaken(engine, service, record)) return null;
+  if (!isLeft || mayBeOvertaken(engine, service)) return null;
   service.copies.start = null;
   service.copies.reports.clear();
   return {epoch: record.epoch + 1, writer};
@@ -271,14 +271,14 @@ function runOf(
 /**
  * True if the other writer may have started after the lease of this run had ended. Its writes are
  * then the later ones, also if it has stopped since, and has renewed that lease by acknowledging a
- * heartbeat. Only a start by hand can come after a newer record of another writer.
+ * heartbeat. After a stall it takes a moment until the run counts as ended.
  */
-function mayBeOvertaken(engine: Engine, service: ServiceRuntime, {writer}: CopyRecord): boolean {
+function mayBeOvertaken(engine: Engine, service: ServiceRuntime): boolean {
+  const {guard, config, nowMs} = engine;
   const nodeLease = new NodeLease(engine);
-  if (!nodeLease.bind(service)) return false;
-  if (writer !== engine.node && !service.byHand) return true;
-  const isEnded = service.lease.suspension !== null || engine.guard.doomed.has(service.config.name);
-  return isEnded || nodeLease.isOver(service);
+  const isEnded = service.lease.suspension !== null || guard.doomed.has(service.config.name);
+  const hasWoken = nowMs < guard.trustedMs + config.timing.deadMs;
+  return nodeLease.isOver(service) || (nodeLease.bind(service) && (isEnded || hasWoken));
 }
 
 /** `base` counts until the feed has reported. */
