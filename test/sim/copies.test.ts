@@ -1,6 +1,9 @@
 /** Three nodes without a disk or a witness, and a database on two of them. */
 
 import {expect, test} from 'vitest';
+import {nodeName} from '../../src/base/common/ids.ts';
+import {tendRecord} from '../../src/engine/service/copy-record.ts';
+import type {Engine} from '../../src/state/state.ts';
 import {Stage} from './stage.ts';
 
 test.each([
@@ -72,4 +75,25 @@ run 40s`);
   stage.do('ha node1 unfreeze db');
   stage.run(20_000);
   expect(writers()).toEqual(['node1', 'node1']);
+});
+
+// The simulator always gives a woken daemon the news of its guard first. A real one may not.
+test.each<[string, (engine: Engine) => unknown, string]>([
+  ['is undisturbed', () => null, 'node1'],
+  ['has just woken', ({guard, nowMs}) => (guard.trustedMs = nowMs), 'node2'],
+  ['is being ended', ({guard, services}) => guard.doomed.add(services[0]!.config.name), 'node2'],
+])('a writer that %s finds the later record of a stopped node', (_, disturb, writer) => {
+  const stage = new Stage(`cluster links=1 disks=1
+service db copies=script
+boot node1
+boot node2
+run 25s`);
+  const engine = stage.engine('node1');
+  const service = engine.services[0]!;
+  const own = service.replica.record!;
+  const record = {...own, epoch: own.epoch + 1, writer: nodeName('node2'), copies: [], acks: 0};
+  service.replica.believe({record, isUnsure: false});
+  disturb(engine);
+  tendRecord(engine, service);
+  expect(service.replica.record!.writer).toBe(writer);
 });
