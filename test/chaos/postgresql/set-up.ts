@@ -37,12 +37,16 @@ status = /usr/local/bin/power status 10.50.0.20$1
 timeout = 3s
 `;
 
+const fenceSections = /^\[fence#node(\d)\]\n(?:.* = .*\n)*/gm;
+
+export const unfenced = (blocks: Blocks): Blocks => replaced(blocks, fenceSections, '');
+
 /** With that dead time, and without the fence agent, for whose time limit a standby would wait. */
 export function hurried(blocks: Blocks, dead: string): Blocks {
   const timed = replaced(undamped(blocks), '[cluster]\n', `$&dead = ${dead}\n`);
   return [
     {section: '', kind: 'sh', places: ['both'], text: power},
-    ...replaced(timed, /^\[fence#node(\d)\]\n(?:.* = .*\n)*/gm, fence),
+    ...replaced(timed, fenceSections, fence),
   ];
 }
 

@@ -6,7 +6,7 @@ import {watchdogPath, WatchdogStandIn} from '../../cluster/harness/reset-line.ts
 import {Witness, witnessAddress} from '../../cluster/kit/witness.ts';
 import type {Machine} from '../../recipes/kit/machine.ts';
 import {cutPower, equipment, setUp, type Database} from './database.ts';
-import {hurried, recipeSection, replaced, withThirdNode, type Blocks} from './set-up.ts';
+import {hurried, recipeSection, replaced, unfenced, withThirdNode, type Blocks} from './set-up.ts';
 
 export interface PostgresqlStage {
   readonly name: string;
@@ -61,8 +61,7 @@ ha witness use ${code}
 sed -i '/^.arbitrator#1.$/a ttl = 5s' /etc/ha/cluster.conf
 `;
   const timed = hurried(recipeSection('Set up'), dead);
-  const unfenced = replaced(timed, /^\[fence#node\d\]\n(?:.* = .*\n)*/gm, '');
-  const blocks = replaced(unfenced, /^ha init$/gm, `$&\n${more.replaceAll('$', '$$$$')}`);
+  const blocks = replaced(unfenced(timed), /^ha init$/gm, `$&\n${more.replaceAll('$', '$$$$')}`);
   const equip = async (machine: Machine): Promise<() => void> => {
     const {node} = machine;
     const reset = async (): Promise<void> => {

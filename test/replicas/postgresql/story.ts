@@ -19,7 +19,12 @@ import type {Machine} from '../../recipes/kit/machine.ts';
 
 type Story = (title: string, body: (scene: Database & Roles) => Promise<void>) => void;
 
-export function storiesOn(blocks: Blocks, options: ClusterOptions = {}): Story {
+/** `change` comes after `hurried`, which needs the fence sections. */
+export function storiesOn(
+  blocks: Blocks,
+  options: ClusterOptions = {},
+  change = (same: Blocks): Blocks => same,
+): Story {
   let cluster: Cluster | null = null;
   let database: Database | null = null;
   afterAll(() => cluster?.close());
@@ -30,7 +35,7 @@ export function storiesOn(blocks: Blocks, options: ClusterOptions = {}): Story {
       await sweepDeadRuns();
       cluster ??= await startCluster({...equipment, ...options});
       try {
-        database ??= await setUp(cluster, hurried(blocks, '3s'), {pauseMs: 200});
+        database ??= await setUp(cluster, change(hurried(blocks, '3s')), {pauseMs: 200});
         await body({...database, ...(await untilWell(database))});
         await untilWell(database);
         expect(await faultsOf(database)).toEqual([]);
