@@ -383,6 +383,10 @@ describe('ha apply', {timeout: 120_000}, () => {
   });
 
   test('asks before it removes a service that runs', async () => {
+    // If the script went just as a probe starts it, sh would exit with 2, which means "dead".
+    const unwatched = one.read('app.conf')!.replace('class = none', '$&\nmonitor = 0');
+    one.write('app.conf', unwatched);
+    expect((await one.report()).exit).toBe(0);
     renameSync(one.path('app.conf'), one.path('app.conf.old'));
     one.remove('app.d');
     expect(await one.report()).toMatchObject({exit: 107, result: 'unconfirmed'});
@@ -393,8 +397,10 @@ describe('ha apply', {timeout: 120_000}, () => {
     expect(site.calls('app')).toEqual(['start']);
     for (const {daemon} of [one, two]) {
       await eventually(async () => {
-        const alarm = (await daemon.view()).alarms.find(({code}) => code === 'NOT_CONFIGURED');
-        expect(alarm?.remedies).toContain('ha stop app --node node1');
+        const {alarms} = await daemon.view();
+        const alarm = alarms.find(({code}) => code === 'NOT_CONFIGURED');
+        const seen = `${daemon.place.node} has ${JSON.stringify(alarms)}`;
+        expect(alarm?.remedies ?? [], seen).toContain('ha stop app --node node1');
       }, 40_000);
     }
   });
