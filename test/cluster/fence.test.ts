@@ -204,6 +204,26 @@ describe('a controller that never said "on" of its node', () => {
   });
 });
 
+describe('a removed machine that still hears its partner', () => {
+  pairTest('takes nothing over when the partner is off', fenced, async (pair) => {
+    await running(pair);
+    await pair.must('node1', 'node', 'remove', 'node2', '--yes');
+    await pair.daemon('node2').ended;
+    await pair.start('node2');
+    await pair.untilPeer('node2', 'node1', 'degraded');
+    await waitFor('node2 has learned of its removal', async () => {
+      const text = await untilAlarm(pair, 'node2', 'CONFIG_SKEW');
+      return text.includes('ha node remove');
+    });
+    await pair.powerOff('node1');
+    await pair.untilPeer('node2', 'node1', 'silent');
+    await pair.must('node2', 'fence', 'node1', '--yes');
+    await pair.untilPeer('node2', 'node1', 'dead');
+    await pair.untilRefuses('node2', 'config-skew');
+    expect(pair.starts()).toEqual(['node1']);
+  });
+});
+
 describe('ha check', () => {
   const incomplete: PairOptions = {
     ...fenced,

@@ -21,6 +21,7 @@ import type {Observer} from '../../src/tools/sim/observer.ts';
 import {parseAction} from '../../src/tools/sim/parse-action.ts';
 import {parseScenario} from '../../src/tools/sim/scenario.ts';
 import {configOf} from '../../src/tools/sim/shape.ts';
+import {hasTexts} from '../../src/tools/sim/texts/texts.ts';
 import {Transcript} from '../../src/tools/sim/transcript.ts';
 import {World} from '../../src/tools/sim/world.ts';
 import type {EventRecord} from '../../src/operator/status/events.ts';
@@ -66,7 +67,7 @@ export class Stage {
       shape,
       seed: noise ?? 0,
       noise: noise !== null,
-      config: change(configOf(shape)),
+      ...(!hasTexts(shape) && {config: change(configOf(shape))}),
       observers: (world) => {
         checks = createChecks(world);
         return [...checks.observers, this.#transcript, own];

@@ -182,14 +182,22 @@ export function hearConfig(engine: Engine, peer: PeerRuntime, frame: Frame): voi
 export function noteGreeting(engine: Engine, peer: PeerRuntime): void {
   const greeting = peer.isSkewed ? 'other' : peer.heardThisLife ? 'same' : null;
   if (peer.greeting === 'same' || peer.greeting === greeting) return;
+  if (peer.greeting === 'turned-away' && mayNotListUs(peer)) return;
   peer.greeting = greeting;
   markAllDirty(engine);
 }
 
-/** A node that was removed gets no heartbeats on unicast links, and learns it only in this way. */
+/** For a peer that is alive: it has other files, and does not acknowledge our heartbeats. */
+const mayNotListUs = (peer: PeerRuntime): boolean => peer.isSkewed && !peer.proven;
+
+/**
+ * A node that was removed learns it only in this way. On multicast links it still hears the peer,
+ * but must not take over when that is off: the peer would start beside it after its next boot.
+ */
 function onTurnedAway(engine: Engine, node: NodeName): void {
   const peer = engine.peers.get(node);
-  if (peer?.greeting !== null || isAlive(peer)) return;
+  if (peer === undefined || peer.greeting === 'same' || peer.greeting === 'turned-away') return;
+  if (isAlive(peer) && !mayNotListUs(peer)) return;
   peer.greeting = 'turned-away';
   markAllDirty(engine);
 }

@@ -29,6 +29,8 @@ export interface Sight {
   readonly believesUsDead: boolean;
   /** True if one of them uses a copy of a shared disk, and there was no time to notice that. */
   readonly hasUnseenCopy: boolean;
+  /** True if the files in force on that machine do not list this node. */
+  readonly hasRemovedUs: boolean;
 }
 
 export interface Start {
@@ -234,6 +236,7 @@ export class Circumstances implements Observer {
       contradicts: heardMs > Math.max(known.confirmedMs, known.confirmingMs) || renews,
       believesUsDead: back.confirmedMs < Infinity && back.heardMs <= back.confirmedMs,
       hasUnseenCopy: hasCopy && !known.isCopyEvident,
+      hasRemovedUs: !world.configured(other.node).config.nodes.includes(own.node),
     };
   }
 }

@@ -72,6 +72,11 @@ export const excuses: readonly RemediedExcuse<Suspect>[] = [
     covers: ({sight}) => sight !== null && sight.isCloned && !sight.isHeard,
   },
   {
+    when: 'A machine that was removed from the cluster takes a service over with its old files.',
+    remedy: 'Disable `ha` on it.',
+    covers: ({sight}) => sight !== null && sight.hasRemovedUs && sight.proof !== null,
+  },
+  {
     when:
       'A node gets a copy of the shared disk, and the links fail before the nodes have heard ' +
       'each other for two dead times of the disk.',
