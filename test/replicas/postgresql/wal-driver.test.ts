@@ -94,7 +94,11 @@ describe.skipIf(!canRun)('the end of the WAL', () => {
     await one.sql(message(2 * megabyte), 'insert into t values (1)');
     await one.crash();
     world.out = [one];
-    // The driver would make a checkpoint on the new timeline.
+    // The driver would make a checkpoint on the new timeline, and so would the server, given time.
+    const checkpointer = `select pid from pg_stat_activity where backend_type = 'checkpointer'`;
+    const pid = Number(await two.sql(checkpointer));
+    expect(pid).toBeGreaterThan(1);
+    process.kill(pid, 'SIGSTOP');
     await two.sql('select pg_promote()', 'set synchronous_commit = local', ...commit);
     const position = Number(await two.sql(`select pg_switch_wal() - '0/0'`));
     await two.crash();
