@@ -37,6 +37,15 @@ export const untrue: readonly Excuse<{
       !isActive &&
       (seen.clusterFrozen !== null || seen.nodes.some(({local, frozen}) => local && frozen)),
   },
+  {
+    when: 'Only optional resources are down, and the last probe has found that.',
+    covers: ({service, seen, isActive}) => {
+      const own = seen.services.find(({name}) => name === service.name)?.instances;
+      const isFound = own?.some(({local}) => local?.probe?.state === 'down') === true;
+      const wanted = service.resources.filter(({disabled, standby}) => !disabled && !standby);
+      return !isActive && isFound && wanted.every(({optional}) => optional);
+    },
+  },
 ];
 
 export function checkLiveness(world: World, report: Report): void {
