@@ -3,7 +3,9 @@
  * cluster ends, after a good test, a failed one, or by the helper that outlives a killed test run.
  */
 
+import {once} from 'node:events';
 import {existsSync, mkdirSync, readdirSync, readFileSync, rmSync} from 'node:fs';
+import {createServer, type Server} from 'node:net';
 import {join} from 'node:path';
 import {must, runCommand} from './command.ts';
 import {endChain, healChain} from './disk.ts';
@@ -41,13 +43,26 @@ export async function sweepDeadRuns(): Promise<void> {
   for (const tag of readdirSync(runsDirectory)) {
     const directory = join(runsDirectory, tag);
     if (isOwned(directory)) continue;
+    const lock = await waitFor(`nobody else sweeps ${tag}`, () => lockOf(tag));
     try {
-      await sweep({tag, directory});
+      if (existsSync(directory) && !isOwned(directory)) await sweep({tag, directory});
     } catch (error) {
-      // Another worker may be at it too, and find each thing gone that this one took away.
+      // The helper of that run may be at it too, and find each thing gone that this one took away.
       if (existsSync(directory)) throw error;
+    } finally {
+      lock.close();
     }
   }
+}
+
+/**
+ * A worker with the pid of the dead run claims its tag as soon as it is swept, and a second sweep
+ * would hit that new run. The kernel frees the name of this socket when its process ends.
+ */
+async function lockOf(tag: string): Promise<Server> {
+  const server = createServer().listen(`\0ha-cluster-sweep-${tag}`);
+  await once(server, 'listening');
+  return server;
 }
 
 /** A path whose server is gone already needs nothing. */
