@@ -17,6 +17,7 @@ import {addPeer, addService, createMedia, createPeerView, savedFacts} from './cr
 import {answer, cause, notice, persistChanged, record, reply} from '../state/emit.ts';
 import {chooseNames, renameOrders} from './orders/follow-renames.ts';
 import {reconsider} from './service/failed-start.ts';
+import {withdrawStart} from './service/orders.ts';
 import {asRemoved, mayStillRun, standsBy} from './service/removed.ts';
 import {avoidTakenName, renameService} from './service/renamed.ts';
 import {knownIncarnations} from './turn/peer-memory.ts';
@@ -155,7 +156,11 @@ function reloadServices(engine: Engine, old: ClusterConfig): void {
       service.config = asRemoved(service.config);
       followFile(engine, service, {written: service.inventory.written, before: old});
       persistChanged(engine, service);
-      if (!activeStates.includes(service.state)) continue;
+      if (!activeStates.includes(service.state)) {
+        // A start that still waits would keep it, and with it whatever its probe finds of others.
+        withdrawStart(service);
+        continue;
+      }
       const detail =
         `the service is no longer configured, but is still ${plainStates(service.state)}: ` +
         'it runs until you stop it';

@@ -9,7 +9,8 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {ordersMax} from '../../base/common/limits.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
-import type {ServiceState} from '../../base/common/words.ts';
+import {activeStates, type ServiceState} from '../../base/common/words.ts';
+import {removed} from '../../ownership/own-conditions.ts';
 import {answer, reply} from '../../state/emit.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -159,6 +160,9 @@ function startOutcome(engine: Engine, service: ServiceRuntime, order: Order): An
   if (state === 'START_FAILED' || state === 'STOP_FAILED') {
     if (service.sinceMs < order.startedMs) return null;
     return answer(exitCodes.failed, `${name} is ${state} on ${engine.node}: ${cause.detail}`);
+  }
+  if (service.config.removed === true && !activeStates.includes(state)) {
+    return answer(exitCodes.noProof, `${name} is not started: ${removed.cause.detail}`);
   }
   if (state === 'FROZEN_STOP' || (state === 'STOPPED' && service.ordered.kind === null)) {
     const exit = state === 'STOPPED' ? exitCodes.failed : exitCodes.frozen;

@@ -1,6 +1,7 @@
 import {describe, expect, it} from 'vitest';
 import type {ResourceConfig, ServiceConfig} from '../../../src/config/types.ts';
 import {mergeProbes} from '../../../src/failover/merge-probes.ts';
+import {exitCodes} from '../../../src/base/common/exit-codes.ts';
 import {serviceName} from '../../../src/base/common/ids.ts';
 import {part, resource} from '../resources/bench.ts';
 import {clusterConfig, Desk, node1, serviceConfig, web} from '../rig.ts';
@@ -58,6 +59,38 @@ function node(...first: readonly ServiceConfig[]) {
   expect(made.plans()).toHaveLength(first.length);
   return made;
 }
+
+describe('a service that is removed while its start waits', () => {
+  /** Its probe finds only what it shares with `web`, so it is neither up nor down. */
+  function waiting() {
+    const one = node(service('web', [a]));
+    one.reload(service('web', [a]), service('shop', [a, b]));
+    one.see('shop', 'a');
+    one.desk.command({verb: 'start', service: shop});
+    one.see('shop', 'a');
+    expect(one.states()).toBe('web STARTED, shop UNKNOWN');
+    return one;
+  }
+  const exitsOf = ({effects}: Desk) =>
+    effects.flatMap((one) => (one.type === 'reply' ? one.answer.exit : []));
+
+  it('is forgotten without a stop, and the command fails', () => {
+    const one = waiting();
+    one.reload(service('web', [a]));
+    expect(one.states()).toBe('web STARTED');
+    expect(exitsOf(one.desk)).toEqual([exitCodes.noProof]);
+    expect(one.plans()).toEqual([]);
+  });
+
+  it('is forgotten also if the command has long ceased to wait', () => {
+    const one = waiting();
+    const [order] = one.desk.engine.orders.values();
+    one.desk.runUntil(order!.deadlineMs + 2_000);
+    expect(exitsOf(one.desk)).toEqual([exitCodes.running]);
+    one.reload(service('web', [a]));
+    expect(one.states()).toBe('web STARTED');
+  });
+});
 
 describe('a service that is removed while it runs', () => {
   it('is not repaired, and gets its stop when all of it is down', () => {
