@@ -298,6 +298,8 @@ export interface ServiceView {
   readonly placement?: string;
   /** The services without which it does not start. Absent if there are none. */
   readonly needs?: readonly ServiceName[];
+  /** Set while it can not start, because a living node has its thing for another service. */
+  readonly heldBy?: {readonly node: NodeName; readonly holder: ServiceName | null};
   /** The meaning of `parents_down` that holds. Absent if the service has no parents. */
   readonly parentsDown?: 'stop' | 'keep';
   /** Absent unless the service has `failback = auto`, and runs, but prefers another node. */

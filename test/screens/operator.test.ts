@@ -6,6 +6,7 @@ import {playNight} from './operator.ts';
 it.each([
   [46, 'ha confirm-dead node2 --i-have-checked'],
   [102, 'ha freeze-stop s1 --node node2'],
+  [103, 'ha start web'],
   [123, 'ha start db --force'],
   [128, 'ha restart s1'],
   [157, 'ha stop web --node node1'],

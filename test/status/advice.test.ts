@@ -1,6 +1,7 @@
 /** What a screen offers for a service, and what it says about that. */
 
 import {describe, expect, it} from 'vitest';
+import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {resourceId} from '../../src/base/common/ids.ts';
 import {alarmOf} from '../../src/base/common/problem-codes.ts';
 import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
@@ -106,4 +107,48 @@ describe('the restart for new settings on the active node', () => {
       naming('node2'),
     ]);
   });
+});
+
+describe('the start of a service whose resource still runs for another one', () => {
+  const swapped = (): Stage =>
+    new Stage(`cluster disks=1
+service web has=fs:1+app:2
+service db nodes=2+1 has=fs:3+app:4
+${start}
+write node1 move db fs#1 web fs#1
+apply node1
+run 20s
+ha-all node1 stop web
+run 20s`);
+  const stopped = (view: DaemonView) => abnormal(view).find(({code}) => code === 'FROZEN')!;
+
+  it.each(['node1', 'node2'])('is not offered on %s, and the screen says why', (node) => {
+    const {commands, sentences} = stopped(seen(swapped(), node));
+    expect(commands).toEqual([]);
+    expect(sentences.at(-1)).toEqual(naming('web', 'node2', 'db'));
+  });
+
+  it('is offered once that one has been restarted', () => {
+    const stage = swapped();
+    stage.order('node2', 'restart db');
+    stage.run(5_000);
+    expect(stopped(seen(stage)).commands).toEqual(['ha start web']);
+  });
+});
+
+it('the restart of a service is offered after that of the one which still has its storage', () => {
+  const stage = new Stage(`cluster disks=1
+service web has=fs:1+app:2
+service db has=fs:3+app:4
+${start}
+write node1 drop web fs#1
+write node1 add db fs#1 fs:1
+apply node1
+run 20s`);
+  const offered = () => abnormal(seen(stage)).flatMap(({commands}) => commands);
+  expect(offered()).toEqual(['ha restart web']);
+  expect(stage.order('node1', 'restart db')?.exit).toBe(exitCodes.unsafe);
+  stage.order('node1', 'restart web');
+  stage.run(5_000);
+  expect(offered()).toEqual(['ha restart db']);
 });

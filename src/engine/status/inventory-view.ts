@@ -1,9 +1,10 @@
 /** Says what runs here otherwise than it is wanted, and what ends that. */
 
 import {alarmOf, type Alarm} from '../../base/common/problem-codes.ts';
+import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import type {OlderView} from '../../state/view.ts';
+import type {OlderView, ServiceView} from '../../state/view.ts';
 import {commandsToRenew, differingRids} from '../inventory/differences.ts';
 
 /** Also lists the sections that can not be used before such a resource has ended. */
@@ -38,6 +39,19 @@ export function successorsOf(
 ): readonly string[] {
   const own = holds.filter((one) => one.holder === config.name && (rid ?? one.rid) === one.rid);
   return [...new Set(own.map(({successor}) => successor))];
+}
+
+/** What a silent node holds may end with its lease, and a port is in the way on one node only. */
+export function heldByView(
+  {holds, facts, peers, node: here}: Engine,
+  {config: {name}}: ServiceRuntime,
+): Pick<ServiceView, 'heldBy'> {
+  const own = holds.find(({successor, thing}) => successor === name && thing.scope !== 'node');
+  if (own !== undefined) return {heldBy: {node: here, holder: own.holder}};
+  const other = facts.holds?.find(
+    ({heir, node}) => heir === name && peers.has(node) && isAlive(peers.get(node)!),
+  );
+  return other === undefined ? {} : {heldBy: {node: other.node, holder: other.holder ?? null}};
 }
 
 /** Null while a plan runs, because that may be the restart. */

@@ -54,7 +54,7 @@ import {preferredTo} from '../placement/preferred.ts';
 import {workOf} from './work-view.ts';
 import {isUnwell} from '../service/failing.ts';
 import {isOut} from './unheard.ts';
-import {olderViews} from './inventory-view.ts';
+import {heldByView, olderViews} from './inventory-view.ts';
 
 export function buildView(engine: Engine, about?: ServiceName): EngineView {
   const {nowMs} = engine;
@@ -258,6 +258,7 @@ export function serviceView(engine: Engine, service: ServiceRuntime, inFull = fa
     ...(placement === null ? {} : {placement}),
     ...(service.config.placement.parents.length > 0 && {parentsDown: parentsDownOf(service)}),
     ...(needs.length > 0 && {needs}),
+    ...heldByView(engine, service),
     ...failbackView(engine, service, running?.node),
     ...(orders.length > 0 && {orders}),
     serviceClass: service.config.serviceClass,

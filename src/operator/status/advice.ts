@@ -34,7 +34,7 @@ export function advised(view: DaemonView, commands: readonly string[]): readonly
     const act = actOf(view, command);
     if (act === null) return command;
     const {verb, service, nodes} = act;
-    if (isAtWork(view, service)) return [];
+    if (isAtWork(view, service) || heldSentence(act, command) !== null) return [];
     // Its answer would be that nothing could be saved.
     if (verb === 'clear' && view.alarms.some(({code}) => code === 'PERSIST_FAILED')) return [];
     const there = service.instances.filter(({node}) => nodes.includes(node));
@@ -69,13 +69,28 @@ function trialElsewhere(view: DaemonView, {service, nodes}: Act, command: string
   return service.instances.find((one) => !running.includes(one.node) && isFirst(one))?.node ?? null;
 }
 
-/** Says why a restart is not offered yet. */
-export function waitSentences(view: DaemonView, commands: readonly string[]): readonly string[] {
-  const nodes = commands.flatMap((command) => {
+/** Null unless the command would be refused, because another service has a thing of this one. */
+function heldSentence({verb, service, nodes}: Act, command: string): string | null {
+  const {name, heldBy} = service;
+  if (heldBy === undefined || !/^(?:re)?start$/.test(verb)) return null;
+  // A standby resource does not wait for that.
+  const runsThere = nodes.some((node) => runningNodes(service).includes(node));
+  if (ridsIn(command).length > 0 && !runsThere) return null;
+  const holder = heldBy.holder ?? 'a removed service';
+  return `${name} can not ${verb} while ${heldBy.node} may run one of its resources for ${holder}.`;
+}
+
+/** The item with the commands that may be typed now. It says why a start or restart has to wait. */
+export function withAdvice<One extends Item<string>>(view: DaemonView, item: One): One {
+  const waits = item.commands.flatMap((command) => {
     const act = actOf(view, command);
-    return (act?.verb === 'restart' && trialElsewhere(view, act, command)) || [];
+    if (act === null) return [];
+    const node = act.verb === 'restart' ? trialElsewhere(view, act, command) : null;
+    const trial = node === null ? [] : `First see to it that the change works on ${node}.`;
+    return heldSentence(act, command) ?? trial;
   });
-  return nodes.slice(0, 1).map((node) => `First see to it that the change works on ${node}.`);
+  const sentences = [...item.sentences, ...waits.slice(0, 1)];
+  return {...item, sentences, commands: advised(view, item.commands)};
 }
 
 /** A start that waits for its turn may wait for ever, so START_READY is no work. */

@@ -9,7 +9,7 @@ import type {AlarmView} from '../../state/view.ts';
 import {nodeItems} from './abnormal-nodes.ts';
 import {readinessItems} from './abnormal-readiness.ts';
 import {serviceItems} from './abnormal-services.ts';
-import {advised, waitSentences} from './advice.ts';
+import {withAdvice} from './advice.ts';
 import {confirmCommands, repairSentence, withoutRepeatedTries} from './fencing.ts';
 import {nodeSentences} from './freeze.ts';
 import {bySeverity, type Graded, type Item} from './item.ts';
@@ -53,11 +53,7 @@ function findProblems(view: DaemonView): Problem[] {
     if (at < 0) alarms.push(problem);
     else found[at] = {alarm, ...found[at]!, level: worstLevel([found[at]!.level, problem.level])};
   }
-  return [...alarms, ...found].map((one) => ({
-    ...one,
-    sentences: [...one.sentences, ...waitSentences(view, one.commands)],
-    commands: advised(view, one.commands),
-  }));
+  return [...alarms, ...found].map((one) => withAdvice(view, one));
 }
 
 /**

@@ -15,7 +15,7 @@ import {checkLines} from './checks.ts';
 import {copyReason, copySentences} from './copy-states.ts';
 import {holdSentences} from './guard.ts';
 import {problemLines} from './abnormal.ts';
-import {advised, workItems} from './advice.ts';
+import {withAdvice, workItems} from './advice.ts';
 import {
   blank,
   dim,
@@ -78,7 +78,7 @@ export function servicePage(
     .filter(({isImplied}) => isImplied !== true)
     .map((item) => ({...item, sentences: item.sentences.filter((one) => !inTable.includes(one))}));
   const items = [...workItems(narrowed), ...alarms.map(alarmItem), ...own, ...remedies].map((one) =>
-    problemOf({...one, commands: advised(view, one.commands)}, service.name),
+    problemOf(withAdvice(view, one), service.name),
   );
   return [...body, ...problemLines(view, items)];
 }
