@@ -1,9 +1,11 @@
 /** Tries a bucket from this node, and says how many requests the cluster makes to it. */
 
 import {messageOf} from '../../base/common/result.ts';
+import {promised} from '../../base/common/work.ts';
 import type {BucketAccess, ClusterConfig} from '../../config/types.ts';
+import {portOf} from '../../heartbeat/io/bucket/port.ts';
 import {Store} from '../../heartbeat/io/bucket/store.ts';
-import {tryStore} from '../../heartbeat/io/bucket/trial.ts';
+import {tryStore} from '../../heartbeat/medium/bucket-trial.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {daemonView} from './guard-facts.ts';
 import {loadConfiguration} from './load-config.ts';
@@ -22,9 +24,10 @@ const requestMs = 3_000;
 
 export async function tryBucket(url: string, access: BucketAccess, node: string) {
   const store = new Store(url, access);
+  const port = portOf(store);
   try {
     // The daemon has a trial of its own.
-    const matching = await tryStore(store, `${node}.check`, requestMs);
+    const matching = await promised(port.timers, tryStore(port, `${node}.check`, requestMs));
     return {fault: null, heedsIfMatch: matching !== 'none'};
   } catch (error) {
     return {fault: messageOf(error), heedsIfMatch: null};

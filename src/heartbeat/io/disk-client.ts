@@ -12,8 +12,9 @@ import {assert} from '../../base/common/assert.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {requestBytes} from '../../base/common/lease-request.ts';
 import {at, recordBytes} from '../layout.ts';
+import type {DiskAction} from '../medium/round.ts';
 import {monotonicMs, packSlot, unpackSlot} from './disk-messages.ts';
-import type {DiskAction, DiskCommand, DiskReport, DiskTask, SlotRange} from './disk-messages.ts';
+import type {DiskCommand, DiskReport, DiskTask, SlotRange} from './disk-messages.ts';
 
 /** The result of a disk access, for the engine's input `disk-state`. */
 export interface DiskState {

@@ -12,7 +12,8 @@ import {closeSync, constants, fstatSync, openSync, readSync, writeSync} from 'no
 import {isRequest, mayHoldRequest, requestBytes} from '../../base/common/lease-request.ts';
 import {messageOf} from '../../base/common/result.ts';
 import {system} from '../../base/os/system.ts';
-import type {DiskAction, DiskCommand, DiskReport, DiskTask, SlotRange} from './disk-messages.ts';
+import type {DiskAction} from '../medium/round.ts';
+import type {DiskCommand, DiskReport, DiskTask, SlotRange} from './disk-messages.ts';
 import {monotonicMs, packSlot, unpackSlot} from './disk-messages.ts';
 
 process.title = 'ha-disk';

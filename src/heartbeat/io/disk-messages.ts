@@ -4,6 +4,7 @@
 
 import type {BucketAccess} from '../../config/types.ts';
 import {recordBytes} from '../layout.ts';
+import type {RoundOrder, RoundReport} from '../medium/round.ts';
 
 /** The part of the device that belongs to one node. */
 export interface SlotRange {
@@ -38,25 +39,25 @@ export interface DiskCommand {
   readonly untilMs: number;
 }
 
-export type DiskAction = 'read' | 'write';
-
 export type DiskReport =
   /** The process runs and accepts requests. */
   | {readonly type: 'ready'}
   /** The device was opened. `note` is information for the operator, or null. */
   | {readonly type: 'open'; readonly blockBytes: number; readonly note: string | null}
-  /** `isAsked`: the part of the slot that was not written may hold a request of the guard. */
-  | {readonly type: 'wrote'; readonly id: number; readonly isAsked: boolean}
   /** `packed` is the result of packSlot. */
   | {readonly type: 'slot'; readonly id: number; readonly node: string; readonly packed: string}
-  | {
-      readonly type: 'failed';
-      readonly id: number;
-      readonly action: DiskAction;
-      readonly text: string;
-    }
-  /** The request is finished, with or without errors. */
-  | {readonly type: 'done'; readonly id: number};
+  | (Exclude<RoundReport, {type: 'slot'}> & {readonly id: number});
+
+export function orderOf(command: DiskCommand, peers: readonly SlotRange[]): RoundOrder {
+  const {write, writeBytes, untilMs} = command;
+  const bytes = write === null ? null : unpackSlot(write, writeBytes);
+  return {write: bytes, untilMs, peers: peers.map(({node}) => node)};
+}
+
+export function reportOf({id}: DiskCommand, report: RoundReport): DiskReport {
+  if (report.type !== 'slot') return {...report, id};
+  return {type: 'slot', id, node: report.node, packed: packSlot(report.bytes)};
+}
 
 const zeros = Buffer.alloc(recordBytes);
 

@@ -12,12 +12,15 @@ import {
   requestBytes,
   requestRecord,
 } from '../../../src/base/common/lease-request.ts';
+import {promised} from '../../../src/base/common/work.ts';
 import {issue, newKey, selfSigned} from '../../../src/base/host/certificates.ts';
+import {hostRuntime} from '../../../src/base/host/runtime.ts';
 import type {BucketAccess} from '../../../src/config/types.ts';
 import {readCredentials} from '../../../src/heartbeat/io/bucket/credentials.ts';
-import {Slots} from '../../../src/heartbeat/io/bucket/slots.ts';
+import {portOf} from '../../../src/heartbeat/io/bucket/port.ts';
 import {Store} from '../../../src/heartbeat/io/bucket/store.ts';
-import {staleText, tryStore} from '../../../src/heartbeat/io/bucket/trial.ts';
+import {BucketSlots} from '../../../src/heartbeat/medium/bucket-slots.ts';
+import {staleText, tryStore} from '../../../src/heartbeat/medium/bucket-trial.ts';
 import {account, createFront, inMemory, type Fault} from '../../emulators/bucket/front.ts';
 import {DiskSide, diskOf, names} from './disk-rig.ts';
 import {until} from './until.ts';
@@ -33,6 +36,13 @@ function accessBy(text: string, mode = 0o600): BucketAccess & {credentialsFile: 
   writeFileSync(credentialsFile, text, {mode});
   return {region: 'us-east-1', credentialsFile, credentialsCommand: null, caFile: null};
 }
+
+const tried = (store: Store) => promised(hostRuntime, tryStore(portOf(store), 'a', 5_000));
+const slotsOf = (slots: BucketSlots) => ({
+  write: (bytes: Uint8Array, untilMs: number) => promised(hostRuntime, slots.write(bytes, untilMs)),
+  read: (nodes: readonly string[]) => promised(hostRuntime, slots.read(nodes)),
+});
+type Slots = ReturnType<typeof slotsOf>;
 
 async function served(matching?: Parameters<typeof inMemory>[0]) {
   const memory = inMemory(matching);
@@ -55,7 +65,7 @@ async function served(matching?: Parameters<typeof inMemory>[0]) {
   const url = `http://127.0.0.1:${(front.address() as AddressInfo).port}/leases/blue`;
   const access = accessBy(`aws_access_key_id=${id}\nsecret_key=${secret}\ntoken=secret-token`);
   const slots = (node: string, ioMs = 5_000) =>
-    new Slots(new Store(url, access), {node, slotBytes, ioMs});
+    slotsOf(new BucketSlots(portOf(new Store(url, access)), {node, slotBytes, ioMs}));
   return {state, url, access, slots};
 }
 
@@ -66,7 +76,8 @@ function put(slots: Slots, text: string, isWhole = false): Promise<boolean> {
   return slots.write(bytes, Infinity);
 }
 
-const slotOfA = async (reader: Slots): Promise<Buffer> => (await reader.read(['a']))[0]!;
+const slotOfA = async (reader: Slots): Promise<Buffer> =>
+  Buffer.from((await reader.read(['a']))[0]!);
 const textOfA = async (reader: Slots): Promise<string> =>
   (await slotOfA(reader)).toString().replace(/\0+$/, '');
 const faultOf = (work: Promise<unknown>): Promise<string> =>
@@ -98,7 +109,7 @@ test.each([
   ['refused', 'none'],
 ] as const)('a store where If-Match is %s is found out, and carries slots', async (how, found) => {
   const {url, access, slots} = await served(how);
-  expect(await tryStore(new Store(url, access), 'a', 5_000)).toBe(found);
+  expect(await tried(new Store(url, access))).toBe(found);
   const writer = slots('a');
   for (const text of ['one', 'two']) await put(writer, text);
   expect(await textOfA(slots('b'))).toBe('two');
@@ -240,7 +251,7 @@ test('over TLS the certificate must be signed by ca_file, and name the store', a
     await once(port.listen(0, '127.0.0.1'), 'listening');
     const url = `https://127.0.0.1:${(port.address() as AddressInfo).port}/leases`;
     const store = new Store(url, {...accessBy(`${id}:${secret}`), caFile});
-    return faultOf(tryStore(store, 'a', 5_000)).finally(() => (store.close(), port.close()));
+    return faultOf(tried(store)).finally(() => (store.close(), port.close()));
   };
   const caFile = accessBy(authority.cert).credentialsFile;
   expect(await faultWith('127.0.0.1', caFile)).toBe('none');

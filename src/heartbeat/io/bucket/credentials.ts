@@ -3,22 +3,12 @@
 import {run} from '../../../base/host/run.ts';
 import {readPrivateKey} from '../../../base/host/secret-file.ts';
 import type {BucketAccess} from '../../../config/types.ts';
+import {BucketFault} from '../../medium/bucket-port.ts';
 
 export interface Credentials {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
   readonly sessionToken?: string;
-}
-
-/** Its message is shown to the operator, and stays the same while its cause does. */
-export class BucketFault extends Error {
-  /** True if the request may still be carried out. */
-  readonly isOpen: boolean;
-
-  constructor(message: string, isOpen = false) {
-    super(message);
-    this.isOpen = isOpen;
-  }
 }
 
 const commandMs = 20_000;

@@ -4,10 +4,12 @@
  */
 
 import {createInterface} from 'node:readline';
-import {messageOf} from '../../../base/common/result.ts';
-import type {DiskAction, DiskCommand, DiskReport, DiskTask} from '../disk-messages.ts';
-import {packSlot, unpackSlot} from '../disk-messages.ts';
-import {Slots} from './slots.ts';
+import {promised} from '../../../base/common/work.ts';
+import {BucketSlots} from '../../medium/bucket-slots.ts';
+import {Rounds} from '../../medium/round.ts';
+import type {DiskCommand, DiskReport, DiskTask} from '../disk-messages.ts';
+import {orderOf, reportOf} from '../disk-messages.ts';
+import {portOf} from './port.ts';
 import {Store} from './store.ts';
 
 process.title = 'ha-bucket';
@@ -15,7 +17,9 @@ process.title = 'ha-bucket';
 const {device, own, peers, bucket} = JSON.parse(process.argv[2] ?? '') as DiskTask;
 const seat = {node: own.node, slotBytes: own.lengthBytes, ioMs: bucket!.ioMs};
 const store = new Store(device, bucket!);
-const slots = new Slots(store, seat);
+const port = portOf(store);
+const slots = new BucketSlots(port, seat);
+const rounds = new Rounds(slots);
 
 // A signal at shutdown must not end it before it has written the daemon's last slot.
 for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGUSR1', 'SIGUSR2'] as const) {
@@ -26,22 +30,14 @@ createInterface({input: process.stdin})
   .on('close', () => process.exit(0));
 // These take longer than a write may. The guard's request, which reads no peer, has no time to try.
 await store.prepare();
-if (peers.length > 0) await slots.prepare().catch(() => null); // The first write reports it.
+// If the trial fails, the first write reports that.
+if (peers.length > 0) await promised(port.timers, slots.prepare()).catch(() => null);
 report({type: 'ready'});
 
 /** The daemon sends no command before the last one is done. */
-async function round({id, write, writeBytes, untilMs}: DiskCommand): Promise<void> {
-  const failed = (action: DiskAction) => (error: unknown) =>
-    report({type: 'failed', id, action, text: messageOf(error)});
-  if (write !== null) {
-    await slots
-      .write(unpackSlot(write, writeBytes), untilMs)
-      .then((isAsked) => report({type: 'wrote', id, isAsked}), failed('write'));
-  }
-  const nodes = peers.map(({node}) => node);
-  for (const [at, slot] of ((await slots.read(nodes).catch(failed('read'))) ?? []).entries())
-    report({type: 'slot', id, node: nodes[at]!, packed: packSlot(slot)});
-  report({type: 'done', id});
+function round(command: DiskCommand): Promise<void> {
+  const work = rounds.run(orderOf(command, peers), (step) => report(reportOf(command, step)));
+  return promised(port.timers, work);
 }
 
 function report(message: DiskReport): void {

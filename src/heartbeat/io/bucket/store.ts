@@ -6,12 +6,10 @@ import * as https from 'node:https';
 import aws4 from 'aws4';
 import {messageOf} from '../../../base/common/result.ts';
 import type {BucketAccess} from '../../../config/types.ts';
-import {BucketFault, CredentialSource} from './credentials.ts';
-
-export interface Stored {
-  readonly text: string;
-  readonly tag: string;
-}
+import {BucketFault, BusyFault} from '../../medium/bucket-port.ts';
+import type {Stored, Writing, Written} from '../../medium/bucket-port.ts';
+import {CredentialSource} from './credentials.ts';
+import {headersOf} from './dialects.ts';
 
 interface Question {
   readonly method: 'GET' | 'PUT';
@@ -29,8 +27,6 @@ interface Answer extends Stored {
   readonly code: string;
   readonly region: string | undefined;
 }
-
-export type Writing = Pick<Question, 'withinMs' | 'headers' | 'beforeSending'>;
 
 /** A slot has 44,000 characters at most. */
 const bytesMax = 100_000;
@@ -62,15 +58,14 @@ export class Store {
     throw this.#faultOf(answer);
   }
 
-  /** `unmet`: a condition in the headers does not hold. `unknown`: the store knows no such one. */
-  async put(name: string, body: string, how: Writing): Promise<Stored | 'unmet' | 'unknown'> {
-    const answer = await this.#ask({...how, method: 'PUT', name, body});
+  async put(name: string, body: string, {precondition, ...how}: Writing): Promise<Written> {
+    const headers = precondition && headersOf(precondition);
+    const answer = await this.#ask({...how, ...(headers && {headers}), method: 'PUT', name, body});
     const {status, code, tag} = answer;
     if (status === 200 && code === '') return {text: body, tag};
-    if (how.headers !== undefined && (status === 412 || status === 409 || code === 'NoSuchKey'))
+    if (headers !== undefined && (status === 412 || status === 409 || code === 'NoSuchKey'))
       return 'unmet';
-    if (how.headers !== undefined && (status === 501 || code === 'NotImplemented'))
-      return 'unknown';
+    if (headers !== undefined && (status === 501 || code === 'NotImplemented')) return 'unknown';
     throw this.#faultOf(answer);
   }
 
@@ -137,8 +132,13 @@ export class Store {
       return fault('the store refuses the clock of this node', 'set the time, as by NTP');
     if (region !== undefined && region !== this.#access.region)
       return fault(`the bucket is in ${region}`, `write region = ${region}, and its URL there`);
-    if (status === 429 || /^(?:SlowDown|Throttl|TooMany|RequestLimit)/.test(code))
-      return fault('the store throttles', 'raise "renew", or use a bucket with less traffic');
+    const isThrottled = status === 429 || /^(?:SlowDown|Throttl|TooMany|RequestLimit)/.test(code);
+    if (isThrottled || status === 503) {
+      const {message, isOpen} = isThrottled
+        ? fault('the store throttles', 'raise "renew", or use a bucket with less traffic')
+        : fault('the store fails', 'ask its operator, if that lasts');
+      return new BusyFault(message, {isOpen, isThrottled});
+    }
     if (status === 404 || /^(?:MalformedXML|InvalidBucketName)$/.test(code))
       return fault('there is no such bucket', 'create it, or correct the URL');
     if (status >= 500) return fault('the store fails', 'ask its operator, if that lasts');

@@ -5,12 +5,13 @@
  * Its slot names the request that it has dealt with.
  */
 
-import {randomUUID} from 'node:crypto';
-import {isRequest, requestBytes, requestRecord} from '../../../base/common/lease-request.ts';
-import {monotonicMs, packSlot, unpackSlot} from '../disk-messages.ts';
-import {BucketFault} from './credentials.ts';
-import type {Store, Stored} from './store.ts';
-import {matchOf, staleText, tryStore, type Matching} from './trial.ts';
+import {isRequest, requestBytes, requestRecord} from '../../base/common/lease-request.ts';
+import type {Work} from '../../base/common/work.ts';
+import {decodeObject, encodeObject} from './bucket-object.ts';
+import {BucketFault, type BucketPort, type Stored, type Written} from './bucket-port.ts';
+import {staleText, tryStore, type Matching} from './bucket-trial.ts';
+import type {SlotMedium} from './round.ts';
+import {together} from './together.ts';
 
 export interface Seat {
   readonly node: string;
@@ -28,13 +29,11 @@ const unmatchedMs = {answer: 20_000, doubt: 60_000};
 const lateText = 'a write may still arrive late, and the store ignores If-Match: wait a minute';
 const foreignText = 'another program wrote to the slot of this node: give each cluster its own URL';
 
-const slotForm = /^ha-slot-1 (\S+) (\S*) ([\w+/=]*)\n$/;
-
-export class Slots {
-  readonly #store: Store;
+export class BucketSlots implements SlotMedium {
+  readonly #port: BucketPort;
   readonly #seat: Seat;
   /** With it each write of this process begins its name. */
-  readonly #writer = randomUUID();
+  readonly #writer: string;
   #count = 0;
   /** The number of the last write that the store has confirmed. */
   #confirmed = 0;
@@ -48,8 +47,9 @@ export class Slots {
   #staleMs = -Infinity;
   #openMs = -Infinity;
 
-  constructor(store: Store, seat: Seat) {
-    this.#store = store;
+  constructor(port: BucketPort, seat: Seat) {
+    this.#port = port;
+    this.#writer = port.uniqueId();
     this.#seat = seat;
   }
 
@@ -59,111 +59,119 @@ export class Slots {
   }
 
   /** Tries the store, unless that has been done. */
-  async prepare(): Promise<void> {
-    this.#matching ??= await tryStore(this.#store, this.#seat.node, this.#withinMs).catch(
-      (error: Error) => {
-        if (error.message === staleText) this.#staleMs = monotonicMs();
-        throw error;
-      },
-    );
+  *prepare(): Work<void> {
+    try {
+      this.#matching ??= yield* tryStore(this.#port, this.#seat.node, this.#withinMs);
+    } catch (error) {
+      if (error instanceof BucketFault && error.message === staleText)
+        this.#staleMs = this.#port.timers.nowMs();
+      throw error;
+    }
   }
 
   /** Returns true if a request of the guard stands beside it. A whole slot ends that request. */
-  async write(bytes: Uint8Array, untilMs: number): Promise<boolean> {
+  *write(bytes: Uint8Array, untilMs: number): Work<boolean> {
     const {node, slotBytes} = this.#seat;
     if (isRequest(bytes)) {
-      await this.#store.put(`${node}.request`, randomUUID(), {withinMs: this.#withinMs});
+      yield* this.#port.put(`${node}.request`, this.#port.uniqueId(), {withinMs: this.#withinMs});
       return false;
     }
-    await this.prepare();
-    if (this.#own === undefined) await this.#readOwn();
+    yield* this.prepare();
+    if (this.#own === undefined) yield* this.#readOwn();
     if (bytes.length === slotBytes) this.#dealtWith = this.#request;
-    const [request] = await all([this.#requestOf(node), this.#put(bytes, untilMs)]);
+    const [request] = yield* together(this.#port.timers, [
+      this.#requestOf(node),
+      this.#put(bytes, untilMs),
+    ]);
     this.#request = request;
     this.#demandTrust();
-    if (monotonicMs() < this.#openMs + unmatchedMs.doubt) throw new BucketFault(lateText);
+    if (this.#port.timers.nowMs() < this.#openMs + unmatchedMs.doubt)
+      throw new BucketFault(lateText);
     return bytes.length < slotBytes && request !== '' && request !== this.#dealtWith;
   }
 
   /** The slots of these nodes. They count only if the store also shows the last own write. */
-  async read(nodes: readonly string[]): Promise<readonly Buffer[]> {
-    const [, ...slots] = await all([this.#checkOwn(), ...nodes.map((one) => this.#slotOf(one))]);
+  *read(nodes: readonly string[]): Work<readonly Uint8Array[]> {
+    const [, ...slots] = yield* together(this.#port.timers, [
+      this.#checkOwn(),
+      ...nodes.map((one) => this.#slotOf(one)),
+    ]);
     this.#demandTrust();
     return slots;
   }
 
-  async #readOwn(): Promise<void> {
-    this.#own = await this.#store.get(`${this.#seat.node}.slot`, this.#withinMs);
-    this.#dealtWith ||= slotForm.exec(this.#own?.text ?? '')?.[2] ?? '';
+  *#readOwn(): Work<void> {
+    this.#own = yield* this.#port.get(`${this.#seat.node}.slot`, this.#withinMs);
+    this.#dealtWith ||= decodeObject(this.#own?.text ?? '')?.dealtWith ?? '';
   }
 
-  async #put(bytes: Uint8Array, untilMs: number): Promise<void> {
+  *#put(bytes: Uint8Array, untilMs: number): Work<void> {
     const [own, matching] = [this.#own, this.#matching!];
     this.#count += 1;
-    const text = `ha-slot-1 ${this.#writer}/${this.#count} ${this.#dealtWith} ${packSlot(bytes)}\n`;
+    const text = encodeObject({
+      writer: this.#writer,
+      count: this.#count,
+      dealtWith: this.#dealtWith,
+      bytes,
+    });
     const isMatched = matching !== 'none' && Boolean(own);
     // The other nodes would take the write as a sign that our daemon is alive now.
     const beforeSending = (): void => {
-      if (monotonicMs() > untilMs)
+      if (this.#port.timers.nowMs() > untilMs)
         throw new BucketFault('the write was cancelled, because it could not begin in time');
       this.#own = undefined;
     };
     const how = isMatched
-      ? {withinMs: this.#withinMs, headers: matchOf(matching, own!)}
+      ? {withinMs: this.#withinMs, precondition: {dialect: matching, replaces: own!}}
       : {withinMs: unmatchedMs.answer};
-    const put = await this.#store
-      .put(`${this.#seat.node}.slot`, text, {...how, beforeSending})
-      .catch((error: unknown) => {
-        if (!isMatched && error instanceof BucketFault && error.isOpen)
-          this.#openMs = monotonicMs();
-        throw error;
-      });
+    let put: Written;
+    try {
+      put = yield* this.#port.put(`${this.#seat.node}.slot`, text, {...how, beforeSending});
+    } catch (error) {
+      if (!isMatched && error instanceof BucketFault && error.isOpen)
+        this.#openMs = this.#port.timers.nowMs();
+      throw error;
+    }
     if (put === 'unknown') this.#matching = null;
     if (typeof put === 'string') throw new BucketFault('the slot of this node had been changed');
     if (this.#confirmed === 0) this.#inherited = own?.text;
     [this.#own, this.#confirmed] = [put, this.#count];
   }
 
-  async #checkOwn(): Promise<void> {
+  *#checkOwn(): Work<void> {
     if (this.#confirmed === 0) return;
-    const found = await this.#store.get(`${this.#seat.node}.slot`, this.#withinMs);
+    const found = yield* this.#port.get(`${this.#seat.node}.slot`, this.#withinMs);
     if (found?.text !== this.#own?.text) this.#own = undefined;
-    const [writer, count] = slotForm.exec(found?.text ?? '')?.[1]?.split('/') ?? [];
+    const {writer, count = 0} = decodeObject(found?.text ?? '') ?? {};
     // A write whose answer was lost may have arrived since.
-    if (writer === this.#writer && Number(count) >= this.#confirmed) return;
+    if (writer === this.#writer && count >= this.#confirmed) return;
     if (found !== null && writer !== this.#writer && found.text !== this.#inherited)
       throw new BucketFault(foreignText);
-    this.#staleMs = monotonicMs();
+    this.#staleMs = this.#port.timers.nowMs();
   }
 
   #demandTrust(): void {
-    if (monotonicMs() < this.#staleMs + distrustMs) throw new BucketFault(staleText);
+    if (this.#port.timers.nowMs() < this.#staleMs + distrustMs) throw new BucketFault(staleText);
   }
 
-  async #requestOf(node: string): Promise<string> {
-    const found = await this.#store.get(`${node}.request`, this.#withinMs);
+  *#requestOf(node: string): Work<string> {
+    const found = yield* this.#port.get(`${node}.request`, this.#withinMs);
     return found === null ? '' : found.text.replaceAll(/\W/g, '').slice(0, 40) || 'empty';
   }
 
-  async #slotOf(node: string): Promise<Buffer> {
-    const [found, request] = await all([
-      this.#store.get(`${node}.slot`, this.#withinMs),
+  *#slotOf(node: string): Work<Uint8Array> {
+    const [found, request] = yield* together(this.#port.timers, [
+      this.#port.get(`${node}.slot`, this.#withinMs),
       this.#requestOf(node),
     ]);
-    const [, name, dealtWith = '', packed = ''] = slotForm.exec(found?.text ?? '') ?? [];
-    if (found !== null && name === undefined)
+    const object = decodeObject(found?.text ?? '');
+    if (found !== null && object === null)
       throw new BucketFault(`the object ${node}.slot is no slot: give each cluster its own URL`);
-    const slot = unpackSlot(packed, this.#seat.slotBytes);
+    const {bytes, dealtWith = ''} = object ?? {};
+    const slot = new Uint8Array(this.#seat.slotBytes);
+    if (bytes !== undefined) slot.set(bytes.subarray(0, slot.length));
     const place = slot.subarray(-requestBytes);
     if (request !== '' && request !== dealtWith && !place.some(Boolean)) place.set(requestRecord());
     return slot;
   }
-}
-
-/** Unlike `Promise.all` it leaves nothing running, so that no request overlaps the next round. */
-async function all<const Work extends readonly Promise<unknown>[]>(
-  work: Work,
-): Promise<{-readonly [At in keyof Work]: Awaited<Work[At]>}> {
-  await Promise.allSettled(work);
-  return Promise.all(work);
 }
