@@ -2,17 +2,9 @@
 
 import {join} from 'node:path';
 import {expect} from 'vitest';
-import {order, start, untilWell, versions, type Version} from '../upgrade/mixed-pair.ts';
+import {replace, start, untilWell, versions} from '../upgrade/mixed-pair.ts';
 import {builtVersion, neighbourCommit} from '../upgrade/version.ts';
-import {pairTest, type Pair} from './kit/pair.ts';
-
-/** The daemon goes, its services stay, and one of the other version finds them. */
-async function replace(pair: Pair, node: string, from: Version, to: Version): Promise<void> {
-  await order(pair, node, from, 'daemon', 'stop', '--keep', '--yes');
-  expect(await pair.daemon(node).ended).toBe(0);
-  await start(pair, node, to);
-  await untilWell(pair);
-}
+import {pairTest} from './kit/pair.ts';
 
 pairTest('an upgrade stops nothing, one node after the other, and back again', {}, async (pair) => {
   versions.old = join(await builtVersion(neighbourCommit), 'bin/ha');

@@ -3,6 +3,7 @@
 import {alertKeys} from '../../src/config/options/alert.ts';
 import {arbitratorKeys} from '../../src/config/cluster/arbitrator.ts';
 import {arrayKeys} from '../../src/drivers/array/config/array.ts';
+import {bucketKeys} from '../../src/config/cluster/bucket.ts';
 import {fenceKeys} from '../../src/config/cluster/fence.ts';
 import {filesCopyKeys} from '../../src/config/options/files-copy.ts';
 import {flexKeys} from '../../src/config/options/flex.ts';
@@ -31,6 +32,8 @@ const tables: Readonly<Record<string, KeyTable>> = {
   'cluster.conf [hb#N] multicast': keys.multicastKeys,
   'cluster.conf [hb#N] unicast': keys.unicastKeys,
   'cluster.conf [hb#N] disk': keys.diskKeys,
+  'cluster.conf [hb#N] bucket': bucketKeys,
+  'cluster.conf [hb#N] bucket command': bucketKeys,
   'cluster.conf [watchdog]': watchdogKeys,
   'cluster.conf [fence#NODE] agent': fenceKeys,
   'cluster.conf [fence#NODE] command': fenceKeys,
@@ -58,6 +61,9 @@ const tables: Readonly<Record<string, KeyTable>> = {
   ...Object.fromEntries(
     kindList.filter(({sections: own}) => own.length > 0).map((kind) => [kind.type, kind.keys]),
   ),
+  'ip provider': kindOf('ip'),
+  'ip claim': kindOf('ip'),
+  'ip routes': kindOf('ip'),
   'app.simple url': commonKeys,
   'sync.symclone symdg': kindOf('sync.symclone'),
   'task.snapshot btrfs': kindOf('task.snapshot'),

@@ -86,3 +86,34 @@ export function keepPromises(promised: Promised): void {
     );
   });
 }
+
+/** Each value by the way to it, without folders of this run. */
+function leaves(value: unknown, path = ''): readonly (readonly [string, string])[] {
+  if (value instanceof Map) return leaves(Object.fromEntries(value), path);
+  if (typeof value === 'object' && value !== null && Object.keys(value).length > 0) {
+    return Object.entries(value).flatMap(([key, item]) => leaves(item, `${path}/${key}`));
+  }
+  return [[path, JSON.stringify(value)]];
+}
+
+/** Promises every value that `open` reads from the files that a release has stored. */
+export function keepStored(name: string, open: (release: string) => Promise<unknown>): void {
+  const opened = new Map<string, Promise<ReadonlyMap<string, string>>>();
+  const known = (release: string): Promise<ReadonlyMap<string, string>> => {
+    const values = opened.get(release) ?? open(release).then((all) => new Map(leaves(all)));
+    opened.set(release, values);
+    return values;
+  };
+  keepPromises({
+    name,
+    to: 'nodes that are upgraded',
+    questions: async () => {
+      const {RECORD: release = ''} = process.env;
+      return [...(await known(release)).keys()].map((path) => release + path);
+    },
+    ask: async (question) => {
+      const slash = question.indexOf('/');
+      return (await known(question.slice(0, slash))).get(question.slice(slash)) ?? null;
+    },
+  });
+}

@@ -62,6 +62,8 @@ const proxy = (heading: string, lines: readonly string[], rest: string) =>
     read: (all) => readProxyFile(`${arrays}${rest}${heading}\n${all.join('\n')}\n`),
   }) satisfies Place;
 
+const bucket = ['type = bucket', 'url = https://s3.example.com/leases/blue'];
+const routed = ['ipname = 192.0.2.9', 'ipdev = eth0', 'netmask = 32'];
 const links = twoLinks.split('[hb#1]')[1]!;
 const fenceOther = '[fence#node1]\ncommand = /opt/off\nstatus = /opt/is-off\n';
 
@@ -85,6 +87,11 @@ export const sections: Readonly<Record<string, Place>> = {
     'device = /dev/other',
     'slot@node1 = 0',
     'slot@node2 = 64',
+  ]),
+  'cluster.conf [hb#N] bucket': cluster('[hb#4]', [...bucket, 'credentials_file = /etc/ha/s3.key']),
+  'cluster.conf [hb#N] bucket command': cluster('[hb#4]', [
+    ...bucket,
+    'credentials_command = /opt/s3-key',
   ]),
   'cluster.conf [watchdog]': cluster('[watchdog]', ['mode = automatic']),
   'cluster.conf [fence#NODE] agent': cluster(
@@ -162,6 +169,13 @@ export const sections: Readonly<Record<string, Place>> = {
     [],
     `${app}subset = g1\n${app.replace('#9', '#8')}subset = g1\n`,
   ),
+  'ip provider': service('[ip#1]', [...routed, 'provider = hetzner web-ip']),
+  'ip claim': service('[ip#1]', [...routed, 'claim = /opt/claim', 'holder = /opt/holder']),
+  'ip routes': service('[ip#1]', [
+    ...routed,
+    'routes = default via 192.0.2.1 table 100',
+    'rules = from 192.0.2.9 table 100',
+  ]),
   'ip.netns': service(
     '[ip#1]',
     ['type = netns', 'netns = container#0', 'ipname = 192.0.2.9', 'ipdev = br0', 'netmask = 24'],

@@ -34,7 +34,7 @@ import {readJournal} from '../../src/journal/io/read-journal.ts';
 import {verifyJournal} from '../../src/journal/io/verify-journal.ts';
 import {frameBytesMax} from '../../src/base/common/limits.ts';
 import {accept} from '../config/support.ts';
-import {keepPromises} from './promised.ts';
+import {keepStored} from './promised.ts';
 
 const stored = fileURLToPath(new URL('stored', import.meta.url));
 const nodes = ['node1', 'node2'] as const;
@@ -144,36 +144,7 @@ async function openAll(release: string): Promise<unknown> {
   };
 }
 
-/** Each value by the way to it, without folders of this run. */
-function leaves(value: unknown, path = ''): readonly (readonly [string, string])[] {
-  if (value instanceof Map) return leaves(Object.fromEntries(value), path);
-  if (typeof value === 'object' && value !== null && Object.keys(value).length > 0) {
-    return Object.entries(value).flatMap(([key, item]) => leaves(item, `${path}/${key}`));
-  }
-  return [[path, JSON.stringify(value)]];
-}
-
-const opened = new Map<string, Promise<ReadonlyMap<string, string>>>();
-
-function known(release: string): Promise<ReadonlyMap<string, string>> {
-  const before = opened.get(release);
-  const now = before ?? openAll(release).then((all) => new Map(leaves(all)));
-  opened.set(release, now);
-  return now;
-}
-
-keepPromises({
-  name: 'stored',
-  to: 'nodes that are upgraded',
-  questions: async () => {
-    const {RECORD: release = ''} = process.env;
-    return [...(await known(release)).keys()].map((path) => release + path);
-  },
-  ask: async (question) => {
-    const slash = question.indexOf('/');
-    return (await known(question.slice(0, slash))).get(question.slice(slash)) ?? null;
-  },
-});
+keepStored('stored', openAll);
 
 /** What our frame says besides what the old one could. */
 function additions(ours: Uint8Array, theirs: Uint8Array): Uint8Array {

@@ -1,6 +1,7 @@
 /** A pair in which each node runs either an old version or this one. */
 
 import {join} from 'node:path';
+import {expect} from 'vitest';
 import {projectRoot} from '../cluster/harness/node.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import type {Pair} from '../cluster/kit/pair.ts';
@@ -30,4 +31,12 @@ export async function untilWell(pair: Pair): Promise<void> {
     if (!isWell) throw new Error(JSON.stringify(seen.map(({nodes, codes}) => [nodes, codes])));
     return true;
   });
+}
+
+/** The daemon goes, its services stay, and one of the other version finds them. */
+export async function replace(pair: Pair, node: string, from: Version, to: Version): Promise<void> {
+  await order(pair, node, from, 'daemon', 'stop', '--keep', '--yes');
+  expect(await pair.daemon(node).ended).toBe(0);
+  await start(pair, node, to);
+  await untilWell(pair);
 }

@@ -11,6 +11,7 @@ import {arbitratorSection, EtcdMembers} from '../cluster/kit/etcd.ts';
 import {cutOff, leases, pulsing} from '../cluster/kit/guarded.ts';
 import {pairTest, serviceName, type Pair} from '../cluster/kit/pair.ts';
 import {order, start, untilWell, versions, type Version} from './mixed-pair.ts';
+import {recordMedia} from './record-media.ts';
 import {recordStored} from './record-stored.ts';
 import {betweenCommit, builtVersion, neighbourCommit, tooOldCommit} from './version.ts';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
@@ -162,4 +163,8 @@ function besideTooOld(): void {
 }
 
 if (recorded === undefined) describe(`beside ${neighbourCommit}`, besideNeighbour);
-else recordStored(neighbourCommit, recorded);
+else {
+  // In this order, because the first recording empties the directory of the release.
+  recordStored(neighbourCommit, recorded);
+  recordMedia(neighbourCommit, recorded);
+}

@@ -6,12 +6,18 @@ import {runCommand} from '../cluster/harness/command.ts';
 import {projectRoot} from '../cluster/harness/node.ts';
 
 /** The releases whose surface and files are promised. */
-const released = {'0.1': '926acf9', '0.2': 'c5c59fd4', '0.3': '45e3a259', '0.4': '4664a6e79'};
+const released = {
+  '0.1': '926acf9',
+  '0.2': 'c5c59fd4',
+  '0.3': '45e3a259',
+  '0.4': '4664a6e79',
+  '0.5': '510ec8f07',
+};
 const buildMsMax = 500_000;
 
 const {HA_OLD_COMMIT: named} = process.env;
 /** The commit that `npm run test:upgrade` names, else the last release. */
-export const neighbourCommit = named ?? released['0.4'];
+export const neighbourCommit = named ?? released['0.5'];
 /** The newest release that this version refuses. */
 export const tooOldCommit = released['0.3'];
 /** The release after it, which runs beside both. */

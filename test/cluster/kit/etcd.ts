@@ -80,6 +80,12 @@ export class EtcdMembers {
     return Buffer.from(found?.value ?? '', 'base64').toString();
   }
 
+  /** Returns etcd's response to a read of all entries of the cluster. */
+  async entries(): Promise<unknown> {
+    const range = {key: btoa('/understudy/test/'), range_end: btoa('/understudy/test0')};
+    return this.#ask(await this.leader(), '/v3/kv/range', range);
+  }
+
   async kill(index: number): Promise<void> {
     const child = this.#children[index]!;
     if (child.exitCode !== null || child.signalCode !== null) return;
