@@ -28,7 +28,7 @@ export function requestOf({node, config, arbiter}: Known): RequestOrder {
 
 export interface RequestPorts {
   readonly timers: Timers;
-  /** Calls `done` if the request is in this node's slot. */
+  /** Calls `done` when the request has been written to this node's slot and read back. */
   writeRequest(disk: DiskConfig, done: () => void): void;
   /** Null if this node can not ask etcd. */
   readonly ask: ((question: ArbiterQuestion) => Work<ArbiterAnswer>) | null;

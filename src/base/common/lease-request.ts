@@ -9,9 +9,10 @@ export const requestBytes = requestBlocks * 512;
 /** It is not signed: whatever stands there only makes the other nodes wait. */
 const text = 'HA long lease';
 
-export function requestRecord(): Uint8Array {
+/** `id` makes the request unique, so that a read-back cannot mistake an earlier one for it. */
+export function requestRecord(id = ''): Uint8Array {
   const bytes = new Uint8Array(requestBytes);
-  bytes.set(Array.from(text, (letter) => letter.charCodeAt(0)));
+  bytes.set(Array.from(text + id, (letter) => letter.charCodeAt(0)));
   return bytes;
 }
 

@@ -59,7 +59,7 @@ function writeRequest({node}: Order, disk: DiskConfig, done: () => void): void {
       done();
     },
   });
-  client.write(requestRecord());
+  client.write(requestRecord(` ${process.pid} ${Date.now()}`));
 }
 
 async function serve(order: Order): Promise<void> {

@@ -30,7 +30,19 @@ export interface DiskState {
   readonly sequence?: number;
   /** Set if the slot holds a request of the guard after this write. */
   readonly isAsked?: true;
+  /**
+   * The medium's own identifier, such as a WWID or a bucket's URL. It is absent if the medium has
+   * none, and if the access has failed, unless `isRolledBack` is set.
+   */
+  readonly identity?: string;
+  /**
+   * Set, together with a fault, if this node's slot has lost a write that had been read back. It is
+   * reported before any slot of a peer that is read from that state of the medium.
+   */
+  readonly isRolledBack?: true;
 }
+
+type Details = Pick<DiskState, 'sequence' | 'isAsked' | 'isRolledBack'>;
 
 export interface DiskClientOptions {
   readonly disk: DiskConfig;
@@ -101,11 +113,13 @@ export class DiskClient {
   #ready = false;
   #restarts = 0;
   #input = '';
+  #identity: string | undefined;
   #closed = false;
 
   constructor(options: DiskClientOptions) {
     this.#options = options;
     this.#task = taskOf(options);
+    if (this.#task.bucket !== undefined) this.#identity = this.#task.device.replace(/\/+$/, '');
     this.#start();
   }
 
@@ -127,6 +141,13 @@ export class DiskClient {
     assert(this.fits(bytes), 'a slot has the wrong length');
     if (this.#closed) return;
     this.#pending = {bytes, issuedMs: this.#options.nowMs()};
+    this.#next();
+  }
+
+  /** Reads the other nodes' slots now, or as soon as the running access has ended. */
+  read(): void {
+    if (this.#closed) return;
+    this.#readDue = true;
     this.#next();
   }
 
@@ -155,7 +176,7 @@ export class DiskClient {
       onText: (text) =>
         attempt(
           'reading the output of the disk I/O process',
-          () => this.#read(text),
+          () => this.#hear(text),
           () => this.#giveUp(),
         ),
       onEnd: (how) => this.#ended(how),
@@ -207,13 +228,10 @@ export class DiskClient {
     };
     this.#helper?.tell(`${JSON.stringify(command)}\n`);
     if (this.#readTimer !== null) clearTimeout(this.#readTimer);
-    this.#readTimer = setTimeout(() => {
-      this.#readDue = true;
-      this.#next();
-    }, this.#options.disk.renewMs);
+    this.#readTimer = setTimeout(() => this.read(), this.#options.disk.renewMs);
   }
 
-  #read(text: string): void {
+  #hear(text: string): void {
     const lines = (this.#input + text).split('\n');
     this.#input = lines.pop() ?? '';
     assert(this.#input.length <= lineCharsMax, 'the disk process wrote a line that is too long');
@@ -228,6 +246,7 @@ export class DiskClient {
       this.#ready = true;
       this.#next();
     } else if (message.type === 'open') {
+      this.#identity = message.identity;
       if (message.note !== null) this.#options.onNote(`${this.#task.device}: ${message.note}`);
     } else if (message.id === this.#round?.id) {
       clearTimeout(this.#round.timer);
@@ -244,9 +263,19 @@ export class DiskClient {
       return;
     }
     round.timer = this.#stuckTimer();
-    if (message.type === 'wrote') this.#report(round, 'write', null, message.isAsked);
-    else if (message.type === 'failed') this.#report(round, message.action, message.text);
-    else {
+    if (message.type === 'wrote')
+      this.#report(round, 'write', null, {
+        sequence: round.sequence,
+        ...(message.isAsked && {isAsked: true}),
+      });
+    else if (message.type === 'failed')
+      this.#report(
+        round,
+        message.action,
+        message.text,
+        message.isRolledBack && {isRolledBack: true},
+      );
+    else if (message.type === 'slot') {
       const bytes = new Uint8Array(unpackSlot(message.packed, this.#task.own.lengthBytes));
       this.#options.onSlot(message.node as NodeName, bytes, round.issuedMs);
     }
@@ -257,18 +286,16 @@ export class DiskClient {
    * not count as a result: if an operation finishes after its timeout was reported, its result is
    * still reported here.
    */
-  #report(round: Round, action: DiskAction, text: string | null, isAsked = false): void {
+  #report(round: Round, action: DiskAction, text: string | null, details?: Details): void {
     if (!round.actions.includes(action)) return;
     round.actions = round.actions.filter((other) => other !== action);
-    const {issuedMs, sequence} = round;
-    if (action !== 'write' || text !== null) this.#state(action, issuedMs, text);
-    else
-      this.#options.onState({action, issuedMs, fault: null, sequence, ...(isAsked && {isAsked})});
+    this.#state(action, round.issuedMs, text, details);
   }
 
-  #state(action: DiskAction, issuedMs: number, text: string | null): void {
+  #state(action: DiskAction, issuedMs: number, text: string | null, details?: Details): void {
     const fault = text && `${this.#task.device}: ${text}`;
-    this.#options.onState({action, issuedMs, fault});
+    const identity = text === null || details?.isRolledBack === true ? this.#identity : undefined;
+    this.#options.onState({action, issuedMs, fault, ...details, ...(identity && {identity})});
   }
 
   #stuckTimer(): NodeJS.Timeout {

@@ -9,12 +9,12 @@
  */
 
 import {closeSync, constants, fstatSync, openSync, readSync, writeSync} from 'node:fs';
-import {isRequest, mayHoldRequest, requestBytes} from '../../base/common/lease-request.ts';
-import {messageOf} from '../../base/common/result.ts';
+import {mayHoldRequest} from '../../base/common/lease-request.ts';
+import {drive, type Work} from '../../base/common/work.ts';
 import {system} from '../../base/os/system.ts';
-import type {DiskAction} from '../medium/round.ts';
+import {Rounds, type WriteSteps} from '../medium/round.ts';
 import type {DiskCommand, DiskReport, DiskTask, SlotRange} from './disk-messages.ts';
-import {monotonicMs, packSlot, unpackSlot} from './disk-messages.ts';
+import {machineTimers, orderOf, reportOf} from './disk-messages.ts';
 
 process.title = 'ha-disk';
 
@@ -42,11 +42,21 @@ const task = JSON.parse(taskText) as DiskTask;
 const parent = process.ppid;
 const buffer = alignedBuffer(task);
 let device: OpenDevice | null = null;
-/**
- * The slot as this process last wrote it. If the disk contains something else, another program has
- * written to the slot.
- */
-let written: Buffer | null = null;
+const rounds = new Rounds({
+  timers: machineTimers,
+  write: (bytes, steps) => access((open) => writeOwn(open, bytes, steps)),
+  *readOwn() {
+    const bytes = yield* access((open) => readRange(open, task.own));
+    return {bytes, isAsked: mayHoldRequest(bytes)};
+  },
+  readPeer: (name) =>
+    access((open) =>
+      readRange(
+        open,
+        task.peers.find(({node}) => node === name)!,
+      ),
+    ),
+});
 
 /**
  * Ignore these signals: the process must only exit when the daemon tells it to. Otherwise a signal
@@ -71,65 +81,43 @@ function serve(): void {
   }
 }
 
-/**
- * Handles one request. If the write fails, the other slots are still read, because the other nodes'
- * heartbeats can be read even from a read-only disk.
- */
+/** Every access to the disk is synchronous, so the round has ended when this function returns. */
 function round(command: DiskCommand): void {
-  const {id, write, writeBytes, untilMs} = command;
-  if (write !== null) {
-    attempt(id, 'write', (open) => {
-      const before = writeOwn(open, unpackSlot(write, writeBytes), untilMs);
-      report({type: 'wrote', id, isAsked: writeBytes < before.length && mayHoldRequest(before)});
-    });
-  }
-  attempt(id, 'read', (open) => {
-    for (const peer of task.peers) {
-      const packed = packSlot(readRange(open, peer));
-      report({type: 'slot', id, node: peer.node, packed});
-    }
-  });
-  report({type: 'done', id});
+  const work = rounds.run(orderOf(command, task.peers), (step) => report(reportOf(command, step)));
+  drive(machineTimers, work, () => undefined);
 }
 
 /**
  * Runs one read or write. After a failure the device is reopened, so that the system can switch to
  * another path to the disk.
  */
-function attempt(id: number, action: DiskAction, work: (open: OpenDevice) => void): void {
+// oxlint-disable-next-line require-yield
+function* access<Value>(work: (open: OpenDevice) => Value): Work<Value> {
   try {
     device ??= openDevice();
-    work(device);
+    return work(device);
   } catch (error) {
     if (device !== null) closeQuietly(device.fd);
     device = null;
-    report({type: 'failed', id, action, text: messageOf(error)});
+    throw error;
   }
 }
 
-/** Returns what the slot held before. */
-function writeOwn(open: OpenDevice, bytes: Buffer, untilMs: number): Buffer {
+function writeOwn(open: OpenDevice, bytes: Uint8Array, steps: WriteSteps): void {
   const {offsetBytes} = task.own;
   const start = alignDown(offsetBytes, open.blockBytes);
-  const before = readRange(open, task.own);
-  const isShared = bytes.length < before.length || isRequest(before.subarray(-requestBytes));
-  const ours = written?.subarray(0, isShared ? before.length - requestBytes : undefined);
-  const stolen = ours !== undefined && !before.subarray(0, ours.length).equals(ours);
+  steps.found(readRange(open, task.own));
   // Only whole blocks can be written. `readRange` has just read the blocks that contain our slot
   // into `buffer`. Overwrite our slot in `buffer`, and write the surrounding bytes back unchanged.
   // `checkNeighbours` has made sure that they do not belong to another node's slot.
-  bytes.copy(buffer, offsetBytes - start);
-  // Do not write if the daemon has exited, or if the deadline for this write has passed. The other
-  // nodes would take the write as a sign that our daemon is alive now.
+  buffer.set(bytes, offsetBytes - start);
+  // Do not write if the daemon has exited. The other nodes would take the write as a sign that our
+  // daemon is alive now.
   if (process.ppid !== parent) process.exit(0);
-  if (monotonicMs() > untilMs)
-    throw new DiskFailure('the write was cancelled, because it could not begin in time');
+  steps.sending();
   const length = alignUp(offsetBytes + bytes.length, open.blockBytes) - start;
   const count = writeSync(open.fd, buffer, 0, length, start);
   if (count !== length) throw new DiskFailure(`wrote ${count} of ${length} bytes`);
-  written = bytes;
-  if (stolen) throw new DiskFailure('another program wrote to the slot of this node');
-  return before;
 }
 
 /** Reads the whole blocks around a slot into `buffer`, and returns the bytes of the slot. */
@@ -177,7 +165,7 @@ function openDevice(): OpenDevice {
       throw new DiskFailure('the device does not support direct I/O (O_DIRECT)');
     const blockBytes = probeBlockBytes(fd);
     checkNeighbours(blockBytes);
-    report({type: 'open', blockBytes, note});
+    report({type: 'open', blockBytes, note, identity: system.storage.diskIdentity(fd)});
     return {fd, isFile, blockBytes};
   } catch (error) {
     closeQuietly(fd);

@@ -2,6 +2,8 @@
  * The messages between the daemon and the I/O process of a shared disk. Each one is a line of JSON.
  */
 
+import type {Timers} from '../../base/common/work.ts';
+import {hostRuntime} from '../../base/host/runtime.ts';
 import type {BucketAccess} from '../../config/types.ts';
 import {recordBytes} from '../layout.ts';
 import type {RoundOrder, RoundReport} from '../medium/round.ts';
@@ -43,7 +45,12 @@ export type DiskReport =
   /** The process runs and accepts requests. */
   | {readonly type: 'ready'}
   /** The device was opened. `note` is information for the operator, or null. */
-  | {readonly type: 'open'; readonly blockBytes: number; readonly note: string | null}
+  | {
+      readonly type: 'open';
+      readonly blockBytes: number;
+      readonly note: string | null;
+      readonly identity: string | undefined;
+    }
   /** `packed` is the result of packSlot. */
   | {readonly type: 'slot'; readonly id: number; readonly node: string; readonly packed: string}
   | (Exclude<RoundReport, {type: 'slot'}> & {readonly id: number});
@@ -84,3 +91,5 @@ export function unpackSlot(packed: string, lengthBytes: number): Buffer {
 export function monotonicMs(): number {
   return Number(process.hrtime.bigint() / 1_000n) / 1_000;
 }
+
+export const machineTimers: Timers = {...hostRuntime, nowMs: monotonicMs};

@@ -1,16 +1,16 @@
 /**
- * The slots of a heartbeat disk as objects of a bucket. Each object has one writer, so no lease
- * rests on a conditional write: `NODE.slot` is the daemon's, and `NODE.request` the guard's. The
- * daemon can not erase a request, as it does on a disk: a late write would erase the next one too.
- * Its slot names the request that it has dealt with.
+ * The slots of a heartbeat disk as objects of a bucket (docs/internals/wire-format.md). The daemon
+ * writes `NODE.slot`, and the guard writes `NODE.request`. The daemon cannot erase a request as it
+ * does on a disk, because a late erasure would remove the next request too. Instead, its slot names
+ * the request that it has dealt with.
  */
 
 import {isRequest, requestBytes, requestRecord} from '../../base/common/lease-request.ts';
-import type {Work} from '../../base/common/work.ts';
-import {decodeObject, encodeObject} from './bucket-object.ts';
+import type {Timers, Work} from '../../base/common/work.ts';
+import {decodeObject, encodeObject, type SlotObject} from './bucket-object.ts';
 import {BucketFault, type BucketPort, type Stored, type Written} from './bucket-port.ts';
-import {staleText, tryStore, type Matching} from './bucket-trial.ts';
-import type {SlotMedium} from './round.ts';
+import {tryStore, type Matching} from './bucket-trial.ts';
+import type {OwnSlot, SlotMedium, WriteSteps} from './round.ts';
 import {together} from './together.ts';
 
 export interface Seat {
@@ -19,94 +19,57 @@ export interface Seat {
   readonly ioMs: number;
 }
 
-/** After a stale read the store proves nothing until it has been right for so long. */
-const distrustMs = 300_000;
 /**
- * Without `If-Match` nothing keeps a late write from replacing a newer one. So its answer is waited
- * for, and if none comes, the next writes do not count for a while.
+ * Without a precondition, nothing keeps a late write from replacing a newer one. So such a write
+ * waits longer for its answer, and if none comes, the next writes do not count for a while.
  */
 const unmatchedMs = {answer: 20_000, doubt: 60_000};
 const lateText = 'a write may still arrive late, and the store ignores If-Match: wait a minute';
-const foreignText = 'another program wrote to the slot of this node: give each cluster its own URL';
+/** How often one write is tried if its precondition fails, as after a late write of this node. */
+const attemptsMax = 3;
 
 export class BucketSlots implements SlotMedium {
+  readonly timers: Timers;
   readonly #port: BucketPort;
   readonly #seat: Seat;
-  /** With it each write of this process begins its name. */
   readonly #writer: string;
   #count = 0;
-  /** The number of the last write that the store has confirmed. */
-  #confirmed = 0;
-  /** What the first such write has replaced. */
-  #inherited: string | undefined;
   #matching: Matching | null = null;
-  /** The own slot in the store. Undefined if that is not known. */
-  #own: Stored | null | undefined;
+  /** The text of the last write of the slot. */
+  #text: string | undefined;
+  /** That write as a read has shown it. Undefined if the last read has shown something else. */
+  #own: Stored | undefined;
   #dealtWith = '';
+  /** The guard's request, as the last read-back has found it. */
   #request = '';
-  #staleMs = -Infinity;
+  /** The request that this process has written, if it works for the guard. */
+  #asked: {readonly text: string; readonly bytes: Uint8Array} | null = null;
+  /** When a write without a precondition last ended with an unknown outcome. */
   #openMs = -Infinity;
 
   constructor(port: BucketPort, seat: Seat) {
+    this.timers = port.timers;
     this.#port = port;
-    this.#writer = port.uniqueId();
     this.#seat = seat;
+    this.#writer = port.uniqueId();
   }
 
-  /** The daemon calls it a fault after `io`. An answer that comes later still counts. */
+  /** The daemon reports a fault after `io`, but an answer that comes later still counts. */
   get #withinMs(): number {
     return 3 * this.#seat.ioMs;
   }
 
-  /** Tries the store, unless that has been done. */
-  *prepare(): Work<void> {
-    try {
-      this.#matching ??= yield* tryStore(this.#port, this.#seat.node, this.#withinMs);
-    } catch (error) {
-      if (error instanceof BucketFault && error.message === staleText)
-        this.#staleMs = this.#port.timers.nowMs();
-      throw error;
-    }
+  /** Tests the store, unless it has already passed the test. */
+  *prepare(): Work<Matching> {
+    return (this.#matching ??= yield* tryStore(this.#port, this.#seat.node, this.#withinMs));
   }
 
-  /** Returns true if a request of the guard stands beside it. A whole slot ends that request. */
-  *write(bytes: Uint8Array, untilMs: number): Work<boolean> {
-    const {node, slotBytes} = this.#seat;
-    if (isRequest(bytes)) {
-      yield* this.#port.put(`${node}.request`, this.#port.uniqueId(), {withinMs: this.#withinMs});
-      return false;
-    }
-    yield* this.prepare();
-    if (this.#own === undefined) yield* this.#readOwn();
-    if (bytes.length === slotBytes) this.#dealtWith = this.#request;
-    const [request] = yield* together(this.#port.timers, [
-      this.#requestOf(node),
-      this.#put(bytes, untilMs),
-    ]);
-    this.#request = request;
-    this.#demandTrust();
-    if (this.#port.timers.nowMs() < this.#openMs + unmatchedMs.doubt)
-      throw new BucketFault(lateText);
-    return bytes.length < slotBytes && request !== '' && request !== this.#dealtWith;
-  }
-
-  /** The slots of these nodes. They count only if the store also shows the last own write. */
-  *read(nodes: readonly string[]): Work<readonly Uint8Array[]> {
-    const [, ...slots] = yield* together(this.#port.timers, [
-      this.#checkOwn(),
-      ...nodes.map((one) => this.#slotOf(one)),
-    ]);
-    this.#demandTrust();
-    return slots;
-  }
-
-  *#readOwn(): Work<void> {
-    this.#own = yield* this.#port.get(`${this.#seat.node}.slot`, this.#withinMs);
-    this.#dealtWith ||= decodeObject(this.#own?.text ?? '')?.dealtWith ?? '';
-  }
-
-  *#put(bytes: Uint8Array, untilMs: number): Work<void> {
-    const [own, matching] = [this.#own, this.#matching!];
+  *write(bytes: Uint8Array, steps: WriteSteps): Work<void> {
+    if (isRequest(bytes)) return yield* this.#ask(bytes, steps);
+    const matching = yield* this.prepare();
+    // If the slot has changed, a precondition fails. Without one, only a read can reveal that.
+    let own = (matching === 'none' ? undefined : this.#own) ?? (yield* this.#inspect(steps));
+    if (bytes.length === this.#seat.slotBytes) this.#dealtWith = this.#request;
     this.#count += 1;
     const text = encodeObject({
       writer: this.#writer,
@@ -114,64 +77,101 @@ export class BucketSlots implements SlotMedium {
       dealtWith: this.#dealtWith,
       bytes,
     });
-    const isMatched = matching !== 'none' && Boolean(own);
-    // The other nodes would take the write as a sign that our daemon is alive now.
-    const beforeSending = (): void => {
-      if (this.#port.timers.nowMs() > untilMs)
-        throw new BucketFault('the write was cancelled, because it could not begin in time');
-      this.#own = undefined;
-    };
+    [this.#text, this.#own] = [text, undefined];
+    // If the request was delivered twice, the precondition fails although the write has succeeded.
+    for (let attempt = 1; own?.text !== text; attempt += 1) {
+      if (attempt > attemptsMax) throw new BucketFault('the slot of this node had been changed');
+      if ((yield* this.#put(text, own, steps)) !== 'unmet') break;
+      own = yield* this.#inspect(steps);
+    }
+    if (this.timers.nowMs() < this.#openMs + unmatchedMs.doubt) throw new BucketFault(lateText);
+  }
+
+  *readOwn(isAfterWrite: boolean): Work<OwnSlot> {
+    const {node} = this.#seat;
+    if (this.#asked !== null) {
+      const {text, bytes} = this.#asked;
+      const isStored = (yield* this.#get(`${node}.request`))?.text === text;
+      return {bytes: isStored ? bytes : new Uint8Array(bytes.length), isAsked: false};
+    }
+    this.#own = undefined;
+    const [found, request] = isAfterWrite
+      ? yield* together(this.timers, [this.#get(`${node}.slot`), this.#requestOf(node)])
+      : [yield* this.#get(`${node}.slot`), this.#request];
+    const bytes = this.#bytesOf(objectOf(node, found));
+    if (found !== null && found.text === this.#text) this.#own = found;
+    this.#request = request;
+    return {bytes, isAsked: request !== '' && request !== this.#dealtWith};
+  }
+
+  *readPeer(node: string): Work<Uint8Array> {
+    const reads = [this.#get(`${node}.slot`), this.#requestOf(node)] as const;
+    const [found, request] = yield* together(this.timers, reads);
+    const object = objectOf(node, found);
+    const slot = this.#bytesOf(object);
+    const place = slot.subarray(-requestBytes);
+    const isAsked = request !== '' && request !== object?.dealtWith;
+    if (isAsked && !place.some(Boolean)) place.set(requestRecord());
+    return slot;
+  }
+
+  *#ask(bytes: Uint8Array, steps: WriteSteps): Work<void> {
+    const text = this.#port.uniqueId();
+    this.#asked = {text, bytes};
+    const how = {withinMs: this.#withinMs, beforeSending: () => steps.sending()};
+    yield* this.#port.put(`${this.#seat.node}.request`, text, how);
+  }
+
+  /** Reads the slot before it is overwritten. A gateway's error page says nothing about it. */
+  *#inspect(steps: WriteSteps): Work<Stored | null> {
+    const found = yield* this.#get(`${this.#seat.node}.slot`);
+    const object = found && decodeObject(found.text);
+    if (found === null || object !== null) steps.found(this.#bytesOf(object));
+    this.#dealtWith ||= object?.dealtWith ?? '';
+    return found;
+  }
+
+  *#put(text: string, replaces: Stored | null, steps: WriteSteps): Work<Written> {
+    const dialect = this.#matching!;
+    const isMatched = dialect !== 'none' && replaces !== null;
+    const beforeSending = (): void => steps.sending();
     const how = isMatched
-      ? {withinMs: this.#withinMs, precondition: {dialect: matching, replaces: own!}}
+      ? {withinMs: this.#withinMs, precondition: {dialect, replaces}}
       : {withinMs: unmatchedMs.answer};
-    let put: Written;
     try {
-      put = yield* this.#port.put(`${this.#seat.node}.slot`, text, {...how, beforeSending});
+      const put = yield* this.#port.put(`${this.#seat.node}.slot`, text, {...how, beforeSending});
+      if (put !== 'unknown') return put;
     } catch (error) {
       if (!isMatched && error instanceof BucketFault && error.isOpen)
-        this.#openMs = this.#port.timers.nowMs();
+        this.#openMs = this.timers.nowMs();
       throw error;
     }
-    if (put === 'unknown') this.#matching = null;
-    if (typeof put === 'string') throw new BucketFault('the slot of this node had been changed');
-    if (this.#confirmed === 0) this.#inherited = own?.text;
-    [this.#own, this.#confirmed] = [put, this.#count];
+    this.#matching = null;
+    throw new BucketFault('the store no longer accepts preconditions, and will be tested again');
   }
 
-  *#checkOwn(): Work<void> {
-    if (this.#confirmed === 0) return;
-    const found = yield* this.#port.get(`${this.#seat.node}.slot`, this.#withinMs);
-    if (found?.text !== this.#own?.text) this.#own = undefined;
-    const {writer, count = 0} = decodeObject(found?.text ?? '') ?? {};
-    // A write whose answer was lost may have arrived since.
-    if (writer === this.#writer && count >= this.#confirmed) return;
-    if (found !== null && writer !== this.#writer && found.text !== this.#inherited)
-      throw new BucketFault(foreignText);
-    this.#staleMs = this.#port.timers.nowMs();
-  }
-
-  #demandTrust(): void {
-    if (this.#port.timers.nowMs() < this.#staleMs + distrustMs) throw new BucketFault(staleText);
+  *#get(name: string): Work<Stored | null> {
+    return yield* this.#port.get(name, this.#withinMs);
   }
 
   *#requestOf(node: string): Work<string> {
-    const found = yield* this.#port.get(`${node}.request`, this.#withinMs);
+    const found = yield* this.#get(`${node}.request`);
     return found === null ? '' : found.text.replaceAll(/\W/g, '').slice(0, 40) || 'empty';
   }
 
-  *#slotOf(node: string): Work<Uint8Array> {
-    const [found, request] = yield* together(this.#port.timers, [
-      this.#port.get(`${node}.slot`, this.#withinMs),
-      this.#requestOf(node),
-    ]);
-    const object = decodeObject(found?.text ?? '');
-    if (found !== null && object === null)
-      throw new BucketFault(`the object ${node}.slot is no slot: give each cluster its own URL`);
-    const {bytes, dealtWith = ''} = object ?? {};
+  #bytesOf(object: SlotObject | null): Uint8Array {
     const slot = new Uint8Array(this.#seat.slotBytes);
-    if (bytes !== undefined) slot.set(bytes.subarray(0, slot.length));
-    const place = slot.subarray(-requestBytes);
-    if (request !== '' && request !== dealtWith && !place.some(Boolean)) place.set(requestRecord());
+    if (object !== null) slot.set(object.bytes.subarray(0, slot.length));
     return slot;
   }
+}
+
+/** Returns null if the object does not exist. */
+function objectOf(node: string, found: Stored | null): SlotObject | null {
+  const object = found && decodeObject(found.text);
+  if (found === null || object !== null) return object;
+  throw new BucketFault(
+    `the object ${node}.slot is not a slot: check for a proxy that answers in place of the ` +
+      'store, and give each cluster its own URL',
+  );
 }

@@ -3,13 +3,10 @@
 import type {Work} from '../../base/common/work.ts';
 import {BucketFault} from './bucket-port.ts';
 import type {BucketPort, Dialect, Precondition, Stored} from './bucket-port.ts';
+import {staleText} from './round.ts';
 
 /** The preconditions that a store obeys. `none` means that it ignores or refuses all of them. */
 export type Matching = Dialect | 'none';
-
-export const staleText =
-  'a read has not shown the last write, so this store proves nothing: ' +
-  'use one with read-after-write consistency, and no cache before it';
 
 /** Throws unless each read shows the last write. */
 export function* tryStore(port: BucketPort, node: string, withinMs: number): Work<Matching> {

@@ -1,15 +1,43 @@
-/** One round of an I/O process: it writes this node's slot, and reads the slots of its peers. */
+/**
+ * One round of an I/O process: it writes this node's slot, and then reads that slot back while it
+ * reads the slots of its peers. The same code serves shared disks and buckets.
+ *
+ * A write counts only after it has been read back, because a medium may acknowledge a write that
+ * it has not stored. For the same reason the peers' slots count only if the read of this node's
+ * own slot shows its last write.
+ */
 
 import {messageOf} from '../../base/common/result.ts';
-import type {Work} from '../../base/common/work.ts';
+import {Task, type Timers, type Work} from '../../base/common/work.ts';
+import {OwnHistory, type Finding} from './own-history.ts';
+import {together} from './together.ts';
 
 export type DiskAction = 'read' | 'write';
 
-/** The slots on one medium, as one node sees them. Both methods throw if they fail. */
+/** What a medium tells the round during a write. */
+export interface WriteSteps {
+  readonly untilMs: number;
+  /** Takes the content of the slot, which the medium must check before it overwrites the slot. */
+  found(slot: Uint8Array): void;
+  /** Called just before the data leaves. Throws if the write must be cancelled. */
+  sending(): void;
+}
+
+export interface OwnSlot {
+  /** The whole slot. A slot that does not exist consists of zeros. */
+  readonly bytes: Uint8Array;
+  /** True if the slot may hold a request of the guard. */
+  readonly isAsked: boolean;
+}
+
+/** The slots on one medium, as one node sees them. Each method throws if it fails. */
 export interface SlotMedium {
-  /** Returns true if a request of the guard stands beside the written bytes. */
-  write(bytes: Uint8Array, untilMs: number): Work<boolean>;
-  read(nodes: readonly string[]): Work<readonly Uint8Array[]>;
+  readonly timers: Timers;
+  /** Returns when the medium has acknowledged the write. */
+  write(bytes: Uint8Array, steps: WriteSteps): Work<void>;
+  /** `isAsked` of the result is needed only after a write. */
+  readOwn(isAfterWrite: boolean): Work<OwnSlot>;
+  readPeer(node: string): Work<Uint8Array>;
 }
 
 export interface RoundOrder {
@@ -21,34 +49,136 @@ export interface RoundOrder {
 }
 
 export type RoundReport =
+  /** One access has ended, so the timeout `io` begins again. */
+  | {readonly type: 'progress'}
   /** `isAsked`: the part of the slot that was not written may hold a request of the guard. */
   | {readonly type: 'wrote'; readonly isAsked: boolean}
   | {readonly type: 'slot'; readonly node: string; readonly bytes: Uint8Array}
-  | {readonly type: 'failed'; readonly action: DiskAction; readonly text: string}
+  | {
+      readonly type: 'failed';
+      readonly action: DiskAction;
+      readonly text: string;
+      /** Set if this node's slot has lost a write that had been read back. */
+      readonly isRolledBack?: true;
+    }
   /** The round has ended. Its read has succeeded unless a failure was reported. */
   | {readonly type: 'done'};
+
+type Report = (report: RoundReport) => void;
+
+export const staleText =
+  'a read has not shown the last write, so this store proves nothing: ' +
+  'use one with read-after-write consistency, and no cache before it';
+
+const faultTexts: Readonly<Record<Exclude<Finding, 'current'>, string>> = {
+  'behind':
+    'a write was acknowledged, but a read does not show it: ' +
+    'check for a proxy or cache that answers in place of the storage',
+  'rolled-back':
+    "this node's slot no longer holds its last write: the storage was restored or replaced, " +
+    'or another program or cluster writes to the slot',
+  'damaged': 'another program wrote to the slot of this node',
+  'caught-up': staleText,
+};
+
+/**
+ * A medium that has served one stale read may also serve a stale slot of a peer, which no read-back
+ * would reveal. So it counts again only after it has been right for this long.
+ */
+const distrustMs = 300_000;
+
+class SlotFault extends Error {
+  readonly isRolledBack: boolean;
+
+  constructor(finding: Exclude<Finding, 'current'>) {
+    super(faultTexts[finding]);
+    this.isRolledBack = finding === 'rolled-back';
+  }
+}
 
 /** Runs the rounds of one process. The caller starts no round before the last one is done. */
 export class Rounds {
   readonly #medium: SlotMedium;
+  readonly #history = new OwnHistory();
+  #staleMs = -Infinity;
 
   constructor(medium: SlotMedium) {
     this.#medium = medium;
   }
 
-  *run({write, untilMs, peers}: RoundOrder, report: (report: RoundReport) => void): Work<void> {
+  /** The peers are read even if the write fails, because a read-only disk still shows them. */
+  *run({write, untilMs, peers}: RoundOrder, report: Report): Work<void> {
+    const {timers} = this.#medium;
+    const written = write !== null && (yield* this.#write(write, untilMs, report)) ? write : null;
+    const own = new Task(timers, this.#readBack(written, report));
+    const reads = peers.map((node) => this.#readPeer(node, own, report));
     try {
-      if (write !== null)
-        report({type: 'wrote', isAsked: yield* this.#medium.write(write, untilMs)});
+      yield* together(timers, [own.result(), ...reads]);
     } catch (error) {
-      report({type: 'failed', action: 'write', text: messageOf(error)});
-    }
-    try {
-      for (const [at, bytes] of (yield* this.#medium.read(peers)).entries())
-        report({type: 'slot', node: peers[at]!, bytes});
-    } catch (error) {
-      report({type: 'failed', action: 'read', text: messageOf(error)});
+      report(failure('read', error));
     }
     report({type: 'done'});
   }
+
+  /** Returns true if the write will count once it is read back. Otherwise it reports why not. */
+  *#write(bytes: Uint8Array, untilMs: number, report: Report): Work<boolean> {
+    const {timers} = this.#medium;
+    let hasFailed = false;
+    const fail = (error: unknown): void => {
+      if (!hasFailed) report(failure('write', error));
+      hasFailed = true;
+    };
+    const found = (slot: Uint8Array): void => {
+      const finding = this.#compare(slot);
+      // The write still goes ahead and repairs the slot, so that the next one can count.
+      if (finding === 'rolled-back' || finding === 'damaged') fail(new SlotFault(finding));
+    };
+    const sending = (): void => {
+      // The other nodes would take the write as a sign that our daemon is alive now.
+      if (timers.nowMs() > untilMs)
+        throw new Error('the write was cancelled, because it could not begin in time');
+      this.#history.noteSent(bytes);
+    };
+    try {
+      yield* this.#medium.write(bytes, {untilMs, found, sending});
+      this.#history.noteAcknowledged(bytes);
+      report({type: 'progress'});
+    } catch (error) {
+      fail(error);
+    }
+    return !hasFailed;
+  }
+
+  /** Reports the result of the write, if there was one. Throws unless the own slot is current. */
+  *#readBack(written: Uint8Array | null, report: Report): Work<void> {
+    try {
+      const {bytes, isAsked} = yield* this.#medium.readOwn(written !== null);
+      const finding = this.#compare(bytes);
+      const isDistrusted = this.#medium.timers.nowMs() < this.#staleMs + distrustMs;
+      if (isDistrusted && finding !== 'rolled-back') throw new Error(staleText);
+      if (finding !== 'current') throw new SlotFault(finding);
+      if (written === null) report({type: 'progress'});
+      else report({type: 'wrote', isAsked: isAsked && written.length < bytes.length});
+    } catch (error) {
+      if (written !== null) report(failure('write', error));
+      throw error;
+    }
+  }
+
+  *#readPeer(node: string, own: Task<void>, report: Report): Work<void> {
+    const bytes = yield* this.#medium.readPeer(node);
+    yield* own.result();
+    report({type: 'slot', node, bytes});
+  }
+
+  #compare(slot: Uint8Array): Finding {
+    const finding = this.#history.compare(slot);
+    if (finding === 'caught-up') this.#staleMs = this.#medium.timers.nowMs();
+    return finding;
+  }
+}
+
+function failure(action: DiskAction, error: unknown): RoundReport {
+  const isRolledBack = error instanceof SlotFault && error.isRolledBack;
+  return {type: 'failed', action, text: messageOf(error), ...(isRolledBack && {isRolledBack})};
 }

@@ -20,7 +20,8 @@ import {readCredentials} from '../../../src/heartbeat/io/bucket/credentials.ts';
 import {portOf} from '../../../src/heartbeat/io/bucket/port.ts';
 import {Store} from '../../../src/heartbeat/io/bucket/store.ts';
 import {BucketSlots} from '../../../src/heartbeat/medium/bucket-slots.ts';
-import {staleText, tryStore} from '../../../src/heartbeat/medium/bucket-trial.ts';
+import {tryStore} from '../../../src/heartbeat/medium/bucket-trial.ts';
+import {Rounds, staleText, type RoundReport} from '../../../src/heartbeat/medium/round.ts';
 import {account, createFront, inMemory, type Fault} from '../../emulators/bucket/front.ts';
 import {DiskSide, diskOf, names} from './disk-rig.ts';
 import {until} from './until.ts';
@@ -38,10 +39,28 @@ function accessBy(text: string, mode = 0o600): BucketAccess & {credentialsFile: 
 }
 
 const tried = (store: Store) => promised(hostRuntime, tryStore(portOf(store), 'a', 5_000));
-const slotsOf = (slots: BucketSlots) => ({
-  write: (bytes: Uint8Array, untilMs: number) => promised(hostRuntime, slots.write(bytes, untilMs)),
-  read: (nodes: readonly string[]) => promised(hostRuntime, slots.read(nodes)),
-});
+
+/** Runs whole rounds, and throws the fault of the action in question. */
+function slotsOf(slots: BucketSlots) {
+  const rounds = new Rounds(slots);
+  const run = async (write: Uint8Array | null, untilMs: number, peers: readonly string[]) => {
+    const reports: RoundReport[] = [];
+    await promised(
+      hostRuntime,
+      rounds.run({write, untilMs, peers}, (one) => reports.push(one)),
+    );
+    for (const one of reports)
+      if (one.type === 'failed' && (one.action === 'read') === (write === null))
+        throw new Error(one.text);
+    return reports;
+  };
+  return {
+    write: async (bytes: Uint8Array, untilMs: number) =>
+      (await run(bytes, untilMs, [])).some((one) => one.type === 'wrote' && one.isAsked),
+    read: async (nodes: readonly string[]) =>
+      (await run(null, 0, nodes)).flatMap((one) => (one.type === 'slot' ? [one.bytes] : [])),
+  };
+}
 type Slots = ReturnType<typeof slotsOf>;
 
 async function served(matching?: Parameters<typeof inMemory>[0]) {
@@ -193,8 +212,8 @@ describe('a store with stale reads', () => {
     await put(own, 'one');
     await own.read(['b']);
     state.fault = 'stale';
-    await put(own, 'two');
-    expect(await faultOf(own.read(['b']))).toBe(staleText);
+    await expect(put(own, 'two')).rejects.toThrow();
+    await expect(own.read(['b'])).rejects.toThrow();
     state.fault = null;
     expect([await faultOf(put(own, 'three')), await faultOf(own.read(['b']))]).toEqual([
       staleText,

@@ -1,6 +1,6 @@
 import {execFileSync, spawn} from 'node:child_process';
 import {once} from 'node:events';
-import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
+import {linkSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {createInterface} from 'node:readline';
@@ -8,6 +8,7 @@ import {fileURLToPath} from 'node:url';
 import {afterAll, afterEach, beforeAll, describe, expect, test} from 'vitest';
 import type {DiskConfig} from '../../../src/config/types.ts';
 import type {NodeName} from '../../../src/base/common/ids.ts';
+import type {DiskState} from '../../../src/heartbeat/io/disk-client.ts';
 import {at} from '../../../src/heartbeat/layout.ts';
 import {naming} from '../../naming.ts';
 import {DiskSide, diskOf, names} from './disk-rig.ts';
@@ -38,6 +39,11 @@ function open(node: NodeName, disk: DiskConfig): DiskSide {
 
 function pair(disk: DiskConfig): readonly [DiskSide, DiskSide] {
   return [open(node1, disk), open(node2, disk)];
+}
+
+async function identityOf(side: DiskSide): Promise<string | undefined> {
+  await until('it reads', () => side.last('read') === 'ok');
+  return side.states.at(-1)!.identity;
 }
 
 function isRunning(pid: number): boolean {
@@ -117,6 +123,49 @@ describe('two nodes on one file', () => {
     one.write('mine once more');
     await until('it is written again', () => one.last('write') === 'ok');
   });
+});
+
+describe('a client', () => {
+  test('reads on demand, without a write', async () => {
+    const path = fileOf();
+    const one = open(node1, diskOf(path, {renewMs: 60_000}));
+    await until('the first read', () => one.last('read') === 'ok');
+    writeFileSync(path, `${'\0'.repeat(1_024)}news`, {flag: 'r+'});
+    one.client.read();
+    one.client.read();
+    await until('one more read follows the running one', () => one.states.length === 3);
+    expect([one.slots.get(node2), one.last('write')]).toEqual(['1024 news', '']);
+  });
+
+  test('reports one identity under each name of a disk, and another for a clone', async () => {
+    const path = fileOf();
+    linkSync(path, `${path}.link`);
+    const clients = [path, `${path}.link`, fileOf()].map((one) => open(node1, diskOf(one)));
+    const [first, second, clone] = await Promise.all(clients.map(identityOf));
+    expect(first).toBeDefined();
+    expect(second).toBe(first);
+    expect(clone).not.toBe(first);
+  });
+
+  test.each(['read', 'write'] as const)(
+    'reports a restored disk at its next %s',
+    async (action) => {
+      const path = fileOf();
+      const one = open(node1, diskOf(path, {renewMs: 60_000}));
+      const round = async (begin: () => void): Promise<DiskState> => {
+        one.states.length = 0;
+        begin();
+        await until('the round has ended', () => one.last('read') !== '');
+        return one.states[0]!;
+      };
+      await round(() => one.write('old'));
+      const backup = readFileSync(path);
+      expect(await round(() => one.write('new'))).not.toHaveProperty('isRolledBack');
+      writeFileSync(path, backup, {flag: 'r+'});
+      const state = await round(() => (action === 'read' ? one.client.read() : one.write('newer')));
+      expect(state).toMatchObject({action, isRolledBack: true, fault: naming(path)});
+    },
+  );
 });
 
 describe('a device that cannot be used', () => {
@@ -268,6 +317,16 @@ describe.runIf(process.getuid?.() === 0)('two nodes on a block device', () => {
     expect(blocks.subarray(0, 512).toString()).toBe(neighbour);
     expect(blocks.subarray(512, 525).toString()).toBe('in the middle');
     expect(blocks.subarray(1_024).toString()).toBe(neighbour.repeat(6));
+  });
+
+  test('know a loop device by its file', async () => {
+    const path = fileOf();
+    const devices = [path, loopOf(path, 512), small];
+    const [file, loop, other] = await Promise.all(
+      devices.map((one) => identityOf(open(node1, diskOf(one)))),
+    );
+    expect(loop).toBe(file);
+    expect(other).not.toBe(file);
   });
 
   test('refuse slots that share a block', async () => {

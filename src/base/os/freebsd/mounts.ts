@@ -25,6 +25,7 @@ export const storage: Storage = {
   mountsImages: false,
   // The NFS client ignores O_DIRECT by default.
   directFlag: null,
+  diskIdentity: () => undefined,
   async diskSize(path, _, query) {
     const {stdout} = await query(['diskinfo', path]);
     const [, block, bytes] = /^[^\t]+\t([1-9]\d*)\t(\d+)\t/.exec(stdout) ?? [];

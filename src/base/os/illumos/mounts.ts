@@ -11,6 +11,7 @@ export const storage: Storage = {
   diskKind: 'block',
   mountsImages: false,
   directFlag: null,
+  diskIdentity: () => undefined,
   diskSize: () => Promise.resolve(undefined),
   mounts: () =>
     readFile('/etc/mnttab', 'utf8').then(

@@ -12,15 +12,20 @@ const sectorBytes = 512;
  * could hang. A partition has no block size in /sys, so that of its parent disk is used.
  */
 export async function blockDevice(rdev: bigint): Promise<DiskSize | undefined> {
-  const major = ((rdev >> 8n) & 0xfffn) | ((rdev >> 32n) & ~0xfffn);
-  const minor = (rdev & 0xffn) | ((rdev >> 12n) & ~0xffn);
-  const folder = `/sys/dev/block/${major}:${minor}`;
+  const folder = `/sys/dev/block/${numbersOf(rdev)}`;
   const sectors = await numberIn(`${folder}/size`);
   const blockBytes =
     (await numberIn(`${folder}/queue/logical_block_size`)) ??
     (await numberIn(`${await realFolder(folder)}/../queue/logical_block_size`));
   if (sectors === null || blockBytes === null) return undefined;
   return {blockBytes, bytes: sectors * sectorBytes};
+}
+
+/** Returns `MAJOR:MINOR`. */
+export function numbersOf(rdev: bigint): string {
+  const major = ((rdev >> 8n) & 0xfffn) | ((rdev >> 32n) & ~0xfffn);
+  const minor = (rdev & 0xffn) | ((rdev >> 12n) & ~0xffn);
+  return `${major}:${minor}`;
 }
 
 async function realFolder(path: string): Promise<string> {

@@ -7,6 +7,7 @@ import {hostIdOf, type HostId} from '../../common/host-id.ts';
 import {targetPrograms} from '../../common/target-programs.ts';
 import {isWithin, type Storage, type Holder} from '../parts/storage.ts';
 import {blockDevice, textOf} from './disk-facts.ts';
+import {diskIdentity} from './disk-identity.ts';
 import {namesIn} from './file-text.ts';
 import {mountsOf} from './mounts.ts';
 
@@ -87,6 +88,7 @@ export const storage: Storage = {
   diskKind: 'block',
   mountsImages: true,
   directFlag: constants.O_DIRECT,
+  diskIdentity,
   diskSize: (_, rdev) => blockDevice(rdev),
   mounts: () => mountsOf('self'),
   holders: holdersOf,

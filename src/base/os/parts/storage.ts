@@ -22,6 +22,11 @@ export interface Storage {
   readonly directFlag: number | null;
   /** Undefined if the sizes are not known. */
   diskSize(path: string, rdev: bigint, query: Query): Promise<DiskSize | undefined>;
+  /**
+   * The identifier of the open disk or file, which survives a reboot and differs for a clone.
+   * Undefined if there is none. The call may block, so only a disk's I/O process makes it.
+   */
+  diskIdentity(fd: number): string | undefined;
   /** The mounts, or why they can not be read. */
   mounts(query: Query): Promise<readonly Mount[] | string>;
   /** `member` is a process that sees the mount: a pid, or `self`. */

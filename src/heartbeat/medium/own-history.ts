@@ -1,0 +1,78 @@
+/**
+ * Compares this node's slot with what this process has written to it. A slot has only one writer,
+ * so a healthy medium always shows the last acknowledged write, or a later one.
+ */
+
+import {isRequest, requestBytes} from '../../base/common/lease-request.ts';
+import {recordBytes} from '../layout.ts';
+
+/**
+ * - `current`: the slot holds the last acknowledged write, or a later one.
+ * - `behind`: it lacks an acknowledged write that no read has shown yet.
+ * - `rolled-back`: it has lost a write that a read has shown before.
+ * - `damaged`: its heartbeat is current, but another program has changed a later record.
+ * - `caught-up`: it now holds a write that an earlier read should have shown, so that read was stale.
+ */
+export type Finding = 'current' | 'behind' | 'rolled-back' | 'damaged' | 'caught-up';
+
+/** The number of writes that are remembered while no read shows any of them. */
+const unseenMax = 10_000;
+
+export class OwnHistory {
+  /** The numbers of the writes that the slot may hold, by the checksum of their heartbeat. */
+  readonly #numbers = new Map<number, number>();
+  #sent = 0;
+  #acknowledged = 0;
+  /** The content of the last acknowledged write. */
+  #bytes: Uint8Array | null = null;
+  #seen = 0;
+  /** The write that a read has failed to show, or 0. */
+  #missed = 0;
+
+  /** Call this before a write is sent. Even a write that then fails may reach the medium. */
+  noteSent(bytes: Uint8Array): void {
+    this.#sent += 1;
+    this.#numbers.set(checksumOf(bytes), this.#sent);
+    if (this.#numbers.size <= unseenMax) return;
+    const [, second] = this.#numbers.keys(); // The first one may be the last that was seen.
+    this.#numbers.delete(second!);
+  }
+
+  noteAcknowledged(bytes: Uint8Array): void {
+    this.#acknowledged = this.#sent;
+    this.#bytes = bytes;
+  }
+
+  /** Call this with the result of every read of the slot. */
+  compare(found: Uint8Array): Finding {
+    const number = this.#numbers.get(checksumOf(found)) ?? 0;
+    const due = Math.max(this.#seen, this.#acknowledged);
+    if (number < due) this.#missed = due;
+    if (number < this.#seen) return 'rolled-back';
+    this.#seen = number;
+    for (const [checksum, older] of this.#numbers)
+      if (older < number) this.#numbers.delete(checksum);
+    if (number < due) return 'behind';
+    const missed = this.#missed;
+    this.#missed = 0;
+    if (missed > 0 && number === missed) return 'caught-up';
+    // A write that has failed may have changed only some of the records.
+    const mayBeTorn = this.#sent > this.#acknowledged;
+    return mayBeTorn || this.#bytes === null || holds(found, this.#bytes) ? 'current' : 'damaged';
+  }
+}
+
+/** The guard may store its request at the end of the slot at any time. */
+function holds(found: Uint8Array, written: Uint8Array): boolean {
+  const isShared = found.length > requestBytes && isRequest(found.subarray(-requestBytes));
+  const length = Math.min(written.length, found.length - (isShared ? requestBytes : 0));
+  for (let at = 0; at < length; at += 1) if (found[at] !== written[at]) return false;
+  return true;
+}
+
+/** FNV-1a of the first record, which differs in every write because it has a sequence number. */
+function checksumOf(slot: Uint8Array): number {
+  let sum = 0x811c9dc5;
+  for (let at = 0; at < recordBytes; at += 1) sum = Math.imul(sum ^ slot[at]!, 0x01000193);
+  return sum;
+}
