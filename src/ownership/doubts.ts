@@ -7,7 +7,7 @@
 import {isComplete} from '../base/common/copy-record.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import type {NodeName} from '../base/common/ids.ts';
-import {isLeasedByMajority, leavesByLease, leavesByStore} from '../config/times/inequalities.ts';
+import {isLeasedByMajority, leavesByStore} from '../config/times/inequalities.ts';
 import {hasHeard} from '../state/claims.ts';
 import type {Copying} from '../state/copies.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
@@ -16,6 +16,7 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import {markOf} from './arbiter.ts';
 import {no, ours, type Refusal} from './refusal.ts';
+import {hasOtherConfig} from './skew.ts';
 import {isDiskless, readsSlotOf} from './slot-trust.ts';
 
 export interface Question {
@@ -49,16 +50,49 @@ export function unheardOf(question: Question, gone: readonly PeerRuntime[]): Ref
 }
 
 /**
- * Where fencing is the proof, a takeover must not depend on a medium that is known to be away. So
- * a standby promises to read the stored record only while it can. It has its doubt BEFORE it says
- * so, and keeps that until the writer has heard the end of the promise.
+ * True if this node, as a standby, promises the writer to read the stored record before a takeover.
+ * It has its doubt BEFORE it announces the promise, and keeps the doubt until the writer has heard
+ * the end of the promise.
  */
 export function promisesToRead(engine: Engine, service: ServiceRuntime): boolean {
   const {record, doubts} = service.replica;
   const writer = record === null ? undefined : engine.peers.get(record.writer);
-  if (writer === undefined || leavesByLease(engine.config, service.config, writer.name))
-    return false;
-  return doubts.has(writer.name) && canRead(engine, service, writer);
+  return writer !== undefined && doubts.has(writer.name) && willRead(engine, service, writer);
+}
+
+/**
+ * True if this node, as the writer, may rely on the peer to read the stored record before a
+ * takeover. Only what the peer has announced counts, because its cluster.conf may differ from ours.
+ */
+export function hasPromisedToRead(
+  engine: Engine,
+  service: ServiceRuntime,
+  peer: PeerRuntime,
+): boolean {
+  const report = service.copies.heard.get(peer.name);
+  if (report?.readsStore === true && report.record?.writer === engine.node) return true;
+  // peer 0.5: it announces no promise where the settings in its digest already oblige it to read.
+  return takesOverByLease(engine, service) && !hasOtherConfig(engine, peer);
+}
+
+/** True if a takeover of the service can rest on a lease, by the settings in the digest alone. */
+function takesOverByLease({config}: Engine, service: ServiceRuntime): boolean {
+  const isExclusive = service.config.serviceClass === 'exclusive';
+  const isLeased = isExclusive || isLeasedByMajority(config) || config.fences.length === 0;
+  return isLeased && leavesByStore(config, service.config);
+}
+
+/**
+ * Chooses whether this node will read the stored record before it takes over from `writer`. Either
+ * choice is safe, because it is announced. A takeover by a lease needs the medium anyway. Where
+ * only fencing is a proof, a takeover must not depend on a medium that is known to have failed.
+ */
+function willRead(engine: Engine, service: ServiceRuntime, writer: PeerRuntime): boolean {
+  const {config} = engine;
+  if (takesOverByLease(engine, service)) return true;
+  // peer 0.5: with a watchdog in its file it expects us to read, even if that watchdog has failed.
+  const isWatched = writer.watchdogMs > 0 || config.watchdogs.has(writer.name);
+  return isWatched ? leavesByStore(config, service.config) : canRead(engine, service, writer);
 }
 
 /** True if the peer, as the writer, may go on without this node and report only to a medium. */
@@ -68,8 +102,7 @@ export function mayGoOnUnheard(
   peer: PeerRuntime,
 ): boolean {
   const {sent, hasPromised} = service.copies;
-  if (leavesByLease(engine.config, service.config, peer.name)) return true;
-  if (canRead(engine, service, peer)) return true;
+  if (willRead(engine, service, peer)) return true;
   if (!hasPromised || sent === null) return false;
   // An acknowledged heartbeat may have had no room for this service.
   return (

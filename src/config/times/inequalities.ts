@@ -4,7 +4,6 @@
  * service. So the running daemon follows the same rules that the configuration was checked against.
  */
 
-import type {NodeName} from '../../base/common/ids.ts';
 import {proofNeeded} from '../../base/common/proof.ts';
 import type {Place} from '../findings/place.ts';
 import type {
@@ -259,17 +258,6 @@ export function isLeasedByMajority({quorum}: Pick<ClusterConfig, 'quorum'>): boo
 export function leavesByStore(config: ClusterConfig, {serviceClass}: ServiceConfig): boolean {
   const hasStore = isLeasedByMajority(config) || config.arbiter !== null || config.disks.length > 0;
   return hasStore && (serviceClass === 'exclusive' || serviceClass === 'data');
-}
-
-/** The same, if a takeover may rest on a lease, so that the copy need not promise to read. */
-export function leavesByLease(
-  config: ClusterConfig,
-  service: ServiceConfig,
-  writer: NodeName,
-): boolean {
-  const isLeased =
-    isLeasedByMajority(config) || config.watchdogs.has(writer) || config.fences.length === 0;
-  return leavesByStore(config, service) && (service.serviceClass === 'exclusive' || isLeased);
 }
 
 /**

@@ -11,11 +11,11 @@ import {
   type Quorum,
 } from '../../base/common/copy-record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {isLeasedByMajority, leavesByLease} from '../../config/times/inequalities.ts';
+import {isLeasedByMajority} from '../../config/times/inequalities.ts';
 import {isAcross} from '../../config/times/sites.ts';
 import type {Grounds} from '../../failover/grounds.ts';
 import type {PlanOutcome, PlanProgress, ServiceProbe} from '../../failover/types.ts';
-import {settleDoubts} from '../../ownership/doubts.ts';
+import {hasPromisedToRead, settleDoubts} from '../../ownership/doubts.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
 import {announceService, hasHeard, isDown} from '../../state/claims.ts';
 import type {Copying, Feed} from '../../state/copies.ts';
@@ -348,15 +348,11 @@ function settle(engine: Engine, service: ServiceRuntime): void {
       : copies.sent?.stored === 'yes') &&
     // A write that has hung may have arrived after a takeover.
     !new NodeLease(engine).isOver(service);
-  const reads = ({name}: PeerRuntime): boolean => {
-    const word = copies.heard.get(name);
-    const hasPromised = word?.readsStore === true && word.record?.writer === engine.node;
-    return hasPromised || leavesByLease(engine.config, service.config, engine.node);
-  };
   const knows = (peer: PeerRuntime): boolean => {
     // A node that is out comes back with a new daemon, which needs the word of this node.
     if (isOut(engine, peer.name)) return true;
-    if (copies.heard.has(peer.name)) return (isStored && reads(peer)) || sends(peer);
+    if (copies.heard.has(peer.name))
+      return (isStored && hasPromisedToRead(engine, service, peer)) || sends(peer);
     // peer 0.4: it may be 0.3, which reads nothing but the flag.
     const isSent = copies.isAhead && hasHeard(engine, peer, copies.sent?.sequence ?? 0);
     return isComplete(record, peer.name) || (isAlive(peer) && isSent);

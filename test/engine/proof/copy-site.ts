@@ -52,9 +52,12 @@ export class Site {
   #revision = 1;
   readonly #rows = new Map<NodeName, Row>();
   readonly #slots = new Map<NodeName, Uint8Array>();
+  readonly #edits: ReadonlyMap<NodeName, Partial<ClusterConfig>>;
 
-  constructor(config: ClusterConfig) {
+  /** `edits` has the settings in which the cluster.conf of a node differs from `config`. */
+  constructor(config: ClusterConfig, edits = new Map<NodeName, Partial<ClusterConfig>>()) {
     this.config = config;
+    this.#edits = edits;
     for (const node of config.nodes) {
       this.machines.set(node, new Machine());
       this.#rows.set(node, {node, present: null, member: null, mark: null, endMs: 0});
@@ -68,7 +71,8 @@ export class Site {
     const facts = new Map(machine.facts && [[web, {...machine.facts, bootId: 'before'}]]);
     machine.life += 1;
     machine.isUp = false;
-    machine.desk = new Desk(this.config, {
+    const config = {...this.config, ...this.#edits.get(node)};
+    machine.desk = new Desk(config, {
       node,
       facts,
       incarnation: machine.life,
@@ -96,6 +100,8 @@ export class Site {
     if (effect.type === 'persist-service') machine.facts = effect.facts;
     else if (effect.type === 'probe') this.#probe(machine, effect.alone === true);
     else if (effect.type === 'run-plan') this.#act(machine, effect.plan);
+    else if (effect.type === 'arm-watchdog')
+      desk.give({type: 'watchdog', report: {state: 'failed', detail: 'no such device'}});
     else if (effect.type === 'send' && machine.hasLink) {
       const packet = {link: effect.link, bytes: machine.garble(effect.bytes), from: '::1'};
       for (const other of this.machines.values()) {
