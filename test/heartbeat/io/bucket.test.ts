@@ -16,7 +16,6 @@ import {promised} from '../../../src/base/common/work.ts';
 import {issue, newKey, selfSigned} from '../../../src/base/host/certificates.ts';
 import {hostRuntime} from '../../../src/base/host/runtime.ts';
 import type {BucketAccess} from '../../../src/config/types.ts';
-import {readCredentials} from '../../../src/heartbeat/io/bucket/credentials.ts';
 import {portOf} from '../../../src/heartbeat/io/bucket/port.ts';
 import {Store} from '../../../src/heartbeat/io/bucket/store.ts';
 import {BucketSlots} from '../../../src/heartbeat/medium/bucket-slots.ts';
@@ -276,34 +275,4 @@ test('over TLS the certificate must be signed by ca_file, and name the store', a
   expect(await faultWith('127.0.0.1', caFile)).toBe('none');
   expect(await faultWith('127.0.0.1', null)).toContain('ca_file');
   expect(await faultWith('127.0.0.2', caFile)).toContain('ERR_TLS_CERT_ALTNAME_INVALID');
-});
-
-describe('credentials', () => {
-  test.each([
-    `[default]\r\naws_access_key_id = ${id}\r\naws_secret_access_key = ${secret}\r\n`,
-    `\uFEFFexport AWS_SECRET_ACCESS_KEY="${secret}"\nexport AWS_ACCESS_KEY_ID='${id}'`,
-    `# access_key = old\naccess_key = ${id}\nsecret_key = ${secret}\nhost_base = a`,
-    `type = s3\naccess_key_id = ${id}\nsecret_access_key = ${secret}`,
-    JSON.stringify({Version: 1, AccessKeyId: id, SecretAccessKey: secret}).replace('/', '\\/'),
-    JSON.stringify({url: 'http://a', accessKey: id, secretKey: secret}, null, 2),
-    `${id}:${secret}\n`,
-    `${id}\n${secret}\n`,
-    Buffer.from(`\uFEFF${id}:${secret}\r\n`, 'utf16le').toString(),
-  ])('are read from %j', (text) => {
-    expect(readCredentials(text)).toEqual({...account, expiresMs: Infinity});
-  });
-
-  test('may have a token, and an end', () => {
-    const more = {SessionToken: 'a/b=', Expiration: '2030-01-01T00:00:00+00:00'};
-    expect(readCredentials(JSON.stringify({...account, ...more}))).toEqual({
-      ...account,
-      sessionToken: 'a/b=',
-      expiresMs: Date.UTC(2030, 0),
-    });
-  });
-
-  test.each(['', secret, `access_key = ${id}`, 'access_key=a\nsecret_key=b\naccess_key=c'])(
-    'are not guessed from %j',
-    (text) => expect(readCredentials(text)).toBeNull(),
-  );
 });

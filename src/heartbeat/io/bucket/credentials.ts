@@ -4,12 +4,7 @@ import {run} from '../../../base/host/run.ts';
 import {readPrivateKey} from '../../../base/host/secret-file.ts';
 import type {BucketAccess} from '../../../config/types.ts';
 import {BucketFault} from '../../medium/bucket-port.ts';
-
-export interface Credentials {
-  readonly accessKeyId: string;
-  readonly secretAccessKey: string;
-  readonly sessionToken?: string;
-}
+import {readCredentials, type Credentials} from './credential-formats.ts';
 
 const commandMs = 20_000;
 /** So long they are used without a new check, if they do not say when they expire. */
@@ -17,26 +12,6 @@ const keptMs = {file: 60_000, command: 900_000};
 const aheadMs = 300_000;
 /** After a refusal or a failure they are not fetched more often. */
 const againMs = {file: 1_000, command: 10_000};
-
-/**
- * Reads the forms in which providers and their clients hand them out: JSON as from
- * `credential_process`, the files of aws, s3cmd and rclone, variables of a shell, and `KEY:SECRET`.
- */
-export function readCredentials(written: string): (Credentials & {expiresMs: number}) | null {
-  const text = written.replaceAll(/[\0\uFEFF\uFFFD]|^[ \t]*[#;].*$/gm, '');
-  const valuesOf = (name: string): readonly string[] => {
-    const line = new RegExp(`(?<!\\w)(?:aws_)?${name}["']?\\s*[=:][ \\t]*["']?([^\\s"',]+)`, 'gi');
-    return [...new Set([...text.matchAll(line)].map(([, value]) => value!.replaceAll('\\/', '/')))];
-  };
-  const [ids, secrets] = [valuesOf('access_?key(?:_?id)?'), valuesOf('secret_?(?:access_?)?key')];
-  const bare = /^\s*([^\s:=]+)[\s:]+([^\s:]+)\s*$/.exec(text)?.slice(1) ?? [];
-  const [accessKeyId, secretAccessKey] =
-    ids.length + secrets.length > 0 ? [ids[0], secrets[0]] : bare;
-  if (accessKeyId === undefined || secretAccessKey === undefined || ids.length > 1) return null;
-  const [sessionToken] = valuesOf('(?:session_?)?token');
-  const expiresMs = Date.parse(valuesOf('(?:credential_)?expiration')[0] ?? '') || Infinity;
-  return {accessKeyId, secretAccessKey, ...(sessionToken && {sessionToken}), expiresMs};
-}
 
 export class CredentialSource {
   readonly #access: BucketAccess;
@@ -77,11 +52,11 @@ export class CredentialSource {
     let forMs = 0;
     try {
       const found = readCredentials(await this.#text());
-      if (found === null) {
-        const wanted = 'one "aws_access_key_id = ..." and one "aws_secret_access_key = ..."';
-        throw new BucketFault(`${this.name} must give ${wanted}`);
+      if (!found.ok) {
+        const source = this.#access.credentialsFile ?? 'the output of credentials_command';
+        throw new BucketFault(`${source} cannot be used: ${found.error}`);
       }
-      const {expiresMs, ...credentials} = found;
+      const {expiresMs, ...credentials} = found.value;
       const leftMs = expiresMs - Date.now();
       forMs = Math.min(keptMs[this.#kind], Math.max(leftMs - aheadMs, leftMs / 2));
       return (this.#known = credentials);
