@@ -6,6 +6,7 @@ import {isatty} from 'node:tty';
 import type {ClusterConfig} from '../config/types.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import {asComplaint, isJournal} from '../base/host/journal-stream.ts';
+import {saveAddressesIn} from '../base/host/remote-host.ts';
 import {Boundary} from './process/boundary.ts';
 import {Daemon} from './daemon.ts';
 import {readVersion} from './requests/daemon-view.ts';
@@ -78,6 +79,7 @@ export async function boot(reader: Reader): Promise<void> {
     for (const line of formerLines(former)) log.error({reason: 'config-refused'}, line);
   }
   const boundary = new Boundary(log, (code) => void endProcess(code));
+  saveAddressesIn(options.state);
   const daemon = new Daemon({
     options,
     prepared: prepared.value,

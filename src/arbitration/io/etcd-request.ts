@@ -4,9 +4,11 @@
  */
 
 import {readFile} from 'node:fs/promises';
-import type {Agent as PlainAgent, ClientRequest} from 'node:http';
-import type {Agent as TlsAgent} from 'node:https';
+import type {Agent, ClientRequest} from 'node:http';
+import {createSecureContext} from 'node:tls';
 import {messageOf} from '../../base/common/result.ts';
+import {authorities} from '../../base/host/authorities.ts';
+import {RemoteHost} from '../../base/host/remote-host.ts';
 import type {ArbiterFiles} from '../../config/types.ts';
 import {readForeignSecret, type Secret} from '../../base/host/secret-file.ts';
 import type {ArbiterFault} from '../arbiter.ts';
@@ -42,28 +44,39 @@ const tlsPattern = /^(?:ERR_TLS_|ERR_SSL_|CERT_|DEPTH_|SELF_SIGNED|UNABLE_TO|HOS
 const http = (): typeof import('node:http') => process.getBuiltinModule('node:http');
 const https = (): typeof import('node:https') => process.getBuiltinModule('node:https');
 
-interface Agents {
-  readonly plain: PlainAgent;
-  readonly tls: TlsAgent;
+/** The way to one endpoint. */
+interface Route {
+  readonly agent: Agent;
+  readonly host: RemoteHost;
 }
+
+const pooling = {keepAlive: true, maxSockets: 4, maxFreeSockets: 1};
 
 export class HttpClient {
   readonly #files: ArbiterFiles;
-  #agents: Agents | null = null;
+  readonly #hosts = new Map<string, RemoteHost>();
+  #plain: Agent | null = null;
+  #tls: Agent | null = null;
 
   constructor(files: ArbiterFiles) {
     this.#files = files;
   }
 
   async ask(question: HttpQuestion): Promise<HttpOutcome> {
-    const agents = await this.#connect();
-    if (agents === null) {
+    const {endpoint} = question;
+    const agent = endpoint.startsWith('https:')
+      ? await this.#tlsAgent()
+      : (this.#plain ??= new (http().Agent)(pooling));
+    if (agent === null) {
       const detail = `cannot read ${[this.#files.ca, this.#files.cert, this.#files.key]
         .filter((path) => path !== null)
         .join(', ')}`;
       return {ok: false, fault: 'tls', detail};
     }
-    return exchange(question, agents);
+    const host = this.#hosts.get(endpoint) ?? new RemoteHost(endpoint);
+    this.#hosts.set(endpoint, host);
+    const outcome = await exchange(question, {agent, host});
+    return outcome.ok || host.lookupFault === null ? outcome : unusable(host.lookupFault);
   }
 
   /**
@@ -76,33 +89,27 @@ export class HttpClient {
   }
 
   close(): void {
-    this.#agents?.plain.destroy();
-    this.#agents?.tls.destroy();
-    this.#agents = null;
+    this.#plain?.destroy();
+    this.#tls?.destroy();
+    [this.#plain, this.#tls] = [null, null];
   }
 
   /**
-   * Returns the HTTP agents, which keep connections open between requests. The first call, and the
-   * first call after `close`, reads the certificate files and creates the agents.
+   * Returns the agent that keeps TLS connections open between requests. The first call, and the
+   * first call after `close`, reads the certificate files.
    */
-  async #connect(): Promise<Agents | null> {
-    if (this.#agents !== null) return this.#agents;
-    const {ca, cert, key} = this.#files;
+  async #tlsAgent(): Promise<Agent | null> {
+    if (this.#tls !== null) return this.#tls;
+    const files = this.#files;
     try {
-      const [authority, own, secret] = await Promise.all([ca, cert, key].map(contentOf));
-      const shared = {keepAlive: true, maxSockets: 4, maxFreeSockets: 1};
-      const tls = new (https().Agent)({
-        ...shared,
-        ...(authority === undefined ? {} : {ca: authority}),
-        ...(own === undefined ? {} : {cert: own}),
-        ...(secret === undefined ? {} : {key: secret}),
-      });
-      this.#agents = {plain: new (http().Agent)(shared), tls};
+      const [ca, cert, key] = await Promise.all([files.ca, files.cert, files.key].map(contentOf));
+      // With the option `ca`, Node.js would parse all certificates again for each connection.
+      const secureContext = createSecureContext({ca: ca ?? (await authorities(null)), cert, key});
+      return (this.#tls ??= new (https().Agent)({...pooling, secureContext}));
     } catch {
       // A certificate or key cannot be read. The caller reports this, with the names of the files.
       return null;
     }
-    return this.#agents;
   }
 }
 
@@ -110,7 +117,7 @@ async function contentOf(path: string | null): Promise<Buffer | undefined> {
   return path === null ? undefined : readFile(path);
 }
 
-async function exchange(question: HttpQuestion, agents: Agents): Promise<HttpOutcome> {
+async function exchange(question: HttpQuestion, route: Route): Promise<HttpOutcome> {
   return new Promise((resolve) => {
     const {timeoutMs} = question;
     let request: ClientRequest | null = null;
@@ -123,7 +130,7 @@ async function exchange(question: HttpQuestion, agents: Agents): Promise<HttpOut
       resolve(outcome);
     };
     try {
-      request = open(question, agents, end);
+      request = open(question, route, end);
     } catch (error) {
       end(faultOf(error));
     }
@@ -132,7 +139,7 @@ async function exchange(question: HttpQuestion, agents: Agents): Promise<HttpOut
 
 function open(
   {endpoint, path, body, token}: HttpQuestion,
-  agents: Agents,
+  {agent, host}: Route,
   end: (outcome: HttpOutcome) => void,
 ): ClientRequest {
   const text = JSON.stringify(body);
@@ -142,8 +149,9 @@ function open(
     'content-length': Buffer.byteLength(text),
     ...(token === null ? {} : {authorization: token}),
   };
-  const options = {method: 'POST', headers, agent: isTls ? agents.tls : agents.plain};
+  const options = {method: 'POST', headers, agent, lookup: host.lookup};
   const request = (isTls ? https() : http()).request(`${endpoint}${path}`, options);
+  host.watch(request);
   request.on('error', (error) => end(faultOf(error)));
   request.on('response', (response) => {
     const parts: Buffer[] = [];

@@ -144,12 +144,14 @@ function shortest(groups: readonly number[]): string {
 
 /** Returns the first address in /etc/hosts that has this name (hosts(5)). */
 export function addressInHosts(text: string, name: string): IpAddress | null {
+  return addressesInHosts(text, name)[0] ?? null;
+}
+
+/** Returns all addresses of a name in the text of /etc/hosts, in the order of their lines. */
+export function addressesInHosts(text: string, name: string): readonly IpAddress[] {
   const wanted = name.toLowerCase();
-  for (const line of text.split('\n')) {
+  return text.split('\n').flatMap((line) => {
     const [address = '', ...names] = line.replace(/#.*/, '').trim().split(/\s+/);
-    if (!names.some((one) => one.toLowerCase() === wanted)) continue;
-    const parsed = parseAddress(address);
-    if (parsed !== null) return parsed;
-  }
-  return null;
+    return names.some((one) => one.toLowerCase() === wanted) ? (parseAddress(address) ?? []) : [];
+  });
 }

@@ -15,6 +15,8 @@ export interface BucketReport {
   readonly fault: string | null;
   /** False if the store can not keep a late write from replacing a newer one. */
   readonly heedsIfMatch: boolean | null;
+  /** True if the bucket keeps the old versions of an object. Null if the test has failed. */
+  readonly keepsVersions: boolean | null;
   readonly writesPerMonth: number;
   readonly readsPerMonth: number;
 }
@@ -28,9 +30,9 @@ export async function tryBucket(url: string, access: BucketAccess, node: string)
   try {
     // The daemon has a trial of its own.
     const matching = await promised(port.timers, tryStore(port, `${node}.check`, requestMs));
-    return {fault: null, heedsIfMatch: matching !== 'none'};
+    return {fault: null, heedsIfMatch: matching !== 'none', keepsVersions: store.keepsVersions};
   } catch (error) {
-    return {fault: messageOf(error), heedsIfMatch: null};
+    return {fault: messageOf(error), heedsIfMatch: null, keepsVersions: null};
   } finally {
     store.close();
   }

@@ -49,16 +49,22 @@ function offerText(config: ClusterConfig, weak: ReadonlySet<NodeName>): string |
 
 export function bucketLines(reports: readonly BucketReport[]): readonly Line[] {
   const millions = (count: number): string => `${(count / 1e6).toFixed(1)} million`;
-  return reports.flatMap(({id, fault, heedsIfMatch, writesPerMonth, readsPerMonth}) => {
+  return reports.flatMap((report) => {
+    const {id, fault, heedsIfMatch, writesPerMonth, readsPerMonth} = report;
     const counts = `${millions(writesPerMonth)} writes and ${millions(readsPerMonth)} reads`;
     const late = heedsIfMatch
       ? ''
       : ' It ignores If-Match, so it gives no lease for a minute after a write without an answer.';
     const works = `The bucket of ${id} works. The cluster makes about ${counts} a month.${late}`;
     const fails = `The bucket of ${id}: ${fault}. The forecast below assumes that it works.`;
+    const versions =
+      `The bucket of ${id} has versioning enabled, so it keeps every write: about ` +
+      `${millions(writesPerMonth)} old versions a month, which the store may charge for. ` +
+      'Suspend versioning, or add a lifecycle rule that deletes noncurrent versions after one day.';
     return [
       blank,
       ...(fault === null ? labelled('note', 'plain', works) : labelled('fails', 'bad', fails)),
+      ...(report.keepsVersions === true ? labelled('warning', 'warn', versions) : []),
     ];
   });
 }

@@ -7,6 +7,7 @@ import {createInterface} from 'node:readline';
 import type {ArbiterAnswer} from '../../arbitration/arbiter.ts';
 import {requestBlocks, requestRecord} from '../../base/common/lease-request.ts';
 import {awaited} from '../../base/common/work.ts';
+import {saveAddressesIn} from '../../base/host/remote-host.ts';
 import {hostRuntime} from '../../base/host/runtime.ts';
 import type {DiskConfig} from '../../config/types.ts';
 import {lineOf, machineMs as nowMs} from '../../guard/io/wire.ts';
@@ -63,6 +64,7 @@ function writeRequest({node}: Order, disk: DiskConfig, done: () => void): void {
 }
 
 async function serve(order: Order): Promise<void> {
+  saveAddressesIn(order.state);
   const ports: WatcherPorts = {
     timers: {...hostRuntime, nowMs},
     readDisk: (disk, listener) =>

@@ -10,6 +10,8 @@ export type StopHelperSetup = Pick<DriverHost, 'node' | 'environment'>;
 
 export type WithKeys<Order extends WatchOrder | RequestOrder> = Order & {
   readonly keys: readonly SealKey[];
+  /** The state directory, which has the last known addresses of the bucket and the witness. */
+  readonly state?: string;
 };
 
 export function pack(order: object): string {

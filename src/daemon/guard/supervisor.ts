@@ -44,7 +44,7 @@ export class GuardSupervisor {
     const packed = (order: WatchOrder | RequestOrder): string => {
       const {name, nodes, timing, disks, arbiter} = order.config;
       const {keys} = options.lease();
-      return pack({...order, keys, config: {name, nodes, timing, disks, arbiter}});
+      return pack({...order, keys, state, config: {name, nodes, timing, disks, arbiter}});
     };
     this.#options = options;
     this.#supervisor = new Supervisor({

@@ -5,8 +5,8 @@
  */
 
 import {Resolver} from 'node:dns/promises';
-import {readFile} from 'node:fs/promises';
 import {parseAddress, type IpAddress} from '../../base/common/ip-address.ts';
+import {resolvConf, searched} from '../../base/host/resolver-files.ts';
 import type {Deadline} from '../../base/os/deadline.ts';
 
 /**
@@ -94,25 +94,4 @@ function firstOf(texts: readonly string[]): IpAddress | null {
 function byBytes(left: IpAddress, right: IpAddress): number {
   const at = left.bytes.findIndex((byte, index) => byte !== right.bytes[index]);
   return at < 0 ? 0 : left.bytes[at]! - right.bytes[at]!;
-}
-
-/** Returns the fully qualified names to query, in the search order of resolv.conf(5). */
-export function searched(name: string, conf: string): readonly string[] {
-  if (name.endsWith('.')) return [name];
-  const lines = conf.split('\n').map((line) => line.trim().split(/\s+/));
-  const domains = lines.findLast(([key]) => key === 'search' || key === 'domain')?.slice(1) ?? [];
-  const options = lines.filter(([key]) => key === 'options').flat();
-  const ndots = Number(options.findLast((one) => /^ndots:\d+$/.test(one))?.slice(6) ?? 1);
-  const longer = domains.filter((one) => one !== '.').map((domain) => `${name}.${domain}`);
-  return name.split('.').length > ndots ? [name, ...longer] : [...longer, name];
-}
-
-async function resolvConf(): Promise<string> {
-  try {
-    return await readFile('/etc/resolv.conf', 'utf8');
-  } catch {
-    // If resolv.conf can not be read, treat it as empty. The defaults then apply: only the name
-    // server on this host is asked, and no search domain is added to the name.
-    return '';
-  }
 }

@@ -9,6 +9,7 @@
 
 import {readFile, rename, writeFile} from 'node:fs/promises';
 import {addressInHosts, parseAddress, type IpAddress} from '../../base/common/ip-address.ts';
+import {hostsFile} from '../../base/host/resolver-files.ts';
 import {askServers, type Patience} from './name-servers.ts';
 import {Deadline} from '../../base/os/deadline.ts';
 
@@ -138,13 +139,5 @@ export class Names {
       // Ignore a failed write, for example on a full disk. The names are still cached in memory,
       // and only have to be resolved again after a restart of the daemon.
     }
-  }
-}
-
-async function hostsFile(): Promise<string> {
-  try {
-    return await readFile('/etc/hosts', 'utf8');
-  } catch {
-    return ''; // The file does not exist, so only the name servers are asked.
   }
 }

@@ -7,6 +7,7 @@
 import {backoff} from '../../base/common/backoff.ts';
 import type {DiskConfig} from '../../config/types.ts';
 import {attempt} from '../../base/host/faults.ts';
+import {addressesSavedIn} from '../../base/host/remote-host.ts';
 import {leanFlags, programUrl, startHelper, type Helper} from '../../base/host/start-helper.ts';
 import {assert} from '../../base/common/assert.ts';
 import type {NodeName} from '../../base/common/ids.ts';
@@ -172,6 +173,7 @@ export class DiskClient {
         ? {script: programUrl(new URL('./disk-helper.js', import.meta.url)), flags: helperFlags}
         : {script: programUrl(new URL('./bucket/helper.js', import.meta.url)), flags: leanFlags}),
       isUrgent: true,
+      environment: {HA_STATE: addressesSavedIn()},
       argument: JSON.stringify(this.#task),
       onText: (text) =>
         attempt(

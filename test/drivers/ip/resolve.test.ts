@@ -2,7 +2,7 @@ import {mkdtempSync, readFileSync, rmSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
-import {searched} from '../../../src/drivers/ip/name-servers.ts';
+import {searched} from '../../../src/base/host/resolver-files.ts';
 import {Names} from '../../../src/drivers/ip/resolve.ts';
 import {parseAddress, type IpAddress} from '../../../src/base/common/ip-address.ts';
 import {NameServer, type NameRow} from '../../emulators/name-server.ts';

@@ -13,7 +13,7 @@ const exported = (value: string): string =>
 
 const files = {
   'aws': profile('default'),
-  'aws with another profile': `${profile('work', 'OTHER')}aws_session_token = t\n${profile('default')}`,
+  'two profiles': `${profile('work', 'OTHER')}aws_session_token = t\n${profile('default')}`,
   'aws with quotes and comments': `[a]\naccess_key = "${id}" # new\nsecret_key = ${secret} ; key\n`,
   's3cmd': `# access_key = old\naccess_key = ${id}\naccess_token = \nsecret_key = ${secret}\n`,
   'rclone':

@@ -5,6 +5,7 @@
 
 import {createInterface} from 'node:readline';
 import {promised} from '../../../base/common/work.ts';
+import {saveAddressesIn} from '../../../base/host/remote-host.ts';
 import {BucketSlots} from '../../medium/bucket-slots.ts';
 import {Rounds} from '../../medium/round.ts';
 import type {DiskCommand, DiskReport, DiskTask} from '../disk-messages.ts';
@@ -16,6 +17,7 @@ process.title = 'ha-bucket';
 
 const {device, own, peers, bucket} = JSON.parse(process.argv[2] ?? '') as DiskTask;
 const seat = {node: own.node, slotBytes: own.lengthBytes, ioMs: bucket!.ioMs};
+saveAddressesIn(process.env['HA_STATE']);
 const store = new Store(device, bucket!);
 const port = portOf(store);
 const slots = new BucketSlots(port, seat);

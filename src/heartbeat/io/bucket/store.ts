@@ -1,10 +1,12 @@
 /** Reads and writes small objects of an S3 store. A fault names its cause and its remedy. */
 
-import {readFileSync} from 'node:fs';
 import * as http from 'node:http';
 import * as https from 'node:https';
+import {createSecureContext} from 'node:tls';
 import aws4 from 'aws4';
 import {messageOf} from '../../../base/common/result.ts';
+import {authorities} from '../../../base/host/authorities.ts';
+import {RemoteHost} from '../../../base/host/remote-host.ts';
 import type {BucketAccess} from '../../../config/types.ts';
 import {BucketFault, BusyFault} from '../../medium/bucket-port.ts';
 import type {Stored, Writing, Written} from '../../medium/bucket-port.ts';
@@ -26,27 +28,37 @@ interface Answer extends Stored {
   /** The name of the error, such as `NoSuchKey`. */
   readonly code: string;
   readonly region: string | undefined;
+  /** True if the store has created a version of the object, and so keeps the former ones. */
+  readonly isVersioned: boolean;
 }
 
 /** A slot has 44,000 characters at most. */
 const bytesMax = 100_000;
+/** While the store's certificate is refused, the authorities are read again this often, ms. */
+const rereadMs = 5_000;
 
 export class Store {
   readonly #url: URL;
   readonly #access: BucketAccess;
   readonly #credentials: CredentialSource;
-  #agent: http.Agent | undefined;
+  readonly #host: RemoteHost;
+  #agent: Promise<http.Agent> | undefined;
+  /** When the agent first refused a certificate. */
+  #distrustedMs: number | undefined;
+  /** True if the answer to the last write showed that the bucket keeps old versions. */
+  keepsVersions = false;
 
   /** The objects lie below `url`. */
   constructor(url: string, access: BucketAccess) {
     this.#url = new URL(url);
+    this.#host = new RemoteHost(url);
     this.#access = access;
     this.#credentials = new CredentialSource(access);
   }
 
-  /** Fetches the credentials. The first request reports if that fails. */
+  /** Fetches the credentials and the CA certificates. The first request reports if that fails. */
   async prepare(): Promise<void> {
-    await Promise.resolve(this.#credentials.get()).catch(() => null);
+    await Promise.allSettled([Promise.resolve(this.#credentials.get()), this.#connections()]);
   }
 
   /** Null if there is no such object. */
@@ -62,6 +74,7 @@ export class Store {
     const headers = precondition && headersOf(precondition);
     const answer = await this.#ask({...how, ...(headers && {headers}), method: 'PUT', name, body});
     const {status, code, tag} = answer;
+    if (status === 200) this.keepsVersions = answer.isVersioned;
     if (status === 200 && code === '') return {text: body, tag};
     if (headers !== undefined && (status === 412 || status === 409 || code === 'NoSuchKey'))
       return 'unmet';
@@ -70,7 +83,8 @@ export class Store {
   }
 
   close(): void {
-    this.#agent?.destroy();
+    this.#agent?.then((agent) => agent.destroy()).catch(() => null);
+    this.#agent = undefined;
   }
 
   async #ask(question: Question, isRepeated = false): Promise<Answer> {
@@ -89,11 +103,12 @@ export class Store {
     };
     const signed = aws4.sign(unsigned, await this.#credentials.get());
     const web = protocol === 'https:' ? https : http;
-    this.#agent ??= new web.Agent({keepAlive: true, ...this.#trust()});
+    const agent = await this.#connections();
     question.beforeSending?.();
     const signal = AbortSignal.timeout(withinMs);
-    const options = {method, headers: signed.headers, agent: this.#agent, signal};
+    const options = {method, headers: signed.headers, agent, signal, lookup: this.#host.lookup};
     const request = web.request(origin + path, options);
+    this.#host.watch(request);
     try {
       return await answerTo(request.end(body));
     } catch (error) {
@@ -103,24 +118,38 @@ export class Store {
       const mayRepeat = !isRepeated && headers !== undefined;
       if (request.reusedSocket && code === 'ECONNRESET' && mayRepeat)
         return this.#ask(question, true);
-      const isSent = !/^(?:ECONNREFUSED|ENOTFOUND|EAI_AGAIN)$/.test(code);
+      const {lookupFault} = this.#host;
+      if (lookupFault !== null) throw new BucketFault(lookupFault);
+      const isSent = !/^(?:ECONNREFUSED|ENOTFOUND)$/.test(code);
       if (signal.aborted)
         throw new BucketFault('the store does not answer in time: check it, or raise "io"', isSent);
-      if (/CERT|SELF_SIGNED|UNABLE_TO_VERIFY/.test(code))
+      if (/CERT|SELF_SIGNED|UNABLE_TO_VERIFY/.test(code)) {
+        this.#distrustedMs ??= performance.now();
         throw new BucketFault(`its certificate is refused (${code}): check the URL and ca_file`);
+      }
       if (code === 'EPROTO') throw new BucketFault('it speaks no TLS there: check the URL');
       const why = code || messageOf(error);
       throw new BucketFault(`the store is not reached (${why}): check the URL and the way`, isSent);
     }
   }
 
-  #trust(): {readonly ca?: Buffer} {
-    const {caFile} = this.#access;
-    try {
-      return caFile === null ? {} : {ca: readFileSync(caFile)};
-    } catch (error) {
-      throw new BucketFault(`ca_file can not be read: ${messageOf(error)}`);
+  /** After a refused certificate the authorities are read again, in case one has been added. */
+  #connections(): Promise<http.Agent> {
+    if (performance.now() > (this.#distrustedMs ?? Infinity) + rereadMs) {
+      this.#distrustedMs = undefined;
+      this.close();
     }
+    return (this.#agent ??= this.#newAgent().catch((error: unknown) => {
+      this.#agent = undefined;
+      throw new BucketFault(`ca_file can not be read: ${messageOf(error)}`);
+    }));
+  }
+
+  async #newAgent(): Promise<http.Agent> {
+    if (this.#url.protocol !== 'https:') return new http.Agent({keepAlive: true});
+    // With the option `ca`, Node.js would parse all certificates again for each connection.
+    const secureContext = createSecureContext({ca: await authorities(this.#access.caFile)});
+    return new https.Agent({keepAlive: true, secureContext});
   }
 
   /** The store's own message may quote the request, with the token in it. */
@@ -167,7 +196,9 @@ function answerTo(request: http.ClientRequest): Promise<Answer> {
         const named = headers['x-amz-bucket-region'] ?? /<Region>([^<]+)</.exec(text)?.[1];
         const isAbout = /Redirect|AuthorizationHeaderMalformed|Region/.test(code);
         const region = isAbout ? /^[\w-]{1,40}$/.exec(String(named ?? ''))?.[0] : undefined;
-        resolve({status, code, text, tag: headers.etag ?? '', region});
+        // While versioning is suspended, each write replaces the version named "null".
+        const isVersioned = !['', 'null'].includes(String(headers['x-amz-version-id'] ?? ''));
+        resolve({status, code, text, tag: headers.etag ?? '', region, isVersioned});
       });
     });
   });

@@ -6,7 +6,7 @@ import {createTransport, type SendMailOptions} from 'nodemailer';
 import type {AlertConfig, MailWay} from '../../../config/options/alert.ts';
 import {readSecret} from '../../../base/host/secret-file.ts';
 import {greetingName} from '../mail-names.ts';
-import {authorities, connectionFault} from './authorities.ts';
+import {authorities, connectionFault} from '../../../base/host/authorities.ts';
 import {Deadline} from '../../../base/os/deadline.ts';
 
 export type Letter = SendMailOptions & {readonly from: string; readonly to: string[]};

@@ -11,7 +11,7 @@ import type {Answer} from '../answer.ts';
 import {bodyOf, filled} from '../forms.ts';
 import {refusalOf} from '../http-refusal.ts';
 import type {Message} from '../message.ts';
-import {authorities, connectionFault} from './authorities.ts';
+import {authorities, connectionFault} from '../../../base/host/authorities.ts';
 
 /** A shorter secret would match other words by chance. */
 const secretCharsMin = 4;

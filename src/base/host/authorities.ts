@@ -1,4 +1,4 @@
-/** The certificate authorities that a delivery trusts. */
+/** The certificate authorities that alerts, buckets and the client of etcd trust. */
 
 import {readFile} from 'node:fs/promises';
 import {getCACertificates} from 'node:tls';
@@ -23,7 +23,9 @@ export async function authorities(caFile: string | null): Promise<string[]> {
   }
   const texts = await Promise.all(bundles.map((path) => readFile(path, 'utf8').catch(() => '')));
   const known = (['bundled', 'extra', 'system'] as const).flatMap((one) => getCACertificates(one));
-  return [...new Set([...known, ...texts].flatMap(certificatesIn))];
+  // The sources wrap their lines differently, and parsing a certificate twice costs time.
+  const all = [...known, ...texts].flatMap(certificatesIn);
+  return [...new Map(all.map((pem) => [pem.replaceAll(/\s/g, ''), pem])).values()];
 }
 
 const certificatesIn = (text: string): string[] =>
