@@ -4,6 +4,7 @@
  */
 
 import {buildEngine} from './create.ts';
+import {guardConfigOf} from './inventory/shared.ts';
 import type {EngineOptions} from '../state/ports.ts';
 import type {Engine} from '../state/state.ts';
 import type {ServiceProbe} from '../failover/types.ts';
@@ -63,6 +64,12 @@ export function onHost(
 ): {readonly config: ServiceConfig; readonly epoch: number} | undefined {
   const service = serviceOnHost(engine, name);
   return service && {config: hostConfigOf(service), epoch: service.epoch};
+}
+
+/** Like `onHost`, but without the resources that the guard must leave to another service. */
+export function forGuard(engine: Engine, name: ServiceName): ReturnType<typeof onHost> {
+  const service = serviceOnHost(engine, name);
+  return service && {config: guardConfigOf(engine, service), epoch: service.epoch};
 }
 
 /** The service as its drivers must see it: under its old name, if it still runs under that. */

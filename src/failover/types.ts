@@ -41,6 +41,8 @@ export interface PlanStep {
    * before the start.
    */
   readonly owesStop: boolean;
+  /** Set in a start if another service holds the resource too, so that no rollback stops it. */
+  readonly isShared?: true;
   /** Set if it has failed by not answering. It is not asked again, and its stop is cut short. */
   readonly hangs?: true;
   /** Set if its check has failed in another way. If it now gives no answer, it hangs as well. */

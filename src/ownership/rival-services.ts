@@ -122,11 +122,17 @@ function unproved(question: Question, other: ServiceRuntime, peer: PeerRuntime):
   if (!passed.ok) return passed;
   const proof = passed.judged?.verdict.proof ?? 'P4';
   // A service also runs on the acknowledgements of its own nodes. Only these can rely on its lease.
-  const isLeased = proofRank(proofNeeded[other.config.serviceClass]) >= proofRank('P2');
-  const isOutside = isLeased && !other.config.nodes.includes(engine.node);
-  const needed = isOutside ? 'P4' : proofNeeded[service.config.serviceClass];
+  // A rival of a class without a lease keeps the thing when its node loses the lease.
+  const mayOutlive = needsLease(other)
+    ? !other.config.nodes.includes(engine.node)
+    : needsLease(service);
+  const needed = mayOutlive ? 'P4' : proofNeeded[service.config.serviceClass];
   if (proofRank(proof) >= proofRank(needed)) return null;
   return held(`may run on ${peer.name}, which is silent; ${wayIfOff(peer)}`);
+}
+
+function needsLease({config}: ServiceRuntime): boolean {
+  return proofRank(proofNeeded[config.serviceClass]) >= proofRank('P2');
 }
 
 function statesOf({other, peers}: Rival): readonly {state: ServiceState; handTo: number}[] {

@@ -146,6 +146,18 @@ export class Stage {
     });
   }
 
+  /** The things that are really up on the machine, in a scenario with `has`. */
+  up(node: string): readonly string[] {
+    return this.#world.machine(nodeName(node)).holdings.up();
+  }
+
+  /** Starts one resource of the service without the daemon. */
+  startByHand(node: string, service: string, rid: string): void {
+    const {name, resources} = this.engine(node).byName.get(service as ServiceName)!.config;
+    const resource = resources.find((one) => one.rid === rid)!;
+    this.#world.machine(nodeName(node)).holdings.find(name, resource).set(true);
+  }
+
   /** How many writes the copy of that node has confirmed. */
   confirmedBy(node: string): number {
     return this.#world.replication!.copies.find((one) => one.node === node)!.confirmed;

@@ -30,8 +30,12 @@ interface Claim {
 const indexes = new WeakMap<ClusterConfig, ReadonlyMap<string, readonly Claim[]>>();
 
 function claimsNamed(config: ClusterConfig, names: readonly (string | undefined)[]): Claim[] {
+  return names.flatMap((name) => indexFor(config).get(name ?? '') ?? []);
+}
+
+function indexFor(config: ClusterConfig): ReadonlyMap<string, readonly Claim[]> {
   if (!indexes.has(config)) indexes.set(config, indexOf(config));
-  return names.flatMap((name) => indexes.get(config)!.get(name ?? '') ?? []);
+  return indexes.get(config)!;
 }
 
 function indexOf(config: ClusterConfig): ReadonlyMap<string, readonly Claim[]> {
@@ -52,6 +56,20 @@ function claimsOf(service: ServiceConfig, config: ClusterConfig): readonly Claim
     things.map((thing) => [`${rid} ${thing.id}`, {service, rid, thing}] as const),
   );
   return [...new Map(claims).values()];
+}
+
+const sharing = new WeakMap<ClusterConfig, ReadonlySet<ServiceName>>();
+
+/** True if another service claims one of its things, other than a script or an agent. */
+export function hasCommonClaim(config: ClusterConfig, name: ServiceName): boolean {
+  if (!sharing.has(config)) {
+    const names = [...indexFor(config).values()].flatMap((claims) => {
+      const all = claims.flatMap(({service, thing}) => (thing.scope === 'service' ? [] : service));
+      return all.some((one) => one !== all[0]) ? all.map((one) => one.name) : [];
+    });
+    sharing.set(config, new Set(names));
+  }
+  return sharing.get(config)!.has(name);
 }
 
 const digests = new WeakMap<ClusterConfig, number>();

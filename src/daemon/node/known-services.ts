@@ -4,7 +4,7 @@
  */
 
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
-import {asStarted, engineName, onHost, type Engine} from '../../engine/index.ts';
+import {asStarted, engineName, forGuard, onHost, type Engine} from '../../engine/index.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {StopOrder} from '../../guard/stop-helper.ts';
 
@@ -12,6 +12,7 @@ export interface KnownServices {
   /** `name` is the name that the runner knows. */
   readonly get: (name: ServiceName) => ServiceConfig | undefined;
   readonly values: () => Iterable<ServiceConfig>;
+  /** The service as the guard must end it. */
   readonly held: (name: ServiceName) => StopOrder | undefined;
   /** A configured service as its drivers must see it. */
   readonly asStarted: (service: ServiceConfig) => ServiceConfig;
@@ -22,16 +23,16 @@ export interface KnownServices {
 
 export function knownServices(first: ClusterConfig, engine: () => Engine | null): KnownServices {
   const known = new Map(first.services.map((service) => [service.name, service]));
-  const held = (name: ServiceName): StopOrder | undefined => {
+  const find = (name: ServiceName, view: typeof onHost): StopOrder | undefined => {
     const live = engine();
-    return live === null ? undefined : onHost(live, name);
+    return live === null ? undefined : view(live, name);
   };
   /** The engine's `nodes` include former ones, so its configuration is taken only if it must be. */
   const choose = (own: ServiceConfig | undefined, engines: ServiceConfig | undefined) =>
     engines === undefined || engines.resources === own?.resources ? own : engines;
   return {
-    held,
-    get: (name) => choose(known.get(name), held(name)?.config),
+    held: (name) => find(name, forGuard),
+    get: (name) => choose(known.get(name), find(name, onHost)?.config),
     values: () => engine()?.services.map(({config}) => config) ?? known.values(),
     asStarted(service) {
       const live = engine();

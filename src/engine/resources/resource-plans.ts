@@ -19,6 +19,7 @@ import type {Answer} from '../../state/types.ts';
 import type {Permit} from '../../ownership/permit.ts';
 import {rolesToSend} from '../../state/roles.ts';
 import {notePlan, prepareItems} from '../inventory/items.ts';
+import {spareShared} from '../inventory/shared.ts';
 
 export interface SideOrder extends Pick<SidePlan, 'kind' | 'purpose' | 'rids' | 'order' | 'next'> {
   readonly why: Cause;
@@ -64,7 +65,7 @@ export function beginSide(
     standby: side.kind === 'start' && side.purpose === 'standby',
   });
   if (!built.ok) return built.error;
-  const plan = built.value;
+  const plan = spareShared(engine, service, built.value);
   const {id, budgetMs} = plan;
   const running = {id, startedMs: engine.nowMs, budgetMs, repair: false, aborted: false};
   service.side = {...side, ...running};

@@ -21,6 +21,7 @@ import type {Permit} from '../../ownership/permit.ts';
 import {rolesToSend} from '../../state/roles.ts';
 import {endures} from './ailing.ts';
 import {notePlan, prepareItems} from '../inventory/items.ts';
+import {spareShared} from '../inventory/shared.ts';
 
 type Action =
   | {
@@ -74,7 +75,7 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
     engine.internal.push({service, event: {type: 'plan.failed', clean, cause: why}});
     return;
   }
-  const plan = built.value;
+  const plan = spareShared(engine, service, built.value);
   service.plan = {
     id: plan.id,
     kind: plan.kind,

@@ -27,6 +27,7 @@ import {passPeers} from '../../ownership/pass-peers.ts';
 import {passOthers} from '../../ownership/instance.ts';
 import {requestProbe} from '../service/plans.ts';
 import {isAwaitingThing, noteProbe} from '../inventory/items.ts';
+import {withoutShared} from '../inventory/shared.ts';
 import {heldCause} from '../resources/parts.ts';
 import {stopForgotten} from '../resources/suspension.ts';
 import {
@@ -80,9 +81,10 @@ export function onProbeResult(
     return;
   }
   const wasTry = service.inventory.tried.length > 0;
-  const counts = noteProbe(engine, service, input.probe);
+  const own = withoutShared(engine, service, input.probe);
+  const counts = noteProbe(engine, service, own);
   const {config, inventory} = service;
-  const probe = noteChecks(engine, service, input.probe);
+  const probe = noteChecks(engine, service, own);
   if (!wasTry && inventory.tried.length > 0) requestProbe(engine, service);
   if (!counts) {
     service.probes.planAt(engine.nowMs + Math.max(unclearProbeMs, config.monitorMs));

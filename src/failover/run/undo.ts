@@ -40,6 +40,9 @@ export interface BrokenStart {
   readonly stuck: string | null;
 }
 
+/** Standby resources stay up, and so do those that another service holds. */
+const isUndone = ({standby, isShared}: PlanStep): boolean => !standby && isShared !== true;
+
 export class Undo {
   readonly #start: BrokenStart;
   /** True if a stop has not succeeded although its probe says "down". */
@@ -68,7 +71,7 @@ export class Undo {
     const standing = new Standing(this.#start.execution);
     const undone: string[] = [];
     for (const stage of isLeft ? [] : byStage(every).toReversed()) {
-      const mine = stage.filter(({step}) => !step.standby).toReversed();
+      const mine = stage.filter(({step}) => isUndone(step)).toReversed();
       const stillRuns = within || stuck !== null || standing.lines.length > 0;
       const stops = mine.map((one) => this.#undoStep(one, stillRuns));
       for (const [at, fault] of (yield* all(runtime, stops)).entries()) {
@@ -97,7 +100,7 @@ export class Undo {
     const {log} = this.#start.execution;
     const line = `'start' action stopped on execution error: ${brief}`;
     log({rid: null, level: 'error', line});
-    const touched = [...this.#start.touched.values()].filter(({step}) => !step.standby);
+    const touched = [...this.#start.touched.values()].filter(({step}) => isUndone(step));
     const rids = touched.map(({step}) => step.rid).join(', ');
     const nothing = 'skip rollback start: no resource activated';
     log({rid: null, line: rids === '' ? nothing : `trying to rollback start on ${rids}`});

@@ -5,7 +5,14 @@
  */
 
 import {WriteAheadExecutor} from '../../engine/executor.ts';
-import {createEngine, engineName, nextDueMs, onHost, type Engine} from '../../engine/index.ts';
+import {
+  createEngine,
+  engineName,
+  forGuard,
+  nextDueMs,
+  onHost,
+  type Engine,
+} from '../../engine/index.ts';
 import type {Command, Effect, Input} from '../../state/types.ts';
 import {isPlacedByLoad} from '../../config/options/placement.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
@@ -244,7 +251,7 @@ export class Daemon implements ShellProcess {
     const supervisor = new SimSupervisor({
       life: this,
       guards,
-      service: (name) => onHost(this.engine, name),
+      service: (name) => forGuard(this.engine, name),
       engine: () => this.engine,
       report: (report) => {
         if (this.#firstReports === null) this.give({type: 'guard', report});

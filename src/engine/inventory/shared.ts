@@ -1,0 +1,213 @@
+/**
+ * Several services on one node can hold the same thing. They may share a read-only mount, or the
+ * active configuration may give them one address by mistake. Only the last holder removes it.
+ *
+ * Plans, probes and the guard all follow `sharedOf`. A service that stops leaves such a resource to
+ * the other holder, and then sees it as down.
+ */
+
+import {resourceId, type ResourceId} from '../../base/common/ids.ts';
+import {meet} from '../../config/service/as-started.ts';
+import {hasCommonClaim} from '../../config/service/successors.ts';
+import type {ServiceConfig} from '../../config/types.ts';
+import {isPort, thingsOf, type Thing} from '../../drivers/things.ts';
+import {mergeProbes} from '../../failover/merge-probes.ts';
+import type {ActionPlan, PlanStep, ResourceProbe, ServiceProbe} from '../../failover/types.ts';
+import {isLeased} from '../../ownership/node-lease.ts';
+import {cause, notice, persistChanged} from '../../state/emit.ts';
+import {hostConfigOf} from '../../state/host-names.ts';
+import type {Item} from '../../state/inventory.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
+import {itemOf, release, setInventory} from './items.ts';
+
+/** A resource whose stop would take `thing` away from `holder`, which has it as `item`. */
+interface Shared {
+  readonly rid: ResourceId;
+  readonly thing: Thing;
+  readonly holder: ServiceRuntime;
+  readonly item: Item;
+}
+
+/** The resources of the service that another service holds on this node. */
+function sharedOf(engine: Engine, service: ServiceRuntime): readonly Shared[] {
+  if (!mayShare(engine, service)) return [];
+  const own = service.config.resources
+    .filter(({disabled}) => !disabled)
+    .flatMap((resource) => {
+      const things = itemOf(service, resource.rid)?.things ?? thingsOf(resource, engine.config);
+      return things.filter(isRemovable).map((thing) => ({rid: resource.rid, thing}));
+    });
+  const found = new Map<ResourceId, Shared>();
+  for (const holder of engine.services) {
+    if (holder === service) continue;
+    const common = own.flatMap(({rid, thing}): readonly Shared[] => {
+      const item = holder.inventory.items.find(({things}) =>
+        things.some((one) => meet(one, thing)),
+      );
+      return item === undefined ? [] : [{rid, thing, holder, item}];
+    });
+    for (const one of common) {
+      if (!found.has(one.rid) && isSame(service, one, common)) found.set(one.rid, one);
+    }
+  }
+  return [...found.values()];
+}
+
+/** Most services share nothing, and need not be compared with all others. */
+function mayShare({config, holds}: Engine, service: ServiceRuntime): boolean {
+  const {name, removed} = service.config;
+  return (
+    hasCommonClaim(config, name) ||
+    removed === true ||
+    service.inventory.items.some(({resource}) => resource.older !== undefined) ||
+    holds.some(({successor}) => successor === name)
+  );
+}
+
+/** A stop ends only its own use of a port, or of a device that it has mounted read-only. */
+function isRemovable(thing: Thing): boolean {
+  return !isPort(thing) && thing.sharedAs !== 'read-only';
+}
+
+/**
+ * One script can serve several services and tell them apart by name. Equal commands therefore count
+ * as one program only if one service is a copy of the other, with the same address or disk, and the
+ * daemon has not started both.
+ */
+function isSame(service: ServiceRuntime, one: Shared, common: readonly Shared[]): boolean {
+  if (one.thing.scope !== 'service') return true;
+  const isCopy = common.some(
+    ({thing}) => thing.scope === 'cluster' && thing.sharedAs === undefined,
+  );
+  return isCopy && !(itemOf(service, one.rid) !== undefined && service.owner && one.holder.owner);
+}
+
+/**
+ * Returns the plan without the stops that would take something from another service. Call it for
+ * each plan before it runs. The resources that a stop leaves out pass to their other holder at once,
+ * so if two services stop together, the second one removes them.
+ */
+export function spareShared(engine: Engine, service: ServiceRuntime, plan: ActionPlan): ActionPlan {
+  const shared = sharedOf(engine, service);
+  if (shared.length === 0) return plan;
+  const isFree = ({rid}: PlanStep): boolean => shared.every((one) => one.rid !== rid);
+  if (plan.kind === 'stop') {
+    for (const one of shared) {
+      if (plan.steps.some(({rid}) => rid === one.rid)) leave(engine, service, one);
+    }
+    return {...plan, steps: plan.steps.filter(isFree)};
+  }
+  const marked = (step: PlanStep): PlanStep => (isFree(step) ? step : {...step, isShared: true});
+  return {
+    ...plan,
+    steps: plan.steps.map(marked),
+    others: plan.others.map(marked),
+    ...(plan.stopsFirst && {stopsFirst: plan.stopsFirst.filter(isFree)}),
+  };
+}
+
+function leave(engine: Engine, service: ServiceRuntime, shared: Shared): void {
+  const {rid, thing, holder, item} = shared;
+  const detail = `${rid} is not stopped, because ${holder.config.name} still uses ${thing.text}`;
+  notice(engine, 'info', service, cause('thing-held', detail));
+  const own = itemOf(service, rid);
+  if (own === undefined) return;
+  const heir = covers(holder, own) ? item.resource.rid : inherit(engine, holder, {service, own});
+  // The processes are in the cgroup of the service that has started them.
+  if (service.owner) {
+    const to = {service: holder.config.name, rid: heir};
+    engine.out.push({type: 'adopt', from: {service: service.config.name, rid}, to});
+  }
+  release(engine, service, (one) => one === own);
+}
+
+/** True if the stop of `holder` removes all that the item holds. A volume leaves its group up. */
+function covers({inventory}: ServiceRuntime, {things}: Item): boolean {
+  const held = inventory.items.flatMap((item) => item.things);
+  return things
+    .filter(isRemovable)
+    .every((thing) => held.some((one) => meet(one, thing) && one.within !== thing.id));
+}
+
+/** Adds the item to the holder as a resource without a section, which ends with its next stop. */
+function inherit(
+  engine: Engine,
+  holder: ServiceRuntime,
+  {service, own}: {readonly service: ServiceRuntime; readonly own: Item},
+): ResourceId {
+  const rid = resourceId(`${own.resource.rid}.${service.config.name}`);
+  const item: Item = {resource: {...own.resource, rid, older: 'removed'}, things: own.things};
+  const others = holder.inventory.items.filter(({resource}) => resource.rid !== rid);
+  setInventory(engine, holder, {items: [item, ...others]});
+  persistChanged(engine, holder);
+  return rid;
+}
+
+/**
+ * Returns the probe with those resources marked as down that are only up because another service
+ * holds them. Otherwise a stopped service would be found running, or partly running.
+ */
+export function withoutShared(
+  engine: Engine,
+  service: ServiceRuntime,
+  probe: ServiceProbe,
+): ServiceProbe {
+  const {config, state, held} = service;
+  // A removed or edited holder passes its resources on instead: see `hand-on.ts`.
+  const isHandedOn = ({holder, item}: Shared): boolean =>
+    engine.holds.some(
+      (hold) =>
+        hold.holder === holder.config.name &&
+        hold.rid === item.resource.rid &&
+        hold.successor === config.name,
+    );
+  const foreign = sharedOf(engine, service).filter(
+    (one) => itemOf(service, one.rid) === undefined && !isHandedOn(one),
+  );
+  if (foreign.length === 0) return probe;
+  const isStandby = (rid: ResourceId): boolean =>
+    config.resources.some((one) => one.rid === rid && one.standby);
+  const isOwnUp = ({rid, state: seen}: ResourceProbe): boolean =>
+    seen === 'up' && !isStandby(rid) && foreign.every((one) => one.rid !== rid);
+  // A service that is wholly up at its first probe is adopted, like the other holder before it.
+  const isFound = state === 'UNKNOWN' && service.bootId !== engine.bootId && probe.state === 'up';
+  const isUsed =
+    isFound ||
+    ['STARTING', 'STARTED', 'FROZEN_START'].includes(state) ||
+    (state !== 'STOPPING' && state !== 'STOP_FAILED' && probe.resources.some(isOwnUp));
+  const resources = probe.resources.map((seen): ResourceProbe => {
+    const {rid, neutral} = seen;
+    const holder = foreign.find((one) => one.rid === rid)?.holder.config.name;
+    if (holder === undefined || ((isUsed || isStandby(rid)) && !held.has(rid))) return seen;
+    const detail = `it is in use by ${holder}`;
+    return {rid, state: 'down', verifiable: true, detail, ...(neutral && {neutral})};
+  });
+  return {...probe, ...mergeProbes(resources, config.resources)};
+}
+
+/** The guard takes a new object for a change, so each configuration is made only once. */
+const made = new WeakMap<ServiceConfig, Map<string, ServiceConfig>>();
+
+/**
+ * The service as the guard must end it. A shared resource is left out, unless the guard also ends
+ * the other holder. In that case another node may take over both, so the resource must be removed.
+ */
+export function guardConfigOf(engine: Engine, service: ServiceRuntime): ServiceConfig {
+  const config = hostConfigOf(service);
+  const endsToo = ({rid, holder}: Shared): boolean =>
+    itemOf(service, rid) !== undefined &&
+    engine.guard.deadlines.has(holder.config.name) &&
+    (isLeased(engine, holder) || !isLeased(engine, service));
+  const spared = sharedOf(engine, service).flatMap((one) => (endsToo(one) ? [] : one.rid));
+  if (spared.length === 0) return config;
+  const known = made.get(config) ?? made.set(config, new Map()).get(config)!;
+  const key = spared.join();
+  if (!known.has(key)) {
+    const resources = config.resources.map((one) =>
+      spared.includes(one.rid) ? {...one, disabled: true} : one,
+    );
+    known.set(key, {...config, resources});
+  }
+  return known.get(key)!;
+}
