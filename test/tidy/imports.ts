@@ -43,7 +43,7 @@ const places: Readonly<Record<string, RegExp>> = {
   '@peculiar/asn1-schema': /^src\/base\/host\//,
   '@peculiar/asn1-x509': /^src\/base\/host\//,
   'ssh2': /^src\/base\/host\//,
-  'aws4': /^src\/heartbeat\/io\/bucket\/store\.ts$/,
+  'aws4': /^src\/heartbeat\/io\/bucket\/dialects\.ts$/,
   'pg': /^src\/drivers\/app\/postgresql\/session\.ts$/,
   'node:dgram': /^src\/heartbeat\/io\//,
   'node:child_process': /^src\/base\/(?:host|os)\//,

@@ -68,7 +68,14 @@ async function serve(order: Order): Promise<void> {
   const ports: WatcherPorts = {
     timers: {...hostRuntime, nowMs},
     readDisk: (disk, listener) =>
-      new DiskClient({...listener, disk, node: order.node, nowMs, onNote: () => undefined}),
+      new DiskClient({
+        ...listener,
+        disk,
+        node: order.node,
+        isWatcher: true,
+        nowMs,
+        onNote: () => undefined,
+      }),
     ask: await askOf(order),
     say: (message) => void process.stdout.write(lineOf(message)),
   };

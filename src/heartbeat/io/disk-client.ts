@@ -1,7 +1,6 @@
 /**
  * The daemon's side of one shared disk. A separate process does the I/O, so the daemon never waits
- * for the disk. If an access exceeds the timeout `io`, the disk counts as faulty until that access
- * finishes.
+ * for the disk.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -12,42 +11,25 @@ import {leanFlags, programUrl, startHelper, type Helper} from '../../base/host/s
 import {assert} from '../../base/common/assert.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {requestBytes} from '../../base/common/lease-request.ts';
-import {at, recordBytes} from '../layout.ts';
-import type {DiskAction} from '../medium/round.ts';
-import {monotonicMs, packSlot, unpackSlot} from './disk-messages.ts';
+import {recordBytes} from '../layout.ts';
+import {RoundQueue, type AccessResult} from '../medium/round-queue.ts';
+import {machineTimers, monotonicMs, packSlot, unpackSlot} from './disk-messages.ts';
 import type {DiskCommand, DiskReport, DiskTask, SlotRange} from './disk-messages.ts';
 
 /** The result of a disk access, for the engine's input `disk-state`. */
-export interface DiskState {
-  readonly action: DiskAction;
-  /**
-   * When the access was requested. After a successful write, the lease of this node counts from
-   * this time.
-   */
-  readonly issuedMs: number;
-  /** The error. Null if the access has succeeded. */
-  readonly fault: string | null;
-  /** The number of the heartbeat that was written. */
-  readonly sequence?: number;
-  /** Set if the slot holds a request of the guard after this write. */
-  readonly isAsked?: true;
+export interface DiskState extends AccessResult {
   /**
    * The medium's own identifier, such as a WWID or a bucket's URL. It is absent if the medium has
    * none, and if the access has failed, unless `isRolledBack` is set.
    */
   readonly identity?: string;
-  /**
-   * Set, together with a fault, if this node's slot has lost a write that had been read back. It is
-   * reported before any slot of a peer that is read from that state of the medium.
-   */
-  readonly isRolledBack?: true;
 }
-
-type Details = Pick<DiskState, 'sequence' | 'isAsked' | 'isRolledBack'>;
 
 export interface DiskClientOptions {
   readonly disk: DiskConfig;
   readonly node: NodeName;
+  /** Set if the client never writes, and its reads must still be proven to be current. */
+  readonly isWatcher?: true;
   /** The monotonic clock of the engine. */
   readonly nowMs: () => number;
   /**
@@ -57,20 +39,6 @@ export interface DiskClientOptions {
   readonly onState: (state: DiskState) => void;
   /** Called with a log message, such as a warning that direct I/O is not supported. */
   readonly onNote: (text: string) => void;
-}
-
-/** A request to the disk process that has not ended yet. */
-interface Round {
-  readonly id: number;
-  readonly issuedMs: number;
-  readonly sequence: number;
-  /**
-   * The operations of this request (write, read) whose results have not been reported to the engine
-   * yet. The first one is in progress.
-   */
-  actions: readonly DiskAction[];
-  /** Reports a fault if the process does not answer in time. */
-  timer: NodeJS.Timeout;
 }
 
 /**
@@ -88,7 +56,6 @@ const helperFlags = [
   '--no-sparkplug',
   '--disable-sigusr1',
 ];
-const actionsAll: readonly DiskAction[] = ['write', 'read'];
 /** The timeout for starting the disk process, ms. It is generous even for a busy machine. */
 const startMsMax = 10_000;
 const restartMsMin = 500;
@@ -102,16 +69,11 @@ const lineCharsMax = 1_000_000;
 export class DiskClient {
   readonly #options: DiskClientOptions;
   readonly #task: DiskTask;
+  readonly #queue: RoundQueue;
   #helper: Helper | null = null;
-  #round: Round | null = null;
   #lastId = 0;
-  #pending: {readonly bytes: Uint8Array; readonly issuedMs: number} | null = null;
-  #readDue = true;
-  #readTimer: NodeJS.Timeout | null = null;
   #startTimer: NodeJS.Timeout | null = null;
   #restartTimer: NodeJS.Timeout | null = null;
-  /** True if the process accepts commands. */
-  #ready = false;
   #restarts = 0;
   #input = '';
   #identity: string | undefined;
@@ -121,6 +83,15 @@ export class DiskClient {
     this.#options = options;
     this.#task = taskOf(options);
     if (this.#task.bucket !== undefined) this.#identity = this.#task.device.replace(/\/+$/, '');
+    const {disk, nowMs, onSlot} = options;
+    this.#queue = new RoundQueue({
+      timers: {...machineTimers, nowMs},
+      ioMs: disk.ioMs,
+      renewMs: disk.renewMs,
+      begin: (write) => this.#begin(write),
+      onSlot: (node, bytes, issuedMs) => onSlot(node as NodeName, bytes, issuedMs),
+      onResult: (result) => this.#tell(result),
+    });
     this.#start();
   }
 
@@ -140,16 +111,12 @@ export class DiskClient {
    */
   write(bytes: Uint8Array): void {
     assert(this.fits(bytes), 'a slot has the wrong length');
-    if (this.#closed) return;
-    this.#pending = {bytes, issuedMs: this.#options.nowMs()};
-    this.#next();
+    this.#queue.write(bytes);
   }
 
   /** Reads the other nodes' slots now, or as soon as the running access has ended. */
   read(): void {
-    if (this.#closed) return;
-    this.#readDue = true;
-    this.#next();
+    this.#queue.read();
   }
 
   /**
@@ -158,10 +125,8 @@ export class DiskClient {
    */
   close(): void {
     this.#closed = true;
-    const {timer} = this.#round ?? {};
-    for (const each of [this.#readTimer, this.#startTimer, this.#restartTimer, timer]) {
-      if (each) clearTimeout(each);
-    }
+    this.#queue.close();
+    for (const timer of [this.#startTimer, this.#restartTimer]) if (timer) clearTimeout(timer);
     this.#helper?.kill();
     this.#helper = null;
   }
@@ -183,11 +148,8 @@ export class DiskClient {
         ),
       onEnd: (how) => this.#ended(how),
     });
-    this.#startTimer = setTimeout(() => {
-      const issuedMs = this.#options.nowMs();
-      for (const action of actionsAll)
-        this.#state(action, issuedMs, 'the I/O process for this disk did not start in time');
-    }, startMsMax);
+    const late = 'the I/O process for this disk did not start in time';
+    this.#startTimer = setTimeout(() => this.#queue.fail(late), startMsMax);
   }
 
   #startAgain(): void {
@@ -207,30 +169,15 @@ export class DiskClient {
     if (!this.#closed) this.#ended('killed because its output could not be read');
   }
 
-  /** Sends the next request if the process is free and there is something to do. */
-  #next(): void {
-    if (this.#round !== null || !this.#ready) return;
-    const pending = this.#pending;
-    this.#pending = null;
-    if (pending === null && !this.#readDue) return;
-    this.#readDue = false;
+  #begin(write: Uint8Array | null): void {
     this.#lastId += 1;
-    this.#round = {
-      id: this.#lastId,
-      issuedMs: pending?.issuedMs ?? this.#options.nowMs(),
-      sequence: pending === null ? 0 : Buffer.from(pending.bytes).readUIntBE(at.sequence, 6),
-      actions: pending === null ? ['read'] : ['write', 'read'],
-      timer: this.#stuckTimer(),
-    };
     const command: DiskCommand = {
       id: this.#lastId,
-      write: pending && packSlot(pending.bytes),
-      writeBytes: pending?.bytes.length ?? 0,
+      write: write && packSlot(write),
+      writeBytes: write?.length ?? 0,
       untilMs: monotonicMs() + this.#options.disk.ioMs,
     };
     this.#helper?.tell(`${JSON.stringify(command)}\n`);
-    if (this.#readTimer !== null) clearTimeout(this.#readTimer);
-    this.#readTimer = setTimeout(() => this.read(), this.#options.disk.renewMs);
   }
 
   #hear(text: string): void {
@@ -245,88 +192,35 @@ export class DiskClient {
   #take(message: DiskReport): void {
     if (message.type === 'ready') {
       if (this.#startTimer !== null) clearTimeout(this.#startTimer);
-      this.#ready = true;
-      this.#next();
+      this.#queue.resume();
     } else if (message.type === 'open') {
       this.#identity = message.identity;
       if (message.note !== null) this.#options.onNote(`${this.#task.device}: ${message.note}`);
-    } else if (message.id === this.#round?.id) {
-      clearTimeout(this.#round.timer);
-      this.#progress(this.#round, message);
-    }
-  }
-
-  #progress(round: Round, message: Exclude<DiskReport, {type: 'ready' | 'open'}>): void {
-    if (message.type === 'done') {
-      this.#round = null;
-      this.#restarts = 0;
-      this.#report(round, 'read', null);
-      this.#next();
-      return;
-    }
-    round.timer = this.#stuckTimer();
-    if (message.type === 'wrote')
-      this.#report(round, 'write', null, {
-        sequence: round.sequence,
-        ...(message.isAsked && {isAsked: true}),
-      });
-    else if (message.type === 'failed')
-      this.#report(
-        round,
-        message.action,
-        message.text,
-        message.isRolledBack && {isRolledBack: true},
-      );
-    else if (message.type === 'slot') {
+    } else if (message.id === this.#lastId) {
+      if (message.type === 'done') this.#restarts = 0;
+      if (message.type !== 'slot') return this.#queue.take(message);
       const bytes = new Uint8Array(unpackSlot(message.packed, this.#task.own.lengthBytes));
-      this.#options.onSlot(message.node as NodeName, bytes, round.issuedMs);
+      this.#queue.take({type: 'slot', node: message.node, bytes});
     }
   }
 
-  /**
-   * Reports the result of a read or write to the engine, at most once per operation. A timeout does
-   * not count as a result: if an operation finishes after its timeout was reported, its result is
-   * still reported here.
-   */
-  #report(round: Round, action: DiskAction, text: string | null, details?: Details): void {
-    if (!round.actions.includes(action)) return;
-    round.actions = round.actions.filter((other) => other !== action);
-    this.#state(action, round.issuedMs, text, details);
-  }
-
-  #state(action: DiskAction, issuedMs: number, text: string | null, details?: Details): void {
-    const fault = text && `${this.#task.device}: ${text}`;
-    const identity = text === null || details?.isRolledBack === true ? this.#identity : undefined;
-    this.#options.onState({action, issuedMs, fault, ...details, ...(identity && {identity})});
-  }
-
-  #stuckTimer(): NodeJS.Timeout {
-    const {ioMs} = this.#options.disk;
-    return setTimeout(() => {
-      const round = this.#round;
-      if (round === null) return;
-      for (const action of round.actions) {
-        this.#state(action, round.issuedMs, `a ${round.actions[0]} timed out after ${ioMs} ms`);
-      }
-    }, ioMs);
+  #tell(result: AccessResult): void {
+    const fault = result.fault && `${this.#task.device}: ${result.fault}`;
+    const identity = fault === null || result.isRolledBack === true ? this.#identity : undefined;
+    this.#options.onState({...result, fault, ...(identity && {identity})});
   }
 
   #ended(how: string): void {
-    const round = this.#round;
     this.#helper = null;
-    this.#ready = false;
-    this.#round = null;
-    for (const timer of [this.#startTimer, round?.timer]) if (timer) clearTimeout(timer);
+    if (this.#startTimer !== null) clearTimeout(this.#startTimer);
     const delayMs = backoff(restartMsMin, this.#restarts, restartMsMax);
     this.#restarts += 1;
     this.#restartTimer = setTimeout(() => this.#startAgain(), delayMs);
-    const text = `the I/O process for this disk ended (${how})`;
-    const issuedMs = round?.issuedMs ?? this.#options.nowMs();
-    for (const action of actionsAll) this.#state(action, issuedMs, text);
+    this.#queue.fail(`the I/O process for this disk ended (${how})`);
   }
 }
 
-function taskOf({disk, node}: DiskClientOptions): DiskTask {
+function taskOf({disk, node, isWatcher}: DiskClientOptions): DiskTask {
   const ranges = [...disk.slotBlock].map(([owner, block]): SlotRange => ({
     node: owner,
     offsetBytes: block * recordBytes,
@@ -335,6 +229,7 @@ function taskOf({disk, node}: DiskClientOptions): DiskTask {
   const own = ranges.find((range) => range.node === node);
   const device = disk.device.get(node);
   assert(own !== undefined && device !== undefined, 'this node has no slot on the disk');
-  const bucket = disk.bucket && {bucket: {...disk.bucket, ioMs: disk.ioMs}};
+  const seat = {ioMs: disk.ioMs, renewMs: disk.renewMs, ...(isWatcher && {isWatcher})};
+  const bucket = disk.bucket && {bucket: {...disk.bucket, ...seat}};
   return {device, own, peers: ranges.filter((range) => range !== own), ...bucket};
 }

@@ -6,6 +6,7 @@ import type {Timers} from '../../base/common/work.ts';
 import {hostRuntime} from '../../base/host/runtime.ts';
 import type {BucketAccess} from '../../config/types.ts';
 import {recordBytes} from '../layout.ts';
+import type {Seat} from '../medium/bucket-slots.ts';
 import type {RoundOrder, RoundReport} from '../medium/round.ts';
 
 /** The part of the device that belongs to one node. */
@@ -21,7 +22,7 @@ export interface DiskTask {
   readonly own: SlotRange;
   readonly peers: readonly SlotRange[];
   /** Set if `device` is the URL of a bucket. */
-  readonly bucket?: BucketAccess & {readonly ioMs: number};
+  readonly bucket?: BucketAccess & Pick<Seat, 'ioMs' | 'renewMs' | 'isWatcher'>;
 }
 
 /**

@@ -23,6 +23,9 @@ export interface Stored extends Version {
  */
 export type Dialect = 'quoted' | 'bare' | 'generation';
 
+/** The preconditions that a store obeys. `none` means that it ignores or refuses all of them. */
+export type Matching = Dialect | 'none';
+
 export interface Precondition {
   readonly dialect: Dialect;
   /** The version that the write replaces. Null means that the object must not exist yet. */

@@ -1,162 +1,170 @@
-/**
- * The slots of a heartbeat disk as objects of a bucket (docs/internals/wire-format.md). The daemon
- * writes `NODE.slot`, and the guard writes `NODE.request`. The daemon cannot erase a request as it
- * does on a disk, because a late erasure would remove the next request too. Instead, its slot names
- * the request that it has dealt with.
- */
+/** The slots of a heartbeat disk as objects of a bucket (docs/internals/wire-format.md). */
 
 import {isRequest, requestBytes, requestRecord} from '../../base/common/lease-request.ts';
 import type {Timers, Work} from '../../base/common/work.ts';
 import {decodeObject, encodeObject, type SlotObject} from './bucket-object.ts';
-import {BucketFault, type BucketPort, type Stored, type Written} from './bucket-port.ts';
-import {tryStore, type Matching} from './bucket-trial.ts';
-import type {OwnSlot, SlotMedium, WriteSteps} from './round.ts';
+import {attemptsMax, BucketObjects} from './bucket-objects.ts';
+import {Pace} from './bucket-pace.ts';
+import {BucketFault, type BucketPort, type BusyFault} from './bucket-port.ts';
+import type {Matching, Stored} from './bucket-port.ts';
+import {nameOf, RequestObject} from './bucket-request.ts';
+import {tryStore} from './bucket-trial.ts';
+import {behindText, type OwnSlot, type SlotMedium, type WriteSteps} from './round.ts';
 import {together} from './together.ts';
 
 export interface Seat {
   readonly node: string;
   readonly slotBytes: number;
   readonly ioMs: number;
+  /** The longest time for which a write may be deferred. Without it, none is. */
+  readonly renewMs?: number;
+  /** True for the guard's lease watcher, which reads the slots of the peers and writes none. */
+  readonly isWatcher?: boolean;
 }
 
-/**
- * Without a precondition, nothing keeps a late write from replacing a newer one. So such a write
- * waits longer for its answer, and if none comes, the next writes do not count for a while.
- */
-const unmatchedMs = {answer: 20_000, doubt: 60_000};
 const lateText = 'a write may still arrive late, and the store ignores If-Match: wait a minute';
-/** How often one write is tried if its precondition fails, as after a late write of this node. */
-const attemptsMax = 3;
 
 export class BucketSlots implements SlotMedium {
   readonly timers: Timers;
   readonly #port: BucketPort;
+  readonly #objects: BucketObjects;
+  readonly #requests: RequestObject;
+  readonly #pace: Pace;
   readonly #seat: Seat;
   readonly #writer: string;
   #count = 0;
   #matching: Matching | null = null;
-  /** The text of the last write of the slot. */
+  /** The text of the last write of this process. */
   #text: string | undefined;
   /** That write as a read has shown it. Undefined if the last read has shown something else. */
   #own: Stored | undefined;
   #dealtWith = '';
   /** The guard's request, as the last read-back has found it. */
-  #request = '';
+  #request: Stored | null = null;
   /** The request that this process has written, if it works for the guard. */
-  #asked: {readonly text: string; readonly bytes: Uint8Array} | null = null;
-  /** When a write without a precondition last ended with an unknown outcome. */
-  #openMs = -Infinity;
+  #asked: Uint8Array | null = null;
 
   constructor(port: BucketPort, seat: Seat) {
     this.timers = port.timers;
     this.#port = port;
+    this.#objects = new BucketObjects(port, seat.ioMs);
+    this.#requests = new RequestObject(this.#objects, seat.node);
+    this.#pace = new Pace(port.timers, seat.renewMs ?? 0);
     this.#seat = seat;
     this.#writer = port.uniqueId();
   }
 
-  /** The daemon reports a fault after `io`, but an answer that comes later still counts. */
-  get #withinMs(): number {
-    return 3 * this.#seat.ioMs;
-  }
-
-  /** Tests the store, unless it has already passed the test. */
-  *prepare(): Work<Matching> {
-    return (this.#matching ??= yield* tryStore(this.#port, this.#seat.node, this.#withinMs));
+  /** Tests the store, unless it has already passed the test or this process writes no slot. */
+  *prepare(): Work<void> {
+    if (this.#seat.isWatcher === true) return;
+    this.#matching ??= yield* tryStore(this.#port, this.#seat.node, this.#objects.withinMs);
   }
 
   *write(bytes: Uint8Array, steps: WriteSteps): Work<void> {
-    if (isRequest(bytes)) return yield* this.#ask(bytes, steps);
-    const matching = yield* this.prepare();
-    // If the slot has changed, a precondition fails. Without one, only a read can reveal that.
-    let own = (matching === 'none' ? undefined : this.#own) ?? (yield* this.#inspect(steps));
-    if (bytes.length === this.#seat.slotBytes) this.#dealtWith = this.#request;
-    this.#count += 1;
-    const text = encodeObject({
-      writer: this.#writer,
-      count: this.#count,
-      dealtWith: this.#dealtWith,
-      bytes,
-    });
-    [this.#text, this.#own] = [text, undefined];
-    // If the request was delivered twice, the precondition fails although the write has succeeded.
-    for (let attempt = 1; own?.text !== text; attempt += 1) {
-      if (attempt > attemptsMax) throw new BucketFault('the slot of this node had been changed');
-      if ((yield* this.#put(text, own, steps)) !== 'unmet') break;
-      own = yield* this.#inspect(steps);
+    if (isRequest(bytes)) {
+      this.#asked = bytes;
+      this.#text = yield* this.#requests.store(this.#port.uniqueId(), steps);
+      return;
     }
-    if (this.timers.nowMs() < this.#openMs + unmatchedMs.doubt) throw new BucketFault(lateText);
+    this.#pace.check();
+    yield* this.prepare();
+    const matching = this.#matching!;
+    // If the slot has changed, a precondition fails. Without one, only a read can reveal that.
+    const own = (matching === 'none' ? undefined : this.#own) ?? (yield* this.#inspect(steps));
+    // A write of the whole slot ends the guard's request, as it does on a disk.
+    if (bytes.length === this.#seat.slotBytes && this.#isAsked) {
+      const name = yield* this.#requests.settle(this.#request!, matching, this.#port.uniqueId());
+      this.#dealtWith = name ?? this.#dealtWith;
+    }
+    this.#count += 1;
+    const names = {writer: this.#writer, count: this.#count, dealtWith: this.#dealtWith};
+    yield* this.#replace(encodeObject({...names, matching, bytes}), own, steps);
+    if (this.#objects.mayBeOvertaken) throw new BucketFault(lateText);
+  }
+
+  /**
+   * The lease watcher must not write the slot, because that is a sign of the daemon's life. Yet a
+   * cache could show it unchanged slots forever, so it writes and reads back an object of its own.
+   */
+  *beforeReading(): Work<void> {
+    if (this.#seat.isWatcher !== true) return;
+    const {node, ioMs} = this.#seat;
+    this.#text = this.#port.uniqueId();
+    const how = {matching: 'none', replaces: null, untilMs: this.timers.nowMs() + ioMs} as const;
+    yield* this.#objects.replace(`${node}.watch`, {...how, text: this.#text});
   }
 
   *readOwn(isAfterWrite: boolean): Work<OwnSlot> {
-    const {node} = this.#seat;
-    if (this.#asked !== null) {
-      const {text, bytes} = this.#asked;
-      const isStored = (yield* this.#get(`${node}.request`))?.text === text;
-      return {bytes: isStored ? bytes : new Uint8Array(bytes.length), isAsked: false};
+    const {node, isWatcher} = this.#seat;
+    if (this.#asked !== null || isWatcher === true) {
+      const found = yield* isWatcher ? this.#objects.get(`${node}.watch`) : this.#requests.read();
+      if (found === null || found.text !== this.#text) throw new BucketFault(behindText);
+      return {bytes: this.#asked ?? this.#bytesOf(null), isAsked: false};
     }
     this.#own = undefined;
+    const reading = this.#objects.get(`${node}.slot`);
     const [found, request] = isAfterWrite
-      ? yield* together(this.timers, [this.#get(`${node}.slot`), this.#requestOf(node)])
-      : [yield* this.#get(`${node}.slot`), this.#request];
+      ? yield* together(this.timers, [reading, this.#requests.read()])
+      : [yield* reading, this.#request];
     const bytes = this.#bytesOf(objectOf(node, found));
     if (found !== null && found.text === this.#text) this.#own = found;
     this.#request = request;
-    return {bytes, isAsked: request !== '' && request !== this.#dealtWith};
+    return {bytes, isAsked: this.#isAsked};
   }
 
   *readPeer(node: string): Work<Uint8Array> {
-    const reads = [this.#get(`${node}.slot`), this.#requestOf(node)] as const;
+    const reads = [
+      this.#objects.get(`${node}.slot`),
+      new RequestObject(this.#objects, node).read(),
+    ] as const;
     const [found, request] = yield* together(this.timers, reads);
     const object = objectOf(node, found);
     const slot = this.#bytesOf(object);
     const place = slot.subarray(-requestBytes);
-    const isAsked = request !== '' && request !== object?.dealtWith;
+    const isAsked = request !== null && nameOf(request) !== object?.dealtWith;
     if (isAsked && !place.some(Boolean)) place.set(requestRecord());
     return slot;
   }
 
-  *#ask(bytes: Uint8Array, steps: WriteSteps): Work<void> {
-    const text = this.#port.uniqueId();
-    this.#asked = {text, bytes};
-    const how = {withinMs: this.#withinMs, beforeSending: () => steps.sending()};
-    yield* this.#port.put(`${this.#seat.node}.request`, text, how);
+  get #isAsked(): boolean {
+    return this.#request !== null && nameOf(this.#request) !== this.#dealtWith;
   }
 
   /** Reads the slot before it is overwritten. A gateway's error page says nothing about it. */
   *#inspect(steps: WriteSteps): Work<Stored | null> {
-    const found = yield* this.#get(`${this.#seat.node}.slot`);
+    const found = yield* this.#objects.get(`${this.#seat.node}.slot`);
     const object = found && decodeObject(found.text);
     if (found === null || object !== null) steps.found(this.#bytesOf(object));
     this.#dealtWith ||= object?.dealtWith ?? '';
     return found;
   }
 
-  *#put(text: string, replaces: Stored | null, steps: WriteSteps): Work<Written> {
-    const dialect = this.#matching!;
-    const isMatched = dialect !== 'none' && replaces !== null;
-    const beforeSending = (): void => steps.sending();
-    const how = isMatched
-      ? {withinMs: this.#withinMs, precondition: {dialect, replaces}}
-      : {withinMs: unmatchedMs.answer};
-    try {
-      const put = yield* this.#port.put(`${this.#seat.node}.slot`, text, {...how, beforeSending});
-      if (put !== 'unknown') return put;
-    } catch (error) {
-      if (!isMatched && error instanceof BucketFault && error.isOpen)
-        this.#openMs = this.timers.nowMs();
-      throw error;
+  *#replace(text: string, first: Stored | null, steps: WriteSteps): Work<void> {
+    [this.#text, this.#own] = [text, undefined];
+    const how = {
+      text,
+      matching: this.#matching!,
+      untilMs: steps.untilMs,
+      beforeSending: () => steps.sending(),
+      // A single refusal is no sign of a limit, because a store may shed load at any time.
+      onRefusal: ({isThrottled}: BusyFault, count: number) => {
+        if (isThrottled && count > 1) this.#pace.noteThrottled();
+      },
+    };
+    let replaces = first;
+    for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
+      const put = yield* this.#objects.replace(`${this.#seat.node}.slot`, {...how, replaces});
+      if (put === 'unknown') {
+        this.#matching = null;
+        throw new BucketFault('the store no longer accepts preconditions, and is tested again');
+      }
+      this.#pace.noteWritten();
+      if (put !== 'unmet') return;
+      replaces = yield* this.#inspect(steps);
+      // If a request is delivered twice, its precondition fails although the write has succeeded.
+      if (replaces?.text === text) return;
     }
-    this.#matching = null;
-    throw new BucketFault('the store no longer accepts preconditions, and will be tested again');
-  }
-
-  *#get(name: string): Work<Stored | null> {
-    return yield* this.#port.get(name, this.#withinMs);
-  }
-
-  *#requestOf(node: string): Work<string> {
-    const found = yield* this.#get(`${node}.request`);
-    return found === null ? '' : found.text.replaceAll(/\W/g, '').slice(0, 40) || 'empty';
+    throw new BucketFault('the slot of this node had been changed');
   }
 
   #bytesOf(object: SlotObject | null): Uint8Array {

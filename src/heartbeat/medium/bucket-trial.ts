@@ -1,32 +1,36 @@
 /** Finds out what a store really does, with an object that nothing else reads. */
 
 import type {Work} from '../../base/common/work.ts';
+import {limitMs, retried} from './bucket-pace.ts';
 import {BucketFault} from './bucket-port.ts';
-import type {BucketPort, Dialect, Precondition, Stored} from './bucket-port.ts';
+import type {BucketPort, Matching, Precondition, Stored} from './bucket-port.ts';
 import {staleText} from './round.ts';
 
-/** The preconditions that a store obeys. `none` means that it ignores or refuses all of them. */
-export type Matching = Dialect | 'none';
+/** The test writes one object several times, so it must wait where a store limits that rate. */
+const patience = {pausesMs: [25, limitMs, limitMs, limitMs], untilMs: Infinity};
 
-/** Throws unless each read shows the last write. */
+/** Returns the kind of precondition that the store obeys. Throws unless reads show its writes. */
 export function* tryStore(port: BucketPort, node: string, withinMs: number): Work<Matching> {
   const name = `${node}.trial`;
-  const earlier: (string | undefined)[] = [undefined];
+  const earlier = new Set<string>();
   function* write(precondition?: Precondition): Work<Stored | null> {
-    const how = {withinMs, ...(precondition && {precondition})};
-    const put = yield* port.put(name, port.uniqueId(), how);
+    const [text, how] = [port.uniqueId(), {withinMs, ...(precondition && {precondition})}];
+    const put = yield* retried(port.timers, patience, () => port.put(name, text, how));
     if (typeof put === 'string') return null;
-    const {text} = (yield* port.get(name, withinMs)) ?? {};
-    // Other text is that of an earlier trial, or of one that runs beside this one.
-    if (text !== put.text && earlier.includes(text)) throw new BucketFault(staleText);
-    earlier.push(put.text);
-    return put;
+    const found = yield* retried(port.timers, patience, () => port.get(name, withinMs));
+    // An id that is new to us comes from an earlier test, or from one that runs beside this one.
+    if (found === null || earlier.has(found.text) || !/^[\w-]{1,36}$/.test(found.text))
+      throw new BucketFault(staleText);
+    earlier.add(text).add(found.text);
+    return found.text === text ? found : put;
   }
   const replaces = (yield* write())!;
-  for (const dialect of ['quoted', 'bare'] as const) {
+  const native = replaces.generation === undefined ? [] : (['generation'] as const);
+  for (const dialect of [...native, 'quoted', 'bare'] as const) {
     if ((yield* write({dialect, replaces})) === null) continue;
-    // That tag is an old one now.
-    return (yield* write({dialect, replaces})) === null ? dialect : 'none';
+    // That version has now been replaced, so the same precondition must fail.
+    if ((yield* write({dialect, replaces})) === null) return dialect;
+    break;
   }
   return 'none';
 }

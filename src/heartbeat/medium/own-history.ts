@@ -11,7 +11,7 @@ import {recordBytes} from '../layout.ts';
  * - `behind`: it lacks an acknowledged write that no read has shown yet.
  * - `rolled-back`: it has lost a write that a read has shown before.
  * - `damaged`: its heartbeat is current, but another program has changed a later record.
- * - `caught-up`: it now holds a write that an earlier read should have shown, so that read was stale.
+ * - `caught-up`: it holds a write that an earlier read has missed, so that read was stale.
  */
 export type Finding = 'current' | 'behind' | 'rolled-back' | 'damaged' | 'caught-up';
 

@@ -35,6 +35,8 @@ export interface SlotMedium {
   readonly timers: Timers;
   /** Returns when the medium has acknowledged the write. */
   write(bytes: Uint8Array, steps: WriteSteps): Work<void>;
+  /** Runs before the reads of a round that writes no slot. */
+  beforeReading?(): Work<void>;
   /** `isAsked` of the result is needed only after a write. */
   readOwn(isAfterWrite: boolean): Work<OwnSlot>;
   readPeer(node: string): Work<Uint8Array>;
@@ -51,6 +53,8 @@ export interface RoundOrder {
 export type RoundReport =
   /** One access has ended, so the timeout `io` begins again. */
   | {readonly type: 'progress'}
+  /** Nothing was written, because the medium accepts the next write only after `forMs`. */
+  | {readonly type: 'deferred'; readonly forMs: number}
   /** `isAsked`: the part of the slot that was not written may hold a request of the guard. */
   | {readonly type: 'wrote'; readonly isAsked: boolean}
   | {readonly type: 'slot'; readonly node: string; readonly bytes: Uint8Array}
@@ -70,13 +74,15 @@ export const staleText =
   'a read has not shown the last write, so this store proves nothing: ' +
   'use one with read-after-write consistency, and no cache before it';
 
+export const behindText =
+  'a write was acknowledged, but a read does not show it: ' +
+  'check for a proxy or cache that answers in place of the storage';
+
 const faultTexts: Readonly<Record<Exclude<Finding, 'current'>, string>> = {
-  'behind':
-    'a write was acknowledged, but a read does not show it: ' +
-    'check for a proxy or cache that answers in place of the storage',
+  'behind': behindText,
   'rolled-back':
     "this node's slot no longer holds its last write: the storage was restored or replaced, " +
-    'or another program or cluster writes to the slot',
+    'or another program wrote to the slot (each cluster needs its own disk or URL)',
   'damaged': 'another program wrote to the slot of this node',
   'caught-up': staleText,
 };
@@ -86,6 +92,16 @@ const faultTexts: Readonly<Record<Exclude<Finding, 'current'>, string>> = {
  * would reveal. So it counts again only after it has been right for this long.
  */
 const distrustMs = 300_000;
+
+/** A medium throws this instead of waiting, so that the reads of the round are not held up. */
+export class WriteDeferred extends Error {
+  readonly forMs: number;
+
+  constructor(forMs: number) {
+    super('the write was deferred');
+    this.forMs = Math.ceil(forMs);
+  }
+}
 
 class SlotFault extends Error {
   readonly isRolledBack: boolean;
@@ -110,9 +126,11 @@ export class Rounds {
   *run({write, untilMs, peers}: RoundOrder, report: Report): Work<void> {
     const {timers} = this.#medium;
     const written = write !== null && (yield* this.#write(write, untilMs, report)) ? write : null;
-    const own = new Task(timers, this.#readBack(written, report));
-    const reads = peers.map((node) => this.#readPeer(node, own, report));
     try {
+      if (write === null && this.#medium.beforeReading !== undefined)
+        yield* this.#medium.beforeReading();
+      const own = new Task(timers, this.#readBack(written, report));
+      const reads = peers.map((node) => this.#readPeer(node, own, report));
       yield* together(timers, [own.result(), ...reads]);
     } catch (error) {
       report(failure('read', error));
@@ -125,13 +143,16 @@ export class Rounds {
     const {timers} = this.#medium;
     let hasFailed = false;
     const fail = (error: unknown): void => {
-      if (!hasFailed) report(failure('write', error));
+      const isDeferred = error instanceof WriteDeferred;
+      if (!hasFailed)
+        report(isDeferred ? {type: 'deferred', forMs: error.forMs} : failure('write', error));
       hasFailed = true;
     };
     const found = (slot: Uint8Array): void => {
       const finding = this.#compare(slot);
       // The write still goes ahead and repairs the slot, so that the next one can count.
       if (finding === 'rolled-back' || finding === 'damaged') fail(new SlotFault(finding));
+      else report({type: 'progress'});
     };
     const sending = (): void => {
       // The other nodes would take the write as a sign that our daemon is alive now.

@@ -16,7 +16,7 @@ import {Store} from './store.ts';
 process.title = 'ha-bucket';
 
 const {device, own, peers, bucket} = JSON.parse(process.argv[2] ?? '') as DiskTask;
-const seat = {node: own.node, slotBytes: own.lengthBytes, ioMs: bucket!.ioMs};
+const seat = {...bucket!, node: own.node, slotBytes: own.lengthBytes};
 saveAddressesIn(process.env['HA_STATE']);
 const store = new Store(device, bucket!);
 const port = portOf(store);

@@ -3,7 +3,6 @@
 import * as http from 'node:http';
 import * as https from 'node:https';
 import {createSecureContext} from 'node:tls';
-import aws4 from 'aws4';
 import {messageOf} from '../../../base/common/result.ts';
 import {authorities} from '../../../base/host/authorities.ts';
 import {RemoteHost} from '../../../base/host/remote-host.ts';
@@ -11,7 +10,7 @@ import type {BucketAccess} from '../../../config/types.ts';
 import {BucketFault, BusyFault} from '../../medium/bucket-port.ts';
 import type {Stored, Writing, Written} from '../../medium/bucket-port.ts';
 import {CredentialSource} from './credentials.ts';
-import {headersOf} from './dialects.ts';
+import {headersOf, isUnknown, signedHeaders} from './dialects.ts';
 
 interface Question {
   readonly method: 'GET' | 'PUT';
@@ -78,7 +77,11 @@ export class Store {
     if (status === 200 && code === '') return {text: body, tag};
     if (headers !== undefined && (status === 412 || status === 409 || code === 'NoSuchKey'))
       return 'unmet';
-    if (headers !== undefined && (status === 501 || code === 'NotImplemented')) return 'unknown';
+    if (
+      precondition !== undefined &&
+      (isUnknown(precondition, status) || code === 'NotImplemented')
+    )
+      return 'unknown';
     throw this.#faultOf(answer);
   }
 
@@ -93,7 +96,6 @@ export class Store {
     const path = `${pathname.replace(/\/$/, '')}/${name}`;
     const {region} = this.#access;
     const unsigned = {
-      service: 's3',
       region,
       method,
       host,
@@ -101,12 +103,12 @@ export class Store {
       body: body ?? '',
       headers: {'Content-Type': 'text/plain', ...headers},
     };
-    const signed = aws4.sign(unsigned, await this.#credentials.get());
+    const signed = signedHeaders(unsigned, await this.#credentials.get());
     const web = protocol === 'https:' ? https : http;
     const agent = await this.#connections();
     question.beforeSending?.();
     const signal = AbortSignal.timeout(withinMs);
-    const options = {method, headers: signed.headers, agent, signal, lookup: this.#host.lookup};
+    const options = {method, headers: signed, agent, signal, lookup: this.#host.lookup};
     const request = web.request(origin + path, options);
     this.#host.watch(request);
     try {
@@ -166,7 +168,8 @@ export class Store {
       const {message, isOpen} = isThrottled
         ? fault('the store throttles', 'raise "renew", or use a bucket with less traffic')
         : fault('the store fails', 'ask its operator, if that lasts');
-      return new BusyFault(message, {isOpen, isThrottled});
+      // An error code comes from the store itself. A proxy may have passed the request on.
+      return new BusyFault(message, {isOpen: isOpen && code === '', isThrottled});
     }
     if (status === 404 || /^(?:MalformedXML|InvalidBucketName)$/.test(code))
       return fault('there is no such bucket', 'create it, or correct the URL');
@@ -198,7 +201,9 @@ function answerTo(request: http.ClientRequest): Promise<Answer> {
         const region = isAbout ? /^[\w-]{1,40}$/.exec(String(named ?? ''))?.[0] : undefined;
         // While versioning is suspended, each write replaces the version named "null".
         const isVersioned = !['', 'null'].includes(String(headers['x-amz-version-id'] ?? ''));
-        resolve({status, code, text, tag: headers.etag ?? '', region, isVersioned});
+        const generation = headers['x-goog-generation']?.toString();
+        const version = {tag: headers.etag ?? '', ...(generation && {generation})};
+        resolve({status, code, text, ...version, region, isVersioned});
       });
     });
   });

@@ -1,0 +1,74 @@
+/**
+ * The object `NODE.request`, in which the guard asks for the long lease. The daemon cannot erase a
+ * request as it does on a disk, because a late erasure would remove the next request too. Instead,
+ * its slot names the request that it has dealt with.
+ *
+ * If a duplicate of that request replaced a newer one, the other nodes would miss the newer one. So
+ * a slot names only a request whose precondition keeps it from being stored a second time.
+ */
+
+import type {Work} from '../../base/common/work.ts';
+import {decodeObject} from './bucket-object.ts';
+import {attemptsMax, type BucketObjects} from './bucket-objects.ts';
+import {BucketFault, type Matching, type Stored} from './bucket-port.ts';
+import type {WriteSteps} from './round.ts';
+import {together} from './together.ts';
+
+/** Begins a request that replaces no known version. A store may accept such a write twice. */
+const repeatable = 'new_';
+
+/** Returns the name under which a slot refers to this request. It is empty if there is none. */
+export function nameOf(request: Pick<Stored, 'text'> | null): string {
+  return request === null ? '' : request.text.replaceAll(/\W/g, '').slice(0, 40) || 'empty';
+}
+
+export class RequestObject {
+  readonly #objects: BucketObjects;
+  readonly #node: string;
+
+  constructor(objects: BucketObjects, node: string) {
+    this.#objects = objects;
+    this.#node = node;
+  }
+
+  read(): Work<Stored | null> {
+    return this.#objects.get(`${this.#node}.request`);
+  }
+
+  /**
+   * Stores a new request, and returns its text. The guard has no time to test the store, so it
+   * takes the kind of precondition from the daemon's slot.
+   */
+  *store(id: string, steps: WriteSteps): Work<string> {
+    const objects = this.#objects;
+    const reads = [objects.get(`${this.#node}.slot`), this.read()] as const;
+    const [slot, first] = yield* together(objects.timers, reads);
+    const matching = decodeObject(slot?.text ?? '')?.matching ?? 'none';
+    const how = {matching, untilMs: steps.untilMs, beforeSending: () => steps.sending()};
+    let replaces = first;
+    for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
+      const text = replaces === null || matching === 'none' ? repeatable + id : id;
+      const put = yield* objects.replace(`${this.#node}.request`, {...how, text, replaces});
+      if (typeof put !== 'string') return text;
+      replaces = yield* this.read();
+      if (replaces?.text === text) return text;
+    }
+    throw new BucketFault('the store has refused the precondition of the request');
+  }
+
+  /**
+   * Returns the name with which the daemon's slot can end this request, or null if that has to be
+   * tried again. A request that could be repeated is first replaced by one with the text `id`.
+   */
+  *settle(request: Stored, matching: Matching, id: string): Work<string | null> {
+    if (matching === 'none' || /^[a-z\d-]+$/i.test(request.text)) return nameOf(request);
+    const replacement = {text: id, matching, replaces: request, untilMs: 0};
+    try {
+      const put = yield* this.#objects.replace(`${this.#node}.request`, replacement);
+      return typeof put === 'string' ? null : nameOf({text: id});
+    } catch (error) {
+      if (error instanceof BucketFault) return null; // The slot must be written all the same.
+      throw error;
+    }
+  }
+}
