@@ -7,8 +7,9 @@
  * - `mark` is written by another node that wants to take over. A marked node must stop its services
  *   before it gets a new lease.
  *
- * Every write is conditional on the revision or lease that the writer last saw. So a delayed
- * request can not overwrite a newer entry.
+ * Every write is conditional on the revision that it replaces, so a delayed or repeated request
+ * changes nothing. The client adds the revisions that a request does not name, and reports a write
+ * as done only if it has read it back.
  */
 
 import type {CopyRecord} from '../base/common/copy-record.ts';

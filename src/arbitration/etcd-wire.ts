@@ -32,6 +32,20 @@ export interface WireContext {
 
 export type Json = Readonly<Record<string, unknown>>;
 
+/** The entries of a response as etcd has sent them. Keys and values are in base64. */
+export type StoredEntries = ReadonlyMap<
+  string,
+  {readonly value: string; readonly revision: number; readonly leaseId: string}
+>;
+
+/** What a transaction is built from, besides the request itself. */
+export interface WriteContext extends WireContext {
+  /** A random text that identifies the request. It is written into each entry. */
+  readonly stamp: string;
+  /** The entries that this node has read last, with the revisions that a write replaces. */
+  readonly stored: StoredEntries;
+}
+
 /** The content of the response to a transaction or a range request. */
 export interface WireReading {
   readonly clusterId: string;
@@ -58,7 +72,7 @@ export type WireResult =
 const kinds = ['node', 'member', 'out', 'term'] as const;
 type Kind = (typeof kinds)[number];
 
-const keyOf = (context: WireContext, kind: Kind, node: NodeName): string =>
+export const keyOf = (context: WireContext, kind: Kind, node: NodeName): string =>
   `${context.root}/${kind}/${node}`;
 
 /**
@@ -75,21 +89,27 @@ export function rangeBody(context: WireContext): Json {
 /**
  * Returns the etcd transaction for a request, or null if the request needs none. The last operation
  * of the transaction reads all entries.
+ *
+ * Every transaction has a condition that its own success makes false, as does any later write of
+ * the same entry. So a request that is delivered twice, or after a newer one, changes nothing.
  */
-export function txnBody(context: WireContext, question: ArbiterQuestion): Json | null {
-  const read = {request_range: rangeBody(context)};
-  const both = (compare: readonly Json[], changes: readonly Json[]): Json => ({
-    compare,
-    success: [...changes, read],
-    failure: [read],
-  });
+export function txnBody(context: WriteContext, question: ArbiterQuestion): Json | null {
+  const both = (compare: readonly Json[], changes: readonly Json[]): Json =>
+    withRead(context, compare, changes);
   const own = keyOf(context, 'node', context.self);
+  // A key that is absent again has revision 0 again, but `member` is never deleted. Each new lease
+  // writes it, so its revision tells a node's leases apart.
+  const sameMember = unchanged(context, keyOf(context, 'member', context.self));
   switch (question.kind) {
     case 'acquire': {
       const {nodeRevision, markRevision, entry, member, leaseId} = question;
       const mark = keyOf(context, 'out', context.self);
       return both(
-        [compareRevision(context, own, nodeRevision), compareRevision(context, mark, markRevision)],
+        [
+          compareRevision(context, own, nodeRevision),
+          compareRevision(context, mark, markRevision),
+          sameMember,
+        ],
         [
           put(context, own, {entry, leaseId}),
           putMember(context, member),
@@ -101,35 +121,48 @@ export function txnBody(context: WireContext, question: ArbiterQuestion): Json |
     case 'release': {
       const {member = null, leaseId} = question;
       if (member === null) return null;
-      return both([compareLease(context, own, leaseId)], [putMember(context, member)]);
+      return both([compareLease(context, own, leaseId), sameMember], [putMember(context, member)]);
     }
     case 'term': {
       const {leaseId, entry, revision} = question;
       const term = keyOf(context, 'term', context.self);
-      const same = revision === undefined ? [] : [compareRevision(context, term, revision)];
-      return both([compareLease(context, own, leaseId), ...same], [put(context, term, {entry})]);
+      const same = compareRevision(context, term, revision ?? revisionOf(context, term));
+      return both([compareLease(context, own, leaseId), same], [put(context, term, {entry})]);
     }
-    case 'mark': {
-      const {peer, leaseId, entry, short} = question;
-      const key = (kind: Kind): string => keyOf(context, kind, peer);
-      const [held, mark] = [compareLease(context, own, leaseId), put(context, key('out'), {entry})];
-      if (short === undefined) {
-        const member = context.toBase64(key('member'));
-        const isMember = {target: 'CREATE', key: member, result: 'GREATER', create_revision: '0'};
-        return both([compareRevision(context, key('node'), 0), held, isMember], [mark]);
-      }
-      return both(
-        [
-          compareRevision(context, key('term'), short.termRevision),
-          compareRevision(context, key('member'), short.memberRevision),
-          held,
-        ],
-        [{request_delete_range: {key: context.toBase64(key('node'))}}, mark],
-      );
-    }
+    case 'mark':
+      return markBody(context, question);
     case 'read':
       return null;
   }
+}
+
+function markBody(context: WriteContext, question: ArbiterQuestion & {kind: 'mark'}): Json {
+  const {peer, leaseId, entry, short} = question;
+  const key = (kind: Kind): string => keyOf(context, kind, peer);
+  const always = [
+    compareLease(context, keyOf(context, 'node', context.self), leaseId),
+    unchanged(context, key('out')),
+  ];
+  const mark = put(context, key('out'), {entry});
+  if (short === undefined) {
+    // No key has revision 1, which is that of an empty etcd. So only a member can be marked.
+    const member = compareRevision(context, key('member'), revisionOf(context, key('member')) || 1);
+    return withRead(context, [compareRevision(context, key('node'), 0), member, ...always], [mark]);
+  }
+  return withRead(
+    context,
+    [
+      compareRevision(context, key('term'), short.termRevision),
+      compareRevision(context, key('member'), short.memberRevision),
+      ...always,
+    ],
+    [{request_delete_range: {key: context.toBase64(key('node'))}}, mark],
+  );
+}
+
+function withRead(context: WireContext, compare: readonly Json[], changes: readonly Json[]): Json {
+  const read = {request_range: rangeBody(context)};
+  return {compare, success: [...changes, read], failure: [read]};
 }
 
 /**
@@ -138,18 +171,19 @@ export function txnBody(context: WireContext, question: ArbiterQuestion): Json |
  * is missing.
  */
 export function sealAnewBody(
-  context: WireContext,
+  context: WriteContext,
   {present, member}: Pick<ArbiterRow, 'present' | 'member'>,
 ): Json | null {
   if (present === null || member === null) return null;
   const {leaseId, revision: _present, ...entry} = present;
-  const {revision: _member, ...known} = member;
+  const {revision, ...known} = member;
   const own = keyOf(context, 'node', context.self);
-  return {
-    compare: [compareLease(context, own, leaseId)],
-    success: [put(context, own, {entry, leaseId}), putMember(context, known)],
-    failure: [],
-  };
+  const sameMember = compareRevision(context, keyOf(context, 'member', context.self), revision);
+  return withRead(
+    context,
+    [compareLease(context, own, leaseId), sameMember],
+    [put(context, own, {entry, leaseId}), putMember(context, known)],
+  );
 }
 
 /**
@@ -177,22 +211,32 @@ function compareRevision(context: WireContext, key: string, revision: number): J
   };
 }
 
+function revisionOf(context: WriteContext, key: string): number {
+  return context.stored.get(context.toBase64(key))?.revision ?? 0;
+}
+
+/** Returns the condition that a key has not changed since this node read it. */
+function unchanged(context: WriteContext, key: string): Json {
+  return compareRevision(context, key, revisionOf(context, key));
+}
+
 function compareLease(context: WireContext, key: string, leaseId: string): Json {
   return {target: 'LEASE', key: context.toBase64(key), result: 'EQUAL', lease: leaseId};
 }
 
 function put(
-  context: WireContext,
+  context: WriteContext,
   key: string,
   {entry, leaseId}: {readonly entry: object; readonly leaseId?: string},
 ): Json {
-  const value = context.toBase64(context.seal.close(key, JSON.stringify(entry)));
+  const text = JSON.stringify({...entry, stamp: context.stamp});
+  const value = context.toBase64(context.seal.close(key, text));
   const lease = leaseId === undefined ? {} : {lease: leaseId};
   return {request_put: {key: context.toBase64(key), value, ...lease}};
 }
 
 // peer 0.4: it may be 0.3, which ignores `extraMs`. That is told that the services keep running.
-function putMember(context: WireContext, member: MemberEntry): Json {
+function putMember(context: WriteContext, member: MemberEntry): Json {
   const {extraMs, ...rest} = member;
   const entry = member.keeping || extraMs === undefined ? rest : {...member, keeping: true};
   return put(context, keyOf(context, 'member', context.self), {entry});
@@ -237,7 +281,7 @@ type Row = {-readonly [Key in keyof ArbiterRow]: ArbiterRow[Key]};
  * Returns the part of a response that contains the entries: the last result of a transaction, or
  * the whole response to a plain read.
  */
-function lastRange(body: unknown): unknown {
+export function lastRange(body: unknown): unknown {
   const responses = field(body, 'responses');
   if (!Array.isArray(responses)) return body;
   return field((responses as readonly unknown[]).at(-1), 'response_range');

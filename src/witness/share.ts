@@ -11,7 +11,7 @@ export const share = {
   leases: 256,
   connections: 64,
   requestBytes: 32_768,
-  requestsPerSecond: 30,
+  requestsPerSecond: 45,
 } as const;
 
 /** No claim of a takeover is larger. */

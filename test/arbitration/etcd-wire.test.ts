@@ -10,7 +10,7 @@ import {
   textIn,
   txnBody,
 } from '../../src/arbitration/etcd-wire.ts';
-import type {WireContext} from '../../src/arbitration/etcd-wire.ts';
+import type {WriteContext} from '../../src/arbitration/etcd-wire.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';
 
@@ -18,7 +18,13 @@ const node1 = nodeName('node1');
 const node2 = nodeName('node2');
 
 /** Base64 and seals that can be read in a test. */
-const context: WireContext = {
+const context: WriteContext = {
+  stamp: 'f00d',
+  stored: new Map(
+    Object.entries({'member/node1': 13, 'member/node2': 14, 'term/node1': 22, 'out/node2': 9}).map(
+      ([name, revision]) => [`</understudy/blue/${name}>`, {value: '', revision, leaseId: '0'}],
+    ),
+  ),
   root: '/understudy/blue',
   self: node1,
   nodes: [node1, node2],

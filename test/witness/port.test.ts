@@ -147,9 +147,9 @@ describe.skipIf(!hasEtcd)('the port of a witness', {timeout: 120_000}, () => {
     const grant = (at: number) => red('lease/grant', {ID: String(1_000 + at), TTL: 600});
     for (let at = 0; at < share.leases; at += 1) expect((await grant(at)).ok).toBe(true);
     expect(await grant(share.leases)).toMatchObject(refused('256 leases'));
-    // With the log-in, these are 300 requests.
-    for (let at = share.leases + 2; at < 300; at += 1) expect((await grant(0)).ok).toBe(true);
-    expect(await grant(0)).toMatchObject(refused('30 requests'));
+    // With the log-in, these are 450 requests.
+    for (let at = share.leases + 2; at < 450; at += 1) expect((await grant(0)).ok).toBe(true);
+    expect(await grant(0)).toMatchObject(refused('45 requests'));
     expect(await good(node('rate'), acquire('41', {ttlMs: 600_000}))).toMatchObject({done: true});
     clock.mockReturnValue(10_002);
     expect((await grant(0)).ok).toBe(true);

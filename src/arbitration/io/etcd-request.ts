@@ -3,6 +3,7 @@
  * and every response has a size limit. Errors are returned, not thrown.
  */
 
+import {randomInt} from 'node:crypto';
 import {readFile} from 'node:fs/promises';
 import type {Agent, ClientRequest} from 'node:http';
 import {createSecureContext} from 'node:tls';
@@ -142,7 +143,7 @@ function open(
   {agent, host}: Route,
   end: (outcome: HttpOutcome) => void,
 ): ClientRequest {
-  const text = JSON.stringify(body);
+  const text = randomSpace() + JSON.stringify(body);
   const isTls = endpoint.startsWith('https:');
   const headers = {
     'content-type': 'application/json',
@@ -169,6 +170,17 @@ function open(
   });
   request.end(text);
   return request;
+}
+
+/**
+ * Returns white space that makes a request's body unique. All renewals of a lease would otherwise
+ * have the same text, which a cache could answer. A witness permits no query and no other field.
+ */
+function randomSpace(): string {
+  return randomInt(2 ** 40)
+    .toString(2)
+    .replaceAll('0', ' ')
+    .replaceAll('1', '\t');
 }
 
 function unusable(detail: string): HttpOutcome & {readonly ok: false} {

@@ -3,19 +3,26 @@
  * at a time. Within one deadline it tries the etcd members in turn until one responds.
  */
 
+import {randomBytes} from 'node:crypto';
+import {isDeepStrictEqual} from 'node:util';
 import type {ArbiterConfig, ArbiterFiles} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {ArbiterAnswer, ArbiterOutcome, ArbiterQuestion, WriteFault} from '../arbiter.ts';
 import {isFull} from '../etcd-answer.ts';
+import {probeBody, probedLease, showsChanges, storedIn} from '../etcd-readback.ts';
 import {
+  field,
   numberIn,
   rangeBody,
   readAnswer,
   readKeepAlive,
   sealAnewBody,
   txnBody,
+  type Json,
   type Seal,
+  type StoredEntries,
   type WireContext,
+  type WriteContext,
 } from '../etcd-wire.ts';
 import {EtcdSession, trialWrite, warningsIn, type Asked} from './etcd-session.ts';
 
@@ -31,6 +38,19 @@ export interface EtcdOptions {
 }
 
 type Fault = Asked & {readonly ok: false};
+type Good = ArbiterOutcome & {readonly ok: true};
+
+/** An outcome, with the raft term of its response. */
+type Reading = {readonly ok: true; readonly term: string; readonly outcome: Good} | Fault;
+
+/** The guard sends its request to each member at once, and these writes compete with each other. */
+const writeTriesMax = 4;
+
+const notFromEtcd =
+  'the response does not match the request, so it may not come from etcd: ' +
+  'remove any cache or proxy between this node and etcd that answers by itself';
+
+const newStamp = (): string => randomBytes(8).toString('hex');
 
 export class EtcdArbiter {
   readonly #options: EtcdOptions;
@@ -44,6 +64,8 @@ export class EtcdArbiter {
    * renewal signs the entries again.
    */
   #isSealed = false;
+  /** The entries in the last response. Null until there has been one. */
+  #stored: StoredEntries | null = null;
 
   constructor(options: EtcdOptions) {
     const {config, cluster, self, nodes, seal} = options;
@@ -79,8 +101,9 @@ export class EtcdArbiter {
         return this.#renew(question, untilMs);
       case 'release':
         return this.#release(question, untilMs);
-      case 'read':
       case 'term':
+        return this.#term(question, untilMs);
+      case 'read':
       case 'mark':
         return this.#read(question, untilMs);
     }
@@ -102,7 +125,7 @@ export class EtcdArbiter {
     const grantedMs = (numberIn(granted.body, 'TTL') ?? seconds) * 1_000;
     const read = await this.#read(question, untilMs);
     if (!read.ok) return read;
-    return {...read, grantedMs, done: this.#holds(read, leaseId)};
+    return {...read, grantedMs, done: read.done && this.#holds(read, leaseId)};
   }
 
   /**
@@ -118,7 +141,12 @@ export class EtcdArbiter {
     const kept = await this.#post('/v3/lease/keepalive', {ID: leaseId}, untilMs);
     if (!kept.ok) return kept;
     const alive = readKeepAlive(kept.body);
-    if (alive === null) return lost('the response to a lease renewal is not a valid etcd response');
+    if (alive === null)
+      return this.#reject('the response to a lease renewal is not a valid etcd response');
+    // A renewal that writes `member` is confirmed by reading that entry back.
+    const needsProbe = alive.ttlMs > 0 && question.member === null;
+    const probed = needsProbe ? await this.#probe(leaseId, untilMs) : true;
+    if (typeof probed !== 'boolean') return probed;
     const read = await this.#reading(question, untilMs);
     if (!read.ok) return read;
     const {term, outcome} = read;
@@ -128,9 +156,30 @@ export class EtcdArbiter {
       );
     }
     const done = alive.ttlMs > 0 && this.#holds(outcome, leaseId);
+    if (done && !(probed && outcome.done)) return this.#reject(notFromEtcd);
     if (done && !this.#isSealed) await this.#sealAnew(outcome, untilMs);
     const writeFault = done && question.testsWrite === true ? await this.#testWrite(untilMs) : null;
     return {...outcome, grantedMs: alive.ttlMs, done, ...(writeFault !== null && {writeFault})};
+  }
+
+  /** Reads this node's `node` entry alone (see `probeBody`). True if it has this lease. */
+  async #probe(leaseId: string, untilMs: number): Promise<boolean | Fault> {
+    const asked = await this.#post('/v3/kv/range', probeBody(this.#context, newStamp()), untilMs);
+    if (!asked.ok) return asked;
+    const stored = storedIn(asked.body);
+    const found = probedLease(this.#context, stored);
+    return found === null && stored.size > 0 ? this.#reject(notFromEtcd) : found === leaseId;
+  }
+
+  /** If a request for the long lease is not done, the caller concludes that it has no lease. */
+  async #term(
+    question: ArbiterQuestion & {readonly kind: 'term'},
+    untilMs: number,
+  ): Promise<ArbiterOutcome> {
+    const read = await this.#read(question, untilMs);
+    if (!read.ok || question.revision !== undefined) return read;
+    const holds = this.#holds(read, question.leaseId);
+    return holds && !read.done ? this.#reject(notFromEtcd) : {...read, done: holds};
   }
 
   async #testWrite(untilMs: number): Promise<WriteFault | null> {
@@ -143,10 +192,12 @@ export class EtcdArbiter {
    * Rewrites this node's entries with a signature from the current cluster key. Otherwise they
    * would fail verification once the old key is removed.
    */
-  async #sealAnew({rows}: ArbiterOutcome & {readonly ok: true}, untilMs: number): Promise<void> {
+  async #sealAnew({rows}: Good, untilMs: number): Promise<void> {
     const own = rows.find(({node}) => node === this.#context.self);
-    const body = own === undefined ? null : sealAnewBody(this.#context, own);
-    if (body !== null) this.#isSealed = (await this.#post('/v3/kv/txn', body, untilMs)).ok;
+    const txn = own === undefined ? null : sealAnewBody(this.#writeContext(newStamp()), own);
+    if (txn === null) return;
+    const written = await this.#exchange(txn, untilMs);
+    this.#isSealed = written.ok && written.outcome.done;
   }
 
   /**
@@ -166,7 +217,7 @@ export class EtcdArbiter {
     return read.ok ? {...read, done: !this.#holds(read, leaseId)} : read;
   }
 
-  #holds(outcome: ArbiterOutcome & {readonly ok: true}, leaseId: string): boolean {
+  #holds(outcome: Good, leaseId: string): boolean {
     const {self} = this.#context;
     return outcome.rows.find(({node}) => node === self)?.present?.leaseId === leaseId;
   }
@@ -176,25 +227,65 @@ export class EtcdArbiter {
     return read.ok ? read.outcome : read;
   }
 
-  async #reading(
-    question: ArbiterQuestion,
-    untilMs: number,
-  ): Promise<
-    | {readonly ok: true; readonly term: string; readonly outcome: ArbiterOutcome & {ok: true}}
-    | Fault
-  > {
-    const txn = txnBody(this.#context, question);
+  /**
+   * Carries out the request's transaction, or only reads if it needs none. If an entry has changed
+   * since it was read, for example by a write whose response was lost, the transaction is sent
+   * again with the new revision. The caller is still waiting then, so it has made no newer write.
+   */
+  async #reading(question: ArbiterQuestion, untilMs: number): Promise<Reading> {
+    const stamp = newStamp();
+    const build = (): Json | null => txnBody(this.#writeContext(stamp), question);
+    if (this.#stored === null && build() !== null) {
+      const first = await this.#exchange(null, untilMs);
+      if (!first.ok) return first;
+    }
+    for (let tried = 0; tried < writeTriesMax; tried += 1) {
+      const txn = build();
+      const read = await this.#exchange(txn, untilMs);
+      if (!read.ok || read.outcome.done || isDeepStrictEqual(build(), txn)) return read;
+    }
+    return lost(`other requests changed the entry during ${writeTriesMax} attempts to write it`);
+  }
+
+  #writeContext(stamp: string): WriteContext {
+    return {...this.#context, stamp, stored: this.#stored ?? new Map()};
+  }
+
+  /**
+   * Sends one transaction, or reads all entries if `txn` is null. The transaction is done if the
+   * entries show its changes. Its conditions may have failed even so, if a member whose response
+   * was lost has already carried it out.
+   */
+  async #exchange(txn: Json | null, untilMs: number): Promise<Reading> {
     const asked =
       txn === null
         ? await this.#post('/v3/kv/range', rangeBody(this.#context), untilMs)
         : await this.#post('/v3/kv/txn', txn, untilMs);
     if (!asked.ok) return asked;
     const result = readAnswer(this.#context, asked.body);
-    if (!result.ok) return result;
+    if (!result.ok) return result.fault === 'foreign' ? result : this.#reject(result.detail);
     const {clusterId, revision, term, succeeded, rows} = result.reading;
-    const done = txn === null || succeeded;
+    const stored = storedIn(asked.body);
+    const done = txn === null || showsChanges(txn, stored);
+    const isGenuine =
+      txn === null
+        ? probedLease(this.#context, stored) === null
+        : field(asked.body, 'responses') !== undefined && (done || !succeeded);
+    if (!isGenuine) return this.#reject(notFromEtcd);
+    this.#stored = stored;
     const outcome = {done, clusterId, revision, grantedMs: null, rows, ...warningsIn(asked.body)};
     return {ok: true, term, outcome: {ok: true, ...outcome}};
+  }
+
+  /**
+   * Fails the whole request, because its earlier responses came from the same source. The next
+   * request goes to another member.
+   */
+  #reject(detail: string): Fault {
+    const {endpoints} = this.#options.config;
+    const endpoint = endpoints[this.#favourite];
+    this.#favourite = (this.#favourite + 1) % endpoints.length;
+    return lost(`${endpoint}: ${detail}`);
   }
 
   /** Tries the members one after the other. Each gets an equal share of the remaining time. */

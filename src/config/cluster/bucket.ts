@@ -23,7 +23,7 @@ export const bucketKeys = {
   credentials_file: key.path('File with the access key and its secret, mode 0600.', {}),
   credentials_command: key.command('Or a command that prints them.', {pathOnly: true}),
   ca_file: key.path('Certificates that signed that of the store.', {
-    otherwise: 'the usual CA certificates',
+    otherwise: 'the CA certificates of the system',
   }),
   io: key.duration('Longest time for one request (D).', {
     range: ['50ms', '1m'],
