@@ -27,7 +27,11 @@ async function swarm(from: number, seeds: number): Promise<Outcome> {
   );
   const {drawMeddling, isMeddlingSeed} =
     await load<typeof import('../../src/tools/sim/meddling.ts')>('tools/sim/meddling.ts');
+  const {drawMediumRun, isMediumSeed} = await load<
+    typeof import('../../src/tools/sim/medium-runs.ts')
+  >('tools/sim/medium-runs.ts');
   const kinds = [
+    [isMediumSeed, drawMediumRun],
     [isCopySeed, drawCopies],
     [isEditSeed, drawEdits],
     [isMeddlingSeed, drawMeddling],

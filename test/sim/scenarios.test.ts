@@ -10,6 +10,7 @@ import {formatAction} from '../../src/tools/sim/actions.ts';
 import {drawCopies} from '../../src/tools/sim/copy-faults.ts';
 import {drawHiccups} from '../../src/tools/sim/hiccups.ts';
 import {drawMeddling} from '../../src/tools/sim/meddling.ts';
+import {drawMediumRun} from '../../src/tools/sim/medium-runs.ts';
 import {parseAction} from '../../src/tools/sim/parse-action.ts';
 import {parseScenario, playScenario} from '../../src/tools/sim/scenario.ts';
 import {drawSchedule} from '../../src/tools/sim/swarm.ts';
@@ -39,7 +40,7 @@ describe('the scenario', () => {
   });
 
   it('reads every action that a schedule prints', () => {
-    const draws = [drawSchedule, drawWorkday, drawHiccups, drawCopies, drawMeddling];
+    const draws = [drawSchedule, drawWorkday, drawHiccups, drawCopies, drawMeddling, drawMediumRun];
     for (let seed = 1; seed <= 200; seed += 1) {
       const schedules = draws.map((draw) => draw(seed, {nodes: null}));
       for (const {action} of schedules.flatMap(({actions}) => actions)) {

@@ -72,6 +72,7 @@ const gateSeeds = [
   [4_000_000, 40],
   [5_000_000, 40],
   [6_000_000, 40],
+  [7_000_000, 45],
   [13_000_000, 20],
   [16_000_000, 20],
 ].map(([first, count]) => `sim --keep-going --seeds ${count} --from ${first}`);
@@ -93,12 +94,14 @@ export const slices: readonly Slice[] = [
   simulated('edits', 4_300_000, 400),
   simulated('copies', 5_300_000, 400),
   simulated('meddling', 6_300_000, 400),
+  simulated('media', 7_300_000, 2_000),
   simulated('short-storms', 10_300_000, 200),
   simulated('short-clones', 12_300_000, 100),
   simulated('short-hiccups', 13_300_000, 400),
   simulated('short-edits', 14_300_000, 300),
   simulated('short-copies', 15_300_000, 500),
   simulated('short-meddling', 16_300_000, 500),
+  simulated('short-media', 17_300_000, 1_000),
   ...byFiles('search', {
     models: 'model',
     proofs: 'etcd fence quorum',

@@ -10,6 +10,7 @@ import type {CopyAction} from './copies/copy.ts';
 import type {PathMode} from './disk.ts';
 import {formatEdit, type Edit} from './files.ts';
 import type {GuardFault} from './guard/guards.ts';
+import {formatMediumAction, type MediumAction} from './medium-faults.ts';
 import type {Version} from './other-version.ts';
 import type {ProbeMode, ScriptMode} from './resource.ts';
 import type {SkewKind} from './skew.ts';
@@ -108,6 +109,7 @@ export type Action =
   | {readonly verb: 'unskew'; readonly node: string}
   | Maintenance
   | CopyAction
+  | MediumAction
   /**
    * A command of the operator. `ha` gives it to the engine of one node. `ha-all` gives it to each
    * node that this node hears, as a daemon does with `stop`, `freeze` and `unfreeze`.
@@ -130,6 +132,8 @@ export type Maintenance =
    * run get the files of this one, unless one of them is silent or refuses.
    */
   | {readonly verb: 'reload' | 'apply' | 'reinstall' | 'copy-disks'; readonly node: string}
+  /** `ha daemon reload`, with the files that are in force on the node. */
+  | {readonly verb: 'daemon-reload'; readonly node: string}
   /** A node without power gets the state directory and the files that it had `ageMs` ago. */
   | {readonly verb: 'restore'; readonly node: string; readonly ageMs: number}
   /**
@@ -205,6 +209,9 @@ export function formatAction(action: Action): string {
       return `speaks ${action.node} ${action.version}`;
     case 'skew':
       return `skew ${action.node}${action.kind === 'digest' ? '' : ` ${action.kind}`}`;
+    case 'medium':
+    case 'replace':
+      return formatMediumAction(action);
     case 'rollback':
       return `rollback ${action.disk} ${action.ageMs}`;
     case 'storage':

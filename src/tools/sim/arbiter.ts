@@ -4,89 +4,86 @@
  * - A lease lasts for at least its TTL after the last renewal, and perhaps a little longer.
  * - Without a majority of its members, etcd does not answer. A new leader renews every lease.
  * - Each node's connection can fail separately.
+ * - It can have the faults of medium-faults.ts.
  */
 
-import type {
-  ArbiterAnswer,
-  ArbiterOutcome,
-  ArbiterQuestion,
-  ArbiterRow,
-  MarkEntry,
-  MemberEntry,
-  NodeEntry,
-  Read,
-  TermEntry,
-} from '../../arbitration/arbiter.ts';
+import type {ArbiterAnswer, ArbiterOutcome, ArbiterQuestion} from '../../arbitration/arbiter.ts';
 import type {ArbiterConfig} from '../../config/types.ts';
-import {assert} from '../../base/common/assert.ts';
 import type {Chance} from '../../base/common/chance.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {VirtualClock} from '../../base/common/virtual-clock.ts';
+import {EtcdStore, type Change} from './etcd-store.ts';
+import {MediumFaults, type MediumMode} from './medium-faults.ts';
 
 /** `lossy`: half of the requests and half of the answers are lost. */
 export const arbiterModes = ['ok', 'slow', 'lossy', 'hang'] as const;
 export type ArbiterMode = (typeof arbiterModes)[number];
 
-/**
- * An expired lease is removed within this many ms. etcd checks for expired leases only
- * periodically.
- */
-const expiryMsMax = 1_000;
 /** The normal time from a request to its answer, ms. */
 const travelMs = 4;
 
-interface Row {
-  present: (Read<NodeEntry> & {readonly leaseId: string}) | null;
-  member: Read<MemberEntry> | null;
-  mark: Read<MarkEntry> | null;
-  term?: Read<TermEntry>;
-}
-
-interface Image {
-  readonly untilMs: number;
-  readonly revision: number;
-  readonly rows: ReadonlyMap<NodeName, Row>;
-}
-
-const imagesMax = 1_000;
-
 export class SimEtcd {
+  readonly faults: MediumFaults;
+  /** The nodes that had read no entry which the last rollback has undone. */
+  unaware: readonly NodeName[] = [];
   readonly #config: ArbiterConfig;
   readonly #clock: VirtualClock;
   readonly #chance: Chance;
-  readonly #rows: ReadonlyMap<NodeName, Row>;
   readonly #modes = new Map<NodeName, ArbiterMode>();
-  /** The time at which each lease expires. etcd removes the lease up to `expiryMsMax` later. */
-  readonly #leases = new Map<string, number>();
-  /** What it held before each change. */
-  readonly #images: Image[] = [];
   /** The revision of the last answer to each node. */
   readonly #readRevisions = new Map<NodeName, number>();
-  /** The nodes that had read no entry which the last rollback has undone. */
-  unaware: readonly NodeName[] = [];
-  #revision = 1;
+  readonly #store: EtcdStore;
+  /** The store of the nodes in `faults.remote`. It has the same cluster id. */
+  #replica: EtcdStore | null = null;
+  /** The changes that have not reached the other replica yet, oldest first. */
+  readonly #unsent: {readonly atMs: number; readonly to: EtcdStore; readonly change: Change}[] = [];
+  #clusterId = 'simulated';
   #hasMajority = true;
 
   constructor(config: ArbiterConfig, clock: VirtualClock, chance: Chance) {
     this.#config = config;
     this.#clock = clock;
     this.#chance = chance;
-    this.#rows = new Map(
-      [...config.files.keys()].map((node) => [node, {present: null, member: null, mark: null}]),
-    );
+    this.faults = new MediumFaults(clock);
+    this.#store = new EtcdStore({
+      clock,
+      chance,
+      nodes: [...config.files.keys()],
+      ttlMs: config.ttlMs,
+      hasMajority: () => this.#hasMajority,
+      onChange: (from, change) => {
+        const to = from === this.#store ? this.#replica : this.#store;
+        if (to !== null) this.#unsent.push({atMs: clock.nowMs(), to, change});
+      },
+    });
   }
 
-  /** True if etcd answers this node in time. */
+  /** True if etcd answers this node in time, and has given no reason to distrust it. */
   serves(node: NodeName): boolean {
-    return this.#hasMajority && (this.#modes.get(node) ?? 'ok') === 'ok';
+    const isReached = this.#hasMajority && (this.#modes.get(node) ?? 'ok') === 'ok';
+    return isReached && this.faults.past.size === 0;
   }
 
   isClaimed(node: NodeName): boolean {
-    return this.#row(node).mark !== null;
+    return this.#storeOf(node).isClaimed(node);
   }
 
   setMode(node: NodeName, mode: ArbiterMode): void {
     this.#modes.set(node, mode);
+  }
+
+  setFault(node: NodeName, mode: MediumMode, ms: number): void {
+    const before = new Set(this.faults.remote);
+    this.#replicate();
+    this.faults.set(node, mode, ms);
+    if (this.faults.remote.has(node) && !before.has(node)) {
+      this.#replica ??= this.#store.fork();
+      this.#store.handOver(node, this.#replica);
+    } else if (this.faults.remote.size === 0 && this.#replica !== null) {
+      this.#replicate();
+      for (const one of before) this.#replica.handOver(one, this.#store);
+      this.#replica = null;
+    }
   }
 
   /**
@@ -100,28 +97,25 @@ export class SimEtcd {
 
   /** Restores a backup. Without an age it is an empty etcd at the same address. */
   rollBack(ageMs = Infinity): void {
-    const image = this.#images.find(({untilMs}) => untilMs > this.#clock.nowMs() - ageMs);
-    if (image === undefined) return;
-    const lost = [...this.#images.slice(this.#images.indexOf(image)), {rows: this.#rows}]
-      .flatMap(({rows}) => [...rows])
-      .filter(([, {member}]) => (member?.revision ?? 0) > image.revision);
+    const lost = this.#store.rollBack(ageMs);
+    if (lost === null) return;
+    this.faults.isDamaged = true;
     this.unaware = [...this.#readRevisions]
-      .filter(([reader, read]) =>
-        lost.every(([node, {member}]) => node === reader || member!.revision > read),
-      )
+      .filter(([reader, read]) => lost.every((one) => one.node === reader || one.revision > read))
       .map(([reader]) => reader);
-    this.#images.length = this.#images.indexOf(image);
-    this.#revision = image.revision;
-    this.#leases.clear();
-    for (const [node, row] of image.rows) {
-      delete this.#row(node).term;
-      Object.assign(this.#row(node), row);
-      if (row.present !== null) this.#prolong(row.present.leaseId);
-    }
+  }
+
+  /** Replaces etcd by one with the content of `ageMs` ago, or by an empty one. */
+  replace(isOther: boolean, ageMs: number | null): void {
+    this.rollBack(ageMs ?? Infinity);
+    if (isOther) this.#clusterId += '-replaced';
+    if (isOther || ageMs === null) this.unaware = [];
+    this.faults.past.add('replace');
   }
 
   changeLeader(): void {
-    for (const leaseId of this.#leases.keys()) this.#prolong(leaseId);
+    this.#store.prolongAll();
+    this.#replica?.prolongAll();
   }
 
   /**
@@ -151,9 +145,11 @@ export class SimEtcd {
     const delayMs = mode === 'slow' ? this.#chance.between(1, 2 * timeoutMs) : travelMs / 2;
     this.#later(delayMs, () => {
       if (!this.#hasMajority) return;
-      const outcome = this.#carryOut(node, question);
-      if (!isDeaf) this.#readRevisions.set(node, this.#revision);
-      if (!isDeaf) this.#later(travelMs / 2, () => answer(outcome));
+      this.#serve(node, question, (outcome) => {
+        if (isDeaf) return;
+        if (outcome.ok) this.#readRevisions.set(node, outcome.revision);
+        this.#later(travelMs / 2, () => answer(outcome));
+      });
     });
   }
 
@@ -161,102 +157,50 @@ export class SimEtcd {
     this.#clock.at(this.#clock.nowMs() + ms, run);
   }
 
-  #carryOut(node: NodeName, question: ArbiterQuestion): ArbiterOutcome {
-    const done = this.#change(node, question);
-    const rows = [...this.#rows].map(([name, row]): ArbiterRow => ({node: name, ...row}));
-    const grantedMs = this.#config.ttlMs;
-    return {ok: true, done, clusterId: 'simulated', revision: this.#revision, grantedMs, rows};
+  /** Also does the part of the real client, which reads each write back (etcd-readback.ts). */
+  #serve(node: NodeName, question: ArbiterQuestion, answer: (one: ArbiterOutcome) => void): void {
+    const {faults} = this;
+    if (faults.modeOf(node) === 'gateway') return answer(failure('this is no answer of etcd'));
+    this.#replicate();
+    if (question.kind === 'read') return answer(this.#outcome(node, true));
+    if (faults.admit(node, node) > 0) return answer(failure('too many requests'));
+    const replaced = (): number | null => this.#storeOf(node).replacedRevision(node, question);
+    const expected = replaced();
+    const unseen = failure('the response does not show the write');
+    const store = (): ArbiterOutcome => {
+      this.#replicate();
+      if (replaced() !== expected) return failure('another request has changed the entry');
+      const done = this.#storeOf(node).change(node, question);
+      const isStale = faults.modeOf(node) === 'stale' && replaced() !== expected;
+      return isStale ? unseen : this.#outcome(node, done);
+    };
+    // A renewal that writes no entry is confirmed by a read that shows the lease.
+    const pretend = (): ArbiterOutcome =>
+      expected === null
+        ? this.#outcome(node, this.#storeOf(node).holds(node, question.leaseId))
+        : unseen;
+    faults.write(node, {store, pretend, answer});
   }
 
-  #change(node: NodeName, question: ArbiterQuestion): boolean {
-    const own = this.#row(node);
-    switch (question.kind) {
-      case 'read':
-        return true;
-      case 'acquire': {
-        const isSame =
-          (own.present?.revision ?? 0) === question.nodeRevision &&
-          (own.mark?.revision ?? 0) === question.markRevision;
-        if (!isSame) return false;
-        const revision = this.#next();
-        own.present = {...question.entry, leaseId: question.leaseId, revision};
-        own.member = {...question.member, revision};
-        own.mark = null;
-        this.#leases.set(question.leaseId, 0);
-        this.#prolong(question.leaseId);
-        return true;
-      }
-      case 'renew': {
-        const {leaseId, member} = question;
-        if (!this.#leases.has(leaseId)) return false;
-        this.#prolong(leaseId);
-        if (own.present?.leaseId !== leaseId) return false;
-        if (member !== null) own.member = {...member, revision: this.#next()};
-        return true;
-      }
-      case 'release':
-        this.#leases.delete(question.leaseId);
-        if (own.present?.leaseId !== question.leaseId) return true;
-        if (question.member !== undefined)
-          own.member = {...question.member, revision: this.#next()};
-        this.#next();
-        own.present = null;
-        return true;
-      case 'term': {
-        const {leaseId, entry, revision} = question;
-        const isSame = revision === undefined || revision === (own.term?.revision ?? 0);
-        if (own.present?.leaseId !== leaseId || !isSame) return false;
-        own.term = {...entry, revision: this.#next()};
-        return true;
-      }
-      case 'mark':
-        return own.present?.leaseId === question.leaseId && this.#mark(question);
+  #outcome(node: NodeName, done: boolean): ArbiterOutcome {
+    const content = this.#storeOf(node).read(this.faults.readsAsOfMs(node));
+    return {ok: true, done, clusterId: this.#clusterId, grantedMs: this.#config.ttlMs, ...content};
+  }
+
+  /** Passes on the changes that are due. Nobody can observe them before the next request. */
+  #replicate(): void {
+    const unsent = this.#unsent;
+    while (unsent.length > 0 && unsent[0]!.atMs <= this.faults.replicatedMs) {
+      const {to, change} = unsent.shift()!;
+      to.mirror(change);
     }
   }
 
-  #mark({peer, entry, short}: ArbiterQuestion & {readonly kind: 'mark'}): boolean {
-    const row = this.#row(peer);
-    const isOut =
-      short === undefined
-        ? row.present === null && row.member !== null
-        : row.term?.revision === short.termRevision &&
-          row.member?.revision === short.memberRevision;
-    if (!isOut) return false;
-    row.mark = {...entry, revision: this.#next()};
-    row.present = null;
-    return true;
+  #storeOf(node: NodeName): EtcdStore {
+    return this.faults.remote.has(node) ? this.#replica! : this.#store;
   }
+}
 
-  #prolong(leaseId: string): void {
-    const endMs = this.#clock.nowMs() + this.#config.ttlMs;
-    this.#leases.set(leaseId, endMs);
-    this.#expireAt(leaseId, endMs);
-  }
-
-  #expireAt(leaseId: string, endMs: number): void {
-    this.#clock.at(endMs + this.#chance.between(0, expiryMsMax), () => {
-      if (this.#leases.get(leaseId) !== endMs || !this.#hasMajority) return;
-      this.#leases.delete(leaseId);
-      for (const row of this.#rows.values()) {
-        if (row.present?.leaseId !== leaseId) continue;
-        this.#next();
-        row.present = null;
-      }
-    });
-  }
-
-  /** Call it before a change. */
-  #next(): number {
-    const rows = new Map([...this.#rows].map(([node, row]) => [node, {...row}]));
-    this.#images.push({untilMs: this.#clock.nowMs(), revision: this.#revision, rows});
-    if (this.#images.length > imagesMax) this.#images.splice(1, 1);
-    this.#revision += 1;
-    return this.#revision;
-  }
-
-  #row(node: NodeName): Row {
-    const row = this.#rows.get(node);
-    assert(row !== undefined, `no node ${node}`);
-    return row;
-  }
+function failure(detail: string): ArbiterOutcome {
+  return {ok: false, fault: 'unreachable', detail};
 }

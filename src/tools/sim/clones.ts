@@ -4,7 +4,6 @@
  */
 
 import type {LinkId, NodeName} from '../../base/common/ids.ts';
-import {SharedDisk} from './disk.ts';
 import type {Sender} from './network.ts';
 import {SimNode, type NodePorts} from './node.ts';
 import type {Observer} from './observer.ts';
@@ -41,11 +40,7 @@ export class Clones {
     const {name, files, machine} = original;
     if (this.#clones.has(name)) return;
     const ports = this.#ports;
-    const disks = ports.disks.map((disk) => {
-      const copy = new SharedDisk(disk.config, ports.clock, ports.chance.fork());
-      copy.attachCopy(name, disk);
-      return copy;
-    });
+    const disks = ports.disks.map((disk) => disk.forClone(name, ports.chance.fork()));
     const {onTruth, onCloneEffects: onEffects, onWire} = ports.observer();
     const onDaemon: Observer['onDaemon'] = (_node, event) => {
       if (event === 'down') ports.clock.at(ports.clock.nowMs(), () => this.#end(node));

@@ -1,78 +1,120 @@
 /**
- * A simulated shared disk with one slot per node. All nodes see the same data, but each node has a
- * separate path to the disk. A path can be slow, hang, fail, or cause partial writes. A hanging
- * write completes when the path recovers, even if the writing process exited long ago.
+ * A simulated shared disk: a block device (block-device.ts) or a bucket (bucket.ts). Each node has
+ * a separate path to it, which can be slow, hang or fail. A hanging write completes when the path
+ * recovers, even if the writing process exited long ago. All nodes see the same data, unless the
+ * medium has one of the faults in medium-faults.ts.
  */
 
 import type {DiskConfig} from '../../config/types.ts';
 import type {Chance} from '../../base/common/chance.ts';
-import {mayHoldRequest, requestBytes, requestRecord} from '../../base/common/lease-request.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {VirtualClock} from '../../base/common/virtual-clock.ts';
+import type {Work} from '../../base/common/work.ts';
+import type {SlotMedium} from '../../heartbeat/medium/round.ts';
+import type {SimProcess} from './guard/process.ts';
+import {MediumFaults} from './medium-faults.ts';
 
 export const pathModes = ['ok', 'slow', 'hang', 'eio'] as const;
 export type PathMode = (typeof pathModes)[number];
 
-const recordBytes = 512;
 /** The number of disk snapshots that are kept for `rollBack`. */
 const imagesMax = 32;
 
-/**
- * The content of one node's slot on the disk. `writtenMs` is the time at which the heartbeat in the
- * slot was written. It is null if that heartbeat is no sign of life, because it was only partly
- * written or because the disk was rolled back to an older image.
- */
-export interface SlotImage {
-  readonly bytes: Uint8Array;
+/** One version of a slot or an object. */
+export interface Item<Data> {
+  /** Null if nothing was written yet. */
+  readonly data: Data | null;
+  readonly owner: NodeName;
+  /**
+   * When the heartbeat in it was written. Null if that heartbeat is no sign of life, because it was
+   * only partly written or because the disk was rolled back to an older image.
+   */
   readonly writtenMs: number | null;
+  /** The version that this one has replaced, and when. It is kept only while a reader may get it. */
+  readonly replaced?: {readonly item: Item<Data>; readonly atMs: number};
 }
 
-/** The slots on one volume. Nodes that believe they share a disk may use different volumes. */
-type Volume = Map<NodeName, SlotImage>;
+/** The content of one volume. Nodes that believe they share a disk may use different volumes. */
+type Volume<Data> = Map<string, Item<Data>>;
 
-interface Path {
-  volume: Volume;
+interface Path<Data> {
+  volume: Volume<Data>;
+  number: number;
   isCopy: boolean;
   mode: PathMode;
-  /** True if the next write will be incomplete. */
-  tearsNext: boolean;
   readonly held: (() => void)[];
 }
 
-export class SharedDisk {
+/** A process that accesses the disk. */
+export interface DiskUser {
+  readonly node: NodeName;
+  readonly process: SimProcess;
+  /** `request` is the guard's process that only writes the request for the long lease. */
+  readonly role: 'daemon' | 'watcher' | 'request';
+}
+
+/** The disk as one process has opened it. */
+export interface OpenDisk {
+  readonly medium: SlotMedium;
+  /** What the process does before its first round, if anything. */
+  readonly prepare?: () => Work<void>;
+  /** For each peer, the `writtenMs` of the slot that this process has last read. */
+  readonly writtenMs: ReadonlyMap<string, number | null>;
+}
+
+export abstract class SharedDisk<Data = unknown> {
   readonly config: DiskConfig;
-  /** Random numbers for the nodes that use this disk. */
-  readonly chance: Chance;
-  readonly #clock: VirtualClock;
-  readonly #chance: Chance;
-  /** The volumes that the files have named, by `Files.disks`. */
-  readonly #volumes = new Map<number, Volume>();
-  readonly #paths = new Map<NodeName, Path>();
-  /** For each reader: when each slot that it has last read was written. */
-  readonly #readMs = new Map<NodeName, Map<NodeName, number>>();
+  readonly faults: MediumFaults;
   /** The nodes that had read nothing which the last rollback has undone. */
   unaware: readonly NodeName[] = [];
-  readonly #images: {readonly atMs: number; readonly slots: Volume}[] = [];
+  /** True if a late or repeated write can replace a newer one. */
+  abstract readonly acceptsLateWrites: boolean;
+  protected readonly clock: VirtualClock;
+  /** Random numbers for the disk itself, and for the nodes that use it. */
+  protected readonly chance: Chance;
+  protected readonly userChance: Chance;
+  /** How often the device was replaced by one with another identifier. */
+  protected replacements = 0;
+  /** The volumes that the files have named, by `Files.disks`. */
+  readonly #volumes = new Map<number, Volume<Data>>();
+  readonly #paths = new Map<NodeName, Path<Data>>();
+  /** For each reader: when each slot that it has last read was written. */
+  readonly #readMs = new Map<NodeName, Map<string, number>>();
+  readonly #images: {readonly atMs: number; readonly items: Volume<Data>}[] = [];
 
   constructor(config: DiskConfig, clock: VirtualClock, chance: Chance) {
     this.config = config;
-    this.#clock = clock;
-    this.#chance = chance;
-    this.chance = chance.fork();
-    for (const node of config.device.keys()) {
-      const volume = this.#volume(0);
-      this.#paths.set(node, {volume, isCopy: false, mode: 'ok', tearsNext: false, held: []});
-    }
+    this.clock = clock;
+    this.chance = chance;
+    this.userChance = chance.fork();
+    this.faults = new MediumFaults(clock);
+    for (const node of config.device.keys())
+      this.#paths.set(node, {
+        volume: this.#volume(0),
+        number: 0,
+        isCopy: false,
+        mode: 'ok',
+        held: [],
+      });
   }
+
+  abstract open(user: DiskUser): OpenDisk;
+
+  /** The identifier that the medium reports to `node`. */
+  abstract identity(node: NodeName): string;
+
+  /** Returns the disk that a cloned machine of `node` uses in place of this one. */
+  abstract forClone(node: NodeName, chance: Chance): SharedDisk;
 
   /** From now on the node uses the volume with this number. */
   attach(node: NodeName, number: number): void {
-    Object.assign(this.#path(node), {volume: this.#volume(number), isCopy: false});
+    Object.assign(this.#path(node), {volume: this.#volume(number), number, isCopy: false});
   }
 
   /** From now on the node uses a copy of what it sees on `source`. No other node sees the copy. */
-  attachCopy(node: NodeName, source: SharedDisk = this): void {
+  attachCopy(node: NodeName, source: SharedDisk<Data> = this): void {
     Object.assign(this.#path(node), {volume: new Map(source.#path(node).volume), isCopy: true});
+    source.faults.isDamaged = true;
   }
 
   /** True if the node uses a copy, and not the volume that its files name. */
@@ -91,116 +133,101 @@ export class SharedDisk {
     for (const run of path.held.splice(0)) run();
   }
 
-  tearNextWrite(node: NodeName): void {
-    this.#path(node).tearsNext = true;
+  /** True if the node's path works, and the medium has given no reason to distrust it. */
+  serves(node: NodeName): boolean {
+    return this.mode(node) === 'ok' && this.faults.past.size === 0;
   }
 
   /** Rolls the whole disk back by `ageMs`, or to the oldest snapshot if none is that old. */
   rollBack(ageMs: number): void {
-    const dueMs = this.#clock.nowMs() - ageMs;
+    const dueMs = this.clock.nowMs() - ageMs;
     const image = this.#images.findLast((one) => one.atMs <= dueMs) ?? this.#images[0];
     if (image === undefined) return;
+    const volume = this.#volume(0);
+    const isKept = (key: string, readMs: number): boolean =>
+      (image.items.get(key)?.writtenMs ?? -1) >= readMs;
     this.unaware = [...this.#readMs]
-      .filter(([reader, read]) =>
-        [...image.slots].every(
-          ([node, {writtenMs}]) => node === reader || (writtenMs ?? -1) >= (read.get(node) ?? -1),
-        ),
-      )
+      .filter(([, read]) => [...read].every(([key, readMs]) => isKept(key, readMs)))
       .map(([reader]) => reader);
-    for (const [node, {bytes}] of image.slots) this.#volume(0).set(node, {bytes, writtenMs: null});
+    volume.clear();
+    for (const [key, {data, owner}] of image.items) volume.set(key, {data, owner, writtenMs: null});
+    this.faults.isDamaged = true;
   }
 
-  slot(node: NodeName, reader: NodeName): SlotImage {
-    const slot = this.#path(reader).volume.get(node)!;
-    const read = this.#readMs.get(reader) ?? new Map<NodeName, number>();
-    if (slot.writtenMs !== null) this.#readMs.set(reader, read.set(node, slot.writtenMs));
-    return slot;
+  /** Replaces the device by one with the content of `ageMs` ago, or by an empty one. */
+  replace(isOther: boolean, ageMs: number | null): void {
+    if (ageMs === null) this.#volume(0).clear();
+    else this.rollBack(ageMs);
+    if (isOther) this.replacements += 1;
+    if (isOther || ageMs === null) this.unaware = [];
+    this.faults.past.add('replace');
   }
 
-  /**
-   * Simulates one disk access by `node`. `work` performs the read or write, and returns an error
-   * message or null. `done` is then called with that result.
-   */
-  access(node: NodeName, work: () => string | null, done: (error: string | null) => void): void {
+  /** The version of a slot or object that `reader` gets. Undefined if it was never written. */
+  read(key: string, reader: NodeName): Item<Data> | undefined {
+    let item = this.newest(key, reader);
+    while (item?.replaced && !this.faults.shows(reader, item.owner, item.replaced.atMs))
+      item = item.replaced.item;
+    if (item !== undefined && item.writtenMs !== null && item.owner !== reader) {
+      const read = this.#readMs.get(reader) ?? new Map<string, number>();
+      this.#readMs.set(reader, read.set(key, item.writtenMs));
+    }
+    return item;
+  }
+
+  /** The version that a write of `node` replaces. */
+  newest(key: string, node: NodeName): Item<Data> | undefined {
+    return this.#path(node).volume.get(key);
+  }
+
+  /** Stores a new version on the volume that its owner uses. */
+  store(key: string, item: Item<Data>): void {
+    const {owner} = item;
+    const {volume} = this.#path(owner);
+    if (!this.faults.needsHistory) return void volume.set(key, item);
+    const before = volume.get(key) ?? {data: null, owner, writtenMs: null};
+    volume.set(key, {...item, replaced: {item: before, atMs: this.clock.nowMs()}});
+  }
+
+  /** Takes a snapshot for `rollBack`, unless the last one is recent. Call it before a write. */
+  keepImage(): void {
+    const atMs = this.clock.nowMs();
+    const last = this.#images.at(-1);
+    if (last !== undefined && atMs - last.atMs < this.config.renewMs) return;
+    this.#images.push({atMs, items: new Map(this.#volume(0))});
+    if (this.#images.length > imagesMax) this.#images.shift();
+  }
+
+  /** Sends one request over the path of `node`. `done` is called when it arrives, or has failed. */
+  access(node: NodeName, done: (hasFailed: boolean) => void): void {
     const path = this.#path(node);
     if (path.mode === 'hang') {
-      path.held.push(() => this.access(node, work, done));
+      path.held.push(() => this.access(node, done));
       return;
     }
     const {ioMs} = this.config;
     const takesMs =
       path.mode === 'slow'
-        ? this.#chance.between(Math.round(ioMs / 2), Math.round(ioMs * 1.5))
-        : this.#chance.between(1, 4);
-    this.#clock.at(this.#clock.nowMs() + takesMs, () => {
-      const {mode} = path;
-      if (mode === 'hang') {
-        path.held.push(() => this.access(node, work, done));
-      } else if (mode === 'eio') done('input/output error');
-      else done(work());
+        ? this.chance.between(Math.round(ioMs / 2), Math.round(ioMs * 1.5))
+        : this.chance.between(1, 4);
+    this.clock.at(this.clock.nowMs() + takesMs, () => {
+      if (path.mode === 'hang') path.held.push(() => this.access(node, done));
+      else done(path.mode === 'eio');
     });
   }
 
-  /**
-   * Writes `bytes` into the slot of `node`. If a torn write was ordered for this node
-   * (`tearsNext`), only the beginning of `bytes` is written.
-   */
-  land(node: NodeName, bytes: Uint8Array): void {
-    const path = this.#path(node);
-    this.#keepImage();
-    if (!path.tearsNext) {
-      const before = path.volume.get(node)!.bytes;
-      const whole = bytes.length < before.length ? over(before, bytes, 0) : bytes;
-      path.volume.set(node, {bytes: whole, writtenMs: this.#clock.nowMs()});
-      return;
-    }
-    path.tearsNext = false;
-    const torn = Uint8Array.from(this.slot(node, node).bytes);
-    torn.set(bytes.subarray(0, this.#chance.between(1, bytes.length - 1)));
-    // A slot holds two records, and the heartbeat is the first. So a partial write still shows that
-    // the node is alive, provided that the first record was written completely.
-    const isAlive = torn.subarray(0, recordBytes).every((byte, at) => byte === bytes[at]);
-    path.volume.set(node, {bytes: torn, writtenMs: isAlive ? this.#clock.nowMs() : null});
+  /** The number of the volume that the node's files name. A copy keeps that of its original. */
+  volumeNumber(node: NodeName): number {
+    return this.#path(node).number;
   }
 
-  /** Writes the guard's request into the slot of `node`. */
-  landRequest(node: NodeName): null {
-    const {volume} = this.#path(node);
-    const slot = volume.get(node)!;
-    const bytes = over(slot.bytes, requestRecord(), slot.bytes.length - requestBytes);
-    volume.set(node, {...slot, bytes});
-    return null;
-  }
-
-  isAsked(node: NodeName): boolean {
-    return mayHoldRequest(this.#path(node).volume.get(node)!.bytes);
-  }
-
-  #keepImage(): void {
-    const atMs = this.#clock.nowMs();
-    const last = this.#images.at(-1);
-    if (last !== undefined && atMs - last.atMs < this.config.renewMs) return;
-    this.#images.push({atMs, slots: new Map(this.#volume(0))});
-    if (this.#images.length > imagesMax) this.#images.shift();
-  }
-
-  #volume(number: number): Volume {
-    const known = this.#volumes.get(number);
-    if (known !== undefined) return known;
-    const {device, slotBlocks} = this.config;
-    const empty = {bytes: new Uint8Array(slotBlocks * recordBytes), writtenMs: null};
-    const volume = new Map<NodeName, SlotImage>([...device.keys()].map((node) => [node, empty]));
+  #volume(number: number): Volume<Data> {
+    const volume = this.#volumes.get(number) ?? new Map<string, Item<Data>>();
     this.#volumes.set(number, volume);
     return volume;
   }
 
-  #path(node: NodeName): Path {
+  #path(node: NodeName): Path<Data> {
     return this.#paths.get(node)!;
   }
-}
-
-function over(before: Uint8Array, bytes: Uint8Array, at: number): Uint8Array {
-  const after = before.slice();
-  after.set(bytes, at);
-  return after;
 }

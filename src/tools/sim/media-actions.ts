@@ -4,8 +4,16 @@ import type {ClusterConfig} from '../../config/types.ts';
 import {nodeName, type NodeName} from '../../base/common/ids.ts';
 import type {Action} from './actions.ts';
 import type {SimEtcd} from './arbiter.ts';
+import {BlockDevice} from './block-device.ts';
 import type {SharedDisk} from './disk.ts';
+import type {MediumAction} from './medium-faults.ts';
 import type {Network} from './network.ts';
+
+interface Media {
+  readonly nodes: readonly NodeName[];
+  readonly disks: readonly SharedDisk[];
+  readonly etcd: SimEtcd | null;
+}
 
 export function applyToNetwork(
   network: Network,
@@ -27,15 +35,30 @@ export function applyToNetwork(
 }
 
 export function applyToDisks(
-  {disks, etcd}: {readonly disks: readonly SharedDisk[]; readonly etcd: SimEtcd | null},
+  {disks, etcd}: Media,
   action: Action & {readonly verb: 'disk' | 'rollback'},
 ): void {
   if (action.verb === 'rollback' && action.disk === 'etcd') etcd?.rollBack(action.ageMs);
   for (const disk of disks) {
     if (action.disk !== '*' && disk.config.id !== action.disk) continue;
     if (action.verb === 'rollback') disk.rollBack(action.ageMs);
-    else if (action.mode === 'tear') disk.tearNextWrite(nodeName(action.node));
-    else disk.setMode(nodeName(action.node), action.mode);
+    else if (action.mode !== 'tear') disk.setMode(nodeName(action.node), action.mode);
+    else if (disk instanceof BlockDevice) disk.tearNextWrite(nodeName(action.node));
+  }
+}
+
+export function applyToMedia(media: Media, action: MediumAction): void {
+  const isMeant = (name: string): boolean => action.medium === '*' || action.medium === name;
+  const disks = media.disks.filter(({config}) => isMeant(config.id));
+  const etcd = isMeant('etcd') ? media.etcd : null;
+  if (action.verb === 'replace') {
+    for (const one of [...disks, etcd]) one?.replace(action.identifier === 'other', action.ageMs);
+    return;
+  }
+  for (const node of media.nodes) {
+    if (action.node !== '*' && action.node !== node) continue;
+    for (const {faults} of disks) faults.set(node, action.mode, action.ms);
+    etcd?.setFault(node, action.mode, action.ms);
   }
 }
 

@@ -8,6 +8,7 @@ import {moments, supplies} from './copies/copy.ts';
 import {pathModes} from './disk.ts';
 import {parseEdit} from './files.ts';
 import {guardFaults} from './guard/guards.ts';
+import {parseMediumAction} from './medium-faults.ts';
 import {versions} from './other-version.ts';
 import {probeModes, scriptModes} from './resource.ts';
 import {skewKinds} from './skew.ts';
@@ -25,6 +26,7 @@ const nodeVerbs = [
   'state-tear',
   'unskew',
   'reload',
+  'daemon-reload',
   'apply',
   'reinstall',
   'copy-disks',
@@ -90,6 +92,9 @@ export function parseAction(line: string): Action | null {
       const moment = moments.find((one) => one === second);
       return moment === undefined ? null : {verb, node: first, moment, ms: Number(third)};
     }
+    case 'medium':
+    case 'replace':
+      return parseMediumAction([verb, first, second, third, fourth]);
     case 'repair-all':
       return {verb};
     default:

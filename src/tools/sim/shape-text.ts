@@ -7,6 +7,7 @@ import {formatDuration, parseDuration} from '../../base/common/duration.ts';
 import {plansParallelMax} from '../../base/common/limits.ts';
 import {placementPolicies} from '../../config/options/placement.ts';
 import {serviceClasses} from '../../config/types.ts';
+import {bucketKinds} from './bucket.ts';
 import {isSample} from './texts/texts.ts';
 import {defaultService, defaultShape, type ClusterShape, type ServiceShape} from './shape.ts';
 import {resourceLists} from './shape-resources.ts';
@@ -20,6 +21,7 @@ export function formatShape(shape: ClusterShape): readonly string[] {
     nodes: [shape.nodes, defaultShape.nodes],
     links: [shape.links, defaultShape.links],
     disks: [shape.disks, defaultShape.disks],
+    bucket: [shape.bucket ?? '', ''],
     profile: [shape.profile, defaultShape.profile],
     dead: [shape.deadMs === undefined ? '' : formatDuration(shape.deadMs), ''],
     lease: [shape.lease ?? 'long', 'long'],
@@ -98,6 +100,7 @@ export function parseCluster(text: string, faults: string[]): ClusterShape {
     'nodes',
     'links',
     'disks',
+    'bucket',
     'profile',
     'dead',
     'lease',
@@ -119,12 +122,16 @@ export function parseCluster(text: string, faults: string[]): ClusterShape {
   const {fence, lease = 'long'} = given;
   if (lease !== 'short' && lease !== 'long')
     faults.push(`expected lease=short, found lease=${lease}`);
+  const bucket = bucketKinds.find((one) => one === given['bucket']);
+  if (bucket === undefined && 'bucket' in given)
+    faults.push(`expected bucket=${bucketKinds.join(' or ')}, found bucket=${given['bucket']}`);
   const kind = watchdogKinds.find((one) => one === given['driver']);
   const quorum = (['freeze', 'stop', 'self-fence'] as const).find((one) => one === given['quorum']);
   return {
     nodes: count(given['nodes'], defaultShape.nodes),
     links: count(given['links'], defaultShape.links),
     disks: count(given['disks'], defaultShape.disks),
+    ...(bucket && {bucket}),
     profile: given['profile'] === 'fast' ? 'fast' : 'default',
     ...(given['dead'] === undefined ? {} : {deadMs: duration(given['dead'], 5_000)}),
     ...(given['lease'] === 'short' ? {lease: 'short'} : {}),

@@ -32,6 +32,7 @@ import type {
 } from '../../config/types.ts';
 import {digestText} from '../../base/common/hash.ts';
 import {diskId, linkId, nodeName, serviceName, type NodeName} from '../../base/common/ids.ts';
+import type {BucketKind} from './bucket.ts';
 import type {Behaviour} from './resource.ts';
 import {arrange, everyTrigger, natureOf, type ResourcesShape} from './shape-resources.ts';
 import type {WatchdogKind} from './watchdog.ts';
@@ -105,6 +106,8 @@ export interface ClusterShape {
   readonly nodes: number;
   readonly links: number;
   readonly disks: number;
+  /** Set if the disks are buckets in an object store of this kind. */
+  readonly bucket?: BucketKind;
   readonly profile: 'default' | 'fast';
   /** `dead`, if it is not that of the profile. A beat is a fifth of it. */
   readonly deadMs?: number;
@@ -344,7 +347,7 @@ function linkOf(number: number, nodes: readonly NodeName[], timing: Timing): Lin
 
 function diskOf(shape: ClusterShape, number: number, nodes: readonly NodeName[]): DiskConfig {
   // Two records hold the heartbeat, and the states of the services.
-  const slotBlocks = shape.lease === 'short' ? 2 * requestBlocks : 2;
+  const slotBlocks = shape.lease === 'short' || shape.bucket ? 2 * requestBlocks : 2;
   const places = {
     id: diskId(`hb#${number}`),
     device: new Map(nodes.map((node) => [node, `/dev/disk${number}`])),
@@ -353,12 +356,16 @@ function diskOf(shape: ClusterShape, number: number, nodes: readonly NodeName[])
   };
   const numbers = {
     ioMs: profiles[shape.profile].ioMs,
-    renewMs: null,
+    renewMs: shape.bucket ? 5 * profiles[shape.profile].ioMs : null,
     leaseMs: null,
     deadMs: null,
     slotBlocks,
   };
-  return diskConfig(places, numbers, clockErrorRatio);
+  const disk = diskConfig(places, numbers, clockErrorRatio);
+  if (shape.bucket === undefined) return disk;
+  const device = new Map(nodes.map((node) => [node, `https://store.example/bucket${number}`]));
+  const bucket = {region: '', credentialsFile: null, credentialsCommand: null, caFile: null};
+  return {...disk, device, bucket};
 }
 
 function placementOf(shape: ServiceShape): Placement {

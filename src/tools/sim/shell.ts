@@ -10,6 +10,7 @@ import type {ActionPlan} from '../../failover/types.ts';
 import type {DaemonPorts} from './daemon-ports.ts';
 import type {SharedDisk} from './disk.ts';
 import {SimFencer} from './fencer.ts';
+import {SimProcess} from './guard/process.ts';
 import type {Life} from './life.ts';
 import {LocalServices, type Helpers} from './local-services.ts';
 import type {Roughness} from './rough.ts';
@@ -34,7 +35,6 @@ export class SimShell {
   readonly #ports: DaemonPorts;
   readonly #rough: Roughness;
   readonly #supervisor: Helpers['supervisor'];
-  readonly #bootId: string;
   readonly #fencer: SimFencer;
   readonly #helpers: readonly Helper[];
 
@@ -43,7 +43,6 @@ export class SimShell {
     this.#ports = ports;
     this.#rough = own.rough;
     this.#supervisor = own.supervisor;
-    this.#bootId = ports.machine.bootId;
     this.runner = new LocalServices(process, ports, own);
     this.#fencer = this.#createFencer();
     this.#helpers = ports.disks.map((disk) => this.#createHelper(disk));
@@ -240,16 +239,13 @@ export class SimShell {
   }
 
   #createHelper(disk: SharedDisk): Helper {
-    const {machine, inForce} = this.#ports;
-    const bootId = this.#bootId;
+    const {clock, machine, inForce} = this.#ports;
     return new Helper({
       life: this.#process,
       disk,
       node: machine.node,
       peers: () => inForce().nodes.filter((node) => node !== machine.node),
-      isPowered: () => machine.powered && machine.bootId === bootId,
-      chance: disk.chance,
-      nowMs: () => machine.localMs(),
+      process: new SimProcess(clock, machine),
       give: (input) => {
         if (input.type === 'slot') this.#supervisor.read(input.disk, input.node, input.bytes);
         this.#process.give(input);

@@ -19,13 +19,16 @@ import type {CopyAction} from './copies/copy.ts';
 import {Replication} from './replication.ts';
 import type {Daemon} from './daemon.ts';
 import type {StepFunction} from './daemon-ports.ts';
-import {SharedDisk} from './disk.ts';
+import {BlockDevice} from './block-device.ts';
+import {SimBucket} from './bucket.ts';
+import type {SharedDisk} from './disk.ts';
 import {applyFrom, stepsLeft} from './finish-edits.ts';
 import {edited, firstFiles, formatEdit, type Edit, type Files} from './files.ts';
 import {forge} from './forgery.ts';
 import {applyToMachine} from './machine-actions.ts';
 import type {Machine} from './machine.ts';
-import {applyToDisks, applyToEtcd, applyToNetwork} from './media-actions.ts';
+import {applyToDisks, applyToEtcd, applyToMedia, applyToNetwork} from './media-actions.ts';
+import type {MediumAction} from './medium-faults.ts';
 import {Network} from './network.ts';
 import {SimNode, type NodePorts} from './node.ts';
 import type {Observer} from './observer.ts';
@@ -95,7 +98,11 @@ export class World {
         this.#clones.of(packet.to)?.deliver(packet);
       },
     });
-    this.disks = disks.map((disk) => new SharedDisk(disk, this.clock, this.#chance.fork()));
+    this.disks = disks.map((disk) =>
+      disk.bucket === undefined
+        ? new BlockDevice(disk, this.clock, this.#chance.fork())
+        : SimBucket.of(shape.bucket ?? 'conditional', disk, this.clock, this.#chance.fork()),
+    );
     const {arbiter} = this.config;
     this.etcd = arbiter === null ? null : new SimEtcd(arbiter, this.clock, this.#chance.fork());
     const ports: NodePorts = {
@@ -277,7 +284,8 @@ export class World {
     }
   }
 
-  #maintain(action: Maintenance | CopyAction): void {
+  #maintain(action: Maintenance | CopyAction | MediumAction): void {
+    if (action.verb === 'medium' || action.verb === 'replace') return applyToMedia(this, action);
     // The replication has seen these, as an observer.
     if (action.verb === 'copy' || action.verb === 'crash-after') return;
     const node = this.#nodeOf(action);
@@ -293,6 +301,8 @@ export class World {
         return;
       case 'reload':
         return node.install(this.#files);
+      case 'daemon-reload':
+        return node.daemon?.reload(node.configured.config);
       case 'reinstall':
         return node.reinstall(this.#files);
       case 'restore':
@@ -372,6 +382,7 @@ export class World {
     if (this.#files.texts) this.#files = edited(this.#files, {key: 'text', words: ['untangle']});
     this.network.heal();
     this.etcd?.setMajority(true);
+    applyToMedia(this, {verb: 'medium', medium: '*', node: '*', mode: 'ok', ms: 0});
     const verbs = ['etcd', 'bmc', 'ping', 'clients'] as const;
     for (const verb of verbs) this.apply({verb, node: '*', mode: 'ok'});
     for (const [name, node] of this.#nodes) {

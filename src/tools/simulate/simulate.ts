@@ -17,6 +17,7 @@ import {optionsOf, runSchedule, shrink} from '../sim/explore.ts';
 import {drawShort, isShortSeed} from '../sim/short-lease.ts';
 import {drawHiccups, isHiccupSeed} from '../sim/hiccups.ts';
 import {drawMeddling, isMeddlingSeed} from '../sim/meddling.ts';
+import {drawMediumRun, isMediumSeed} from '../sim/medium-runs.ts';
 import {parseScenario, playScenario} from '../sim/scenario.ts';
 import {drawCopies, isCopySeed} from '../sim/copy-faults.ts';
 import {formatSchedule, type Schedule} from '../sim/schedule.ts';
@@ -163,6 +164,7 @@ function runsOf(seed: number, plan: Plan): readonly Schedule[] {
   if (isEditSeed(seed)) return [drawEdits(seed, plan)];
   if (isHiccupSeed(seed)) return [drawHiccups(seed, plan)];
   if (isMeddlingSeed(seed)) return [drawMeddling(seed, plan)];
+  if (isMediumSeed(seed)) return [drawMediumRun(seed, plan)];
   if (isCopySeed(seed)) return [drawCopies(seed, plan)];
   return [drawSchedule(seed, plan), drawWorkday(seed, plan)];
 }

@@ -13,6 +13,7 @@ import {
   stateAmong,
   stoppingSinceMs,
   survivesKill,
+  wasBackInTime,
 } from './suspect.ts';
 import type {Suspect} from './suspect.ts';
 
@@ -37,6 +38,7 @@ export const excuses: readonly RemediedExcuse<Suspect>[] = [
     remedy: 'Use `data`, with a watchdog or fencing.',
     covers: (suspect) =>
       isOutleased(suspect) &&
+      !wasBackInTime(suspect) &&
       suspect.nowMs < suspect.circumstances.unwatchedMs(suspect.machine.node) + returnMs(suspect),
   },
   {

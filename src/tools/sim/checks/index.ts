@@ -32,6 +32,7 @@ import {idleDuties, idleExcuses} from './idle.ts';
 import {LeaseMonotony, earlyStart} from './lease.ts';
 import {Ledger} from './ledger.ts';
 import {checkLiveness, unheard, untrue} from './liveness.ts';
+import {Media} from './media.ts';
 import {NeedlessFence, fenceExcuses, resetExcuses} from './needless-fence.ts';
 import {holds} from './needs-operator.ts';
 import {NumberKept, noPlace, uncounted} from './number-kept.ts';
@@ -79,6 +80,7 @@ export const excusesOf: Readonly<Record<RuleId, readonly object[]>> = {
   S21: [...outOfStep, ...hastyStop],
   S22: [...excuses, ...unresolved],
   S23: untraced,
+  S24: [],
   L1: holds,
   L2: [flexService],
   L3: undamped,
@@ -99,6 +101,7 @@ export const excusesOf: Readonly<Record<RuleId, readonly object[]>> = {
   L18: outOfStep,
   L19: unwritten,
   L20: [],
+  L21: [],
   X1: [],
   X2: [],
 };
@@ -154,6 +157,7 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
       new FenceFirst(ledger, report),
       new NeedlessFence(ledger, report),
       new NeedlessEnd(ledger, contact, report),
+      new Media(world, report),
       new Outage(ledger, report),
       new StopOrder(ledger, report),
       new Authenticity(report),

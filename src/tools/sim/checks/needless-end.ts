@@ -193,7 +193,7 @@ export class NeedlessEnd implements Observer {
   #hasLease(node: NodeName): boolean {
     const {world} = this.#ledger;
     const {disks, etcd} = world;
-    const writes = disks.every((disk) => disk.mode(node) === 'ok' && !disk.isCopy(node));
+    const writes = disks.every((disk) => disk.serves(node) && !disk.isCopy(node));
     return (
       !isExcused(doubtfulLease, {ledger: this.#ledger, node}) &&
       (disks.length > 0 ? writes : etcd?.serves(node) === true)

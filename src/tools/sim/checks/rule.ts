@@ -27,6 +27,7 @@ export type RuleId =
   | 'S21'
   | 'S22'
   | 'S23'
+  | 'S24'
   | 'L1'
   | 'L2'
   | 'L3'
@@ -47,6 +48,7 @@ export type RuleId =
   | 'L18'
   | 'L19'
   | 'L20'
+  | 'L21'
   | 'X1'
   | 'X2';
 

@@ -87,6 +87,35 @@ export function returnMs(suspect: Suspect): number {
   return leaseMs + settleMs(suspect) + probeMs(service) + (wasBusy ? planMs : 0);
 }
 
+/** The time that a new daemon needs to probe a service and to have its guard suspend it, ms. */
+const adoptMs = 1_000;
+
+/**
+ * True if the node had a daemon and a guard again so early that they could have suspended the
+ * service before the rival started it. A daemon that inherits no lease must not presume one.
+ */
+export function wasBackInTime(suspect: Suspect): boolean {
+  const {ledger, circumstances, machine, service, sinceMs} = suspect;
+  const backMs = Math.max(
+    circumstances.unwatchedMs(machine.node),
+    ledger.blind(machine.node).untilMs,
+  );
+  const isPlain = machine
+    .resourcesOf(service.name)
+    .every(
+      (one) =>
+        one.behaviour.nature !== 'loose' &&
+        !one.survivesKill &&
+        !one.isStray &&
+        one.unaskableUntilMs < backMs,
+    );
+  const isIdle = ledger.world
+    .namesOf(service.name)
+    .every((name) => (ledger.facts(machine.node, name)?.underWay ?? null) === null);
+  const isWatched = ledger.world.hasGuard(machine.node);
+  return isPlain && isIdle && isWatched && backMs + adoptMs < sinceMs;
+}
+
 export function mayReset(suspect: Suspect): boolean {
   return resetBarrier(configOf(suspect), suspect.machine.node) === null;
 }

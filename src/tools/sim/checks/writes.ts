@@ -19,6 +19,7 @@ import {ByHand} from './by-hand.ts';
 import {Circumstances} from './circumstances.ts';
 import {Ledger} from './ledger.ts';
 import {checkLiveness} from './liveness.ts';
+import {Media} from './media.ts';
 import {Orders} from './orders.ts';
 import {checkRecovery} from './recovery.ts';
 import {Restless} from './restless.ts';
@@ -87,8 +88,9 @@ export function checksOfCopies(world: World, replication: Replication, report: R
   const orders = new Orders(ledger, report);
   const writes = new Writes(world, replication, report);
   const once = new SingleEffect(witnesses, report);
+  const more = [new Restless(world, report), new Media(world, report)];
   return {
-    observers: [...Object.values(witnesses), once, new Restless(world, report), orders, writes],
+    observers: [...Object.values(witnesses), once, ...more, orders, writes],
     checkEnd(quietMs: number): void {
       if (quietMs === 0 || !writes.checkEnd()) return;
       checkRecovery(world, report);
@@ -249,7 +251,7 @@ class Writes implements Observer, Client {
     if (world.daemon(node)?.paused !== false || world.machine(node).storage.mode === 'full') {
       return false;
     }
-    const media = world.disks.map((disk) => disk.mode(node) === 'ok');
+    const media = world.disks.map((disk) => disk.serves(node));
     if (world.etcd !== null) media.push(world.etcd.serves(node));
     return media.length > 0 && media.every(Boolean);
   }

@@ -22,6 +22,7 @@ import type {SharedDisk} from '../disk.ts';
 import type {Life} from '../life.ts';
 import type {Machine} from '../machine.ts';
 import {SimScripts} from '../scripts.ts';
+import {watchDisk, writeRequest} from './disks.ts';
 import type {SimProcess} from './process.ts';
 
 /** What a guard needs from its machine. */
@@ -157,22 +158,16 @@ function startStopHelper(
 
 function watch(
   order: WatchOrder | RequestOrder,
-  {media: {disks, etcd}, machine}: GuardMachine,
-  {life, say}: {readonly life: Life; readonly say: (message: FromLeaseWatcher) => void},
+  {media: {disks, etcd}}: GuardMachine,
+  {life, say}: {readonly life: SimProcess; readonly say: (message: FromLeaseWatcher) => void},
 ): void {
   const {node, config} = order;
   const peers = config.nodes.filter((peer) => peer !== node);
   const ports: WatcherPorts = {
     timers: life,
-    readDisk({id, renewMs}, {onSlot, onState}) {
+    readDisk({id}, listener) {
       const disk = disks.find((one) => one.config.id === id)!;
-      const read = (): void => {
-        const fault = disk.mode(node) === 'ok' ? null : disk.mode(node);
-        life.later(renewMs, read);
-        if (fault === null) for (const peer of peers) onSlot(peer, disk.slot(peer, node).bytes);
-        onState({issuedMs: life.nowMs(), fault});
-      };
-      read();
+      watchDisk(disk, {node, peers, process: life}, listener);
     },
     ask:
       etcd &&
@@ -188,10 +183,7 @@ function watch(
     ...ports,
     writeRequest({id}, done) {
       const disk = disks.find((one) => one.config.id === id);
-      const {bootCount} = machine;
-      const write = (): string | null =>
-        machine.powered && machine.bootCount === bootCount ? disk!.landRequest(node) : 'no power';
-      disk?.access(node, write, (error) => life.event(() => (error === null ? done() : undefined)));
+      if (disk !== undefined) writeRequest(disk, {node, process: life}, done);
     },
   });
 }

@@ -21,14 +21,14 @@ export class SimProcess implements Life {
   }
 
   get isAlive(): boolean {
-    return !this.#isKilled && this.#isPowered;
+    return !this.#isKilled && this.isPowered;
   }
 
   get isPaused(): boolean {
     return this.#pauses.size > 0;
   }
 
-  get #isPowered(): boolean {
+  get isPowered(): boolean {
     return this.#machine.powered && this.#machine.bootCount === this.#bootCount;
   }
 
@@ -76,7 +76,7 @@ export class SimProcess implements Life {
   }
 
   outside(ms: number, run: () => void): void {
-    this.#clock.at(this.#clock.nowMs() + ms, () => (this.#isPowered ? run() : undefined));
+    this.#clock.at(this.#clock.nowMs() + ms, () => (this.isPowered ? run() : undefined));
   }
 
   onFault(_place: string, error: unknown): void {
