@@ -13,7 +13,7 @@ import {readAnswer} from '../../src/arbitration/etcd-wire.ts';
 import {createSeal} from '../../src/arbitration/io/seal.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {mayHoldRequest, requestBytes} from '../../src/base/common/lease-request.ts';
-import {promised} from '../../src/base/common/work.ts';
+import {all, promised} from '../../src/base/common/work.ts';
 import {hostRuntime} from '../../src/base/host/runtime.ts';
 import {decodeFrame} from '../../src/heartbeat/decode-frame.ts';
 import {portOf} from '../../src/heartbeat/io/bucket/port.ts';
@@ -54,7 +54,13 @@ async function slotsIn(objects: Readonly<Record<string, string>>): Promise<reado
     const access = {region: 'us-east-1', credentialsFile, credentialsCommand: null, caFile: null};
     const seat = {node: 'node3', slotBytes, ioMs: 5_000};
     const slots = new BucketSlots(portOf(new Store(url, access)), seat);
-    return await promised(hostRuntime, slots.read(nodes));
+    return await promised(
+      hostRuntime,
+      all(
+        hostRuntime,
+        nodes.map((node) => slots.readPeer(node)),
+      ),
+    );
   } finally {
     front.close().closeAllConnections();
     rmSync(directory, {recursive: true});

@@ -169,6 +169,14 @@ describe('a repeated write', () => {
     expect(b.peerText()).toBe('third');
   });
 
+  test('does not replace a newer request', () => {
+    const {store} = pair();
+    for (let count = 0; count < 3; count += 1) new Client(store, 'a').ask();
+    const newest = store.objects.get('a.request');
+    repeatAll(store, 'a.request');
+    expect(store.objects.get('a.request')).toBe(newest);
+  });
+
   test.each([
     ['all', 1],
     ['all', 2],
