@@ -35,7 +35,7 @@ import {followFile, presumeHolds} from './inventory/new-files.ts';
 export function onReload(engine: Engine, config: ClusterConfig): void {
   const before = engine.config;
   if (config.digest !== before.digest) endLastLease(engine);
-  engine.leasesLeft = leasesLeft(engine);
+  engine.leasesLeft = {...leasesLeft(engine), proven: leasesLeft(engine, 'proven')};
   engine.config = config;
   engine.contests = contestsIn(config);
   if (mediaKey(before) !== mediaKey(config)) {

@@ -11,6 +11,7 @@ import type {ServiceName} from '../base/common/ids.ts';
 import {Hold, lookMs, stalledMs, type HoldPorts, type Situation} from './hold.ts';
 import type {Renewal} from './renewals.ts';
 import type {Ask, FoundHold, Grant, KillTargets, GuardNews, GuardOrder, Term} from './types.ts';
+import type {SavedDeadlines} from './types.ts';
 
 export interface GuardPorts extends HoldPorts {
   /** The service is not held any more. Cancels its ordinary stop. */
@@ -70,6 +71,14 @@ export class Guard {
   /** The pending deadlines, for a new daemon. */
   found(): readonly FoundHold[] {
     return [...this.#holds.values()].filter(({isOver}) => !isOver).map(({found}) => found);
+  }
+
+  /** The deadlines that must survive this process. */
+  toSave(): SavedDeadlines {
+    const deadlines = [...this.#holds]
+      .filter(([, hold]) => hold.isPendingLease)
+      .map(([service, {endMs}]) => ({service, endMs}));
+    return {deadlines, isAlone: this.#now.isAlone};
   }
 
   /** Takes the news of another guard. */

@@ -103,6 +103,12 @@ export class Hold {
     return this.#term.endMs;
   }
 
+  /** True if the deadline is the end of a lease, and something of the service may still run. */
+  get isPendingLease(): boolean {
+    const isFrozen = this.#phase === 'suspended' && this.#suspension!.isSettled;
+    return this.#term.scope === 'service' && !this.isOver && !isFrozen;
+  }
+
   /** True from the begin of the guard's own stop until the deadline. */
   get isInStop(): boolean {
     return this.#phase === 'stopping' || this.#phase === 'tried';

@@ -3,7 +3,7 @@
 import {noteMs} from '../base/common/ending.ts';
 import type {Timers} from '../base/common/work.ts';
 import type {ResourcePorts} from './suspension.ts';
-import type {GuardNews} from './types.ts';
+import type {GuardNews, SavedDeadlines} from './types.ts';
 
 export interface GuardHost extends Pick<Timers, 'nowMs' | 'later'> {
   readonly resources: ResourcePorts;
@@ -11,6 +11,8 @@ export interface GuardHost extends Pick<Timers, 'nowMs' | 'later'> {
   afterInput(run: () => void): void;
   /** Leaves a note for the next daemon. It is lost if the disk does not take it. */
   note(news: GuardNews, done: () => void): void;
+  /** Replaces the saved deadlines, whose times are on the guard's clock. It waits for no disk. */
+  save(saved: SavedDeadlines, done?: () => void): void;
   /** Resets the node. Calls `failed` if this process outlives every way to do that. */
   reset(failed: (fault: string) => void): void;
   /** For the simulator's checks: called with all that a guard does. */

@@ -61,6 +61,8 @@ export class GuardProcess {
   readonly #connected: () => void;
   #daemon: Connection | null = null;
   #endWatch: (() => void) | undefined;
+  /** What this process has saved since its last order. Null until it has had an order. */
+  #savedText: string | null = null;
 
   constructor(ports: ProcessPorts) {
     const {host} = ports;
@@ -112,6 +114,7 @@ export class GuardProcess {
     if ('order' in message) {
       const ticket = this.#follow(message.order);
       guard.order(message.order);
+      this.#savedText = '';
       if (guard.keptMs > this.#ports.host.nowMs()) this.#daemon?.say({keptMs: guard.keptMs});
       this.#daemon?.say({alive: true, ...(ticket !== undefined && {ticket})});
     } else if ('request' in message) {
@@ -156,11 +159,25 @@ export class GuardProcess {
     this.#renew(nowMs);
     const dueMs = this.#guard.tick(nowMs);
     this.#stops.rest();
+    this.#save();
     const askMs = this.#requests.tend(this.#guard.ask, this.#daemon === null);
     const isBusy = this.#stops.isBusy || this.#requests.isBusy(nowMs);
     const isNeeded = this.#daemon !== null || this.#reasonsToStay.size > 0 || isBusy;
     if (!isNeeded && this.#guard.isIdle) this.#ports.exit();
     return Math.min(dueMs, askMs, this.#renewals?.dueMs(nowMs) ?? Infinity);
+  }
+
+  /**
+   * Saves the deadlines while no daemon is there to do so. A guard that has had no order knows less
+   * than the file, and leaves it alone.
+   */
+  #save(): void {
+    if (this.#daemon !== null || this.#savedText === null) return;
+    const saved = this.#guard.toSave();
+    const text = JSON.stringify(saved);
+    if (text === this.#savedText) return;
+    this.#savedText = text;
+    this.#ports.host.save(saved, this.#stay());
   }
 
   /** A call into a kernel that hangs must not put off the reset that is due after a deadline. */

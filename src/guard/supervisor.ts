@@ -17,7 +17,7 @@ import type {RequestOrder} from './lease-request.ts';
 import type {GuardUpdate, Hello, Parcel, ToGuard} from './messages.ts';
 import {RenewalWriter, type SharedMemory} from './renewals.ts';
 import type {StopOrder} from './stop-helper.ts';
-import {askTimes, type Grant} from './types.ts';
+import {askTimes, type Grant, type SavedDeadlines} from './types.ts';
 import type {FoundHold, GuardNews, GuardOrder, GuardReport, KillTargets} from './types.ts';
 
 /** The daemon's end of the connection to one guard process. */
@@ -55,6 +55,8 @@ export interface SupervisorPorts extends Pick<KillTargetsPorts, 'ask'> {
   /** Why this daemon could not reset its machine, or null. */
   resetFault(): string | null;
   dropNotes(): void;
+  /** What earlier processes have saved since the boot. Null if there is no such file. */
+  saved(): SavedDeadlines | null;
   report(report: GuardReport): void;
 }
 
@@ -75,6 +77,11 @@ export class Supervisor {
   readonly #wakeStandIn: () => void;
   /** The configuration of each service that the guard has for its stop helper. */
   readonly #described = new Map<ServiceName, ServiceConfig>();
+  /**
+   * The recovered deadlines of the services whose kill targets are not measured yet. The guard has
+   * a provisional deadline for these, which must not reach the next daemon.
+   */
+  readonly #recoveredMs = new Map<ServiceName, number>();
   #line: Line | null = null;
   #renewals: RenewalWriter | null = null;
   /** Guards that stay until their successor has answered its first order. */
@@ -86,6 +93,8 @@ export class Supervisor {
   /** What the guard has for a request. */
   #request: RequestOrder | undefined;
   #isWanted = false;
+  /** Until the first order the stand-in knows less than the saved deadlines. */
+  #hasOrder = false;
   #fault = '';
   /** Cancels the next poll, or the next try to start a guard. */
   #cancelWait: (() => void) | undefined;
@@ -95,6 +104,7 @@ export class Supervisor {
     const {host} = ports;
     const tell = (news: GuardNews): void => {
       host.observe?.(news);
+      this.#save();
       ports.report({kind: 'news', news});
     };
     const reset = (news: GuardNews): void => resetNode(host, news, tell);
@@ -114,6 +124,7 @@ export class Supervisor {
    * one, or none. The first report is made before `done`.
    */
   open(config: ClusterConfig, lines: readonly Line[], done?: () => void): void {
+    if (lines.length > 0 || needsGuard(config)) this.#recover(lines);
     if (lines.length === 0) return this.apply(config, done);
     const {offsetMs, version} = this.#ports;
     const found = lines
@@ -144,6 +155,8 @@ export class Supervisor {
     this.#watch = watch;
     const wasIdle = this.#standIn.isIdle;
     this.#standIn.order(order);
+    this.#hasOrder = true;
+    this.#save();
     if (order.terms.length > 0 || !wasIdle) this.#wakeStandIn();
   }
 
@@ -167,12 +180,15 @@ export class Supervisor {
       this.#ports.dropNotes();
       this.#renewals?.allow(undefined);
       this.#standIn.settle(news, this.#ports.host.nowMs() - backupMs);
+      this.#save();
       this.#ports.report({kind: 'news', news, ...(ageMs > pollMs && {ageMs})});
     } else if ('grant' in message) {
       this.#standIn.grant(shiftedGrant(message.grant, -this.#ports.offsetMs));
+      this.#save();
       this.#wakeStandIn();
     } else if ('keptMs' in message) {
       this.#standIn.keep(message.keptMs - this.#ports.offsetMs);
+      this.#save();
       this.#wakeStandIn();
     } else if (line === this.#line) {
       this.#unanswered -= 1;
@@ -188,6 +204,35 @@ export class Supervisor {
 
   get #lines(): readonly Line[] {
     return this.#line === null ? this.#former : [this.#line, ...this.#former];
+  }
+
+  /** Reports the saved deadlines that none of the guards behind `lines` holds. */
+  #recover(lines: readonly Line[]): void {
+    const ports = this.#ports;
+    const saved = ports.saved();
+    if (saved === null) {
+      if (lines.length === 0) ports.report({kind: 'recovered', saved});
+      return;
+    }
+    const held = new Set(lines.flatMap(({hello}) => hello?.found ?? []).map((one) => one.service));
+    const rest = saved.deadlines.filter(({service}) => !held.has(service));
+    for (const {service, endMs} of rest) this.#recoveredMs.set(service, endMs);
+    const deadlines = rest.map(({service, endMs}) => ({service, endMs: endMs - ports.offsetMs}));
+    if (deadlines.length > 0) ports.report({kind: 'recovered', saved: {...saved, deadlines}});
+  }
+
+  /**
+   * The daemon saves the deadlines itself, because the guard reads a renewal late, and because an
+   * earlier deadline must be saved before the heartbeat that announces the short lease.
+   */
+  #save(): void {
+    if (!this.#hasOrder) return;
+    const saved = this.#standIn.toSave();
+    const deadlines = saved.deadlines.map(({service, endMs}) => ({
+      service,
+      endMs: Math.min(endMs + this.#ports.offsetMs, this.#recoveredMs.get(service) ?? Infinity),
+    }));
+    this.#ports.host.save({...saved, deadlines});
   }
 
   #describeRequest(): void {
@@ -281,6 +326,7 @@ export class Supervisor {
     this.#line?.send({service, grips: targets, ...stop});
     this.#standIn.killTarget(service, targets);
     this.#measureLater();
+    if (isMeasured) this.#recoveredMs.delete(service);
     if (isMeasured) this.#ports.report(reportOf(service, targets));
   }
 }

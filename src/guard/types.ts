@@ -108,6 +108,16 @@ export interface FoundHold {
   readonly isSuspended?: true;
 }
 
+/**
+ * The pending deadlines of the leased services. They are kept in the run directory, so that they
+ * survive the death of both the daemon and the guard.
+ */
+export interface SavedDeadlines {
+  readonly deadlines: readonly {readonly service: ServiceName; readonly endMs: number}[];
+  /** True if all other nodes were off, so that the lease watcher would have moved the deadlines. */
+  readonly isAlone: boolean;
+}
+
 /** What the kill targets of a running service say. */
 export interface Measured {
   /** The resources that the guard could not end. */
@@ -127,6 +137,8 @@ export type GuardReport =
       readonly found: readonly FoundHold[];
     }
   | {readonly kind: 'failed'; readonly detail: string}
+  /** The saved deadlines that no guard holds. Null if neither a guard nor its file was found. */
+  | {readonly kind: 'recovered'; readonly saved: SavedDeadlines | null}
   | ({readonly kind: 'kill-targets'; readonly service: ServiceName} & Measured)
   /** `date` is set if it happened before this daemon, `ageMs` if while this daemon hung. */
   | {

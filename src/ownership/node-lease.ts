@@ -41,6 +41,8 @@ import type {Engine} from '../state/state.ts';
  * yet.
  * - `presumed`: assume that the daemon obtained both at the moment of its start.
  * - `proven`: count only what the daemon has really obtained.
+ *
+ * A presumed lease never extends a deadline that an earlier daemon has left (deadline.ts).
  */
 export type LeaseBasis = 'presumed' | 'proven';
 /**
@@ -48,16 +50,16 @@ export type LeaseBasis = 'presumed' | 'proven';
  * have promised not to take over. Call this before a reload applies a new configuration, because
  * these times still matter after the reload.
  */
-export function leasesLeft(engine: Engine): LeasesLeft {
+export function leasesLeft(engine: Engine, basis: LeaseBasis = 'presumed'): LeasesLeft {
   const {config, nowMs} = engine;
   return {
     atMs: nowMs,
-    disksMs: new Map(config.disks.map((disk) => [disk.id, leaseEndOnDiskMs(engine, disk)])),
-    promisesMs: promisesOf(engine),
+    disksMs: new Map(config.disks.map((disk) => [disk.id, leaseEndOnDiskMs(engine, disk, basis)])),
+    promisesMs: promisesOf(engine, basis),
     promisedMs: promiseMs(config),
     leases: leasesOf(config),
-    quorumMs: quorumMs(engine),
-    arbiterMs: config.arbiter === null ? null : arbiterMs(engine),
+    quorumMs: quorumMs(engine, basis),
+    arbiterMs: config.arbiter === null ? null : arbiterMs(engine, basis),
   };
 }
 
@@ -267,11 +269,7 @@ function diskLeaseEndMs(engine: Engine, basis: LeaseBasis, unaware: ReadonlySet<
   return ends[Math.floor(ends.length / 2)]!;
 }
 
-function leaseEndOnDiskMs(
-  engine: Engine,
-  disk: DiskConfig,
-  basis: LeaseBasis = 'presumed',
-): number {
+function leaseEndOnDiskMs(engine: Engine, disk: DiskConfig, basis: LeaseBasis): number {
   const medium = engine.media.find(({id}) => id === disk.id);
   if (medium === undefined) return disk.leaseMs;
   // A daemon that has just started gets one lease period for its first write to the disk. Its
@@ -290,7 +288,7 @@ function leaseEndOnDiskMs(
  * listed. It could have restarted without our knowledge and, unable to hear this node, take over.
  * Only an operator's confirmation replaces the promise.
  */
-function promisesOf(engine: Engine, basis: LeaseBasis = 'presumed'): ReadonlyMap<NodeName, number> {
+function promisesOf(engine: Engine, basis: LeaseBasis): ReadonlyMap<NodeName, number> {
   const deadMs = promiseMs(engine.config);
   const promises = new Map<NodeName, number>();
   for (const peer of engine.peers.values()) {
@@ -309,19 +307,23 @@ function promisesOf(engine: Engine, basis: LeaseBasis = 'presumed'): ReadonlyMap
  * Returns the time until which a majority lets this node run services. After a reload, the majority
  * must be established again. Meanwhile the expiry time from before the reload applies.
  */
-function quorumMs(engine: Engine, basis: LeaseBasis = 'presumed'): number {
-  return Math.max(quorumLeaseEndMs(engine, basis), engine.leasesLeft?.quorumMs ?? -Infinity);
+function quorumMs(engine: Engine, basis: LeaseBasis): number {
+  return Math.max(quorumLeaseEndMs(engine, basis), leftOf(engine, basis)?.quorumMs ?? -Infinity);
 }
 
-function arbiterMs(engine: Engine, basis: LeaseBasis = 'presumed'): number {
+function arbiterMs(engine: Engine, basis: LeaseBasis): number {
   const endMs = arbiterLeaseEndMs(engine, basis);
-  const leftMs = engine.leasesLeft?.arbiterMs ?? null;
+  const leftMs = leftOf(engine, basis)?.arbiterMs ?? null;
   if (!engine.arbiter.lease.isPresumed || leftMs === null) return endMs;
   return basis === 'proven' ? leftMs : Math.min(endMs, leftMs);
 }
 
+function leftOf({leasesLeft: before}: Engine, basis: LeaseBasis): LeasesLeft | null {
+  return basis === 'proven' ? (before?.proven ?? before) : before;
+}
+
 function atMost(
-  {leasesLeft: before}: Engine,
+  engine: Engine,
   endMs: number,
   {
     renewedMs,
@@ -333,6 +335,7 @@ function atMost(
     readonly left: (before: LeasesLeft) => number | undefined;
   },
 ): number {
+  const before = leftOf(engine, basis);
   if (renewedMs === null && basis === 'proven') {
     return before === null ? -Infinity : (left(before) ?? -Infinity);
   }

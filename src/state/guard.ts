@@ -17,6 +17,11 @@ export interface GuardRuntime {
   resetFault: string | null;
   /** The deadline of each service that the guard holds. */
   readonly deadlines: Map<ServiceName, number>;
+  /**
+   * The services that this daemon has found without a guard, until it obtains a lease. The value is
+   * the saved deadline, or null if it is not known.
+   */
+  readonly recovered: Map<ServiceName, number | null>;
   /** The deadlines that the guard has acted on. Only a later one is held again. */
   readonly spent: Map<ServiceName, number>;
   /** The services that the guard has begun to stop or end. The engine must not keep them up. */
@@ -59,6 +64,7 @@ export function createGuard(): GuardRuntime {
     replacedCount: 0,
     resetFault: null,
     deadlines: new Map(),
+    recovered: new Map(),
     spent: new Map(),
     doomed: new Set(),
     measured: new Map(),

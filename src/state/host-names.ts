@@ -54,6 +54,12 @@ export function reportWithNames(report: GuardReport, names: Names): GuardReport 
   if (report.kind === 'kill-targets') return named(report, names);
   if (report.kind === 'news') return {...report, news: named(report.news, names)};
   if (report.kind === 'failed') return report;
+  if (report.kind === 'recovered') {
+    const {saved} = report;
+    if (saved === null) return report;
+    const deadlines = saved.deadlines.map((one) => named(one, names));
+    return {...report, saved: {...saved, deadlines}};
+  }
   return {...report, found: report.found.map((one) => named(one, names))};
 }
 

@@ -123,6 +123,11 @@ export interface LeasesLeft {
   readonly quorumMs: number;
   /** Until when the arbiter allows this node to run services. Null if there was no arbiter. */
   readonly arbiterMs: number | null;
+  /**
+   * The same times without what a new daemon only presumes, so that a reload does not turn a
+   * presumed lease into an obtained one. If this is absent, nothing was presumed.
+   */
+  readonly proven?: LeasesLeft;
 }
 
 /** Whether this node has the short lease or the long one (proof/own-lease.ts). */

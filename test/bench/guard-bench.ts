@@ -107,7 +107,14 @@ async function latenessRows(): Promise<readonly Row[]> {
 async function withGuard(work: (line: GuardLine) => Promise<number>): Promise<number> {
   const built = (await import(builtLine)) as {GuardLine: typeof GuardLine};
   const run = mkdtempSync(join(tmpdir(), 'ha-guard-'));
-  const setup = {run, state: run, version: 'bench', lookout: '', stopper: {url: '', argument: ''}};
+  const setup = {
+    run,
+    state: run,
+    version: 'bench',
+    bootId: '',
+    lookout: '',
+    stopper: {url: '', argument: ''},
+  };
   const ignore = (): void => undefined;
   const begun = await built.GuardLine.start(setup, {hear: ignore, closed: ignore});
   if (!begun.ok) throw new Error(begun.error);

@@ -42,6 +42,7 @@ function site(faultOf: (whole: SharedMemory) => Partial<Record<Side, SharedMemor
       thaw: ignore,
     },
     note: ignore,
+    save: (_saved, done) => done?.(),
     reset: ignore,
   });
   const guard = new GuardProcess({
@@ -74,6 +75,7 @@ function site(faultOf: (whole: SharedMemory) => Partial<Record<Side, SharedMemor
       version: '1',
       service: () => ({config: {...config.services[0]!, resources: []}, epoch: 1}),
       ask: ignore,
+      saved: () => null,
       pack: () => '',
       watch: () => '',
       request: () => expect.unreachable('no order has `ask`'),

@@ -64,8 +64,8 @@ export const memory: readonly Defect[] = [
   {
     name: 'a reload begins each lease anew',
     file: 'engine/reload.ts',
-    find: 'engine.leasesLeft = leasesLeft(engine);',
-    replace: 'leasesLeft(engine);',
+    find: 'engine.leasesLeft = {...leasesLeft(engine),',
+    replace: 'void {...leasesLeft(engine),',
     by: {scenario: 'reload-without-disk'},
   },
   {

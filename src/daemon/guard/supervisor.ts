@@ -10,20 +10,22 @@ import type {ClusterConfig, ResourceConfig} from '../../config/types.ts';
 import type {Driver, PlanProgress} from '../../failover/types.ts';
 import {guardHost} from '../../guard/io/last-steps.ts';
 import {dropNotes, readNotes} from '../../guard/io/notes.ts';
+import {DeadlinesFile} from '../../guard/io/saved-deadlines.ts';
 import {machineMs, type GuardSetup} from '../../guard/io/wire.ts';
 import {requestOf, type RequestOrder} from '../../guard/lease-request.ts';
 import {watchOf, type WatchOrder} from '../../guard/lease-watcher.ts';
 import type {SealKey} from '../../arbitration/io/seal.ts';
 import type {Engine} from '../../state/state.ts';
 import {Supervisor, type SupervisorPorts} from '../../guard/supervisor.ts';
-import type {GuardOrder} from '../../guard/types.ts';
+import type {GuardOrder, SavedDeadlines} from '../../guard/types.ts';
 import {askKillTarget} from './ask-kill-target.ts';
 import {GuardLine} from './line.ts';
 import {pack, type StopHelperSetup} from './parcel.ts';
 
 export interface SupervisorOptions extends Pick<SupervisorPorts, 'service' | 'report'> {
   readonly driverFor: (resource: ResourceConfig) => Driver;
-  readonly setup: Omit<GuardSetup, 'stopper' | 'lookout'>;
+  readonly setup: Omit<GuardSetup, 'stopper' | 'lookout' | 'bootId'>;
+  readonly bootId: string;
   readonly stopHelper: StopHelperSetup;
   /** What the orders for the guard's helper are made of. */
   lease(): {
@@ -36,10 +38,12 @@ export interface SupervisorOptions extends Pick<SupervisorPorts, 'service' | 're
 export class GuardSupervisor {
   readonly #options: SupervisorOptions;
   readonly #supervisor: Supervisor;
+  readonly #deadlines: DeadlinesFile;
+  #saved: SavedDeadlines | null = null;
   #resetFault: string | null = 'the daemon has not tried yet';
 
   constructor(options: SupervisorOptions) {
-    const {state, version} = options.setup;
+    const {run, state, version} = options.setup;
     const start = () => GuardLine.start(setupOf(options), this.#supervisor);
     const packed = (order: WatchOrder | RequestOrder): string => {
       const {name, nodes, timing, disks, arbiter} = order.config;
@@ -47,8 +51,9 @@ export class GuardSupervisor {
       return pack({...order, keys, state, config: {name, nodes, timing, disks, arbiter}});
     };
     this.#options = options;
+    this.#deadlines = new DeadlinesFile(run, options.bootId);
     this.#supervisor = new Supervisor({
-      host: guardHost(state, () => performance.now()),
+      host: guardHost(state, this.#deadlines, () => performance.now()),
       offsetMs: machineMs() - performance.now(),
       version,
       service: (name) => options.service(name),
@@ -68,6 +73,7 @@ export class GuardSupervisor {
       start: (done) => void settled('starting the guard', start, err).then(done),
       resetFault: () => this.#resetFault,
       dropNotes: () => dropNotes(state),
+      saved: () => this.#saved,
       report: (report) => options.report(report),
     });
   }
@@ -80,6 +86,7 @@ export class GuardSupervisor {
     if (notes !== null) dropNotes(state);
     for (const note of notes ?? []) this.#options.report({kind: 'news', ...note});
     const lines = await GuardLine.adopt(run, this.#supervisor);
+    this.#saved = await this.#deadlines.read();
     await new Promise<void>((done) => this.#supervisor.open(config, lines, done));
   }
 
@@ -96,12 +103,12 @@ export class GuardSupervisor {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.#supervisor.close());
+    await Promise.all([...this.#supervisor.close(), this.#deadlines.written]);
   }
 }
 
-function setupOf({setup, stopHelper}: SupervisorOptions): GuardSetup {
+function setupOf({setup, bootId, stopHelper}: SupervisorOptions): GuardSetup {
   const url = programUrl(new URL('./stop-helper-main.js', import.meta.url)).href;
   const lookout = programUrl(new URL('./lease-watcher-main.js', import.meta.url)).href;
-  return {...setup, lookout, stopper: {url, argument: JSON.stringify(stopHelper)}};
+  return {...setup, bootId, lookout, stopper: {url, argument: JSON.stringify(stopHelper)}};
 }

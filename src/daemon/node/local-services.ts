@@ -101,12 +101,8 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
   const leftovers = leftoversOf(prepared, {give, log: warn});
   const news = new ActionNews({node, log, wallMs, service: (name) => known.get(name)});
   const commands = serviceCommands({host: {node, environment, actions}, known, news, give});
-  const guard = new GuardSupervisor({
-    ...ports.guard,
-    service: known.held,
-    stopHelper: {node, environment},
-    driverFor: registry.driverFor,
-  });
+  const local = {bootId: prepared.bootId, service: known.held, stopHelper: {node, environment}};
+  const guard = new GuardSupervisor({...ports.guard, ...local, driverFor: registry.driverFor});
   const runner = runnerOf({registry, leftovers, news, guard, known}, give);
   const wake = wakeOf({...ports, node, driverFor: registry.driverFor});
   return {

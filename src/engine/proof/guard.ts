@@ -25,6 +25,7 @@ import {cause, notice, record} from '../../state/emit.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {dateOf, markDirty, type Engine} from '../../state/state.ts';
+import {onRecovered, recoveredEndMs} from './recovered.ts';
 import {allHeedFreeze, isKnown, isOnMedium, noteSent} from './spared.ts';
 import {isKeepKnown, mayRun} from './watchdog.ts';
 
@@ -171,6 +172,7 @@ function tend(
   const term = isNeeded(engine, service) ? termOf(engine, service, {nodeLease, isBound}) : null;
   if (term === null || isSpent(engine, name, term)) {
     guard.deadlines.delete(name);
+    guard.recovered.delete(name);
     return null;
   }
   guard.spent.delete(name);
@@ -220,7 +222,9 @@ function termOf(
   if (isBound) {
     if (isBeyondLease(engine)) return null;
     const {deadlines, spent} = engine.guard;
-    const lastMs = deadlines.get(config.name) ?? spent.get(config.name) ?? Infinity;
+    const heldMs = deadlines.get(config.name) ?? spent.get(config.name) ?? Infinity;
+    const suspends = (): boolean => willSuspend(engine, service);
+    const lastMs = Math.min(heldMs, recoveredEndMs(engine, service, {...nodeLease, suspends}));
     const times = deadlineOf(engine, service, {nodeLease, lastMs});
     return times.endMs === Infinity
       ? null
@@ -248,8 +252,8 @@ function noteUnguarded(engine: Engine, service: ServiceRuntime, isBound: boolean
 }
 
 function forgetRemoved({guard, byName}: Engine): void {
-  const {deadlines, spent, doomed, measured, unguarded} = guard;
-  for (const known of [deadlines, spent, doomed, measured, unguarded]) {
+  const {deadlines, recovered, spent, doomed, measured, unguarded} = guard;
+  for (const known of [deadlines, recovered, spent, doomed, measured, unguarded]) {
     for (const name of known.keys()) if (!byName.has(name)) known.delete(name);
   }
 }
@@ -311,6 +315,7 @@ export function guardKeepRisk(engine: Engine): string | null {
 export function onGuard(engine: Engine, report: GuardReport): void {
   const {guard} = engine;
   if (report.kind === 'news') return onNews(engine, report);
+  if (report.kind === 'recovered') return onRecovered(engine, report.saved);
   if (report.kind === 'kill-targets') {
     const service = engine.byName.get(report.service);
     if (service === undefined || !guard.deadlines.has(report.service)) return;

@@ -15,9 +15,10 @@ import type {KillTarget, ProcessSet} from '../../base/common/kill-target.ts';
 import {system} from '../../base/os/system.ts';
 import type {GuardHost} from '../host.ts';
 import type {GuardNews} from '../types.ts';
+import type {DeadlinesFile} from './saved-deadlines.ts';
 import {notesName} from './wire.ts';
 
-export function guardHost(state: string, nowMs: () => number): GuardHost {
+export function guardHost(state: string, deadlines: DeadlinesFile, nowMs: () => number): GuardHost {
   return {
     nowMs,
     later(ms, run) {
@@ -27,6 +28,10 @@ export function guardHost(state: string, nowMs: () => number): GuardHost {
     afterInput: (run) => void setImmediate(run),
     resources: {holds, kill, freeze, thaw},
     note: (news, done) => void note(state, news).then(done),
+    save(saved, done) {
+      deadlines.write(saved);
+      if (done !== undefined) void deadlines.written.then(done);
+    },
     reset: (failed) => void resetMachine().then(failed),
   };
 }

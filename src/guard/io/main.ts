@@ -10,6 +10,7 @@ import {urgency} from '../../base/os/urgency.ts';
 import type {ChildListener, ToGuard} from '../messages.ts';
 import {GuardProcess, type Connection} from '../process.ts';
 import {guardHost} from './last-steps.ts';
+import {DeadlinesFile} from './saved-deadlines.ts';
 import {createShared} from './shared-memory.ts';
 import {hearStartupNotices} from './startup-notice.ts';
 import {lineOf, machineMs, readLines, socketPrefix, type GuardSetup} from './wire.ts';
@@ -61,7 +62,7 @@ await prepareRemoval();
 const deadMan = await openDeadMan();
 await urgency.hardenGuard();
 const guard = new GuardProcess({
-  host: guardHost(setup.state, machineMs),
+  host: guardHost(setup.state, new DeadlinesFile(setup.run, setup.bootId), machineMs),
   version: setup.version,
   shared: createShared([setup.run, '/dev/shm']),
   deadMan,

@@ -13,6 +13,7 @@ export interface GuardSetup {
   readonly run: string;
   readonly state: string;
   readonly version: string;
+  readonly bootId: string;
   /** The program of the stop helper, and its argument. */
   readonly stopper: {readonly url: string; readonly argument: string};
   /** The URL of the program of the lease watcher. */

@@ -36,11 +36,12 @@ function site() {
     rmSync(folder, {recursive: true, force: true});
   });
 
-  async function daemon(version = '1') {
+  async function daemon(version = '1', bootId = 'this boot') {
     const reports: GuardReport[] = [];
     const registry = createRegistry({node: node1});
     const supervisor = new GuardSupervisor({
       setup: {run: folder, state: folder, version},
+      bootId,
       stopHelper: {node: node1, environment: {HA_STATE: folder}},
       service: () => ({config: config.services[0]!, epoch: 1}),
       driverFor: (resource) => ({
@@ -94,7 +95,9 @@ describe('the guard process', () => {
     await first.supervisor.close();
     await waitFor('its end', () => !isRunning(first.guards()[0]!.pid));
     expect([existsSync(up), program.signalCode]).toEqual([false, null]);
-    expect((await daemon()).news()).toContain('stopped');
+    const next = await daemon();
+    expect(next.news()).toContain('stopped');
+    expect(next.reports.map(({kind}) => kind)).not.toContain('recovered');
   });
 
   it('ends a start that the daemon has left running, before it runs the stop', async () => {
@@ -124,6 +127,24 @@ describe('the guard process', () => {
     const ended = once(program, 'exit');
     await supervisor.close();
     expect(await ended).toEqual([null, 'SIGKILL']);
+  });
+
+  it('leaves its deadline to the next daemon of this boot if it is killed', async () => {
+    const {daemon} = site();
+    const first = await daemon();
+    await first.holdLong();
+    const latestMs = performance.now() + farMs;
+    await first.supervisor.close();
+    const {pid} = first.guards()[0]!;
+    process.kill(pid, 'SIGKILL');
+    await waitFor('its end', () => !isRunning(pid));
+    const later = await daemon('1', 'another boot');
+    expect(later.reports[0]).toEqual({kind: 'recovered', saved: null});
+    await later.supervisor.close();
+    await waitFor('the end of a guard without an order', () => !isRunning(later.guards()[0]!.pid));
+    const endMs = expect.toSatisfy((ms: number) => ms > latestMs - farMs / 2 && ms < latestMs + 1);
+    const saved = {deadlines: [{service: web, endMs}], isAlone: false};
+    expect((await daemon()).reports[0]).toEqual({kind: 'recovered', saved});
   });
 
   it('is adopted by the next daemon, with its deadline', async () => {

@@ -3,7 +3,7 @@
 import {VirtualClock} from '../../../src/base/common/virtual-clock.ts';
 import type {Timers} from '../../../src/base/common/work.ts';
 import type {GuardHost} from '../../../src/guard/host.ts';
-import type {GuardOrder, Term} from '../../../src/guard/types.ts';
+import type {GuardOrder, SavedDeadlines, Term} from '../../../src/guard/types.ts';
 import {web} from '../rig.ts';
 
 export function machine() {
@@ -11,6 +11,7 @@ export function machine() {
   const lines: string[] = [];
   /** `noteMs`: how long the disk takes for a note. */
   const world = {noteMs: 10, resetFault: null as string | null, survives: false, holds: true};
+  const file = {saved: null as SavedDeadlines | null};
   const log = (what: string): void => void lines.push(`${clock.nowMs()} ${what}`);
   const timers: Timers = {
     nowMs: () => clock.nowMs(),
@@ -28,6 +29,7 @@ export function machine() {
       thaw: () => log('thaw'),
     },
     note: ({kind}, done) => (log(`note ${kind}`), void timers.later(world.noteMs, done)),
+    save: (saved, done) => ((file.saved = saved), done?.()),
     reset: (failed) => (
       log('reset'),
       world.resetFault === null ? undefined : failed(world.resetFault)
@@ -35,7 +37,7 @@ export function machine() {
   };
   /** Runs the clock, and returns the lines since the last call. */
   const runTo = (ms: number): readonly string[] => (clock.runUntil(ms), lines.splice(0));
-  return {host, timers, world, log, runTo};
+  return {host, timers, world, file, log, runTo};
 }
 
 /** An order of `atMs`, by which `web` is stopped 4 s later and ended 8 s later. */

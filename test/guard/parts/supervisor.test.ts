@@ -15,16 +15,26 @@ const held = {service: web, endMs: 9_000, isDoomed: false};
 const suspended: GuardNews = {service: web, kind: 'suspended', remains: [], lateMs: 0};
 
 function site() {
-  const {host, world, log, runTo} = machine();
+  const {host, world, file, log, runTo} = machine();
+  file.saved = {deadlines: [], isAlone: false};
   const [sent, reports] = [[] as ToGuard[], [] as GuardReport[]];
   const starts: ((line: Result<Line, string>) => void)[] = [];
-  const files = {service: config.services[0]!, askCount: 0, config, leaseId: 'a'};
+  const files = {
+    service: config.services[0]!,
+    askCount: 0,
+    config,
+    leaseId: 'a',
+    isAnswering: true,
+  };
   const supervisor = new Supervisor({
     host,
     offsetMs: 1_000,
     version: '1',
     service: (name) => (name === web ? {config: files.service, epoch: 3} : undefined),
-    ask: (_service, _resources, done) => ((files.askCount += 1), done([program])),
+    ask: (_service, _resources, done) => {
+      files.askCount += 1;
+      if (files.isAnswering) done([program]);
+    },
     pack: ({epoch}) => `stop ${epoch}`,
     watch: () => 'watch',
     request: () => ({node: node1, config: files.config, leaseId: files.leaseId}),
@@ -33,6 +43,7 @@ function site() {
     start: (done) => (log('start'), void starts.push(done)),
     resetFault: () => 'EPERM',
     dropNotes: () => log('drop'),
+    saved: () => file.saved,
     report: (one) => (reports.push(one), one.kind === 'kill-targets' ? undefined : log(one.kind)),
   });
   const lineOf = (pid: number, hello: Hello | null = null): Line => ({
@@ -54,6 +65,7 @@ function site() {
   return {
     supervisor,
     world,
+    file,
     files,
     sent,
     reports,
@@ -77,6 +89,40 @@ function holding(term: Partial<Term> = {}) {
   all.runTo(0);
   return {...all, line};
 }
+
+describe('the saved deadlines', () => {
+  const savedAt = (endMs: number) => ({deadlines: [{service: web, endMs}], isAlone: false});
+
+  it('follow each order, on the clock of the guard', () => {
+    const {file, order} = holding();
+    expect(file.saved).toEqual(savedAt(9_000));
+    order({stopMs: 1_000, endMs: 2_000});
+    expect(file.saved).toEqual(savedAt(3_000));
+    order(null);
+    expect(file.saved?.deadlines).toEqual([]);
+  });
+
+  it('are reported to a new daemon, unless a guard still holds them', () => {
+    const recovered = (found: Hello['found']) => {
+      const {supervisor, file, lineOf, reports} = site();
+      file.saved = savedAt(5_000);
+      supervisor.open(config, [lineOf(2, {version: '1', found})]);
+      return reports.filter(({kind}) => kind === 'recovered');
+    };
+    expect(recovered([])).toEqual([{kind: 'recovered', saved: savedAt(4_000)}]);
+    expect(recovered([held])).toEqual([]);
+  });
+
+  it('are not replaced by a provisional deadline', () => {
+    const {supervisor, file, files, begin, order} = site();
+    file.saved = savedAt(500);
+    files.isAnswering = false;
+    supervisor.open(config, []);
+    begin(2);
+    order();
+    expect(file.saved).toEqual(savedAt(500));
+  });
+});
 
 describe('a guard is started', () => {
   it('once, and only if a service needs it', () => {

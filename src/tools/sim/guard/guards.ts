@@ -2,7 +2,7 @@
 
 import {noteMs} from '../../../base/common/ending.ts';
 import type {GuardHost} from '../../../guard/host.ts';
-import type {GuardNews, GuardReport} from '../../../guard/types.ts';
+import type {GuardNews, GuardReport, SavedDeadlines} from '../../../guard/types.ts';
 import type {VirtualClock} from '../../../base/common/virtual-clock.ts';
 import type {Life} from '../life.ts';
 import type {Machine} from '../machine.ts';
@@ -36,6 +36,7 @@ export class Guards implements GuardMachine {
   readonly #notes: GuardReport[] = [];
   #processes: SimProcess[] = [];
   #guards: SimGuard[] = [];
+  #saved: {readonly bootId: string; readonly saved: SavedDeadlines} | null = null;
   #isBroken = false;
   #lastPid = 100;
 
@@ -78,9 +79,18 @@ export class Guards implements GuardMachine {
         if (this.machine.storage.mode !== 'full') this.#notes.push({kind: 'news', news, date});
         life.later(noteMs, done);
       },
+      save: (saved, done) => {
+        this.#saved = {bootId: this.machine.bootId, saved};
+        done?.();
+      },
       reset: () => ports.reset(),
       observe: (news) => ports.acted(news),
     };
+  }
+
+  /** The deadlines that were saved since the boot. */
+  get saved(): SavedDeadlines | null {
+    return this.#saved?.bootId === this.machine.bootId ? this.#saved.saved : null;
   }
 
   takeNotes(): readonly GuardReport[] {

@@ -60,6 +60,7 @@ export class SimSupervisor extends Supervisor {
       },
       resetFault: () => null,
       dropNotes: () => guards.takeNotes(),
+      saved: () => guards.saved,
     });
     this.#ports = ports;
   }

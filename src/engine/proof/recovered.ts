@@ -1,0 +1,67 @@
+/**
+ * Limits the deadline of a service whose daemon and guard have both died. The other nodes count the
+ * lease from the last renewal of the previous daemon, so the new one must not presume a fresh lease.
+ * It keeps to the saved deadline until it has obtained a lease of its own.
+ */
+
+import type {SavedDeadlines} from '../../guard/types.ts';
+import type {NodeLease} from '../../ownership/node-lease.ts';
+import {stands} from '../../state/order-row.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
+import {mayRun} from './watchdog.ts';
+
+/** A daemon without a usable deadline gets this long after its start to obtain a lease, ms. */
+const firstLeaseMs = 1_500;
+
+export function onRecovered(engine: Engine, saved: SavedDeadlines | null): void {
+  const {guard, services, startedMs} = engine;
+  if (saved === null) {
+    if (wasKept(engine)) return;
+    const running = services.filter((service) => mayRun(engine, service));
+    for (const {config} of running) guard.recovered.set(config.name, null);
+    return;
+  }
+  for (const {service, endMs} of saved.deadlines) {
+    // While all other nodes are off, a deadline that passes does not end the lease.
+    const isVoid = saved.isAlone && endMs < startedMs + firstLeaseMs;
+    guard.recovered.set(service, isVoid ? null : endMs);
+    // The service counts as held, because the other nodes may not know of a freeze.
+    guard.deadlines.set(service, Infinity);
+  }
+}
+
+/** True if the previous daemon left with `--keep`, so that its services needed no deadline. */
+function wasKept({facts, node}: Engine): boolean {
+  return (facts.orders ?? []).some(
+    (row) => stands(row) && row.kind === 'keep' && row.node === node,
+  );
+}
+
+/**
+ * Returns the latest deadline that the service may have, or Infinity if it was not recovered. The
+ * first lease that this daemon obtains lifts the limit for good.
+ *
+ * A saved deadline that has passed, or is about to, is enforced only once the guard is known to be
+ * able to end the service. Otherwise the guard would reset the node, perhaps for a service that no
+ * longer runs, before the daemon could probe it, stop it or obtain a lease.
+ */
+export function recoveredEndMs(
+  {guard, startedMs, nowMs}: Engine,
+  service: ServiceRuntime,
+  {proven, suspends}: {readonly proven: NodeLease; readonly suspends: () => boolean},
+): number {
+  const {name} = service.config;
+  const savedMs = guard.recovered.get(name);
+  if (savedMs === undefined) return Infinity;
+  if (proven.endsMs(service) > -Infinity) {
+    guard.recovered.delete(name);
+    return Infinity;
+  }
+  const stopMs = proven.reserveMs(service) / 2;
+  const loose = guard.measured.get(name)?.loose;
+  const neededMs = loose === undefined ? firstLeaseMs : Math.min(firstLeaseMs, stopMs);
+  if (savedMs !== null && (loose?.length === 0 || savedMs >= startedMs + neededMs))
+    return Math.max(savedMs, nowMs);
+  return startedMs + firstLeaseMs + (suspends() ? 0 : stopMs);
+}

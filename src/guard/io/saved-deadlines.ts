@@ -1,0 +1,96 @@
+/**
+ * The file of the pending deadlines in the run directory. The daemon writes it, and so does the
+ * guard while no daemon is connected. Only its first line counts, so that one write in place
+ * replaces it, and a process that is killed leaves either the old line or the new one.
+ */
+
+import {closeSync, constants, openSync, rmSync, statfsSync, writeFileSync} from 'node:fs';
+import {readFile, rm, writeFile} from 'node:fs/promises';
+import {isTmpfs} from '../../base/os/tmpfs.ts';
+import type {SavedDeadlines} from '../types.ts';
+
+type Line = Partial<SavedDeadlines & {readonly bootId: string}>;
+
+const inPlace = {flag: constants.O_WRONLY | constants.O_CREAT, mode: 0o600};
+
+export class DeadlinesFile {
+  readonly #path: string;
+  readonly #bootId: string;
+  readonly #isInMemory: boolean;
+  /** The line that waits for the write in progress. A newer one replaces it. */
+  #next: string | null = null;
+  #writing = Promise.resolve();
+
+  constructor(run: string, bootId: string) {
+    this.#path = `${run}/deadlines`;
+    this.#bootId = bootId;
+    this.#isInMemory = isInMemory(run);
+  }
+
+  /** Resolves when all earlier calls of `write` have taken effect, or have failed. */
+  get written(): Promise<void> {
+    return this.#writing;
+  }
+
+  /** Null if the file is missing, damaged, or has the times of another boot. */
+  async read(): Promise<SavedDeadlines | null> {
+    const text = await readFile(this.#path, 'utf8').catch(() => '');
+    try {
+      return savedIn(JSON.parse(text.split('\n', 1)[0]!) as Line, this.#bootId);
+    } catch {
+      return null;
+    }
+  }
+
+  /**
+   * Writes at once on a tmpfs, and otherwise in the background, because a disk may hang. If the
+   * write fails, the file is removed, so that the next daemon does not trust an outdated one.
+   */
+  write(saved: SavedDeadlines): void {
+    const line = `${JSON.stringify({bootId: this.#bootId, ...saved})}\n`;
+    if (this.#isInMemory) return this.#writeNow(line);
+    if (this.#next === null) this.#writing = this.#writing.then(() => this.#writeNext());
+    this.#next = line;
+  }
+
+  #writeNow(line: string): void {
+    try {
+      const fd = openSync(this.#path, inPlace.flag, inPlace.mode);
+      try {
+        writeFileSync(fd, line);
+      } finally {
+        closeSync(fd);
+      }
+    } catch {
+      try {
+        rmSync(this.#path, {force: true});
+      } catch {
+        // The guard still holds the deadlines.
+      }
+    }
+  }
+
+  async #writeNext(): Promise<void> {
+    const line = this.#next!;
+    this.#next = null;
+    await writeFile(this.#path, line, inPlace)
+      .catch(() => rm(this.#path, {force: true}))
+      .catch(() => undefined);
+  }
+}
+
+function isInMemory(directory: string): boolean {
+  try {
+    return isTmpfs(statfsSync(directory));
+  } catch {
+    return false;
+  }
+}
+
+function savedIn(line: Line, bootId: string): SavedDeadlines | null {
+  const {deadlines, isAlone} = line;
+  if (line.bootId !== bootId || !Array.isArray(deadlines)) return null;
+  const isValid = (one: {service?: unknown; endMs?: unknown} | null): boolean =>
+    typeof one?.service === 'string' && Number.isFinite(one.endMs);
+  return deadlines.every(isValid) ? {deadlines, isAlone: isAlone === true} : null;
+}
