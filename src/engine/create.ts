@@ -40,6 +40,7 @@ import {createStanding} from '../state/standing.ts';
 import {createFailback} from '../state/failback.ts';
 import {createReady} from '../state/readiness.ts';
 import {savedCopies} from './create-copies.ts';
+import {adoptMedia} from './media/saved-trust.ts';
 import {createOwnLease} from './proof/own-lease.ts';
 import {sendCopies} from './proof/copy-reports.ts';
 import {LeaseHold} from '../state/lease-hold.ts';
@@ -56,6 +57,7 @@ import {followFile, openInventory, presumeHolds} from './inventory/new-files.ts'
 export function buildEngine(options: EngineOptions): Engine {
   const engine = emptyEngine(options);
   for (const name of options.config.nodes) if (name !== options.node) addPeer(engine, name);
+  adoptMedia(engine);
   recordStart(engine);
   addFirstServices(engine, options);
   markAllDirty(engine);
@@ -87,6 +89,7 @@ function emptyEngine(options: EngineOptions): Engine {
     peers: new Map(),
     peersByHash: new Map(),
     media: createMedia(options.config, nowMs),
+    trust: new Map(),
     services: [],
     byName: new Map(),
     byHash: new Map(),
@@ -292,6 +295,8 @@ export function addPeer(engine: Engine, name: NodeName): void {
     watchdogMs: 0,
     guard: null,
     storesClaims: false,
+    sendsReceipts: false,
+    passedMs: -Infinity,
     lease: null,
     askedOn: new Set(),
     checkedMs: -Infinity,

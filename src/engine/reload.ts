@@ -10,6 +10,8 @@ import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 import {createArbiter} from './proof/arbiter.ts';
+import {adoptMedia} from './media/saved-trust.ts';
+import {acceptWitness} from './media/witness-access.ts';
 import {endLastLease} from './proof/last-node.ts';
 import {planTests} from './proof/fence-test.ts';
 import {announceService, forgetClaim, keepClaim, isDown} from '../state/claims.ts';
@@ -57,6 +59,8 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
     engine.arbiter = {...createArbiter(engine.nowMs), questions};
   }
   reloadPeers(engine, config);
+  adoptMedia(engine);
+  acceptWitness(engine);
   for (const peer of engine.peers.values()) planTests(engine, peer);
   renameServices(engine, before);
   reloadServices(engine, before);

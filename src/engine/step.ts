@@ -19,8 +19,8 @@ import {answer, cause, notice, record, reply} from '../state/emit.ts';
 import {Reading} from '../ownership/evidence.ts';
 import {driveFencing, fencingDueMs} from './service/automatic-fencing.ts';
 import {onGuard, tendGuard} from './proof/guard.ts';
-import {noteSlotWritten, tendLastLease} from './proof/last-node.ts';
-import {giveUpSlots, checkDueMs, checkForRequests} from './proof/check-for-request.ts';
+import {tendLastLease} from './proof/last-node.ts';
+import {checkDueMs, checkForRequests} from './proof/check-for-request.ts';
 import {noteAware} from './proof/lease-request.ts';
 import {ownLeaseDueMs, tendOwnLease} from './proof/own-lease.ts';
 import {onFenceNews} from './proof/fencing.ts';
@@ -54,12 +54,13 @@ import {markAllDirty, markDirty, type Engine} from '../state/state.ts';
 import type {Effect, Input} from '../state/types.ts';
 import {onWatchdog, tendWatchdog, watchdogDueMs} from './proof/watchdog.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {noteSlotsRead} from '../ownership/slot-trust.ts';
+import {onDiskState} from './turn/disk-state.ts';
+import {tendSavedTrust} from './media/saved-trust.ts';
 import {onChangeNews, tendChange} from './change/change.ts';
 import {beginFailbacks} from './commands/failback.ts';
 import {tendPlannedMoves} from './commands/planned-moves.ts';
 import {checkInvariants} from '../ownership/invariants.ts';
-import {lapseCopies, wakeCopies} from './proof/copy-reports.ts';
+import {lapseCopies} from './proof/copy-reports.ts';
 import {onCopied} from './service/copy-record.ts';
 
 export function takeStep(engine: Engine, input: Input, nowMs: number): readonly Effect[] {
@@ -232,6 +233,7 @@ function act(engine: Engine): readonly ServiceRuntime[] {
   if (engine.config.fences.length > 0) driveFencing(engine, () => new Reading(engine));
   if (beat) {
     letGo(engine);
+    tendSavedTrust(engine);
     for (const service of engine.services) noteSpared(engine, service);
     settleDrains(engine);
     wakeOverdue(engine);
@@ -339,55 +341,6 @@ function onLinkState(engine: Engine, input: Input & {readonly type: 'link-state'
   });
   notice(engine, input.fault === null ? 'info' : 'warning', null, why);
   markAllDirty(engine);
-}
-
-function onDiskState(engine: Engine, input: Input & {readonly type: 'disk-state'}): void {
-  const medium = engine.media.find((entry) => entry.id === input.disk);
-  if (medium === undefined) return;
-  if (input.fault === null) {
-    // Store when the disk access began, not when it ended, because a lease counts from the
-    // beginning.
-    if (input.action === 'write') medium.writeMs = Math.max(medium.writeMs ?? 0, input.issuedMs);
-    else medium.readMs = Math.max(medium.readMs ?? 0, input.issuedMs);
-    if (input.action === 'write') {
-      medium.sentMs = input.issuedMs;
-      medium.writeSequence = input.sequence ?? 0;
-      medium.isAsked = input.isAsked === true;
-      noteSlotWritten(engine, input);
-    } else {
-      if (input.issuedMs >= (medium.writeMs ?? Infinity))
-        medium.readSequence = medium.writeSequence!;
-      noteSlotsRead(engine, input.disk, input.issuedMs);
-      wakeWhoWaitsForDisk(engine);
-    }
-    wakeCopies(engine);
-  }
-  medium.faults[input.action] = input.fault;
-  // A disk that can be read but not written is faulty, whichever result came last.
-  const fault = medium.faults.write ?? medium.faults.read;
-  if (medium.fault === fault) return;
-  if (fault === null) medium.watchedSinceMs = engine.nowMs;
-  medium.fault = fault;
-  const why = cause('disk-unreadable', `${input.disk}: ${fault ?? 'working again'}`);
-  record(engine, {kind: 'link', service: null, cause: why, data: {disk: input.disk, fault}});
-  notice(engine, fault === null ? 'info' : 'warning', null, why);
-  markAllDirty(engine);
-}
-
-/**
- * Called after a shared disk was read. Queues the services that wait for a takeover, because the
- * new data may show that the peer's lease has expired.
- */
-function wakeWhoWaitsForDisk(engine: Engine): void {
-  for (const peer of engine.peers.values()) {
-    if (giveUpSlots(engine, peer) || peer.fence.isUnheard) refreshPeer(engine, peer);
-  }
-  for (const service of engine.services) {
-    const reason = service.waiting?.reason;
-    const waits = reason === 'disk-wait' || reason === 'disk-unreadable' || reason === 'fencing';
-    const isClaiming = service.state === 'START_READY';
-    if (waits || isClaiming || service.lease.suspension !== null) markDirty(engine, service);
-  }
 }
 
 function onStorageState(engine: Engine, input: Input & {readonly type: 'storage-state'}): void {

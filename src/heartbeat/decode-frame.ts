@@ -25,6 +25,7 @@ import {readOff} from './off-reports.ts';
 import {readOrders} from './orders-report.ts';
 import {readBids} from './bids.ts';
 import {readHeld} from './held-report.ts';
+import {readReceipts} from './receipts.ts';
 import {readCopies} from './copy-reports.ts';
 
 /**
@@ -172,6 +173,7 @@ export function parseFrame(header: FrameHeader): Frame | DropReason {
     peerPort: view.getUint16(at.peerPort),
     heard,
     claims,
+    ...((view.getUint16(at.flags) & layout.flagBit.receipts) !== 0 && {receipts: []}),
     ...extensions.ofNode,
     ...readGuard(view.getUint16(at.flags)),
     ...readLease(view.getUint16(at.flags)),
@@ -292,7 +294,9 @@ function readReach(view: DataView, start: number, index: number): Reach {
   return reachWords[(view.getUint8(start + (index >> 2)) >> (6 - 2 * (index & 3))) & 3]!;
 }
 
-type OfNode = {-readonly [Field in 'proposal' | 'off' | 'held']?: NonNullable<Frame[Field]>} & {
+type OfNode = {
+  -readonly [Field in 'proposal' | 'off' | 'held' | 'receipts']?: NonNullable<Frame[Field]>;
+} & {
   load: NodeLoad | null;
 };
 
@@ -333,6 +337,8 @@ function readExtensions(
     else if (type === layout.extensionBids) bidsAt = valueAt;
     else if (type === layout.extensionCopies) copiesAt = valueAt;
     else if (type === layout.extensionOff) ofNode.off = readOff(view, valueAt, bytes);
+    else if (type === layout.extensionReceipts)
+      ofNode.receipts = readReceipts(view, valueAt, bytes);
     else if (type === layout.extensionHeld && bytes >= layout.heldHeadBytes)
       ofNode.held = readHeld(view, valueAt, bytes);
     else if (type === layout.extensionReach && bytes * layout.reachPerByte >= claimsCount) {

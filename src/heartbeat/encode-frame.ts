@@ -25,6 +25,7 @@ import {bytesOfOff, writeOff} from './off-reports.ts';
 import {bytesOfOrders, writeOrders} from './orders-report.ts';
 import {bytesOfBids, writeBids} from './bids.ts';
 import {bytesOfHeld, writeHeld} from './held-report.ts';
+import {bytesOfReceipts, writeReceipts} from './receipts.ts';
 import {bytesOfCopies, writeCopies} from './copy-reports.ts';
 
 export interface EncodeOptions {
@@ -103,6 +104,7 @@ function writeFrame(
   const bytesOfNode =
     bytesOfOff(frame) +
     bytesOfHeld(frame) +
+    bytesOfReceipts(frame) +
     (frame.load === null ? 0 : layout.extensionHeadBytes + layout.loadBytes) +
     (frame.proposal === undefined ? 0 : layout.extensionHeadBytes + layout.proposalBytes);
   assert(
@@ -144,6 +146,7 @@ function writeFrame(
   if (frame.load !== null) position = writeLoad(position, frame.load);
   if (frame.proposal !== undefined) position = writeProposal(position, frame.proposal);
   position = writeHeld(view, writeOff(view, position, frame), frame);
+  position = writeReceipts(view, position, frame);
   const orders = writeOrders(view, frame.orders, {
     start: position,
     end: budgetBytes - layout.tagBytes,
@@ -171,7 +174,9 @@ function writeHeader(frame: Frame, auth: Authenticator): void {
   const ordersBit = frame.orders === undefined ? 0 : layout.flagBit.orders;
   const checksBit = frame.claims[0]?.ready === undefined ? 0 : layout.flagBit.checks;
   const claimsBit = frame.storesClaims === true ? layout.flagBit.claims : 0;
-  const abilities = ordersBit | checksBit | claimsBit | guardBits[frame.guard ?? 'none'];
+  const receiptsBit = frame.receipts === undefined ? 0 : layout.flagBit.receipts;
+  const abilities =
+    ordersBit | checksBit | claimsBit | receiptsBit | guardBits[frame.guard ?? 'none'];
   view.setUint16(at.flags, flagsToBits(frame.flags) | abilities | leaseBits[frame.lease ?? 'none']);
   view.setUint32(at.sender, frame.sender);
   view.setUint32(at.medium, frame.medium);

@@ -133,6 +133,11 @@ export const extensionKeeps = 0x800e;
 /** Extension `unseen`: one bit per service, as in `unable`. */
 export const extensionUnseen = 0x800f;
 
+/** Extension `receipts`: for each `Receipt` the medium (4 bytes), flags (1) and the position (6). */
+export const extensionReceipts = 0x8010;
+export const receiptBytes = 11;
+export const receiptBit = {test: 1, wantsTest: 2, disqualified: 4} as const;
+
 /** Maximum number of entries in the list of heard nodes: every other node on every link or disk. */
 export const heardMax = nodesMax * mediaMax;
 
@@ -190,6 +195,7 @@ export const flagBit = {
   claims: 0x0800,
   offersShort: 0x1000,
   short: 0x2000,
+  receipts: 0x4000,
 } as const;
 
 /** One row of the table of fields. */
@@ -213,7 +219,7 @@ export const headerFields: readonly FieldDoc[] = [
     meaning:
       'sum of: leaving=1, keeping=2, frozen=4, drained=8, wantAll=16, unfit=32, ' +
       'diskless=64, guard=128, unguarded=256, orders=512, checks=1024, claims=2048, ' +
-      'offersShort=4096, short=8192',
+      'offersShort=4096, short=8192, receipts=16384',
   },
   {name: 'sender', bytes: 4, meaning: 'FNV-1a hash of the node name'},
   {

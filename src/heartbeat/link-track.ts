@@ -115,6 +115,8 @@ export class LinkTrack {
   #ackMs = never;
   #readMs = never;
   #watchedSinceMs = never;
+  /** For a disk: when a change of the slot was last taken for a late write. */
+  #lateWriteMs = never;
   /** When the current incarnation of the node was first heard, on any link or disk. */
   #incarnationMs = never;
   #runStartMs = never;
@@ -230,6 +232,17 @@ export class LinkTrack {
     if (!this.isWatched || nowMs - this.#readMs < this.medium.deadMs) return;
     this.#watchedSinceMs = never;
     this.#baseMs = nowMs;
+  }
+
+  /**
+   * For a disk: returns true if this is the first change of the slot since its owner was out. A
+   * node has only one write in flight, so any further change shows that it is alive. The write may
+   * have renewed a lease, so the time for which the slot has stood still is measured anew.
+   */
+  excuseLateWrite(outSinceMs: number, nowMs: number): boolean {
+    if (this.#lateWriteMs >= outSinceMs) return false;
+    this.#lateWriteMs = this.#watchedSinceMs = this.#baseMs = nowMs;
+    return true;
   }
 
   /** When the last sign of life came. */

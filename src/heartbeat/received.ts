@@ -54,4 +54,9 @@ export type ReceivedSlot = AcceptedSlot | Dropped | Unchanged;
  */
 export interface ReceiveOptions {
   readonly draining: boolean;
+  /**
+   * For a slot: set if this node has acted on a proof that the slot's owner was out at this time.
+   * The next change of the slot may then be a late write from before that time.
+   */
+  readonly outSinceMs?: number;
 }

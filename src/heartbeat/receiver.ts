@@ -154,7 +154,8 @@ export class Receiver {
     // may be years old. It then only counts if it acknowledges a recent heartbeat of ours, and its
     // silence is measured from now. On later reads, any change of the record counts.
     track.forgetWatchAfterGap(nowMs);
-    const fresh = !options.draining && (track.isWatched || track.isProven(nowMs));
+    const isLate = !isFirstFrame && this.#mayBeLate(seat, frame, options);
+    const fresh = !options.draining && !isLate && (track.isWatched || track.isProven(nowMs));
     track.noteRead(nowMs, {valid: true});
     track.clearFault(nowMs);
     if (fresh) track.hear(nowMs);
@@ -162,6 +163,16 @@ export class Receiver {
     for (const reason of pages.dropped) this.#drops[reason] += 1;
     const frames = [frame, ...pages.frames];
     return {kind: 'accepted', node: peer.node, frames, isFirstFrame, fresh};
+  }
+
+  /**
+   * True if a changed slot may be the delayed last write of a node that is out. Such a slot is no
+   * sign of life, unless it acknowledges a heartbeat that was sent after the node was out.
+   */
+  #mayBeLate({peer, mediumIndex, nowMs}: Seat, frame: Frame, options: ReceiveOptions): boolean {
+    const {outSinceMs} = options;
+    if (outSinceMs === undefined || this.#readEchoes(frame, null) > outSinceMs) return false;
+    return peer.tracks[mediumIndex]!.excuseLateWrite(outSinceMs, nowMs);
   }
 
   /**

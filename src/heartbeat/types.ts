@@ -227,12 +227,34 @@ export interface Frame {
   readonly off?: readonly OffReport[];
   /** Absent if the sender holds no thing for the wrong service, and has no doubt. */
   readonly held?: HeldReport;
+  /**
+   * What the sender reports about its shared disks, buckets and witness. Absent if it does not
+   * verify them, as release 0.5.
+   */
+  readonly receipts?: readonly Receipt[];
   /** The TCP port on which the sender accepts connections from its peers. 0 if it has none. */
   readonly peerPort: number;
   /** The load of the sender. Null if no service needs it. */
   readonly load: NodeLoad | null;
   readonly heard: readonly Heard[];
   readonly claims: readonly ServiceClaim[];
+}
+
+/** The sender's last confirmed access to one medium, which the receiver compares with its reads. */
+export interface Receipt {
+  /** hashName of the medium's section. */
+  readonly medium: number;
+  /**
+   * For a disk or bucket, the sequence number of the heartbeat in the sender's slot. For the
+   * witness, the etcd revision. 0 if the sender's last access has failed.
+   */
+  readonly position: number;
+  /** True if the access was confirmed just now. The receiver then reads the medium at once. */
+  readonly isTest: boolean;
+  /** True if the sender has not verified the medium with every reachable peer yet. */
+  readonly wantsTest: boolean;
+  /** True if the sender has found that the nodes do not see the same data in the medium. */
+  readonly isDisqualified: boolean;
 }
 
 export interface HeldReport {

@@ -48,7 +48,7 @@ function isSeenOff(engine: Engine, peer: PeerRuntime): boolean {
   const {config, peerView, nowMs} = engine;
   if (peer.state !== 'left' && peer.state !== 'dead' && peer.state !== 'silent') return false;
   const isTrusted = config.disks.every(
-    ({id}) => (peerView.health(peer.name, id, nowMs).fault ?? slotDoubt(peer, id)) === null,
+    ({id}) => (peerView.health(peer.name, id, nowMs).fault ?? slotDoubt(engine, peer, id)) === null,
   );
   return isTrusted && leaseOf(engine, peer) === null;
 }

@@ -9,6 +9,7 @@ import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import {endsWithGoodbye} from './endings.ts';
+import {isUnbrokenSince} from './medium-trust.ts';
 import {readsSlotOf} from './slot-trust.ts';
 
 /** True if a majority of the disks was read after it had the announced start. */
@@ -21,13 +22,26 @@ export function hasClaimed({config, media}: Engine, {announcement}: ServiceRunti
 /** True if the disks show that the silent peer has not claimed the suspended service. */
 export function findsNoClaim(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const {endMs} = service.lease.suspension!;
-  const isRead = readsSlotOf(engine, peer, ({id, readMs, writeMs}, {leaseMs}) => {
+  const isShown = readsSlotOf(engine, peer, ({id, readMs, writeMs}, {leaseMs}) => {
     const isRenewed = writeMs !== null && writeMs > Math.max(endMs, engine.nowMs - leaseMs / 2);
     const hasSlot = engine.peerView.health(peer.name, id, engine.nowMs).watchedMs > 0;
     const isLong = !engine.ownLease.unaware.has(id);
-    return isRenewed && isLong && hasSlot && (readMs ?? -Infinity) >= writeMs;
+    const isRead = isRenewed && (readMs ?? -Infinity) >= writeMs;
+    return isRead && isLong && hasSlot && isUnbrokenSince(engine, id, endMs);
   });
-  return isRead && (isOlderThan(engine, peer, endMs) || reportsNoStart(engine, service, peer));
+  if (!isShown) return false;
+  if (isOlderThan(engine, peer, endMs)) return true;
+  return hasRunSince(engine, peer, endMs) && reportsNoStart(engine, service, peer);
+}
+
+/**
+ * True if the peer's reports come from a daemon that this node had already heard before `sinceMs`.
+ * A later daemon knows the past only from its state directory, which may have been restored.
+ */
+export function hasRunSince(engine: Engine, peer: PeerRuntime, sinceMs: number): boolean {
+  const run = engine.facts.peers.find(({node}) => node === peer.name);
+  if (run?.incarnation !== peer.incarnation) return false;
+  return run.since === undefined || Date.parse(run.since) - engine.wallOffsetMs < sinceMs;
 }
 
 /** True if this daemon had the peer's last heartbeat before the peer could have taken over. */

@@ -13,8 +13,9 @@ import type {Copying} from '../state/copies.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {Doubt} from '../state/replica.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, type Engine} from '../state/state.ts';
+import {claimOf, type Engine, type MediumRuntime} from '../state/state.ts';
 import {markOf} from './arbiter.ts';
+import {isUnbrokenSince, witnessVouches} from './medium-trust.ts';
 import {no, ours, type Refusal} from './refusal.ts';
 import {hasOtherConfig} from './skew.ts';
 import {isDiskless, readsSlotOf} from './slot-trust.ts';
@@ -236,7 +237,12 @@ function unread(question: Question, peer: PeerRuntime, {sinceMs}: Doubt): Refusa
   const detail = `${name} may have gone on alone, and what it has stored for the cluster`;
   if (Math.max(viewSinceMs, arbiter.bornMs) > sinceMs)
     return unheard(name, `${detail} was not read before the cluster was changed`);
-  if (hasRead(question, peer)) return null;
+  if (hasRead(question, peer, sinceMs)) return null;
+  const broken = [...question.engine.trust.keys()].find(
+    (id) => !isUnbrokenSince(question.engine, id, sinceMs),
+  );
+  if (broken !== undefined)
+    return unheard(name, `${detail} may be lost, because ${broken} was replaced or restored`);
   if (nowMs > peer.stateSinceMs + config.timing.deadMs)
     return unheard(name, `${detail} can not be read`);
   return {...no('copy-unheard', `${detail} is being read`), waitMs: config.timing.beatMs};
@@ -244,14 +250,16 @@ function unread(question: Question, peer: PeerRuntime, {sinceMs}: Doubt): Refusa
 
 /**
  * A record is on the disks AND in the arbiter, so one of them is enough. It must have been read
- * AFTER the node was out. An empty one knows nothing.
+ * AFTER the node was out, from a medium whose history is unbroken since `sinceMs`.
  */
-function hasRead(question: Question, peer: PeerRuntime): boolean {
+function hasRead(question: Question, peer: PeerRuntime, sinceMs: number): boolean {
   const {engine} = question;
   const {config, arbiter} = engine;
   if (isLeasedByMajority(config)) return hasHeardMajority(question, peer);
-  if (readsSlotOf(engine, peer, ({readMs}) => (readMs ?? -Infinity) >= peer.stateSinceMs))
-    return true;
+  const isRead = ({id, readMs}: MediumRuntime): boolean =>
+    (readMs ?? -Infinity) >= peer.stateSinceMs && isUnbrokenSince(engine, id, sinceMs);
+  if (readsSlotOf(engine, peer, isRead)) return true;
+  if (!witnessVouches(engine, peer, sinceMs)) return false;
   if (arbiter.rows.get(peer.name)?.member == null || arbiter.fault?.kind === 'foreign')
     return false;
   const isAnswered = arbiter.fault === null && arbiter.answeredMs! >= peer.stateSinceMs;

@@ -198,7 +198,7 @@ function seesLease(engine: Engine, peer: PeerRuntime): boolean {
   if (isLeasedByMajority(config)) return hasQuorum(engine) === true;
   const seen = config.disks.filter(({id, deadMs}) => {
     const readMs = media.find((medium) => medium.id === id)?.readMs ?? -Infinity;
-    const fault = peerView.health(peer.name, id, nowMs).fault ?? slotDoubt(peer, id);
+    const fault = peerView.health(peer.name, id, nowMs).fault ?? slotDoubt(engine, peer, id);
     // A new node may get the slot of one that was removed, with that node's last heartbeat in it.
     return nowMs - readMs < deadMs && (fault === null || peer.confirmedDead?.by === byAddition);
   });

@@ -29,6 +29,7 @@ import {pingReachable} from '../state/ping.ts';
 import {judgedBurst} from '../base/common/limits.ts';
 import {isOutdated} from './endings.ts';
 import {shortEvidence} from './short-lease.ts';
+import {distrustOf} from './medium-trust.ts';
 import {slotDoubt} from './slot-trust.ts';
 import {hasOtherConfig} from './skew.ts';
 import {isFrozenThere} from './orders-rule.ts';
@@ -161,7 +162,8 @@ function arbiterEvidence(engine: Engine, peer: PeerRuntime): ArbiterEvidence | n
     medium: config.arbiter.id,
     // An arbiter fault is ignored if we have already marked the peer as dead in the arbiter. That
     // mark is valid until this node's own arbiter lease expires.
-    fault: mark === null ? arbiterFault(engine) : null,
+    fault:
+      (mark === null ? arbiterFault(engine) : null) ?? distrustOf(engine, config.arbiter.id, peer),
     member: member && memberEvidence(member),
     present: present !== null,
     ...(lease === null ? {} : {lease}),
@@ -228,7 +230,7 @@ function diskEvidence(engine: Engine, peer: PeerRuntime, medium: MediumRuntime):
     waitMs: contenderWaitMs(owner, disk?.waitMs ?? 0),
     deadMs: health.deadMs,
     stopMs: ownerEndsMs(owner, disk?.leaseMs ?? 0),
-    fault: health.fault ?? slotDoubt(peer, medium.id as DiskId),
+    fault: health.fault ?? slotDoubt(engine, peer, medium.id as DiskId),
     ...(engine.config.disks.every(({leaseMs}) => peer.leaseMs > leaseMs) && {isLong: true}),
     ...(health.isGivenUp && {isSilent: true}),
     watchdogMs: peer.watchdogMs,

@@ -69,6 +69,7 @@ function takeOver({engine, service, over}: StartRequest): void {
   service.startGrounds = {...groundsFor(over), ...behind};
   service.lease.trust();
   for (const {peer, verdict, question} of over) {
+    peer.passedMs = engine.nowMs;
     record(engine, {
       kind: 'verdict',
       service: service.config.name,

@@ -11,9 +11,10 @@ import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import {isHeld} from './arbiter.ts';
-import {findsNoClaim} from './claim.ts';
+import {findsNoClaim, hasRunSince} from './claim.ts';
 import {hasForgotten} from './doubts.ts';
 import type {Reading} from './evidence.ts';
+import {witnessVouches} from './medium-trust.ts';
 import {peersOf} from './instance.ts';
 import {contenders, isAwareArbiter, NodeLease} from './node-lease.ts';
 import {passPeer} from './pass-peers.ts';
@@ -135,10 +136,16 @@ function keepsInstance(engine: Engine, service: ServiceRuntime, peer: PeerRuntim
 function doubtAbout(question: Question, peer: PeerRuntime): Refusal | null {
   const {engine, service} = question;
   // After a pause of this machine a silent peer still counts as alive for a dead time.
-  const isSilent = !isAlive(peer) || peer.signMs < service.lease.suspension!.endMs;
+  const {endMs} = service.lease.suspension!;
+  const isSilent = !isAlive(peer) || peer.signMs < endMs;
   if (isSilent && hasNotClaimed(question, peer)) return null;
   if (claimOf(service, peer)?.unseen === true || hasForgotten(engine, service, peer.name))
     return no('outcome-unknown', `${peer.name} has lost its saved state, and may have run it`);
+  const isRestarted = peer.incarnation > 0 && !hasRunSince(engine, peer, endMs);
+  if (isRestarted && !witnessHasNoClaim(question, peer)) {
+    const restart = `the daemon on ${peer.name} has restarted during the suspension`;
+    return no('outcome-unknown', `${restart}, and its predecessor may have run the service`);
+  }
   const passed = passPeer({...question, peer});
   if (!passed.ok) return passed;
   if (isAlive(peer)) return unacknowledged(question, peer);
@@ -147,11 +154,16 @@ function doubtAbout(question: Question, peer: PeerRuntime): Refusal | null {
 }
 
 /** A takeover by a lease needs the disks and etcd if there are both, so either is enough here. */
-function hasNotClaimed({engine, service}: Question, peer: PeerRuntime): boolean {
+function hasNotClaimed(question: Question, peer: PeerRuntime): boolean {
+  const {engine, service} = question;
   if (isLeasedByMajority(engine.config)) return wasUnheardByMajority(engine, service, peer);
-  // No new lease is granted beside a claim, and neither is a request for the long one.
-  if (isHeld(engine) && isAwareArbiter(engine) && engine.arbiter.markedUs === null) return true;
-  return findsNoClaim(engine, service, peer);
+  return witnessHasNoClaim(question, peer) || findsNoClaim(engine, service, peer);
+}
+
+/** While a takeover claim stands, the witness grants neither a new lease nor the long one. */
+function witnessHasNoClaim({engine, service}: Question, peer: PeerRuntime): boolean {
+  const isUnclaimed = isHeld(engine) && isAwareArbiter(engine) && engine.arbiter.markedUs === null;
+  return isUnclaimed && witnessVouches(engine, peer, service.lease.suspension!.endMs);
 }
 
 /** Null if the peer has reported after it heard of the suspension, and its promise holds. */

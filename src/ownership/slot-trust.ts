@@ -10,6 +10,7 @@ import type {DiskConfig} from '../config/types.ts';
 import {markAllDirty, type Engine, type MediumRuntime} from '../state/state.ts';
 import type {PeerRuntime, SlotTrust} from '../state/peer.ts';
 import {cause, notice, record} from '../state/emit.ts';
+import {disqualifiedFor, distrustOf} from './medium-trust.ts';
 import {remember} from './epoch.ts';
 
 export function savedSlots({facts}: Engine, node: NodeName): Map<DiskId, SlotTrust> {
@@ -18,7 +19,13 @@ export function savedSlots({facts}: Engine, node: NodeName): Map<DiskId, SlotTru
 }
 
 /** Returns why the peer's slot on this disk proves nothing, or null. */
-export function slotDoubt({name, slots}: PeerRuntime, disk: DiskId): string | null {
+export function slotDoubt(engine: Engine, peer: PeerRuntime, disk: DiskId): string | null {
+  return (
+    disqualifiedFor(engine, disk, peer) ?? stillText(peer, disk) ?? distrustOf(engine, disk, peer)
+  );
+}
+
+function stillText({name, slots}: PeerRuntime, disk: DiskId): string | null {
   const trust = slots.get(disk);
   if (trust === undefined || !(trust.isStill || (trust.owed !== null && !trust.isCarried))) {
     return null;
@@ -31,12 +38,14 @@ export function slotDoubt({name, slots}: PeerRuntime, disk: DiskId): string | nu
 
 /** True if a majority of the disks passes the test, and has nothing wrong in the peer's slot. */
 export function readsSlotOf(
-  {config, media, peerView, nowMs}: Engine,
+  engine: Engine,
   peer: PeerRuntime,
   test: (medium: MediumRuntime, disk: DiskConfig) => boolean,
 ): boolean {
+  const {config, media, peerView, nowMs} = engine;
   const good = config.disks.filter((disk) => {
-    const fault = peerView.health(peer.name, disk.id, nowMs).fault ?? slotDoubt(peer, disk.id);
+    const fault =
+      peerView.health(peer.name, disk.id, nowMs).fault ?? slotDoubt(engine, peer, disk.id);
     return (
       fault === null &&
       test(
@@ -108,7 +117,7 @@ function setStill(
       .filter(({id}) => slots.get(id)?.isStill === true)
       .map(({id}) => ({node: name, disk: id})),
   );
-  const text = slotDoubt(peer, disk) ?? `the slot of ${peer.name} changes again`;
+  const text = stillText(peer, disk) ?? `the slot of ${peer.name} changes again`;
   const why = cause('disk-unreadable', `${disk}: ${text}`);
   record(engine, {kind: 'link', service: null, cause: why, data: {disk, peer: peer.name, isStill}});
   remember(engine, {stillSlots});

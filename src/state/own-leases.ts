@@ -28,11 +28,7 @@ export interface ArbiterRuntime {
   warnings: WitnessWarnings;
   /** The send time of the last request that the arbiter answered. Null if it has answered none. */
   answeredMs: number | null;
-  /**
-   * The id of the etcd cluster. If it changes, or if etcd has lost data, the arbiter is not
-   * trusted.
-   */
-  clusterId: string | null;
+  /** The etcd revision in the last response that counted. */
   revision: number;
   rows: ReadonlyMap<NodeName, ArbiterRow>;
   asked: {

@@ -81,6 +81,10 @@ export interface PeerRuntime {
   guard: 'whole' | 'partial' | null;
   /** True if it stores a takeover on the disks before it starts (ownership/claim.ts). */
   storesClaims: boolean;
+  /** True if its heartbeats carry receipts for its writes (engine/media/receipts.ts). */
+  sendsReceipts: boolean;
+  /** When this node last began a start on the proof that the peer was out. */
+  passedMs: number;
   /** What its newest heartbeat says of its lease. Null if it knows only the long one. */
   lease: 'short' | 'long' | null;
   /** The disks on which its guard has asked for the long lease, as last read. */

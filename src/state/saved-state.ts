@@ -3,6 +3,7 @@
 import type {NodeName, ResourceId, ServiceName, DiskId} from '../base/common/ids.ts';
 import type {OwnLink} from '../config/cluster/own-link.ts';
 import type {HoldElsewhere} from './inventory.ts';
+import type {MediumFacts} from './medium-trust.ts';
 import type {CopyRecord} from '../base/common/copy-record.ts';
 
 /** A freeze as it is stored and shown: who set it, why, since when and until when. */
@@ -148,6 +149,8 @@ export interface NodeFacts {
   readonly peers: readonly PeerFacts[];
   /** The nodes that an operator has confirmed dead, and that are not back. May be absent. */
   readonly confirmed?: readonly Confirmation[];
+  /** What is known about each shared disk, each bucket and the witness. May be absent. */
+  readonly media?: readonly MediumFacts[];
   /** The slots that stood still while their node was heard. May be absent. */
   readonly stillSlots?: readonly {readonly node: NodeName; readonly disk: DiskId}[];
   /**
@@ -201,6 +204,12 @@ export interface PeerFacts {
    * then, the peer's services run without a daemon. Null if no maintenance was announced.
    */
   readonly keepingUntil: string | null;
+  /**
+   * The nonce of that run, and when this node first heard the run (RFC 3339). Releases up to 0.5
+   * save neither.
+   */
+  readonly nonce?: number;
+  readonly since?: string;
 }
 
 /** An operator's statement that a node is off. */

@@ -29,6 +29,7 @@ import type {GuardRuntime} from './guard.ts';
 import type {ChangeRuntime} from './change.ts';
 import type {Standing} from './standing.ts';
 import type {Stall} from './stall.ts';
+import type {MediumTrust} from './medium-trust.ts';
 import type {Hold} from './inventory.ts';
 
 /** After a change, the new state is sent three times: at once, after 5 ms and after 20 ms. */
@@ -144,6 +145,8 @@ export interface Engine {
   readonly peers: Map<NodeName, PeerRuntime>;
   readonly peersByHash: Map<number, PeerRuntime>;
   media: MediumRuntime[];
+  /** How far each shared disk, each bucket and the witness can be trusted, by its section. */
+  readonly trust: Map<string, MediumTrust>;
   services: ServiceRuntime[];
   readonly byName: Map<ServiceName, ServiceRuntime>;
   readonly byHash: Map<number, ServiceRuntime>;

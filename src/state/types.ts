@@ -75,6 +75,8 @@ export type Command =
   | {readonly verb: 'confirm-dead'; readonly node: NodeName; readonly on?: On}
   /** Switches `node` off now. */
   | {readonly verb: 'fence'; readonly node: NodeName}
+  /** Makes this node treat a shared disk, a bucket or the witness as new. */
+  | {readonly verb: 'reset-medium'; readonly medium: string}
   | {readonly verb: 'probe'; readonly service: ServiceName}
   /**
    * DRBD has lost its connection to `node`, and asks whether it may go on writing without that
@@ -153,6 +155,10 @@ type News =
       /** The number of the heartbeat that was written. */
       readonly sequence?: number;
       readonly isAsked?: true;
+      /** The identifier that the medium reports for itself, if it has one. */
+      readonly identity?: string;
+      /** Set if this node's slot no longer held its last confirmed write. */
+      readonly isRolledBack?: true;
     }
   | {readonly type: 'tick'}
   /** The response to the effect `drain`: all packets that were waiting have been read. */
@@ -367,6 +373,8 @@ export type Effect =
       readonly bytes: Uint8Array;
       readonly sequence: number;
     }
+  /** Reads the slots of the other nodes now, without a write. */
+  | {readonly type: 'read-slots'; readonly disk: DiskId}
   | {
       readonly type: 'probe';
       readonly service: ServiceName;

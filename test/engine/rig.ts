@@ -215,6 +215,12 @@ export class Desk {
     }
   }
 
+  /** Stands for the test of the shared disks, in a test that does not carry their slots. */
+  verifyMedia(): void {
+    for (const {verified} of this.engine.trust.values())
+      for (const node of this.engine.peers.keys()) verified.add(node);
+  }
+
   command(command: Command): number {
     this.#commands += 1;
     this.give({type: 'command', id: this.#commands, command, actor: 'root@pts/0'});

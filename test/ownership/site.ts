@@ -15,6 +15,8 @@ interface Machine {
   /** Null: every access fails. */
   disk: Disk | null;
   isCut: boolean;
+  /** The identifier that its disk reports. */
+  identity?: string;
 }
 
 export class Site {
@@ -23,12 +25,16 @@ export class Site {
   readonly #serviceClass: ServiceClass;
   readonly #machines = new Set<Machine>();
   #nowMs = 0;
+  /** If set, a write reaches the disks of the other machines after this time. */
+  lagMs: number | null = null;
+  #replicated: {readonly atMs: number; readonly land: () => void}[] = [];
 
-  constructor(serviceClass: ServiceClass) {
+  constructor(serviceClass: ServiceClass, {lagMs}: {readonly lagMs?: number} = {}) {
     this.#serviceClass = serviceClass;
     const disk: Disk = new Map();
     this.original = this.boot('node1', {incarnation: 1, disk, probed: 'up'});
     this.other = this.boot('node2', {incarnation: 1, disk});
+    if (lagMs !== undefined) this.replicate(lagMs);
     this.run(10_000);
   }
 
@@ -43,6 +49,12 @@ export class Site {
     const machine = {desk, disk, isCut: false};
     this.#machines.add(machine);
     return machine;
+  }
+
+  /** Gives node2 a replica of the disk, which is kept up to date in both directions. */
+  replicate(lagMs: number): void {
+    this.other.disk = new Map(this.original.disk);
+    this.lagMs = lagMs;
   }
 
   end(machine: Machine): void {
@@ -61,6 +73,8 @@ export class Site {
   run(ms: number): void {
     for (const endMs = this.#nowMs + ms; this.#nowMs < endMs;) {
       this.#nowMs += 50;
+      for (const {atMs, land} of this.#replicated) if (atMs <= this.#nowMs) land();
+      this.#replicated = this.#replicated.filter(({atMs}) => atMs > this.#nowMs);
       for (const {desk} of this.#machines) desk.runUntil(this.#nowMs);
       for (const from of this.#machines) {
         for (const effect of from.desk.effects.splice(0)) this.#carry(from, effect);
@@ -74,14 +88,34 @@ export class Site {
         if (to !== from && !to.isCut) to.desk.give({...effect, type: 'packet', from: '::1'});
       }
     }
-    if (effect.type !== 'write-slot') return;
-    const {desk, disk} = from;
-    const fault = disk === null ? 'EIO' : null;
-    const state = {type: 'disk-state', disk: effect.disk, issuedMs: this.#nowMs, fault} as const;
-    disk?.set(desk.engine.node, effect.bytes);
-    desk.give({...state, action: 'write', sequence: effect.sequence});
+    if (effect.type !== 'write-slot' && effect.type !== 'read-slots') return;
+    const {desk, disk, identity} = from;
+    const result = {fault: disk === null ? 'EIO' : null, ...(identity !== undefined && {identity})};
+    const state = {
+      type: 'disk-state',
+      disk: effect.disk,
+      issuedMs: this.#nowMs,
+      ...result,
+    } as const;
+    if (effect.type === 'write-slot') {
+      this.#write(from, effect.bytes);
+      desk.give({...state, action: 'write', sequence: effect.sequence});
+    }
     for (const [node, bytes] of disk ?? [])
       desk.give({type: 'slot', disk: effect.disk, node, bytes});
     desk.give({...state, action: 'read'});
+  }
+
+  #write({desk, disk}: Machine, bytes: Uint8Array): void {
+    const {node} = desk.engine;
+    disk?.set(node, bytes);
+    if (disk === null || this.lagMs === null) return;
+    for (const {disk: replica} of this.#machines) {
+      if (replica === disk) continue;
+      this.#replicated.push({
+        atMs: this.#nowMs + this.lagMs,
+        land: () => replica?.set(node, bytes),
+      });
+    }
   }
 }

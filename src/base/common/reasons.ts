@@ -51,6 +51,10 @@ export const reasons = {
   'disk-wait': "the other node's lease has not expired yet",
   'disk-unreadable':
     'the shared disk has failed or can not be trusted, so it proves no expired lease',
+  'medium-disqualified':
+    'the nodes do not see the same data in a shared disk, bucket or witness, so it grants no lease',
+  'medium-replaced':
+    'a shared disk, bucket or witness was replaced or restored, so it proves nothing about the past',
   'ping-unanswered':
     'the ping targets do not answer, so this node might be cut off from the network',
   'quorum-granted':

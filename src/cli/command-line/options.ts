@@ -73,6 +73,11 @@ export const options = {
   },
   'confirm-stopped': {takes: 'nothing', help: 'confirm that no part of the service still runs'},
   'i-have-checked': {takes: 'nothing', help: 'confirm that you have verified that the node is off'},
+  'reset': {
+    takes: 'value',
+    value: 'SECTION',
+    help: 'treat this disk, bucket or witness as new, and verify it again',
+  },
   'log-level': {takes: 'value', value: 'LEVEL', help: 'log level: error warn info debug'},
   'launcher': {
     takes: 'value',

@@ -59,9 +59,10 @@ export const commands: readonly CommandSpec[] = [
     summary: 'show the heartbeat links, in both directions',
     operands: [],
     needed: 0,
-    options: look,
+    options: [...look, 'reset'],
     examples: [
       ['ha hb', 'which link is down?'],
+      ['ha hb --reset hb#3', 'treat a repaired or restored disk, bucket or witness as new'],
       ['ha hb -s', "show the links in OpenHA's format; -a and -r add and remove a link"],
     ],
     load: async () => (await import('../verbs/hb.ts')).hb,

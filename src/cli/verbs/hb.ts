@@ -13,6 +13,9 @@ import type {Invocation} from '../command-line/invocation.ts';
 import {printJson, printLines} from '../terminal/print.ts';
 
 export async function hb(invocation: Invocation): Promise<number> {
+  const medium = invocation.flags['reset'];
+  if (typeof medium === 'string')
+    return (await import('./node.ts')).resetMedium(invocation, medium);
   const seen = await askView(invocation, null);
   if (typeof seen === 'number') return seen;
   const {view, stale} = seen;

@@ -1,4 +1,4 @@
-/** The commands for nodes: drain, undrain, fence and confirm-dead. */
+/** The commands for nodes: drain, undrain, fence, confirm-dead and the reset of a medium. */
 
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -108,4 +108,25 @@ export async function fence(invocation: Invocation): Promise<number> {
   if (refused !== null) return refused;
   const command = {verb: 'fence', node: name} as const;
   return runSteps(invocation, [{node, command, title: `fence ${name}`, duty: 'needed'}]);
+}
+
+/**
+ * `ha hb --reset MEDIUM`. Each node keeps its own findings about a medium, so the request goes to
+ * every reachable node, unless `--node` names one.
+ */
+export async function resetMedium(invocation: Invocation, medium: string): Promise<number> {
+  const target = await nodeTarget(invocation);
+  if (typeof target === 'number') return target;
+  const {view, node: named} = target;
+  const meant = view.nodes.filter(({name}) => nodeFlag(invocation) === null || name === named);
+  const reached = meant.filter((one) => one.name === named || isPresent(one));
+  const missed = meant.filter((one) => !reached.includes(one)).map(({name}) => name);
+  const command = {verb: 'reset-medium', medium} as const;
+  const steps = reached.map(({name: node}): Step => {
+    return {node, command, title: `reset ${printable(medium)} on ${node}`, duty: 'needed'};
+  });
+  const rest = `The command did not reach ${missed.join(', ')}. Run it there too.`;
+  return missed.length === 0
+    ? runSteps(invocation, steps)
+    : runSteps(invocation, steps, () => rest);
 }

@@ -34,6 +34,7 @@ export interface EffectPorts {
     sendBeside(link: OwnLink, bytes: Uint8Array): void;
     learn(link: LinkId, node: NodeName, address: string): void;
     writeSlot(disk: DiskId, bytes: Uint8Array): void;
+    readSlots(disk: DiskId): void;
   };
   readonly watchdog: {
     arm(order: WatchdogConfig): void;
@@ -107,6 +108,8 @@ function carryOut(effect: OutwardEffect, ports: EffectPorts): void {
       return ports.media.learn(effect.link, effect.node, effect.address);
     case 'write-slot':
       return ports.media.writeSlot(effect.disk, effect.bytes);
+    case 'read-slots':
+      return ports.media.readSlots(effect.disk);
     case 'probe':
       return probe(effect, ports);
     case 'check-ready':
@@ -193,6 +196,7 @@ function drop(effect: OutwardEffect, error: HaError, ports: EffectPorts): void {
     case 'send-beside':
     case 'write-slot':
       return; // The heartbeat is dropped. The next one has the current state of this node.
+    case 'read-slots':
     case 'use-config':
       return; // The engine asks again.
     case 'open-beside':
@@ -278,6 +282,7 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
     case 'run-command': // The engine's wait for its result has a limit.
     case 'use-config':
     case 'write-slot':
+    case 'read-slots':
     case 'adopt':
     case 'learn-address':
     case 'expect-start':

@@ -161,6 +161,10 @@ export class Media {
     open.disk.write(bytes);
   }
 
+  readSlots(id: DiskId): void {
+    this.#disks.get(id)?.disk.read();
+  }
+
   /**
    * Begins a drill: a deliberate fault, such as a cut link or a paused daemon. `note` records the
    * drill in the journal, so that nobody mistakes it for a real fault.

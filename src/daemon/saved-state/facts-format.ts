@@ -180,7 +180,24 @@ const isOwnLink = fits<OwnLink>(
 );
 /** Older files lack the flags that block automatic fencing. To be safe, they then count as set. */
 const fence = object({node, lied: or(flag, true), spent: or(flag, true), saidOn: ifFits(anyText)});
-const peer = object({node, incarnation: count(), sequence: count(), keepingUntil: date});
+const peer = object({
+  node,
+  incarnation: count(),
+  sequence: count(),
+  keepingUntil: date,
+  nonce: ifFits(count()),
+  since: ifFits(anyText),
+});
+const medium = object({
+  id: anyText,
+  location: anyText,
+  identity: ifFits(anyText),
+  seen: or(fitting(object({writer: anyText, incarnation: count(), sequence: count()})), []),
+  verified: or(fitting(node), []),
+  disqualified: ifFits(anyText),
+  isBroken: isSet,
+  replaced: ifFits(anyText),
+});
 
 const nodeFacts = object({
   life: ifFits(count()),
@@ -191,6 +208,7 @@ const nodeFacts = object({
   peers: or(fitting(peer, nodesMax), []),
   confirmed: ifFits(fitting(object({node, by: anyText, incarnation: count(), bootId: anyText}))),
   stillSlots: ifFits(fitting(object({node, disk: mapped(anyText, diskId)}))),
+  media: ifFits(fitting(medium)),
   configDigest: ifFits(anyText),
   skewed: ifFits(list((name) => nodeName(String(name)))),
   holds: ifFits(fitting(object({node, heir: service, holder: ifFits(service), isAsked: isSet}))),

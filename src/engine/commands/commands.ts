@@ -39,6 +39,7 @@ import type {FreezeInfo} from '../../state/saved-state.ts';
 import type {Answer, Command, Asked} from '../../state/types.ts';
 import {vouch} from './drbd-fence-peer.ts';
 import {setFreeze, takeOwnership} from '../../ownership/epoch.ts';
+import {resetMedium} from './reset-medium.ts';
 import {confirmDead} from './confirm-dead.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
 import {setMark} from '../service/failed-start.ts';
@@ -75,6 +76,7 @@ export function onCommand(engine: Engine, command: Command, asked: Asked): void 
 function orderText(command: Command): string {
   const {verb} = command;
   if ('node' in command) return `${verb} of ${command.node}`;
+  if (verb === 'reset-medium') return `reset of ${command.medium}`;
   if (verb === 'switch' && command.to !== null) return `${verb} to ${command.to}`;
   if (!('scope' in command)) return verb;
   const {scope} = command;
@@ -89,6 +91,9 @@ function onNodeCommand(engine: Engine, command: Command, asked: Asked): void {
       return;
     case 'fence':
       orderFence(engine, command.node, asked);
+      return;
+    case 'reset-medium':
+      resetMedium(engine, command.medium, asked);
       return;
     case 'shutdown':
       onShutdown(engine, command, asked);

@@ -31,6 +31,8 @@ import {noteArbiterRows} from '../../ownership/endings.ts';
 import {needsNoProof} from '../../state/instances.ts';
 import {ArbiterLease} from '../../state/arbiter-lease.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
+import {whyNoLease} from '../../ownership/medium-trust.ts';
+import {checkWitnessAnswer, refreshWitnessReceipt} from '../media/witness-access.ts';
 import {hearStoredCopies, lapseCopies} from './copy-reports.ts';
 
 /** How many ms after its timeout a response is still accepted. */
@@ -46,7 +48,6 @@ export function createArbiter(nowMs: number): ArbiterRuntime {
     write: {atMs: nowMs, fault: null, lostCount: 0},
     warnings: {},
     answeredMs: null,
-    clusterId: null,
     revision: 0,
     rows: new Map(),
     asked: null,
@@ -241,9 +242,9 @@ export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
     return;
   }
   if (!outcome.ok) return failed(engine, outcome);
-  const strange = strangeness(engine, outcome);
-  if (strange !== null) return failed(engine, {ok: false, fault: 'foreign', detail: strange});
-  arbiter.clusterId = outcome.clusterId;
+  checkWitnessAnswer(engine, outcome, issuedMs);
+  const distrust = whyNoLease(engine, config.arbiter.id);
+  if (distrust !== null) return failed(engine, {ok: false, fault: 'foreign', detail: distrust});
   arbiter.revision = outcome.revision;
   arbiter.warnings = outcome.warnings ?? {};
   const gapMs = issuedMs - (arbiter.answeredMs ?? -Infinity);
@@ -264,6 +265,7 @@ export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
   arbiter.fault = null;
   const wasHeld = isHeld(engine);
   apply(engine, config.arbiter, {question: asked.question, issuedMs, outcome});
+  refreshWitnessReceipt(engine, {isAnswered: true});
   reportChange(engine, wasHeld);
   wakeWhoWaits(engine);
 }
@@ -339,25 +341,6 @@ function lose(engine: Engine): void {
   const {arbiter} = engine;
   arbiter.lease.lose();
   arbiter.nextMs = engine.nowMs;
-}
-
-function strangeness({arbiter}: Engine, outcome: Answered['outcome']): string | null {
-  const {clusterId, revision} = arbiter;
-  if (clusterId !== null && clusterId !== outcome.clusterId) {
-    return (
-      'this is not the same etcd as before: ' +
-      `its cluster id changed from ${clusterId} to ${outcome.clusterId}`
-    );
-  }
-  if (outcome.revision < revision) {
-    return `etcd has lost data: its revision went back from ${revision} to ${outcome.revision}`;
-  }
-  // After a restore the revision catches up as the leases of the backup expire.
-  const older = outcome.rows.find(
-    ({node, member}) =>
-      (member?.revision ?? Infinity) < (arbiter.rows.get(node)?.member?.revision ?? 0),
-  );
-  return older ? `etcd has lost data: the entry of ${older.node} is older than before` : null;
 }
 
 function noteMarkAgainstUs(engine: Engine): void {

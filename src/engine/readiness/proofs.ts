@@ -23,6 +23,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {heardAgeMs, markDirty, type Engine} from '../../state/state.ts';
 import {isBlind} from '../../config/times/fence-seen.ts';
 import {isHeld} from '../../ownership/arbiter.ts';
+import {disqualifiedFor, distrustOf} from '../../ownership/medium-trust.ts';
 import {slotDoubt} from '../../ownership/slot-trust.ts';
 import {sectionOf} from '../proof/fence-test.ts';
 import {pingText} from '../proof/ping.ts';
@@ -223,13 +224,21 @@ export function arbiterChecks(engine: Engine): readonly AgedCheck[] {
   return [{...found, word, detail: `the witness takes no writes: ${write.fault.detail}`, ageMs}];
 }
 
-/** Empty if the peer is known to etcd. A lease that it never had can not expire. */
-function memberChecks(engine: Engine, {name}: PeerRuntime): readonly AgedCheck[] {
+/** Empty if the witness can prove that the peer is out. A lease that it never had cannot expire. */
+function memberChecks(engine: Engine, peer: PeerRuntime): readonly AgedCheck[] {
   const {arbiter, config, nowMs} = engine;
-  if (config.arbiter === null || arbiter.rows.get(name)?.member !== null) return [];
-  const detail = `${name} has not had a lease on the witness yet`;
-  const ageMs = nowMs - (arbiter.answeredMs ?? nowMs);
-  return [{about: config.arbiter.id, word: 'unknown', detail, ageMs}];
+  if (config.arbiter === null) return [];
+  const {id} = config.arbiter;
+  const found = {about: id, ageMs: nowMs - (arbiter.answeredMs ?? nowMs)};
+  if (arbiter.rows.get(peer.name)?.member === null) {
+    const detail = `${peer.name} has not had a lease on the witness yet`;
+    return [{...found, word: 'unknown', detail}];
+  }
+  // `arbiterChecks` reports a witness that this node cannot use at all.
+  const doubt = arbiter.fault === null && isHeld(engine) ? distrustOf(engine, id, peer) : null;
+  if (doubt === null) return [];
+  const word = disqualifiedFor(engine, id, peer) === null ? 'unknown' : 'not-ready';
+  return [{...found, word, detail: `the witness proves nothing: ${doubt}`}];
 }
 
 function diskChecks(engine: Engine, peer: PeerRuntime): readonly AgedCheck[] {
@@ -244,8 +253,9 @@ function diskCheck(engine: Engine, peer: PeerRuntime, disk: DiskConfig): AgedChe
   const found = {about: id, ageMs: nowMs - Math.min(readMs ?? bornMs, writeMs ?? bornMs)};
   const slot = engine.peerView.health(peer.name, id, nowMs);
   const trust = peer.slots.get(id);
-  const doubt = slotDoubt(peer, id);
-  const why = fault ?? slot.fault ?? (trust?.isStill === true ? doubt : null);
+  const doubt = slotDoubt(engine, peer, id);
+  const isFound = trust?.isStill === true || disqualifiedFor(engine, id, peer) !== null;
+  const why = fault ?? slot.fault ?? (isFound ? doubt : null);
   if (why !== null) {
     const detail = `${it} proves nothing: ${why}`;
     return {...found, word: 'not-ready', detail, remedy: 'ha hb'};
@@ -253,9 +263,10 @@ function diskCheck(engine: Engine, peer: PeerRuntime, disk: DiskConfig): AgedChe
   if (readMs === null || writeMs === null || found.ageMs >= deadMs) {
     return {...found, word: 'unknown', detail: `${it} has not answered yet`};
   }
-  if (doubt !== null || (trust?.isCarried !== true && slot.watchedMs === 0)) {
+  if (trust?.isCarried !== true && (doubt !== null || slot.watchedMs === 0)) {
     return {...found, word: 'unknown', detail: `no heartbeat of ${peer.name} has come by it yet`};
   }
+  if (doubt !== null) return {...found, word: 'unknown', detail: `${it} proves nothing: ${doubt}`};
   return {...found, word: 'ready', detail: `${it} carries the heartbeats`};
 }
 

@@ -21,6 +21,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
 import type {AlarmView} from '../../state/view.ts';
 import {pingReachable} from '../../state/ping.ts';
+import {disqualifiedFor} from '../../ownership/medium-trust.ts';
 import {slotDoubt} from '../../ownership/slot-trust.ts';
 import {agreesOnFiles} from './change-view.ts';
 import {isUpState, needsOf} from '../placement/relations.ts';
@@ -280,8 +281,9 @@ function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRunti
     standing.set(`dup/${peer.name}`, {...duplicateAlarm(text), node: peer.name});
   }
   for (const {id} of engine.config.disks) {
-    if (peer.slots.get(id)?.isStill !== true) continue;
-    const text = `${id} proves nothing: ${slotDoubt(peer, id) ?? ''}`;
+    const isDisqualified = disqualifiedFor(engine, id, peer) !== null;
+    if (!isDisqualified && peer.slots.get(id)?.isStill !== true) continue;
+    const text = `${id} proves nothing: ${slotDoubt(engine, peer, id) ?? ''}`;
     const alarm = alarmOf('DISK_NOT_SHARED', text, ['ha hb']);
     standing.set(`still/${peer.name}/${id}`, {...alarm, node: peer.name, part: id});
   }

@@ -26,6 +26,8 @@ import {isDiskless} from '../../ownership/slot-trust.ts';
 import {proposalReport} from '../change/change.ts';
 import {hashName} from '../../base/common/hash.ts';
 import {nextPiece, notePieceSent, parcelDue} from '../orders/exchange.ts';
+import {disqualifiedMedia, takeReceipts} from '../media/receipts.ts';
+import {refreshWitnessReceipt} from '../media/witness-access.ts';
 import {heldReport} from '../inventory/holds.ts';
 
 /**
@@ -132,6 +134,8 @@ function sendOnLinks(engine: Engine, all: boolean): void {
   const count = all ? Math.min(fullFramesMax, Math.ceil(engine.services.length / 70) + 1) : 1;
   const due = engine.config.links.length === 0 ? null : parcelDue(engine);
   const parcel = due?.isUrgent === true ? due.parcel : null;
+  refreshWitnessReceipt(engine);
+  const receipts = takeReceipts(engine);
   for (let round = 1; round <= count + fullFramesMax; round += 1) {
     const orders = ordersReport(engine, parcel === null ? null : nextPiece(parcel, 'links'));
     let pieceSent = 0;
@@ -142,7 +146,8 @@ function sendOnLinks(engine: Engine, all: boolean): void {
     let written = 0;
     for (const medium of engine.media) {
       if (medium.kind !== 'link') continue;
-      const frame = Object.assign(frameOf(engine, medium, claims), {orders}, offReports(engine));
+      const frame = frameOf(engine, medium, claims);
+      Object.assign(frame, {orders, receipts}, offReports(engine));
       const options = {budgetBytes: frameBytesMax, auth: engine.auth};
       const {bytes, claimsWritten, pieceWritten} = encodeFrame(frame, options);
       written = claimsWritten;
@@ -238,6 +243,7 @@ function frameOf(
     leaseMs: engine.leaving === 'keeping' ? engine.keepMs : announcedLeaseMs(engine),
     watchdogMs: attestedMs(engine),
     storesClaims: true,
+    receipts: disqualifiedMedia(engine),
     orders: ordersReport(engine, null),
     peerPort: config.peerPort.get(engine.node) ?? 0,
     load: engine.load,

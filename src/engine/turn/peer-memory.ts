@@ -47,8 +47,9 @@ export function rememberPeer(
 ): void {
   const {frame, isCurrent} = heard;
   const known = peerFactsOf(engine.facts, peer.name);
-  const {incarnation, sequence, flags} = frame;
-  const sameIncarnation = known?.incarnation === incarnation;
+  const {incarnation, sequence, flags, nonce} = frame;
+  // A node whose state directory was restored can use an incarnation for a second time.
+  const sameIncarnation = known?.incarnation === incarnation && (known.nonce ?? nonce) === nonce;
   // Ignore a heartbeat whose incarnation is lower than the saved one: it is normally just delayed.
   // Exception: if the sender has heard our current daemon (`isCurrent`), the heartbeat is recent.
   // The incarnation is then lower because the sender has lost its state directory.
@@ -58,7 +59,9 @@ export function rememberPeer(
   const keepingUntil = flags.keeping
     ? (kept ?? dateOf(engine, engine.nowMs + Math.min(frame.leaseMs, keepingMsMax)))
     : kept;
-  const next: PeerFacts = {node: peer.name, incarnation, sequence, keepingUntil};
+  const since = sameIncarnation ? known.since : dateOf(engine, engine.nowMs);
+  const run = {incarnation, nonce, ...(since !== undefined && {since})};
+  const next: PeerFacts = {node: peer.name, ...run, sequence, keepingUntil};
   const others = engine.facts.peers.filter(
     ({node}) => node !== peer.name && engine.peers.has(node),
   );

@@ -40,6 +40,8 @@ import {hearConfig, noteGreeting} from '../change/change.ts';
 import {hearOrders} from '../orders/exchange.ts';
 import {hearReady} from '../readiness/report.ts';
 import {hearBid} from '../readiness/bid.ts';
+import {noteSlotVersion} from '../media/disk-access.ts';
+import {hearReceipts} from '../media/receipts.ts';
 import {hearHolds} from '../inventory/holds.ts';
 
 export function onPacket(
@@ -64,6 +66,8 @@ export function onPacket(
   const word = {frame: got.frame, heard: heardOf(engine, got.frame)};
   if (got.fresh && isNow(word)) expectSlots(engine, peer, got.frame.flags.diskless);
   applyFrame(engine, peer, word);
+  if (isNewest(peer, got.frame))
+    hearReceipts(engine, peer, {frame: got.frame, isOnLink: got.fresh && isNow(word)});
   if (got.fresh && got.frame.sequence === peer.appliedSequence)
     peer.reportedMs = engine.peerView.echoSentMs(peer.name) ?? -Infinity;
   refreshPeer(engine, peer);
@@ -73,12 +77,12 @@ export function onSlot(
   engine: Engine,
   slot: {readonly disk: DiskId; readonly node: NodeName; readonly bytes: Uint8Array},
 ): void {
-  if (!isConfigured(engine, slot.disk) || !engine.peers.has(slot.node)) return;
-  const options = {draining: engine.stall.isDraining};
+  const peer = engine.peers.get(slot.node);
+  if (!isConfigured(engine, slot.disk) || peer === undefined) return;
+  const options = {draining: engine.stall.isDraining, ...outSince(peer)};
   const got = engine.peerView.receiveSlot(slot, slot.bytes, engine.nowMs, options);
   refreshDuplicate(engine);
-  const peer = engine.peers.get(slot.node);
-  if (peer === undefined) return;
+  noteSlotVersion(engine, peer, {disk: slot.disk, bytes: slot.bytes, got});
   if (mayHoldRequest(slot.bytes)) peer.askedOn.add(slot.disk);
   else peer.askedOn.delete(slot.disk);
   if (got.kind !== 'accepted') return;
@@ -92,7 +96,19 @@ export function onSlot(
   const heard = heardOf(engine, liveness);
   if (got.fresh || heard > 0) noteCarried(engine, peer, slot.disk);
   for (const frame of got.frames) applyFrame(engine, peer, {frame, heard});
+  if (isNewest(peer, liveness)) hearReceipts(engine, peer, {frame: liveness, isOnLink: false});
   refreshPeer(engine, peer);
+}
+
+/** Since when the peer is known to be powered off, or this node has taken a service from it. */
+function outSince({state, stateSinceMs, passedMs}: PeerRuntime): {readonly outSinceMs?: number} {
+  const isOut = state === 'dead' || (state === 'silent' && passedMs >= stateSinceMs);
+  return isOut ? {outSinceMs: Math.max(stateSinceMs, passedMs)} : {};
+}
+
+/** True if no later heartbeat of the peer has arrived on any link or disk. */
+function isNewest({incarnation, appliedSequence}: PeerRuntime, frame: Frame): boolean {
+  return frame.incarnation === incarnation && frame.sequence >= appliedSequence;
 }
 
 /** Notes whether another machine uses this node's name. A change concerns every service. */
@@ -135,7 +151,7 @@ function slotPathMs(engine: Engine, disk: DiskId): number {
 /** Uses a heartbeat, unless a newer one has already arrived over another link. */
 function applyFrame(engine: Engine, peer: PeerRuntime, word: Word): void {
   const {frame} = word;
-  if (frame.incarnation !== peer.incarnation || frame.sequence < peer.appliedSequence) return;
+  if (!isNewest(peer, frame)) return;
   if (frame.sequence > peer.appliedSequence) peer.signMs = engine.nowMs;
   peer.appliedSequence = frame.sequence;
   rememberPeer(engine, peer, {frame, isCurrent: isNow(word)});

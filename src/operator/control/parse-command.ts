@@ -65,6 +65,7 @@ const verbs = {
   'undrain': {on},
   'confirm-dead': {node, on},
   'fence': {node},
+  'reset-medium': {medium: text(2 * nameCharsMax)},
   'probe': {service},
   'shutdown': {keep: flag, keepMs: count(0, keepMsMax), ifReady: optional(flag), acceptsLoss},
 };

@@ -8,6 +8,7 @@ type Handler = (...news: readonly unknown[]) => void;
 const routine: ReadonlySet<Effect['type']> = new Set([
   'send',
   'write-slot',
+  'read-slots',
   'guard',
   'probe',
   'check-ready',

@@ -190,6 +190,8 @@ export function parseCommand(text: string): Command | null {
     case 'confirm-dead':
     case 'fence':
       return {verb, node: nodeName(words[0] ?? '')};
+    case 'hb':
+      return words[0] === '--reset' ? {verb: 'reset-medium', medium: words[1] ?? ''} : null;
     case 'shutdown':
       return {verb, keep: rest.includes('--keep'), keepMs};
     default:

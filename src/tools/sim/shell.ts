@@ -70,6 +70,8 @@ export class SimShell {
         this.#helpers[index]?.write(effect.bytes);
         return;
       }
+      case 'read-slots':
+        return this.#helpers[disks.findIndex(({config}) => config.id === effect.disk)]?.read();
       case 'probe':
         return this.#probe(effect);
       case 'expect-start':
@@ -195,6 +197,7 @@ export class SimShell {
       case 'send-beside':
       case 'use-config':
       case 'write-slot':
+      case 'read-slots':
         return;
       case 'abort-plan':
       case 'arm-watchdog':

@@ -244,6 +244,7 @@ describe('a node that is alone', () => {
   /** node2 is not heard any more, and node1 renews its lease. */
   function alone(): Desk {
     const [one] = pair();
+    one.verifyMedia();
     expect(isAlone(one)).toBe(false);
     for (let ms = 3_000; ms <= 20_000; ms += 1_000) {
       one.runUntil(ms);

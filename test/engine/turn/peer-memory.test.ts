@@ -111,6 +111,7 @@ describe('a slot that is older than what was heard of its node', () => {
     one.runUntil(1_000);
     desk.give({type: 'packet', link, bytes: saidBy(one).frame, from: '127.0.0.1'});
     expect(desk.engine.facts.peers).toMatchObject([{incarnation: 7}]);
+    desk.verifyMedia();
     readOn(desk, saidBy(one).slot, 60_000);
     expect(desk.state()).toBe('STARTING');
   });

@@ -20,6 +20,7 @@ import {
   reports,
 } from './twists.ts';
 import {diskless, row, says, silent, three, witness} from './twists.ts';
+import {trusted} from './twists.ts';
 
 const doubt = ({engine, service}: Scene) =>
   doubtCopy(
@@ -286,6 +287,15 @@ cases('the last record of a silent writer', doubt, [awaited, silent(), standby, 
   'is not on a disk that came later': [unheard, own({viewSinceMs: ago(59_999)})],
   'is on one that came with the doubt': [null, own({viewSinceMs: ago(60_000)})],
   'is not in an etcd that came later': [unheard, witness, marked(), etcd({bornMs: now})],
+  'is not on a disk that was restored since': [unheard, trusted({brokenMs: ago(60_000)})],
+  'is on one that was restored before': [null, trusted({brokenMs: ago(60_001)})],
+  'is not on a disqualified disk': [unheard, trusted({disqualified: 'it lags'})],
+  'is not in an etcd that was restored since': [
+    unheard,
+    witness,
+    marked(),
+    trusted({brokenMs: ago(60_000)}),
+  ],
   'came with the mark in etcd': [null, witness, marked()],
   'is not in an empty etcd': [unheard, witness, marked(), row({member: null})],
   'is not in another etcd': [unheard, witness, marked(), etcdFault('foreign')],

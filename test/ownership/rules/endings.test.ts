@@ -312,7 +312,8 @@ describe('a slot', () => {
     for (const nowMs of timesMs)
       slots.expectSlots(Object.assign(engine, {nowMs}), other, isDiskless);
   };
-  const isDoubted = ({peer: other}: Scene): boolean => slots.slotDoubt(other, hb2) !== null;
+  const isDoubted = ({engine, peer: other}: Scene): boolean =>
+    slots.slotDoubt(engine, other, hb2) !== null;
 
   it('proves nothing before it has carried a heartbeat of that daemon', () => {
     const scene = sceneOf();

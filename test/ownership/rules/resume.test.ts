@@ -2,10 +2,11 @@
 
 import {rulesOf} from '../../../src/fsm/service-machine.ts';
 import {StartRequest} from '../../../src/ownership/start-request.ts';
-import {cases, db, node1, node2, node3, now, web, type Scene, type Twist} from './scene.ts';
+import {cases, db, node1, node2, node3, node4, now, web, type Scene, type Twist} from './scene.ts';
 import {ago, broken, claim, copying, disk, etcd, file, heard, here, left} from './twists.ts';
 import {majority, noClaim, noLease, on, own, peer, recorded, reports, says} from './twists.ts';
-import {member, row, sharing, silent, stillSlot, three, witness} from './twists.ts';
+import {member, restarted, row, sharing, silent, stillSlot, three} from './twists.ts';
+import {saved, trusted, witness} from './twists.ts';
 
 function refusal({engine, service, reading}: Scene): unknown {
   const request = new StartRequest(engine, service, reading);
@@ -16,7 +17,8 @@ const since =
   (ms: number): Twist =>
   (s) =>
     s.service.lease.suspend(ago(ms));
-const suspended: Twist = [here({state: 'UNKNOWN', owner: true, epoch: 2}), since(10_000)];
+const known = saved({peers: [node1, node2, node3, node4].map((node) => ({node, incarnation: 1}))});
+const suspended: Twist = [here({state: 'UNKNOWN', owner: true, epoch: 2}), since(10_000), known];
 const older = (word: string): Twist => [
   {web: {resources: 2}},
   ({service}) => Object.assign(service.config.resources[1]!, {older: word}),
@@ -53,6 +55,16 @@ cases('beside a living peer a service', refusal, suspended, {
     heard({echoMs: null}),
   ],
   'not if the peer has lost its state': ['outcome-unknown', claim({unseen: true})],
+  'not if the daemon of the peer has restarted since': ['outcome-unknown', restarted(10_000)],
+  'resumes if that daemon was heard before the deadline': [null, restarted(10_001)],
+  'resumes beside a new daemon if the witness has no claim': [null, restarted(1_000), witness],
+  'not if that witness was restored': [
+    'outcome-unknown',
+    restarted(1_000),
+    witness,
+    trusted({brokenMs: ago(1_000)}),
+  ],
+  'resumes by the word of the peer beside a restored disk': [null, trusted({brokenMs: now})],
   'not if it has lost its record': [
     'outcome-unknown',
     copying('awaited'),
@@ -103,6 +115,11 @@ cases('beside a silent peer, by the disk, it', refusal, [suspended, silent()], {
   'resumes if it has none': [null, lateSlot],
   'resumes if the peer had not probed yet': [null, lateSlot, says('UNKNOWN'), claim({epoch: 2})],
   'resumes if the peer had run it earlier': [null, lateSlot, says('UNKNOWN'), claim({owner: true})],
+  'not by the slot of a new daemon': [unknown, lateSlot, restarted(10_000)],
+  'not by a disk that was restored since': [unknown, trusted({brokenMs: ago(10_000)})],
+  'resumes by one that was restored before': [null, trusted({brokenMs: ago(10_001)})],
+  'not by a disqualified disk': ['disk-unreadable', trusted({disqualified: 'it lags'})],
+  'not by an unverified disk': ['disk-unreadable', peer({sendsReceipts: true})],
   'not without a report': [unknown, lateSlot, noClaim],
   'not by a peer without its state': [unknown, lateSlot, claim({unseen: true})],
   'not by a part of a report': [unknown, lateSlot, peer({complete: false})],
@@ -138,6 +155,9 @@ cases('beside a silent peer, by the disk, it', refusal, [suspended, silent()], {
 cases('beside a silent peer, by etcd, it', refusal, [suspended, witness, silent()], {
   'resumes with a lease': [null],
   'resumes whatever the peer said long ago': [null, says('STARTED')],
+  'not if the witness was restored since': ['arbiter-wait', trusted({brokenMs: ago(10_000)})],
+  'resumes if it was restored before': [null, trusted({brokenMs: ago(10_001)})],
+  'not by an unverified witness': ['arbiter-unreachable', peer({sendsReceipts: true})],
   'not with a claim against this node': ['higher-epoch', etcd({markedUs: {}})],
   'not without a lease': ['arbiter-unreachable', noLease, heard({echoMs: now})],
   'waits for a third node that is heard': ['arbiter-wait', three, etcd({markedUs: {}})],

@@ -8,6 +8,7 @@ import type {ServiceState} from '../../../src/base/common/words.ts';
 import type {Claim} from '../../../src/config/service/rivals.ts';
 import type {ClusterConfig, ServiceConfig} from '../../../src/config/types.ts';
 import type {CopyKind, Feed, HeardCopies} from '../../../src/state/copies.ts';
+import type {MediumTrust} from '../../../src/state/medium-trust.ts';
 import type {PeerClaim, PeerRuntime} from '../../../src/state/peer.ts';
 import type {NodeFacts} from '../../../src/state/saved-state.ts';
 import type {ServiceRuntime} from '../../../src/state/service.ts';
@@ -107,6 +108,14 @@ export const stillSlot: Twist = (scene) =>
     isCarried: false,
     owed: null,
   });
+/** Changes what this node has found out about each of its disks and about its witness. */
+export const trusted =
+  (change: Some<MediumTrust>): Twist =>
+  ({engine}) =>
+    engine.trust.forEach((trust) => Object.assign(trust, change));
+/** This node first heard the peer's present daemon so many ms ago. */
+export const restarted = (ms: number): Twist =>
+  saved({peers: [{node: node2, incarnation: 1, since: new Date(ago(ms)).toISOString()}]});
 export const stalled: Twist = ({engine}) =>
   engine.stall.noteDrained({graceEndsMs: now + 700, sequence: 1});
 export const ordered =

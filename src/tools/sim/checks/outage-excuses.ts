@@ -134,6 +134,14 @@ const ownExcuses: readonly OutageExcuse[] = [
     covers: isInDoubt,
   },
   {
+    when:
+      'The daemon of another node restarts while the service is suspended, so that ' +
+      '[its report](#the-end-of-a-suspension) might come from a restored state directory.',
+    costs: 'restart',
+    covers: (hiccup) =>
+      reachesReserve(hiccup) && [...hiccup.restarted].some((node) => node !== hiccup.owner),
+  },
+  {
     when: 'At the end of the lease a process waits for its storage, and neither freezes nor dies.',
     costs: 'reset',
     covers: (hiccup) =>

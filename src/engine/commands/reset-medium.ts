@@ -1,0 +1,24 @@
+/**
+ * `ha hb --reset MEDIUM`. An operator runs it after repairing a disqualified medium, or before
+ * attaching one that was restored from a backup or a replica.
+ */
+
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import {answer, reply} from '../../state/emit.ts';
+import type {Engine} from '../../state/state.ts';
+import type {Asked} from '../../state/types.ts';
+import {breakHistory} from '../media/history.ts';
+
+export function resetMedium(engine: Engine, id: string, asked: Asked): void {
+  const trust = engine.trust.get(id);
+  if (trust === undefined) {
+    const known = [...engine.trust.keys()].join(', ') || 'none';
+    const text = `${id} is not a shared disk, bucket or witness. This cluster has: ${known}`;
+    return reply(engine, asked.id, answer(exitCodes.noSuch, text));
+  }
+  trust.disqualified = trust.replaced = null;
+  breakHistory(engine, trust, `${asked.actor} has reset it`);
+  engine.announce = true;
+  const text = `${engine.node} treats ${id} as new, and relies on it again once it is verified`;
+  reply(engine, asked.id, answer(exitCodes.done, text));
+}

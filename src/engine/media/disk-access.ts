@@ -1,0 +1,65 @@
+/** Applies the checks of history.ts and receipts.ts to the accesses of a shared disk or bucket. */
+
+import type {DiskId} from '../../base/common/ids.ts';
+import {isZero, peekHeader} from '../../heartbeat/decode-frame.ts';
+import {recordBytes} from '../../heartbeat/layout.ts';
+import type {ReceivedSlot} from '../../heartbeat/received.ts';
+import {whyNoLease} from '../../ownership/medium-trust.ts';
+import {noVersion, type Version} from '../../state/medium-trust.ts';
+import type {PeerRuntime} from '../../state/peer.ts';
+import type {Engine} from '../../state/state.ts';
+import type {Input} from '../../state/types.ts';
+import {acceptIfShared, noteIdentity, noteReplaced, noteVersion} from './history.ts';
+import {checkReceipt, noteConfirmed} from './receipts.ts';
+import {onMediumOf} from './saved-trust.ts';
+
+type DiskState = Input & {readonly type: 'disk-state'};
+
+/** Call this for each slot that a read returns. `got` is the result of its verification. */
+export function noteSlotVersion(
+  engine: Engine,
+  peer: PeerRuntime,
+  slot: {readonly disk: DiskId; readonly bytes: Uint8Array; readonly got: ReceivedSlot},
+): void {
+  const trust = engine.trust.get(slot.disk)!;
+  const version = versionOf(slot.bytes.subarray(0, recordBytes), slot.got);
+  onMediumOf(trust, peer.name).shown = version;
+  if (version !== null) noteVersion(engine, trust, {writer: peer.name, version});
+}
+
+/** Returns null for a record without a valid signature, because its numbers could be anything. */
+function versionOf(record: Uint8Array, got: ReceivedSlot): Version | null {
+  if (record.length === recordBytes && isZero(record, 0)) return noVersion;
+  if (got.kind === 'dropped' && got.reason !== 'replayed' && got.reason !== 'older-life')
+    return null;
+  const header = peekHeader(record, true);
+  if (typeof header === 'string') return null;
+  return {incarnation: header.incarnation, sequence: header.sequence};
+}
+
+/**
+ * Checks the result of a read or write, and returns the fault that counts for it. A write to a
+ * disqualified or replaced medium counts as failed, so that it renews no lease.
+ */
+export function checkDiskAccess(engine: Engine, access: DiskState): string | null {
+  const {disk, action, identity, issuedMs} = access;
+  const trust = engine.trust.get(disk)!;
+  if (identity !== undefined) noteIdentity(engine, trust, identity);
+  if (access.isRolledBack === true)
+    noteReplaced(engine, trust, 'it has lost a write of this node that it had confirmed');
+  if (action === 'write') {
+    const isConfirmed = access.fault === null && trust.disqualified === null;
+    if (isConfirmed) noteConfirmed(engine, trust, access.sequence ?? 0);
+    else trust.position = 0;
+    return access.fault ?? whyNoLease(engine, disk);
+  }
+  for (const peer of engine.peers.values()) {
+    const onMedium = onMediumOf(trust, peer.name);
+    const {shown} = onMedium;
+    onMedium.shown = null;
+    if (shown !== null && access.fault === null)
+      checkReceipt(engine, trust, {peer, issuedMs, shown});
+  }
+  acceptIfShared(engine, trust);
+  return access.fault;
+}

@@ -1,0 +1,99 @@
+/**
+ * Detects that a shared disk, a bucket or the witness was replaced or restored. Such a medium may
+ * have lost a takeover claim or the record of the newest replica, so it says nothing about the time
+ * before this node noticed the change (ownership/medium-trust.ts). The other nodes may also still
+ * use the original, so the medium grants no lease until it has been verified with them.
+ */
+
+import {canTest} from '../../ownership/medium-trust.ts';
+import {cause, notice, record} from '../../state/emit.ts';
+import {isOlder, type MediumTrust, type Version} from '../../state/medium-trust.ts';
+import type {PeerRuntime} from '../../state/peer.ts';
+import {markAllDirty, type Engine} from '../../state/state.ts';
+import {saveTrust} from './saved-trust.ts';
+
+/** Call this with the identifier that the medium reports, before anything else of that access. */
+export function noteIdentity(engine: Engine, trust: MediumTrust, identity: string): void {
+  const before = trust.identity;
+  if (before === identity) return;
+  trust.identity = identity;
+  if (before === null) return saveTrust(engine);
+  // The disqualification was about the medium that has been replaced.
+  trust.disqualified = null;
+  noteReplaced(engine, trust, `its identifier has changed from ${before} to ${identity}`);
+}
+
+/** Call this with the version of each entry that a read has returned. */
+export function noteVersion(
+  engine: Engine,
+  trust: MediumTrust,
+  {writer, version}: {readonly writer: string; readonly version: Version},
+): void {
+  const seen = trust.seen.get(writer);
+  if (seen !== undefined && isOlder(version, seen)) {
+    const why =
+      seen.incarnation === 0
+        ? `an etcd revision has gone back from ${seen.sequence} to ${version.sequence}`
+        : `the slot of ${writer} is older than one that this node had already read`;
+    // A reinstalled or cloned node also writes a lower incarnation, which must not cost the lease.
+    const isOtherDaemon = version.incarnation > 0 && version.incarnation < seen.incarnation;
+    if (isOtherDaemon) breakHistory(engine, trust, why);
+    else noteReplaced(engine, trust, why);
+  }
+  trust.seen.set(writer, version);
+}
+
+/** Call this when the medium has turned out to be another one, or to have lost data. */
+export function noteReplaced(engine: Engine, trust: MediumTrust, why: string): void {
+  trust.replaced = why;
+  breakHistory(engine, trust, why);
+}
+
+/**
+ * Accepts a replaced medium once every peer is known to use it too. An operator's confirmation that
+ * a peer is dead stands in for that peer.
+ */
+export function acceptIfShared(engine: Engine, trust: MediumTrust): void {
+  if (trust.replaced === null) return;
+  const isSharing = (peer: PeerRuntime): boolean =>
+    peer.confirmedDead !== null ||
+    trust.verified.has(peer.name) ||
+    (!canTest(engine, peer) && hasWrittenSince(engine, trust, peer));
+  if ([...engine.peers.values()].every(isSharing)) accept(engine, trust);
+}
+
+function hasWrittenSince(engine: Engine, {id, brokenMs}: MediumTrust, peer: PeerRuntime): boolean {
+  const track = engine.peerView.tracksOf(peer.name).find(({medium}) => medium.id === id);
+  return track !== undefined && track.lastMs > brokenMs;
+}
+
+/** Lets a replaced medium grant leases again. Its history stays broken. */
+export function accept(engine: Engine, trust: MediumTrust): void {
+  if (trust.replaced === null) return;
+  trust.replaced = null;
+  saveTrust(engine);
+  const disk = engine.media.find(({id}) => id === trust.id);
+  if (disk !== undefined) disk.nextWriteMs = engine.nowMs;
+}
+
+/**
+ * Makes this node treat the medium as a new one. The medium must pass the test with each peer
+ * again, and supports no conclusion about earlier times.
+ */
+export function breakHistory(engine: Engine, trust: MediumTrust, why: string): void {
+  const isNews = trust.verified.size > 0 || trust.seen.size > 0;
+  trust.brokenMs = engine.nowMs;
+  trust.isFirstUse = false;
+  trust.seen.clear();
+  trust.verified.clear();
+  for (const onMedium of trust.peers.values())
+    onMedium.awaited = onMedium.missedAt = onMedium.leaseless = null;
+  markAllDirty(engine);
+  if (isNews) {
+    const detail = `${trust.id} is treated as new, because ${why}`;
+    const broken = cause('medium-replaced', detail);
+    record(engine, {kind: 'link', service: null, cause: broken, data: {medium: trust.id}});
+    notice(engine, 'warning', null, broken);
+  }
+  saveTrust(engine);
+}

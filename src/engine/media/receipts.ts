@@ -1,0 +1,181 @@
+/**
+ * Verifies that all nodes see the same data in a shared disk, a bucket or the witness.
+ *
+ * Heartbeats on the network links carry a receipt for the sender's last confirmed write. A read
+ * that starts after the receipt has arrived must return that write or a newer one. To catch even a
+ * short replication lag, a node regularly runs a test: it sends the receipt as soon as the write is
+ * confirmed, and its peers read at once.
+ */
+
+import type {DiskId} from '../../base/common/ids.ts';
+import type {Frame, Receipt} from '../../heartbeat/types.ts';
+import {needsTest} from '../../ownership/medium-trust.ts';
+import {cause, notice, record} from '../../state/emit.ts';
+import type {MediumTrust, Version} from '../../state/medium-trust.ts';
+import {isAlive, type PeerRuntime} from '../../state/peer.ts';
+import {markAllDirty, type Engine} from '../../state/state.ts';
+import {onMediumOf, saveTrust} from './saved-trust.ts';
+
+/** A test costs a heartbeat and a read, so a verified medium is tested at most this often. */
+const testEveryMs = 9_000;
+
+/** Call this when the medium has confirmed an access at this position. */
+export function noteConfirmed(engine: Engine, trust: MediumTrust, position: number): void {
+  const {peers, config, nowMs} = engine;
+  const isDue = position !== trust.position && nowMs >= trust.nextTestMs;
+  trust.position = position;
+  const readers = [...peers.values()].filter((peer) => isAlive(peer) && peer.sendsReceipts);
+  if (config.links.length === 0 || readers.length === 0) return;
+  const isWanted = readers.some(({name}) => trust.peers.get(name)?.reported?.wantsTest === true);
+  if (trust.isTestDue || !(isDue || isWanted)) return;
+  trust.isTestDue = true;
+  trust.nextTestMs = nowMs + testEveryMs;
+  engine.burst.unshift(nowMs);
+}
+
+/** Returns the receipts for the heartbeats that are about to be sent on the network links. */
+export function takeReceipts(engine: Engine): readonly Receipt[] {
+  const peers = [...engine.peers.values()].filter(isAlive);
+  return [...engine.trust.values()].map((trust): Receipt => {
+    const {hash: medium, position, isTestDue: isTest} = trust;
+    trust.isTestDue = false;
+    const wantsTest = peers.some((peer) => needsTest(engine, trust, peer));
+    return {medium, position, isTest, wantsTest, isDisqualified: trust.disqualified !== null};
+  });
+}
+
+/** Any other heartbeat carries no receipt, but must still say which media are disqualified. */
+export function disqualifiedMedia({trust}: Engine): readonly Receipt[] {
+  const bare = {position: 0, isTest: false, wantsTest: false, isDisqualified: true};
+  const media = [...trust.values()].filter(({disqualified}) => disqualified !== null);
+  return media.map(({hash}) => ({medium: hash, ...bare}));
+}
+
+/** Call this for the newest heartbeat of a peer. Only a current one from a link (`isOnLink`) has receipts that can be checked. */
+export function hearReceipts(
+  engine: Engine,
+  peer: PeerRuntime,
+  {frame, isOnLink}: {readonly frame: Frame; readonly isOnLink: boolean},
+): void {
+  peer.sendsReceipts = frame.receipts !== undefined;
+  for (const trust of engine.trust.values()) {
+    const onMedium = onMediumOf(trust, peer.name);
+    const receipt = frame.receipts?.find(({medium}) => medium === trust.hash) ?? null;
+    const before = onMedium.reported;
+    const hasChanged = (receipt?.isDisqualified ?? false) !== (before?.isDisqualified ?? false);
+    if (hasChanged) markAllDirty(engine);
+    if (hasChanged || isOnLink) onMedium.reported = receipt;
+    if (!isOnLink) continue;
+    if (receipt?.wantsTest === true && before?.wantsTest !== true) accessNow(engine, trust);
+    awaitReceipt(engine, trust, {peer, frame, receipt});
+  }
+}
+
+function awaitReceipt(
+  engine: Engine,
+  trust: MediumTrust,
+  heard: {readonly peer: PeerRuntime; readonly frame: Frame; readonly receipt: Receipt | null},
+): void {
+  const {peer, frame, receipt} = heard;
+  const onMedium = onMediumOf(trust, peer.name);
+  // Under another configuration, the same section may name another medium.
+  const isComparable = frame.configDigest === engine.config.digest && trust.disqualified === null;
+  if (receipt === null || receipt.position === 0 || !isComparable) {
+    onMedium.awaited = null;
+    return;
+  }
+  // The earlier receipt stays until a read has checked it. A test arrives once on each link.
+  const earlier = onMedium.awaited?.receipt;
+  const isRepeated = earlier?.isTest === true && earlier.position === receipt.position;
+  if (earlier !== undefined && (!receipt.isTest || isRepeated)) return;
+  const sentAfterMs = engine.peerView.echoSentMs(peer.name) ?? -Infinity;
+  onMedium.awaited = {receipt, incarnation: frame.incarnation, heardMs: engine.nowMs, sentAfterMs};
+  if (receipt.isTest) readNow(engine, trust);
+}
+
+function accessNow(engine: Engine, trust: MediumTrust): void {
+  const disk = engine.media.find(({id}) => id === trust.id);
+  if (disk === undefined) readNow(engine, trust);
+  else disk.nextWriteMs = engine.nowMs;
+}
+
+function readNow({config, arbiter, out, nowMs}: Engine, {id}: MediumTrust): void {
+  if (id !== config.arbiter?.id) out.push({type: 'read-slots', disk: id as DiskId});
+  else if (arbiter.fault === null && arbiter.lease.id !== null) arbiter.nextMs = nowMs;
+}
+
+interface Read {
+  readonly peer: PeerRuntime;
+  readonly issuedMs: number;
+  /** What the read has shown of the peer's writes. */
+  readonly shown: Version;
+}
+
+/** Compares the result of a read with the peer's receipt, if that had arrived before the read. */
+export function checkReceipt(engine: Engine, trust: MediumTrust, read: Read): void {
+  const {peer, issuedMs, shown} = read;
+  const onMedium = onMediumOf(trust, peer.name);
+  const {awaited} = onMedium;
+  if (awaited === null || issuedMs < awaited.heardMs) return;
+  onMedium.awaited = null;
+  // Two machines with one name overwrite each other's entries, which is no fault of the medium.
+  if (engine.peerView.twinMs(peer.name, engine.nowMs) > 0) return;
+  const {receipt, incarnation} = awaited;
+  if (shown.incarnation > incarnation) return;
+  const position = shown.incarnation === incarnation ? shown.sequence : 0;
+  if (position < receipt.position) return noteMiss(engine, trust, {peer, receipt, position});
+  if (!receipt.isTest) return;
+  onMedium.missedAt = null;
+  onMedium.hasPassed = true;
+  setVerified(engine, trust, {peer, isVerified: true});
+}
+
+/**
+ * Handles a read that lacks a confirmed write. If the medium has worked for both running daemons,
+ * it is disqualified at once. Otherwise one node may just have been attached to a copy of the disk,
+ * which an operator can undo, so the medium only loses its verification. It is disqualified if it
+ * advances and still fails the next test, because only a replica or a cache follows with a delay.
+ */
+function noteMiss(
+  engine: Engine,
+  trust: MediumTrust,
+  miss: {readonly peer: PeerRuntime; readonly receipt: Receipt; readonly position: number},
+): void {
+  const {peer, receipt, position} = miss;
+  const onMedium = onMediumOf(trust, peer.name);
+  const hadPassed = onMedium.hasPassed && trust.verified.has(peer.name);
+  const wasVerified = hadPassed && !receipt.wantsTest && position > 0;
+  const isLagging = receipt.isTest && position > (onMedium.missedAt ?? Infinity);
+  if (wasVerified || isLagging) {
+    const write = `a write that ${peer.name} had already confirmed`;
+    return disqualify(engine, trust, `a read on ${engine.node} did not return ${write}`);
+  }
+  if (receipt.isTest) onMedium.missedAt = position;
+  setVerified(engine, trust, {peer, isVerified: false});
+}
+
+function setVerified(
+  engine: Engine,
+  trust: MediumTrust,
+  {peer, isVerified}: {readonly peer: PeerRuntime; readonly isVerified: boolean},
+): void {
+  if (trust.verified.has(peer.name) === isVerified) return;
+  if (isVerified) trust.verified.add(peer.name);
+  else trust.verified.delete(peer.name);
+  saveTrust(engine);
+  markAllDirty(engine);
+}
+
+/** From now on the medium gives this node neither a lease nor a proof, also after a restart. */
+export function disqualify(engine: Engine, trust: MediumTrust, why: string): void {
+  if (trust.disqualified !== null) return;
+  trust.disqualified = why;
+  trust.position = 0;
+  trust.verified.clear();
+  const found = cause('medium-disqualified', `${trust.id} is disqualified, because ${why}`);
+  record(engine, {kind: 'link', service: null, cause: found, data: {medium: trust.id}});
+  saveTrust(engine);
+  notice(engine, 'alarm', null, found);
+  engine.announce = true;
+  markAllDirty(engine);
+}

@@ -1,0 +1,133 @@
+/** Creates `MediumTrust` from the configuration and the saved state, and saves it again. */
+
+import {hashName} from '../../base/common/hash.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {remember} from '../../ownership/epoch.ts';
+import {isOlder, noVersion} from '../../state/medium-trust.ts';
+import type {MediumFacts, MediumTrust, PeerOnMedium} from '../../state/medium-trust.ts';
+import {isAlive} from '../../state/peer.ts';
+import type {Engine} from '../../state/state.ts';
+
+/**
+ * The slots of running nodes change at every renewal, so their versions are saved only this often.
+ * After a power loss, this node therefore cannot detect a restore from a younger backup.
+ */
+const saveEveryMs = 300_000;
+
+/**
+ * Call this at the start and after each reload. A medium that is new, or is configured at another
+ * location, begins without a history.
+ */
+export function adoptMedia(engine: Engine): void {
+  const {config, node, trust, facts, nowMs} = engine;
+  const wanted = new Map<string, string>();
+  for (const {id, device} of config.disks) wanted.set(id, device.get(node) ?? '');
+  if (config.arbiter !== null) {
+    const {id, endpoints, prefix} = config.arbiter;
+    wanted.set(id, [...endpoints.toSorted(), prefix].join(' '));
+  }
+  for (const [id, known] of trust) {
+    if (wanted.get(id) !== known.location) trust.delete(id);
+    // A receipt from before a reload may be about another disk or another etcd.
+    for (const onMedium of known.peers.values()) onMedium.awaited = null;
+    forgetRemovedNodes(engine, known);
+  }
+  for (const [id, location] of wanted) {
+    if (trust.has(id)) continue;
+    const saved = facts.media?.find((one) => one.id === id && one.location === location);
+    trust.set(id, trustFrom(saved ?? {id, location, seen: [], verified: []}, !saved, nowMs));
+  }
+}
+
+/** A node that is added later under the same name may be another machine with another disk. */
+function forgetRemovedNodes({config}: Engine, {peers, verified, seen}: MediumTrust): void {
+  for (const node of [...peers.keys(), ...verified]) {
+    if (config.nodes.includes(node)) continue;
+    for (const known of [peers, verified, seen]) known.delete(node);
+  }
+}
+
+function trustFrom(facts: MediumFacts, isFirstUse: boolean, nowMs: number): MediumTrust {
+  const {id, location, identity = null, disqualified = null, replaced = null} = facts;
+  return {
+    id,
+    hash: hashName(id),
+    location,
+    identity,
+    isFirstUse,
+    seen: new Map(facts.seen.map(({writer, ...version}) => [writer, version])),
+    brokenMs: isFirstUse || facts.isBroken === true ? nowMs : -Infinity,
+    replaced,
+    verified: new Set(facts.verified),
+    disqualified,
+    peers: new Map(),
+    position: 0,
+    isTestDue: false,
+    nextTestMs: nowMs,
+    nextSaveMs: nowMs + saveEveryMs,
+  };
+}
+
+export function onMediumOf({peers}: MediumTrust, node: NodeName): PeerOnMedium {
+  const known = peers.get(node);
+  if (known !== undefined) return known;
+  const unchecked = {hasPassed: false, missedAt: null, leaseless: null};
+  const created = {reported: null, awaited: null, shown: null, ...unchecked};
+  peers.set(node, created);
+  return created;
+}
+
+export function saveTrust(engine: Engine): void {
+  const media = [...engine.trust.values()].map((trust): MediumFacts => {
+    const {id, location, identity, disqualified, replaced} = trust;
+    trust.nextSaveMs = engine.nowMs + saveEveryMs;
+    return {
+      id,
+      location,
+      seen: [...trust.seen].map(([writer, version]) => ({writer, ...version})),
+      verified: [...trust.verified],
+      ...(identity !== null && {identity}),
+      ...(disqualified !== null && {disqualified}),
+      ...(replaced !== null && {replaced}),
+      ...(doesBreakMatter(engine, trust) && {isBroken: true}),
+    };
+  });
+  remember(engine, {media});
+}
+
+/** Called at each heartbeat. Saves what the next daemon needs to detect a restored medium. */
+export function tendSavedTrust(engine: Engine): void {
+  for (const trust of engine.trust.values()) {
+    if (isSaveDue(engine, trust)) return saveTrust(engine);
+  }
+}
+
+/** A version is saved at once when it stops advancing, because it is then the last one seen. */
+function isSaveDue(engine: Engine, trust: MediumTrust): boolean {
+  const {facts, peers, media, arbiter, nowMs} = engine;
+  const saved = facts.media?.find(({id}) => id === trust.id);
+  if (saved === undefined) return trust.seen.size > 0;
+  if (saved.isBroken === true && !doesBreakMatter(engine, trust)) return true;
+  const {fault} = media.find(({id}) => id === trust.id) ?? arbiter;
+  const isAll = nowMs >= trust.nextSaveMs || fault !== null;
+  for (const [writer, version] of trust.seen) {
+    const peer = peers.get(writer as NodeName);
+    if (!isAll && (peer === undefined || isAlive(peer))) continue;
+    if (isOlder(saved.seen.find((one) => one.writer === writer) ?? noVersion, version)) return true;
+  }
+  return false;
+}
+
+/**
+ * True if the next daemon must know that the medium's history was broken. That is unnecessary once
+ * every peer has been heard since, and no service is still suspended from before the break.
+ */
+function doesBreakMatter({peers, peerView, services}: Engine, {brokenMs}: MediumTrust): boolean {
+  if (brokenMs === -Infinity) return false;
+  const isUnheard = (node: NodeName): boolean =>
+    (peerView.echoSentMs(node) ?? -Infinity) < brokenMs;
+  return (
+    [...peers.keys()].some(isUnheard) ||
+    services.some(({lease}) => (lease.suspension?.endMs ?? Infinity) <= brokenMs)
+  );
+}

@@ -1,0 +1,61 @@
+/** Handles the result of a read or write of a shared disk or bucket. */
+
+import {noteSlotsRead} from '../../ownership/slot-trust.ts';
+import {cause, notice, record} from '../../state/emit.ts';
+import {markAllDirty, markDirty, type Engine} from '../../state/state.ts';
+import type {Input} from '../../state/types.ts';
+import {checkDiskAccess} from '../media/disk-access.ts';
+import {giveUpSlots} from '../proof/check-for-request.ts';
+import {wakeCopies} from '../proof/copy-reports.ts';
+import {noteSlotWritten} from '../proof/last-node.ts';
+import {refreshPeer} from './peers.ts';
+
+export function onDiskState(engine: Engine, input: Input & {readonly type: 'disk-state'}): void {
+  const medium = engine.media.find((entry) => entry.id === input.disk);
+  if (medium === undefined) return;
+  const accessFault = checkDiskAccess(engine, input);
+  if (accessFault === null) {
+    // Store when the disk access began, not when it ended, because a lease counts from the
+    // beginning.
+    if (input.action === 'write') medium.writeMs = Math.max(medium.writeMs ?? 0, input.issuedMs);
+    else medium.readMs = Math.max(medium.readMs ?? 0, input.issuedMs);
+    if (input.action === 'write') {
+      medium.sentMs = input.issuedMs;
+      medium.writeSequence = input.sequence ?? 0;
+      medium.isAsked = input.isAsked === true;
+      noteSlotWritten(engine, input);
+    } else {
+      if (input.issuedMs >= (medium.writeMs ?? Infinity))
+        medium.readSequence = medium.writeSequence!;
+      noteSlotsRead(engine, input.disk, input.issuedMs);
+      wakeWhoWaitsForDisk(engine);
+    }
+    wakeCopies(engine);
+  }
+  medium.faults[input.action] = accessFault;
+  // A disk that can be read but not written is faulty, whichever result came last.
+  const fault = medium.faults.write ?? medium.faults.read;
+  if (medium.fault === fault) return;
+  if (fault === null) medium.watchedSinceMs = engine.nowMs;
+  medium.fault = fault;
+  const why = cause('disk-unreadable', `${input.disk}: ${fault ?? 'working again'}`);
+  record(engine, {kind: 'link', service: null, cause: why, data: {disk: input.disk, fault}});
+  notice(engine, fault === null ? 'info' : 'warning', null, why);
+  markAllDirty(engine);
+}
+
+/**
+ * Called after a shared disk was read. Queues the services that wait for a takeover, because the
+ * new data may show that the peer's lease has expired.
+ */
+function wakeWhoWaitsForDisk(engine: Engine): void {
+  for (const peer of engine.peers.values()) {
+    if (giveUpSlots(engine, peer) || peer.fence.isUnheard) refreshPeer(engine, peer);
+  }
+  for (const service of engine.services) {
+    const reason = service.waiting?.reason;
+    const waits = reason === 'disk-wait' || reason === 'disk-unreadable' || reason === 'fencing';
+    const isClaiming = service.state === 'START_READY';
+    if (waits || isClaiming || service.lease.suspension !== null) markDirty(engine, service);
+  }
+}

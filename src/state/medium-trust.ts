@@ -1,0 +1,96 @@
+/**
+ * What this node has found out about each medium on which leases are kept: a shared disk, a bucket
+ * or the witness. The files in engine/media change this data, and ownership/medium-trust.ts draws
+ * the conclusions.
+ */
+
+import type {NodeName} from '../base/common/ids.ts';
+import type {Receipt} from '../heartbeat/types.ts';
+
+/**
+ * How far one writer's entry in a medium has advanced. For a slot, these are the numbers of its
+ * heartbeat. For the witness, the incarnation is 0 and the sequence is an etcd revision.
+ */
+export interface Version {
+  readonly incarnation: number;
+  readonly sequence: number;
+}
+
+export const noVersion: Version = {incarnation: 0, sequence: 0};
+
+export function isOlder(one: Version, other: Version): boolean {
+  return (one.incarnation - other.incarnation || one.sequence - other.sequence) < 0;
+}
+
+/** The part of `MediumTrust` that is saved for the next daemon. */
+export interface MediumFacts {
+  readonly id: string;
+  readonly location: string;
+  readonly identity?: string;
+  readonly seen: readonly (Version & {readonly writer: string})[];
+  readonly verified: readonly NodeName[];
+  readonly disqualified?: string;
+  readonly isBroken?: true;
+  readonly replaced?: string;
+}
+
+export interface MediumTrust {
+  /** The section of cluster.conf, such as `hb#3`. */
+  readonly id: string;
+  readonly hash: number;
+  /** Where cluster.conf says that the medium is: a device, a URL, or etcd's endpoints and prefix. */
+  readonly location: string;
+  /** The identifier that the medium reports for itself. Null if it has reported none. */
+  identity: string | null;
+  /** True if this node has no saved data about the medium from before the start of this daemon. */
+  isFirstUse: boolean;
+  /** The newest version that this node has read of each writer's entry. */
+  readonly seen: Map<string, Version>;
+  /**
+   * When this node last found that the medium was replaced or had lost data. The medium knows
+   * nothing reliable about earlier times. -Infinity if that has not happened.
+   */
+  brokenMs: number;
+  /**
+   * Why the medium may not be the one that the peers use. It then grants no lease, until it has
+   * been verified with every peer or an operator accepts it. Null if there is no such doubt.
+   */
+  replaced: string | null;
+  /** The peers whose confirmed writes this node has found in the medium without a delay. */
+  readonly verified: Set<NodeName>;
+  /** Why the medium must not be used until an operator resets it. Null if it may be used. */
+  disqualified: string | null;
+  readonly peers: Map<NodeName, PeerOnMedium>;
+  /** The position of this node's last confirmed write, which its heartbeats report. 0 if none. */
+  position: number;
+  /** True if the next heartbeat asks the peers to read `position` at once. */
+  isTestDue: boolean;
+  /** The earliest time for the next such test, unless a peer asks for one. */
+  nextTestMs: number;
+  /** When `seen` is saved next, unless something else changes first. */
+  nextSaveMs: number;
+}
+
+/** What a peer has reported about a medium, and what this node's reads have shown of it. */
+export interface PeerOnMedium {
+  /** The entry in the peer's last heartbeat. Null if that had none. */
+  reported: Receipt | null;
+  /** The receipt that the next read must confirm. */
+  awaited: AwaitedReceipt | null;
+  /** For a disk, the version of the peer's slot in the read that is being reported. */
+  shown: Version | null;
+  /** True if the medium has passed a test with this peer since this daemon opened it. */
+  hasPassed: boolean;
+  /** The position that the medium showed when it last failed a test. Null after it passes one. */
+  missedAt: number | null;
+  /** For the witness, since when it has shown this `member` entry and no lease of the peer. */
+  leaseless: {readonly sinceMs: number; readonly memberRevision: number} | null;
+}
+
+export interface AwaitedReceipt {
+  readonly receipt: Receipt;
+  readonly incarnation: number;
+  readonly heardMs: number;
+  /** The peer sent the receipt after this time, as its acknowledgements prove. */
+  readonly sentAfterMs: number;
+}
