@@ -2,6 +2,7 @@
 
 import {messageOf} from '../../base/common/result.ts';
 import {promised} from '../../base/common/work.ts';
+import {saveAddressesIn} from '../../base/host/remote-host.ts';
 import type {BucketAccess, ClusterConfig} from '../../config/types.ts';
 import {portOf} from '../../heartbeat/io/bucket/port.ts';
 import {Store} from '../../heartbeat/io/bucket/store.ts';
@@ -54,8 +55,10 @@ export function bucketReports(config: ClusterConfig, node: string): Promise<Buck
 export async function newBucketFault(invocation: Invocation): Promise<string | null> {
   const {config, files} = await loadConfiguration(invocation.paths);
   if (config === null) return null;
-  const reports = await bucketReports(config, files.facts.nodeName);
   const {media = []} = (await daemonView(invocation)) ?? {};
+  // While no name server answers, the daemon reaches the store by its saved address. So must we.
+  if (media.length > 0) saveAddressesIn(invocation.paths.state);
+  const reports = await bucketReports(config, files.facts.nodeName);
   const found = reports.find(
     ({id, fault}) => fault !== null && !media.some((one) => one.id === id && one.fault !== null),
   );

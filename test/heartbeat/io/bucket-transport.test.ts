@@ -41,7 +41,9 @@ test.each([
     const found = await tryBucket(`http://${host}/leases/blue`, access, 'a');
     expect(found).toMatchObject({fault: null, keepsVersions});
     const lines = bucketLines([{id: 'hb#2', writesPerMonth: 1e6, readsPerMonth: 4e6, ...found}]);
-    expect(lines.flat().some(({tone}) => tone === 'warn')).toBe(keepsVersions);
+    expect(lines.flat().some((piece) => typeof piece !== 'string' && piece.tone === 'warn')).toBe(
+      keepsVersions,
+    );
   },
   30_000,
 );
