@@ -6,15 +6,15 @@ export const rollback: readonly Defect[] = [
   {
     name: 'a rollback leaves optional resources up',
     file: 'failover/run/undo.ts',
-    find: 'stage.filter(({step}) => !step.standby)',
-    replace: 'stage.filter(({step}) => !step.standby && !step.optional)',
+    find: 'stage.filter(({step}) => isUndone(step))',
+    replace: 'stage.filter(({step}) => isUndone(step) && !step.optional)',
     by: {seeds: 200, from: 14},
   },
   {
     name: 'a rollback stops only one of the resources that started side by side',
     file: 'failover/run/undo.ts',
-    find: '!step.standby).toReversed()',
-    replace: '!step.standby).slice(-1)',
+    find: 'isUndone(step)).toReversed()',
+    replace: 'isUndone(step)).slice(-1)',
     by: {seeds: 200},
   },
 ];

@@ -81,7 +81,7 @@ describe.each([
   });
 });
 
-test('a stop of only that resource leaves it up, and the next stop of its holder removes it', () => {
+test('a stop of only that resource leaves it to the other holder', () => {
   const stage = bothRun('ip:1');
   expect(stage.order('node1', 'stop other --rid ip#1')?.exit).toBe(0);
   stage.run(60_000);
@@ -121,6 +121,28 @@ test('the rollback of a failed start leaves a shared mount up', () => {
   const undone = stage.records.filter(({data}) => data['action'] === 'undo');
   expect(undone.map(({data}) => data['rid'])).toEqual(['app#1']);
   expect(states(stage)).toEqual({web: 'STARTED', other: 'START_FAILED'});
+});
+
+test('a shared standby resource ends with the forced stop of its last holder', () => {
+  const stage = new Stage(`cluster links=1 disks=1
+service web class=exclusive has=app:2
+service other class=exclusive has=app:3
+boot node1
+boot node2
+run 10s
+write node1 add web systemd#1 app.systemd:1
+write node1 set web systemd#1 standby yes
+write node1 repeat web systemd#1 other systemd#1
+apply node1
+run 90s`);
+  const units = (): readonly string[] => stage.up('node2');
+  expect(units()).toEqual(['unit1.service']);
+  stage.do('ha-all node2 stop other --force');
+  stage.run(90_000);
+  expect(units()).toEqual(['unit1.service']);
+  stage.do('ha-all node2 stop web --force');
+  stage.run(10_000);
+  expect(units()).toEqual([]);
 });
 
 test('a volume group passes to the service that holds one of its volumes', () => {

@@ -85,8 +85,8 @@ function isSame(service: ServiceRuntime, one: Shared, common: readonly Shared[])
 
 /**
  * Returns the plan without the stops that would take something from another service. Call it for
- * each plan before it runs. The resources that a stop leaves out pass to their other holder at once,
- * so if two services stop together, the second one removes them.
+ * each plan before it runs. What a stop leaves out passes to the other holder at once, so if
+ * two services stop together, the second one removes them.
  */
 export function spareShared(engine: Engine, service: ServiceRuntime, plan: ActionPlan): ActionPlan {
   const shared = sharedOf(engine, service);
@@ -179,7 +179,7 @@ export function withoutShared(
   const resources = probe.resources.map((seen): ResourceProbe => {
     const {rid, neutral} = seen;
     const holder = foreign.find((one) => one.rid === rid)?.holder.config.name;
-    if (holder === undefined || ((isUsed || isStandby(rid)) && !held.has(rid))) return seen;
+    if (holder === undefined || (isUsed && !held.has(rid))) return seen;
     const detail = `it is in use by ${holder}`;
     return {rid, state: 'down', verifiable: true, detail, ...(neutral && {neutral})};
   });
