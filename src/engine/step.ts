@@ -30,6 +30,7 @@ import {continueLeave, countGoodbye, endLeave} from './commands/leave.ts';
 import {onLeftover} from './service/leftovers.ts';
 import {outliveLater} from './turn/recovered-incarnation.ts';
 import {sendEvent} from './service/machine.ts';
+import {tendTakeoverCheck} from './service/takeover-check.ts';
 import {wakeOverdue} from './service/orders.ts';
 import {onPacket, onSlot, refreshPeer, refreshDuplicate} from './turn/peers.ts';
 import {onPinged} from './proof/ping.ts';
@@ -209,6 +210,7 @@ function act(engine: Engine): readonly ServiceRuntime[] {
     outliveLater(engine);
     tendReach(engine);
     tendProofs(engine);
+    for (const service of engine.services) tendTakeoverCheck(engine, service);
   }
   if (beat || nowMs >= engine.expectDueMs) {
     for (const service of engine.services) tendExpectation(engine, service);

@@ -17,23 +17,24 @@ const countsMsMax = 90_000;
 interface Seen {
   readonly service: ServiceConfig;
   readonly sinceMs: number;
-  /** The result of the probe. Null while it is running. */
-  probe: ServiceProbe | null;
+  /** The result of the probe. Null while the first probe is running. */
+  readonly probe: ServiceProbe | null;
 }
 
 export class ProbesAtRest {
   readonly #seen = new Map<ServiceName, Seen>();
 
   /**
-   * Call this when a probe of the service begins. It discards the stored result, and returns a
-   * callback that stores the new one. The callback has no effect if `forget` is called while the
-   * probe runs.
+   * Call this when a probe of the service begins. It returns a callback that stores the result. The
+   * previous result stays valid until then, so that a slow probe does not delay a takeover. The
+   * callback has no effect if `forget` is called while the probe runs.
    */
   begin(service: ServiceConfig, nowMs: number): (probe: ServiceProbe) => void {
-    const seen: Seen = {service, sinceMs: nowMs, probe: null};
+    const seen: Seen = {service, sinceMs: nowMs, probe: null, ...this.#seen.get(service.name)};
     this.#seen.set(service.name, seen);
     return (probe) => {
-      seen.probe = probe;
+      if (this.#seen.get(service.name) === seen)
+        this.#seen.set(service.name, {service, sinceMs: nowMs, probe});
     };
   }
 

@@ -1,7 +1,7 @@
 /**
- * After a freeze, or when all of a service has stopped by itself, no node starts it before every
- * living node has probed it again, because an operator may have moved it by hand. This file checks
- * that; engine/service/probe-freshness.ts asks for the probes.
+ * After a freeze, before a takeover, or when all of a service has stopped by itself, no node starts
+ * it before every living node has probed it again, because an operator may have moved it by hand.
+ * This file checks that; engine/service/probe-freshness.ts asks for the probes.
  */
 
 import type {Engine} from '../state/state.ts';
@@ -32,14 +32,14 @@ export function patienceMs({nowMs, config}: Engine, {reprobe}: ServiceRuntime): 
 }
 
 /**
- * After a freeze has ended, this node must probe the service before starting it. Returns a refusal
- * of the start if that probe is still missing, otherwise null.
+ * After a request for probes, this node must probe the service before starting it. Returns a
+ * refusal of the start if that probe is still missing, otherwise null.
  */
 export function owedProbe({reprobe}: ServiceRuntime): Refusal | null {
   if (reprobe.owed === null) return null;
   const why = cause(
     'waiting-for-probe',
-    'a freeze has ended, so the service must be checked before it can start',
+    'the service might have been moved by hand, so this node must check it before it can start',
   );
   return {ok: false, cause: why, waitMs: null, exit: exitCodes.noProof};
 }

@@ -31,6 +31,9 @@ interface Request {
   readonly isOpen: boolean;
 }
 
+/** Null if none was begun, `open` until all have answered, and then the time when it expires. */
+type TakeoverCheck = 'open' | number | null;
+
 export class Reprobe {
   readonly #hash: number;
   #request: Request;
@@ -41,6 +44,7 @@ export class Reprobe {
   #liftsOf = new Map<NodeName, number>();
   #owed: Owed | null;
   #isAskedSinceUp = false;
+  #takeoverCheck: TakeoverCheck = null;
   #sent: readonly ProbeNumber[] = [];
 
   /** `hash` is that of this node. A request that the last daemon left open is sent again. */
@@ -72,6 +76,15 @@ export class Reprobe {
   /** True if a request was opened since the service was last seen to run here. */
   get isAskedSinceUp(): boolean {
     return this.#isAskedSinceUp;
+  }
+
+  /** The check before a takeover (engine/service/takeover-check.ts). */
+  get takeoverCheck(): TakeoverCheck {
+    return this.#takeoverCheck;
+  }
+
+  noteTakeoverCheck(check: TakeoverCheck): void {
+    this.#takeoverCheck = check;
   }
 
   noteUp(): void {
@@ -160,6 +173,7 @@ export class Reprobe {
     copy.#liftsOf = new Map(this.#liftsOf);
     copy.#owed = this.#owed;
     copy.#isAskedSinceUp = this.#isAskedSinceUp;
+    copy.#takeoverCheck = this.#takeoverCheck;
     copy.#sent = this.#sent;
     return copy;
   }

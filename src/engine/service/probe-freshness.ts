@@ -28,12 +28,16 @@ export function noteLift(engine: Engine, service: ServiceRuntime): void {
   ask(engine, service, {isLift: true});
 }
 
-/** Asks every node for a new probe. Earlier probes do not count any more. */
-export function ask(engine: Engine, service: ServiceRuntime, {isLift = false} = {}): void {
+/** Asks every node for a new probe. The request needs no answer from the `excused` nodes. */
+export function ask(
+  engine: Engine,
+  service: ServiceRuntime,
+  {isLift = false, excused = []}: {isLift?: boolean; excused?: readonly NodeName[]} = {},
+): void {
   service.reprobe.ask(engine.nowMs, {isLift});
   discardProbe(engine, service);
   send(engine, service);
-  noteAnswers(engine, service, []);
+  noteAnswers(engine, service, excused);
   persistChanged(engine, service);
 }
 

@@ -23,6 +23,7 @@ import {weakest} from '../../ownership/permit.ts';
 import {noteArrival} from './failback.ts';
 import {roleRefusal} from './role-commands.ts';
 import {trackRefusal} from './track-checks.ts';
+import {awaitTakeoverCheck} from './takeover-check.ts';
 import {makeRoom} from './affinity.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Election} from '../../state/readiness.ts';
@@ -38,7 +39,10 @@ export const preferences: Preferences = {
     return {ok: false, cause: why, waitMs: null, exit: exitCodes.unsafe};
   },
   undamped: ({engine, service, over}) => damping(engine, service, over),
-  first: ({engine, service}) => electionRefusal(engine, service) ?? ranking(engine, service),
+  first: ({engine, service}) =>
+    electionRefusal(engine, service) ??
+    ranking(engine, service) ??
+    awaitTakeoverCheck(engine, service),
   room: ({engine, service}) => awaitSoftParents(engine, service) ?? makeRoom(engine, service),
 };
 

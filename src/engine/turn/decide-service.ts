@@ -18,6 +18,7 @@ import {followClients} from '../service/follow-clients.ts';
 import {endHandOver, withdrawHandOver} from '../service/hand-over.ts';
 import {keepHolders} from '../service/former-nodes.ts';
 import {reprobeDueMs, tendReprobe} from '../service/probe-freshness.ts';
+import {tendTakeoverCheck} from '../service/takeover-check.ts';
 import {sendEvent} from '../service/machine.ts';
 import {runnerOf, settleOrders} from '../service/orders.ts';
 import {leaveMoved} from '../service/moved-by-hand.ts';
@@ -61,6 +62,7 @@ export function reviewService(engine: Engine, service: ServiceRuntime, reading: 
   obeyOrders(engine, service);
   noteSpared(engine, service);
   keepHolders(engine, service);
+  tendTakeoverCheck(engine, service);
   tendReprobe(engine, service);
   leaveMoved(engine, service);
   tendChecks(engine, service);

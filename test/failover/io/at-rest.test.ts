@@ -39,11 +39,13 @@ describe('what the monitor saw', () => {
     expect(looks.down(service, rid, 0)).toBeNull();
   });
 
-  test('does not count while somebody has it looked at again, nor for other words', () => {
+  test('counts until the next probe has ended, and only for the same configuration', () => {
     const looks = new ProbesAtRest();
     looks.begin(service, 0)(seen('down'));
     expect(looks.down(serviceOf([resource]), rid, 0)).toBeNull();
-    looks.begin(service, 1);
+    const keep = looks.begin(service, 1);
+    expect(looks.down(service, rid, 1)).not.toBeNull();
+    keep({state: 'unknown', partial: false, verifiable: true, resources: []});
     expect(looks.down(service, rid, 1)).toBeNull();
   });
 });

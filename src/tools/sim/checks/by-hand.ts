@@ -3,6 +3,7 @@
 import type {Effect} from '../../../state/types.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
+import {hasRoles} from '../../../base/common/roles.ts';
 import type {Observer, ScriptCall, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
 
@@ -25,6 +26,9 @@ export class ByHand implements Observer {
    */
   readonly #ignored = new Set<string>();
 
+  /** The node whose daemon has started each service last. */
+  readonly #starters = new Map<ServiceName, NodeName>();
+
   constructor(ledger: Ledger) {
     this.#ledger = ledger;
   }
@@ -43,6 +47,7 @@ export class ByHand implements Observer {
     if (action !== 'start' || service === undefined) return;
     // A standby may run beside any copy of the service, so its start ignores none.
     if (plan.steps.every(({standby}) => standby)) return;
+    const ownerHeardMs = this.#noteStart(node, service, plan);
     for (const other of world.nodes) {
       const sinceMs = other === node ? null : this.#sinceMs(other, service.name);
       if (sinceMs === null) continue;
@@ -50,7 +55,10 @@ export class ByHand implements Observer {
       // unfreeze, a node must ask its peers to probe the service before it starts the service. So
       // if `node` was unfrozen after the manual start, that probe should have found the instance.
       // Otherwise, allow time for the next periodic probe on `other`.
-      const hasAsked = (this.#liftedMs.get(`${node}/${service.name}`) ?? -Infinity) >= sinceMs;
+      // The same holds for the check before a takeover.
+      const liftedMs = this.#liftedMs.get(`${node}/${service.name}`) ?? -Infinity;
+      const checkedMs = plan.gone?.includes(other) === true ? -Infinity : ownerHeardMs;
+      const hasAsked = Math.max(liftedMs, checkedMs) >= sinceMs;
       const fromMs = this.#visibleMs(other, service, sinceMs);
       const isKnown = atMs >= (hasAsked ? fromMs : this.#seenMs(other, service, sinceMs));
       if (isKnown) this.#ignored.add(`${other}/${service.name}`);
@@ -73,6 +81,18 @@ export class ByHand implements Observer {
     const {timing} = this.#ledger.world.config;
     const settleMs = 2 * timing.deadMs + 2 * lookMsMax(service) + timing.graceMs;
     return this.#ledger.world.clock.nowMs() < this.#seenMs(node, service, sinceMs) + settleMs;
+  }
+
+  /**
+   * If this start takes the service over from a failed owner, returns when that owner was last
+   * heard. The surviving nodes check the service after that time. Otherwise -Infinity.
+   */
+  #noteStart(node: NodeName, service: ServiceConfig, {gone, left}: ScriptCall['plan']): number {
+    const owner = this.#starters.get(service.name);
+    this.#starters.set(service.name, node);
+    if (owner === undefined || service.flex !== undefined || hasRoles(service)) return -Infinity;
+    const hasFailed = gone?.includes(owner) === true && left?.includes(owner) !== true;
+    return hasFailed ? this.#ledger.heardMs(node, owner) : -Infinity;
   }
 
   #noteFreeze(node: NodeName, effect: Effect, atMs: number): void {
