@@ -49,6 +49,7 @@ import {Holders} from '../state/holders.ts';
 import {StartOrder} from '../state/start-order.ts';
 import {Stall} from '../state/stall.ts';
 import {ProbeSchedule} from '../state/probe-schedule.ts';
+import {savedStanding} from '../ownership/left-out.ts';
 import {Reprobe} from '../state/reprobe.ts';
 import {refreshHolds} from './inventory/holds.ts';
 import {emptyInventory} from './inventory/items.ts';
@@ -288,7 +289,7 @@ export function addPeer(engine: Engine, name: NodeName): void {
     decisionAgeMs: 0,
     configDigest: '',
     configReport: null,
-    greeting: null,
+    ...savedStanding(engine, name),
     isSkewed: engine.facts.skewed?.includes(name) ?? false,
     tooOldLife: 0,
     leaseMs: 0,

@@ -10,6 +10,7 @@ import {isOff, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 import {isOutdated} from './endings.ts';
+import {hasSuperseded} from './left-out.ts';
 import {isCountedOut} from './quorum.ts';
 import {no, ours, type Refusal} from './refusal.ts';
 import {hasOtherConfig, isUnmet} from './skew.ts';
@@ -28,11 +29,24 @@ export function uninformed(engine: Engine, {config}: ServiceRuntime): Refusal | 
   for (const peer of engine.peers.values()) {
     if (peer.greeting === 'same' || isCountedOut(engine, peer)) continue;
     if (peer.greeting === 'turned-away') return ours(no('config-skew', turnedAwayText(peer)));
-    if (config.nodes.includes(peer.name)) continue;
-    const refusal = mayHaveNewerFiles(engine, peer, config.serviceClass);
+    const refusal = config.nodes.includes(peer.name)
+      ? mayHaveRemovedUs(engine, peer)
+      : mayHaveNewerFiles(engine, peer, config.serviceClass);
     if (refusal !== null) return refusal;
   }
   return null;
+}
+
+function mayHaveRemovedUs(engine: Engine, peer: PeerRuntime): Refusal | null {
+  return hasSuperseded(engine, peer) ? ours(no('config-skew', supersededText(peer))) : null;
+}
+
+function supersededText({name}: PeerRuntime): string {
+  return (
+    `${name} changed the configuration while this node was away, and may have removed this node. ` +
+    `Start ${name}. If this node is still a member and ${name} is off, type: ` +
+    `ha confirm-dead ${name} --i-have-checked`
+  );
 }
 
 function mayHaveNewerFiles(

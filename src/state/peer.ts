@@ -71,6 +71,8 @@ export interface PeerRuntime {
    * part in each later change. `turned-away`: it does not accept this node.
    */
   greeting: 'same' | 'other' | 'turned-away' | null;
+  /** True if an earlier daemon last saw it with the configuration that is still active here. */
+  wasInStep: boolean;
   /** True if the peer may use another configuration than this node (ownership/skew.ts). */
   isSkewed: boolean;
   /** The incarnation that has answered like release 0.3. 0 if none has. */

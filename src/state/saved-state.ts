@@ -163,6 +163,10 @@ export interface NodeFacts {
   readonly configDigest?: string;
   /** The nodes that may use another configuration than this node. May be absent. */
   readonly skewed?: readonly NodeName[];
+  /** The nodes that have changed the configuration without this node. May be absent. */
+  readonly supersededBy?: readonly NodeName[];
+  /** The nodes whose daemons have refused this node as unknown. May be absent. */
+  readonly refusedBy?: readonly NodeName[];
   /** The links of earlier configurations, which those nodes may still use. May be absent. */
   readonly formerLinks?: readonly OwnLink[];
   /** The things that other nodes hold for the wrong service. May be absent. */

@@ -214,13 +214,23 @@ async function carryOut(
     : await applyChange(invocation, change);
   if (exit !== exitCodes.done || invocation.flags['dry-run'] === true) return exit;
   if (gone !== null) {
-    say(invocation, `Keep the daemon of ${gone} from starting again: it has its old files.`);
+    for (const line of oldFilesWarning(gone)) say(invocation, line);
     say(invocation, 'It also has the key. To lock it out, type: ha key change');
   }
   if (added !== null && !hasJoined) {
     say(invocation, `Next, type "ha invite" here, and "ha join ${view.node}" on ${added}.`);
   }
   return exit;
+}
+
+/** A machine that can reach no node and no medium cannot learn of its removal. */
+function oldFilesWarning(gone: string): readonly string[] {
+  return [
+    `${gone} still has its old configuration. If it boots without contact to the cluster, it can ` +
+      'take services over and cause a split brain.',
+    `To prevent that, type on ${gone}: systemctl disable --now ha`,
+    `If ${gone} is off, boot it for that with its network and storage unplugged, or reinstall it.`,
+  ];
 }
 
 async function stopThenApply(

@@ -211,6 +211,8 @@ const nodeFacts = object({
   media: ifFits(fitting(medium)),
   configDigest: ifFits(anyText),
   skewed: ifFits(list((name) => nodeName(String(name)))),
+  supersededBy: ifFits(fitting(node)),
+  refusedBy: ifFits(fitting(node)),
   holds: ifFits(fitting(object({node, heir: service, holder: ifFits(service), isAsked: isSet}))),
   formerLinks: ifFits(fitting(expecting<OwnLink>('a link', isOwnLink))),
 });

@@ -10,6 +10,7 @@ import type {Frame} from '../../heartbeat/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {mediaMax} from '../../base/common/limits.ts';
 import {noteIncarnation} from '../../ownership/endings.ts';
+import {forgetSuperseded, saveLeftOut} from '../../ownership/left-out.ts';
 import {refreshSkew} from '../../ownership/skew.ts';
 import {remember} from '../../ownership/epoch.ts';
 import {cause, notice, record} from '../../state/emit.ts';
@@ -66,6 +67,7 @@ export function noteInForce(engine: Engine, before: ClusterConfig): void {
   change.askedMs = -Infinity;
   if (isOther) change.former = null;
   if (isOther) change.inStep = [];
+  if (isOther) forgetSuperseded(engine);
   keepDigest(engine);
   refreshSkew(engine, isOther ? before.nodes : []);
   const earlier = [...(isOther ? ownLinks(before, node) : []), ...(facts.formerLinks ?? [])];
@@ -84,6 +86,7 @@ export function beginChange(engine: Engine, {former, proposed}: EngineOptions): 
 /** Called once per turn, before the heartbeats are sent. */
 export function tendChange(engine: Engine): void {
   const {proposal, former} = engine.change;
+  saveLeftOut(engine);
   if (former !== null) considerGoingBack(engine, former);
   if (proposal === null || engine.leaving !== 'no') return;
   const before = stepOf(proposal);
@@ -191,8 +194,8 @@ export function noteGreeting(engine: Engine, peer: PeerRuntime): void {
 const mayNotListUs = (peer: PeerRuntime): boolean => peer.isSkewed && !peer.proven;
 
 /**
- * A node that was removed learns it only in this way. On multicast links it still hears the peer,
- * but must not take over when that is off: the peer would start beside it after its next boot.
+ * A node that was removed learns it in this way. On multicast links it still hears the peer, but
+ * must not take over when that is off: the peer would start beside it after its next boot.
  */
 function onTurnedAway(engine: Engine, node: NodeName): void {
   const peer = engine.peers.get(node);
