@@ -6,6 +6,7 @@ import {copies} from './copies.ts';
 import {endings} from './endings.ts';
 import {fencing} from './fencing.ts';
 import {guard} from './guard.ts';
+import {media} from './media.ts';
 import {memory} from './memory.ts';
 import {relatives} from './relatives.ts';
 import {rights} from './rights.ts';
@@ -32,6 +33,7 @@ export const catalogue: readonly Defect[] = [
   ...memory,
   ...rights,
   ...shortLease,
+  ...media,
   ...guard,
   ...words,
   ...fencing,

@@ -46,7 +46,7 @@ export function drawMediumRun(seed: number, options: {readonly nodes: number | n
   const setting = {chance, shape, nodes, medium: chance.pick(media)};
   const faults = timed(0, story(setting));
   const calm = calmOf(faults.atMs, nodes, null);
-  const after = timed(calm.at(-1)!.atMs + 5_000, aftercare(setting));
+  const after = timed(calm.at(-1)!.atMs + 5_000, aftercare(setting, faults.actions));
   const actions = [...faults.actions, ...calm, ...after.actions];
   return {seed, shape, actions, quietFromMs: faults.atMs, endMs: after.atMs + settleMs};
 }
@@ -63,13 +63,20 @@ function timed(fromMs: number, steps: Steps): {actions: TimedAction[]; atMs: num
 
 /**
  * What the manual tells the operator to do after the repair. A witness that has lost data is used
- * again after a reload. The I/O process distrusts a bucket for five minutes after a stale read, and
- * most runs restart the daemons to save that time.
+ * again after a reload. The I/O process distrusts a medium for five minutes after a stale read, and
+ * a store without preconditions for a minute after a timeout. Most runs restart the daemons to save
+ * that time.
  */
-function aftercare({chance, shape, nodes, medium}: Setting): Steps {
-  if (medium === 'etcd') return nodes.map((node) => ({verb: 'daemon-reload', node}));
-  if (shape.bucket === undefined) return [];
-  return chance.percent(10) ? [300_000] : nodes.flatMap((node) => [...restartDaemon(node), 3_000]);
+function aftercare({chance, shape, nodes, medium}: Setting, faults: readonly TimedAction[]): Steps {
+  const reloads = nodes.map((node): Action => ({verb: 'daemon-reload', node}));
+  if (medium === 'etcd') return reloads;
+  // A repeated write that replaces a newer one looks like a stale read.
+  const modes = shape.bucket === 'conditional' ? ['stale'] : ['stale', 'duplicate'];
+  const wasStale = faults.some(
+    ({action}) => action.verb === 'medium' && modes.includes(action.mode),
+  );
+  if (!wasStale) return shape.bucket === 'unconditional' ? [30_000] : [];
+  return chance.percent(20) ? [300_000] : nodes.flatMap((node) => [...restartDaemon(node), 3_000]);
 }
 
 function drawShape(chance: Chance, count: number | null, fencedPercent: number): ClusterShape {
@@ -150,9 +157,13 @@ function requestFault(setting: Setting, node: string): Action {
   return fault(setting, node, mode, ms);
 }
 
-/** The node gets a replica that lags by more than a heartbeat and the read that follows it. */
+/**
+ * The node gets a replica that lags. The witness is written so rarely that a lag is observable only
+ * if it outlasts the first heartbeats of a new daemon.
+ */
 function lag(setting: Setting, node: string): Action {
-  return fault(setting, node, 'lag', setting.chance.pick([7_000, 8_000, 12_000]));
+  const lagsMs = setting.medium === 'etcd' ? [8_000] : [200, 200, 1_500, 8_000];
+  return fault(setting, node, 'lag', setting.chance.pick(lagsMs));
 }
 
 /** Something else that happens during a partition, or nothing. */

@@ -191,7 +191,7 @@ export function parseCommand(text: string): Command | null {
     case 'fence':
       return {verb, node: nodeName(words[0] ?? '')};
     case 'hb':
-      return words[0] === '--reset' ? {verb: 'reset-medium', medium: words[1] ?? ''} : null;
+      return rest[0] === '--reset' ? {verb: 'reset-medium', medium: words[0] ?? ''} : null;
     case 'shutdown':
       return {verb, keep: rest.includes('--keep'), keepMs};
     default:

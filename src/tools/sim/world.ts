@@ -407,7 +407,14 @@ export class World {
       node.suspend(false);
       if (this.config.nodes.includes(name)) node.revive();
       else node.discard();
+      this.#resetMedia(name);
     }
+  }
+
+  /** The operator resets each medium that the node has disqualified. Rule L22 checks the cause. */
+  #resetMedia(node: NodeName): void {
+    for (const {id, disqualified} of this.daemon(node)?.engine.trust.values() ?? [])
+      if (disqualified !== null) this.#operator.order(node, `hb --reset ${id}`);
   }
 
   #nodeOf(action: {readonly node: string}): SimNode {

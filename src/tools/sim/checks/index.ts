@@ -102,6 +102,7 @@ export const excusesOf: Readonly<Record<RuleId, readonly object[]>> = {
   L19: unwritten,
   L20: [],
   L21: [],
+  L22: [],
   X1: [],
   X2: [],
 };
@@ -196,6 +197,7 @@ function checksOfEdits(witnesses: Witnesses, orders: Orders, report: Report) {
       new StallBarrier(ledger, report),
       new FenceFirst(ledger, report),
       new Bounds(ledger, report),
+      new Media(world, report),
       new Restless(world, report),
       orders,
     ],

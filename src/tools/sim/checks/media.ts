@@ -3,6 +3,7 @@
  * - S24: a late write of a node without power does not make another node report that this node runs
  *   a service or was not powered off, and so freezes no service.
  * - L21: as long as only the media have failed, no service is suspended or stopped.
+ * - L22: a healthy medium is never disqualified.
  */
 
 import type {NodeName} from '../../../base/common/ids.ts';
@@ -46,7 +47,9 @@ export class Media implements Observer {
   onDecision({node, effects}: Turn): void {
     for (const effect of effects) {
       if (effect.type !== 'record') continue;
-      const {cause, service} = effect.entry;
+      const {cause, service, data} = effect.entry;
+      if (cause.reason === 'medium-disqualified' && this.#isHealthy(data['medium']))
+        this.#report({rule: 'L22', node, service, text: `${cause.detail}, but it is healthy`});
       if (cause.reason !== 'dual-active' && cause.reason !== 'fence-lied') continue;
       const dead = this.#deadWriter();
       if (dead === undefined) continue;
@@ -65,6 +68,14 @@ export class Media implements Observer {
 
   onDaemon(node: NodeName, event: DaemonEvent): void {
     if (event === 'power-off') this.#harm(node, null, 'the node is reset');
+  }
+
+  /** A medium is healthy even if it is slow, unreachable or throttled, or refuses a late write. */
+  #isHealthy(id: unknown): boolean {
+    const disk = this.#world.disks.find(({config}) => config.id === id);
+    const {past, isDamaged} = (disk ?? this.#world.etcd!).faults;
+    const late = disk?.acceptsLateWrites === true ? [] : ['delay', 'duplicate'];
+    return !isDamaged && [...past].every((one) => one === 'throttle' || late.includes(one));
   }
 
   /** A node that has lost its power, and of which a late write has arrived. */

@@ -49,6 +49,7 @@ export type RuleId =
   | 'L19'
   | 'L20'
   | 'L21'
+  | 'L22'
   | 'X1'
   | 'X2';
 

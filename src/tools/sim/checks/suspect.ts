@@ -88,7 +88,7 @@ export function returnMs(suspect: Suspect): number {
 }
 
 /** The time that a new daemon needs to probe a service and to have its guard suspend it, ms. */
-const adoptMs = 1_000;
+const adoptMs = 2_000;
 
 /**
  * True if the node had a daemon and a guard again so early that they could have suspended the
