@@ -9,7 +9,7 @@ import {BucketFault, type BucketPort, type BusyFault} from './bucket-port.ts';
 import type {Matching, Stored} from './bucket-port.ts';
 import {nameOf, RequestObject} from './bucket-request.ts';
 import {tryStore} from './bucket-trial.ts';
-import {behindText, type OwnSlot, type SlotMedium, type WriteSteps} from './round.ts';
+import {behindText, staleText, type OwnSlot, type SlotMedium, type WriteSteps} from './round.ts';
 import {together} from './together.ts';
 
 export interface Seat {
@@ -164,7 +164,9 @@ export class BucketSlots implements SlotMedium {
       // If a request is delivered twice, its precondition fails although the write has succeeded.
       if (replaces?.text === text) return;
     }
-    throw new BucketFault('the slot of this node had been changed');
+    // If the store keeps refusing the very version that its reads return, those reads are stale.
+    const isStale = replaces?.text === first?.text;
+    throw new BucketFault(isStale ? staleText : 'the slot of this node had been changed');
   }
 
   #bytesOf(object: SlotObject | null): Uint8Array {

@@ -135,6 +135,7 @@ test('a store that has served a stale read counts again after five minutes', () 
   const {store, a} = pair();
   store.gateway = cacheOf(store);
   expect(a.write('third').fault).toBe(behindText);
+  expect(a.write('refused').fault).toBe(staleText);
   store.gateway = null;
   expect([a.write('fourth').fault, a.read().fault]).toEqual([staleText, staleText]);
   store.pass(300_000);
