@@ -137,8 +137,10 @@ apply node1
 run 90s`);
   const units = (): readonly string[] => stage.up('node2');
   expect(units()).toEqual(['unit1.service']);
+  stage.effectsOf('node1');
   stage.do('ha-all node2 stop other --force');
   stage.run(90_000);
+  expect(steps(stage)).toEqual(['stop other app#1']);
   expect(units()).toEqual(['unit1.service']);
   stage.do('ha-all node2 stop web --force');
   stage.run(10_000);
