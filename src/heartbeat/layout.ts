@@ -133,7 +133,9 @@ export const extensionKeeps = 0x800e;
 /** Extension `unseen`: one bit per service, as in `unable`. */
 export const extensionUnseen = 0x800f;
 
-/** Extension `receipts`: for each `Receipt` the medium (4 bytes), flags (1) and the position (6). */
+/**
+ * Extension `receipts`: for each `Receipt` the medium (4 bytes), flags (1) and the position (6).
+ */
 export const extensionReceipts = 0x8010;
 export const receiptBytes = 11;
 export const receiptBit = {test: 1, wantsTest: 2, disqualified: 4} as const;

@@ -4,8 +4,26 @@
  * the conclusions.
  */
 
-import type {NodeName} from '../base/common/ids.ts';
+import type {DiskId, NodeName} from '../base/common/ids.ts';
 import type {Receipt} from '../heartbeat/types.ts';
+
+/** The result of a read or write of a shared disk or bucket. */
+export interface DiskAccess {
+  readonly disk: DiskId;
+  readonly action: 'read' | 'write';
+  /** When the access began. */
+  readonly issuedMs: number;
+  /** The error. Null if the access has succeeded. */
+  readonly fault: string | null;
+  /** The number of the heartbeat that was written. */
+  readonly sequence?: number;
+  /** Set if the slot holds the guard's request for the long lease after this write. */
+  readonly isAsked?: true;
+  /** The identifier that the medium reports for itself, if it has one. */
+  readonly identity?: string;
+  /** Set if this node's slot no longer held its last confirmed write. */
+  readonly isRolledBack?: true;
+}
 
 /**
  * How far one writer's entry in a medium has advanced. For a slot, these are the numbers of its
@@ -38,7 +56,9 @@ export interface MediumTrust {
   /** The section of cluster.conf, such as `hb#3`. */
   readonly id: string;
   readonly hash: number;
-  /** Where cluster.conf says that the medium is: a device, a URL, or etcd's endpoints and prefix. */
+  /**
+   * Where cluster.conf says that the medium is: a device, a URL, or etcd's endpoints and prefix.
+   */
   readonly location: string;
   /** The identifier that the medium reports for itself. Null if it has reported none. */
   identity: string | null;

@@ -26,6 +26,7 @@ import type {RunAs} from '../base/common/run-as.ts';
 import type {Selection} from '../base/common/selection.ts';
 import type {Cause} from '../base/common/words.ts';
 import type {FreezeInfo, NodeFacts, ServiceFacts} from './saved-state.ts';
+import type {DiskAccess} from './medium-trust.ts';
 import type {OwnLink} from '../config/cluster/own-link.ts';
 import type {Roles} from '../base/common/roles.ts';
 import type {Copied, CopyRecord} from '../base/common/copy-record.ts';
@@ -145,21 +146,7 @@ type News =
     }
   /** The fault of this node's end of a link. Null if there is none. */
   | {readonly type: 'link-state'; readonly link: LinkId; readonly fault: string | null}
-  /** The result of a read or write of a shared disk: when it began, and the error or null. */
-  | {
-      readonly type: 'disk-state';
-      readonly disk: DiskId;
-      readonly action: 'read' | 'write';
-      readonly issuedMs: number;
-      readonly fault: string | null;
-      /** The number of the heartbeat that was written. */
-      readonly sequence?: number;
-      readonly isAsked?: true;
-      /** The identifier that the medium reports for itself, if it has one. */
-      readonly identity?: string;
-      /** Set if this node's slot no longer held its last confirmed write. */
-      readonly isRolledBack?: true;
-    }
+  | ({readonly type: 'disk-state'} & DiskAccess)
   | {readonly type: 'tick'}
   /** The response to the effect `drain`: all packets that were waiting have been read. */
   | {readonly type: 'drained'}

@@ -193,6 +193,19 @@ describe('a write that arrives after its node was taken over', () => {
     expect(site.other.desk.alarms()).not.toContain('DUAL_ACTIVE');
   });
 
+  it('is none to a new daemon either', () => {
+    const {site, late} = takenOver();
+    const {disk, desk} = site.other;
+    const {storedFacts: facts, facts: nodeFacts} = desk.engine;
+    site.end(site.other);
+    site.other = site.boot('node2', {incarnation: 2, disk, probed: 'up', facts, nodeFacts});
+    site.run(3_000);
+    disk!.set(node1, late[0]!);
+    site.run(3_000);
+    expect(site.other.desk.alarms()).not.toContain('DUAL_ACTIVE');
+    expect(site.other.desk.engine.peers.get(node1)!.state).not.toBe('degraded');
+  });
+
   it('is one if another write follows', () => {
     const {site, late} = takenOver();
     for (const bytes of late) {

@@ -10,6 +10,11 @@ import {clusterConfig, Desk} from '../engine/rig.ts';
 
 type Disk = Map<NodeName, Uint8Array>;
 
+interface Saved {
+  readonly nodeFacts: NodeFacts;
+  readonly facts: Desk['engine']['storedFacts'];
+}
+
 interface Machine {
   readonly desk: Desk;
   /** Null: every access fails. */
@@ -40,7 +45,7 @@ export class Site {
 
   boot(
     name: string,
-    how: {incarnation: number; disk: Disk | null; probed?: 'up'; nodeFacts?: NodeFacts},
+    how: {incarnation: number; disk: Disk | null; probed?: 'up'} & Partial<Saved>,
   ): Machine {
     const {disk, probed = 'down', ...life} = how;
     const config = clusterConfig({serviceClass: this.#serviceClass, disk: true});

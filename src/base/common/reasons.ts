@@ -54,7 +54,7 @@ export const reasons = {
   'medium-disqualified':
     'the nodes do not see the same data in a shared disk, bucket or witness, so it grants no lease',
   'medium-replaced':
-    'a shared disk, bucket or witness was replaced or restored, so it proves nothing about the past',
+    'a shared disk, bucket or witness was replaced or restored, so its history is incomplete',
   'ping-unanswered':
     'the ping targets do not answer, so this node might be cut off from the network',
   'quorum-granted':

@@ -5,15 +5,12 @@ import {isZero, peekHeader} from '../../heartbeat/decode-frame.ts';
 import {recordBytes} from '../../heartbeat/layout.ts';
 import type {ReceivedSlot} from '../../heartbeat/received.ts';
 import {whyNoLease} from '../../ownership/medium-trust.ts';
-import {noVersion, type Version} from '../../state/medium-trust.ts';
+import {noVersion, type DiskAccess, type Version} from '../../state/medium-trust.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
-import type {Input} from '../../state/types.ts';
 import {acceptIfShared, noteIdentity, noteReplaced, noteVersion} from './history.ts';
 import {checkReceipt, noteConfirmed} from './receipts.ts';
 import {onMediumOf} from './saved-trust.ts';
-
-type DiskState = Input & {readonly type: 'disk-state'};
 
 /** Call this for each slot that a read returns. `got` is the result of its verification. */
 export function noteSlotVersion(
@@ -41,7 +38,7 @@ function versionOf(record: Uint8Array, got: ReceivedSlot): Version | null {
  * Checks the result of a read or write, and returns the fault that counts for it. A write to a
  * disqualified or replaced medium counts as failed, so that it renews no lease.
  */
-export function checkDiskAccess(engine: Engine, access: DiskState): string | null {
+export function checkDiskAccess(engine: Engine, access: DiskAccess): string | null {
   const {disk, action, identity, issuedMs} = access;
   const trust = engine.trust.get(disk)!;
   if (identity !== undefined) noteIdentity(engine, trust, identity);

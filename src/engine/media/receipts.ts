@@ -51,7 +51,10 @@ export function disqualifiedMedia({trust}: Engine): readonly Receipt[] {
   return media.map(({hash}) => ({medium: hash, ...bare}));
 }
 
-/** Call this for the newest heartbeat of a peer. Only a current one from a link (`isOnLink`) has receipts that can be checked. */
+/**
+ * Call this for the newest heartbeat of a peer. Only a current one from a link (`isOnLink`) has
+ * receipts that can be checked.
+ */
 export function hearReceipts(
   engine: Engine,
   peer: PeerRuntime,

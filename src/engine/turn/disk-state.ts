@@ -3,14 +3,14 @@
 import {noteSlotsRead} from '../../ownership/slot-trust.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import {markAllDirty, markDirty, type Engine} from '../../state/state.ts';
-import type {Input} from '../../state/types.ts';
+import type {DiskAccess} from '../../state/medium-trust.ts';
 import {checkDiskAccess} from '../media/disk-access.ts';
 import {giveUpSlots} from '../proof/check-for-request.ts';
 import {wakeCopies} from '../proof/copy-reports.ts';
 import {noteSlotWritten} from '../proof/last-node.ts';
 import {refreshPeer} from './peers.ts';
 
-export function onDiskState(engine: Engine, input: Input & {readonly type: 'disk-state'}): void {
+export function onDiskState(engine: Engine, input: DiskAccess): void {
   const medium = engine.media.find((entry) => entry.id === input.disk);
   if (medium === undefined) return;
   const accessFault = checkDiskAccess(engine, input);

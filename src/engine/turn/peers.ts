@@ -40,6 +40,7 @@ import {hearConfig, noteGreeting} from '../change/change.ts';
 import {hearOrders} from '../orders/exchange.ts';
 import {hearReady} from '../readiness/report.ts';
 import {hearBid} from '../readiness/bid.ts';
+import {outSince} from '../../ownership/late-write.ts';
 import {noteSlotVersion} from '../media/disk-access.ts';
 import {hearReceipts} from '../media/receipts.ts';
 import {hearHolds} from '../inventory/holds.ts';
@@ -79,7 +80,7 @@ export function onSlot(
 ): void {
   const peer = engine.peers.get(slot.node);
   if (!isConfigured(engine, slot.disk) || peer === undefined) return;
-  const options = {draining: engine.stall.isDraining, ...outSince(peer)};
+  const options = {draining: engine.stall.isDraining, ...outSince(engine, peer)};
   const got = engine.peerView.receiveSlot(slot, slot.bytes, engine.nowMs, options);
   refreshDuplicate(engine);
   noteSlotVersion(engine, peer, {disk: slot.disk, bytes: slot.bytes, got});
@@ -98,12 +99,6 @@ export function onSlot(
   for (const frame of got.frames) applyFrame(engine, peer, {frame, heard});
   if (isNewest(peer, liveness)) hearReceipts(engine, peer, {frame: liveness, isOnLink: false});
   refreshPeer(engine, peer);
-}
-
-/** Since when the peer is known to be powered off, or this node has taken a service from it. */
-function outSince({state, stateSinceMs, passedMs}: PeerRuntime): {readonly outSinceMs?: number} {
-  const isOut = state === 'dead' || (state === 'silent' && passedMs >= stateSinceMs);
-  return isOut ? {outSinceMs: Math.max(stateSinceMs, passedMs)} : {};
 }
 
 /** True if no later heartbeat of the peer has arrived on any link or disk. */

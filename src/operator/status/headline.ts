@@ -165,7 +165,7 @@ function down(view: DaemonView, problems: readonly Problem[]): string | null {
 function whyAbsent(view: DaemonView, service: ServiceView, joint: string): string {
   const suspended = service.instances.find(isSuspended);
   if (suspended !== undefined)
-    return `${joint} suspended on ${suspended.node} until it has a lease`;
+    return `${joint} suspended on ${suspended.node} until ${whenItResumes(suspended)}`;
   const failed = service.instances.find(isFailed);
   if (failed !== undefined) return `${joint} ${failed.state} on ${failed.node}`;
   const own = service.instances.find((instance) => instance.local !== null)?.local ?? null;
@@ -261,4 +261,11 @@ function degraded(view: DaemonView, problems: readonly Problem[]): string | null
   const files = view.alarms.find(({code}) => ['FILES_DIFFER', 'SCRIPTS_DIFFER'].includes(code));
   if (files !== undefined) return `${files.code}: ${files.text}; ${counts(view)}`;
   return null;
+}
+
+/** A node that has a lease again must still rule out that another node has run the service. */
+function whenItResumes({local}: ServiceView['instances'][number]): string {
+  const {reason = 'no-right'} = local?.waiting ?? {};
+  const lacksLease = reason === 'no-right' || reason === 'guard-suspended';
+  return lacksLease ? 'it has a lease' : 'a takeover by another node is ruled out';
 }
