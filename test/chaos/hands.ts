@@ -8,6 +8,7 @@ import {join} from 'node:path';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import type {Pair} from '../cluster/kit/pair.ts';
 import {askView} from '../cluster/kit/status.ts';
+import type {FaultyMedium} from './medium/faulty-medium.ts';
 import type {Writes} from './writes/writes.ts';
 import type {NodeProcess} from '../cluster/harness/node.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
@@ -36,6 +37,8 @@ export class Hands {
   readonly pair: Pair;
   readonly writes: Writes;
   readonly old: OldNode | null;
+  /** Null unless the stage has a medium that misbehaves. */
+  readonly medium: FaultyMedium | null;
   readonly findings: string[] = [];
   /** How often a node was found off that no trouble had switched off: it was reset, or fenced. */
   resets = 0;
@@ -45,7 +48,8 @@ export class Hands {
   readonly #turns = new Map<string, Promise<void>>();
   readonly #daemons = new Map<string, NodeProcess>();
 
-  constructor(pair: Pair, writes: Writes, old: OldNode | null) {
+  constructor(pair: Pair, writes: Writes, old: OldNode | null, medium: FaultyMedium | null) {
+    this.medium = medium;
     this.old = old;
     this.pair = pair;
     this.writes = writes;
@@ -78,6 +82,12 @@ export class Hands {
         (error: unknown) => void this.findings.push(String(error)),
       ),
     );
+  }
+
+  /** Runs `ha daemon reload` there, unless the node has no daemon. */
+  async reload(name: string): Promise<void> {
+    this.order(name, ['daemon', 'reload']);
+    await this.untilAnswered();
   }
 
   async untilAnswered(): Promise<void> {

@@ -15,6 +15,7 @@ import {clusterObstacle} from '../cluster/harness/obstacle.ts';
 import {Pair, serviceName} from '../cluster/kit/pair.ts';
 import {builtVersion} from '../upgrade/version.ts';
 import {Hands} from './hands.ts';
+import {FaultyMedium} from './medium/faulty-medium.ts';
 import {playPostgresql} from './postgresql/play.ts';
 import {postgresqlStages} from './postgresql/stages.ts';
 import {cutIfPromised, playRound, settle, untilPointsAt} from './round.ts';
@@ -85,6 +86,7 @@ async function playSeed(stage: ChaosStage, seed: number): Promise<void> {
   };
   const cluster = await startCluster(options);
   await stage.prepare?.(cluster);
+  const medium = stage.medium === undefined ? null : await FaultyMedium.plug(cluster, stage.medium);
   const resources = [...(options.resources ?? []), ...writtenResources(cluster.shared)];
   if (stage.hasPointer) resources.push(...claimedAddress(cluster.shared));
   // A link that fails in every round would soon count again only after a minute.
@@ -93,9 +95,10 @@ async function playSeed(stage: ChaosStage, seed: number): Promise<void> {
   const short = values.short ? ['lease = short'] : [];
   const settings = [...(options.settings ?? []), 'hold_down = 2s', ...undamped, ...short];
   const pair = new Pair(cluster, {...options, resources, settings, behaviour: {hasPulse: true}});
-  const hands = new Hands(pair, await Writes.begin(cluster), old);
+  const hands = new Hands(pair, await Writes.begin(cluster), old, medium);
   const found = await play(hands, {stage, chance: new Chance(seed), say});
   await totals.addCluster(hands);
+  medium?.addTo(totals);
   const kept = found === null ? '' : [...said, found, ...recordsOf(hands, cluster)].join('\n');
   const stalls = await cluster.close();
   if (found === null) return;
@@ -143,7 +146,12 @@ async function play(
       const answer = await hands.pair.ha(name, 'explain', serviceName).catch(() => null);
       return `---- for ${name}\n${answer?.stdout ?? ''}`;
     });
-    return [...faults(), String(error), ...(await Promise.all(asked))].join('\n');
+    return [
+      ...faults(),
+      ...hands.writes.faults(),
+      String(error),
+      ...(await Promise.all(asked)),
+    ].join('\n');
   }
 }
 

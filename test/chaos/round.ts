@@ -5,10 +5,12 @@ import {setTimeout as delay} from 'node:timers/promises';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {serviceName} from '../cluster/kit/pair.ts';
 import type {Hands} from './hands.ts';
+import {drawMediumRound} from './medium/troubles.ts';
 import {drawBlow, drawHiccup, drawTrouble, type Setting, type Timed} from './troubles.ts';
 
 const troublesMax = 4;
 const hiccupPercent = 50;
+const mediumPercent = 80;
 const blowPercent = 75;
 /** Within which they begin, ms. */
 const spreadMs = 4_000;
@@ -30,14 +32,21 @@ function drawStorm(setting: Setting): readonly Timed[] {
   ];
 }
 
-export async function playRound(setting: Setting, say: (text: string) => void): Promise<void> {
+function drawRound(setting: Setting): readonly Timed[] {
   const {hands, chance} = setting;
+  if (hands.medium !== null && chance.percent(mediumPercent))
+    return drawMediumRound(setting, hands.medium);
+  return chance.percent(hiccupPercent) ? drawHiccup(setting) : drawStorm(setting);
+}
+
+export async function playRound(setting: Setting, say: (text: string) => void): Promise<void> {
+  const {hands} = setting;
   const beganMs = performance.now();
   const note = (text: string): void => {
     const seconds = ((performance.now() - beganMs) / 1_000).toFixed(1);
     say(`${seconds.padStart(6)} s  ${text}`);
   };
-  const troubles = chance.percent(hiccupPercent) ? drawHiccup(setting) : drawStorm(setting);
+  const troubles = drawRound(setting);
   const disabled = new Set<string>();
   const played = await Promise.allSettled(
     troubles.map(async ({afterMs, trouble}) => {
@@ -66,6 +75,7 @@ export async function settle(hands: Hands): Promise<string> {
   const {names} = hands;
   await Promise.all(names.map((name) => hands.revive(name)));
   await hands.untilAnswered();
+  await hands.medium?.untilTrusted(() => Promise.all(names.map((name) => hands.revive(name))));
   const owner = await waitFor(
     'the cluster is well',
     async () => {

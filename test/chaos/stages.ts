@@ -5,6 +5,8 @@ import {bmcFences} from '../cluster/kit/bmc-fences.ts';
 import {plugBucket, withBucket} from '../cluster/kit/bucket.ts';
 import {arbitratorSection, EtcdMembers} from '../cluster/kit/etcd.ts';
 import type {PairOptions} from '../cluster/kit/pair.ts';
+import {mediumSections} from './medium/faulty-medium.ts';
+import type {MediumKind} from './medium/proxy.ts';
 
 export interface ChaosStage {
   readonly name: string;
@@ -15,6 +17,8 @@ export interface ChaosStage {
   readonly leaseMs: number;
   /** A claim of its address takes the name of the node to the file `pointer`, sometimes late. */
   readonly hasPointer?: true;
+  /** The lease is in this medium, behind a proxy that misbehaves. */
+  readonly medium?: MediumKind;
   readonly prepare?: (cluster: Cluster) => Promise<unknown>;
 }
 
@@ -62,6 +66,14 @@ export const stages: readonly ChaosStage[] = [
     isFenced: false,
     leaseMs: 4_000,
     prepare: (cluster) => plugBucket(cluster, 'minio'),
+  },
+  {name: 'faulty-bucket', options: withBucket, isFenced: false, leaseMs: 4_000, medium: 'bucket'},
+  {
+    name: 'faulty-etcd',
+    options: {disk: 'none', sections: mediumSections.etcd},
+    isFenced: false,
+    leaseMs: 5_000,
+    medium: 'etcd',
   },
 ];
 

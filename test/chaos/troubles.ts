@@ -188,6 +188,9 @@ const buckets: readonly Kind[] = (['hang', 'fail', 'throttle', 'late', 'late'] a
     },
 );
 
+const badMedium: Kind = ({hands, chance, node, lastsMs}) =>
+  hands.medium!.drawTrouble(chance, chance.percent(40) ? hands.names : [node], lastsMs);
+
 /** The nodes miss each other, and reach all else. */
 const split: Kind = ({pair, node, other, lastsMs}) => ({
   name: `${node} and ${other} are split`,
@@ -274,6 +277,7 @@ export function drawTrouble(setting: Setting): Trouble {
   kinds.push(stage.isFenced ? [standstill] : guards);
   if (stage.options.disk === 'faulty') kinds.push(disks);
   if (stage.name === 'bucket') kinds.push(buckets, buckets, [split]);
+  if (hands.medium !== null) kinds.push([badMedium], [badMedium], [split]);
   const draw = drawFor(setting, chance.pick(hands.names), chance.between(200, lastsMsMax));
   return chance.pick(chance.pick(kinds))(draw);
 }

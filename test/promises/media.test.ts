@@ -28,19 +28,19 @@ import {keepStored} from './promised.ts';
 const nodes = [nodeName('node1'), nodeName('node2')] as const;
 const slotBytes = 8 * requestBytes;
 
-function recording<Moment>(release: string, name: string) {
+function recording(release: string, name: string) {
   const text = readFileSync(new URL(`stored/${release}/${name}.json`, import.meta.url), 'utf8');
-  const {key, moments} = JSON.parse(text) as {key: string; moments: Record<string, Moment>};
+  const {key, moments} = JSON.parse(text) as {key: string; moments: Record<string, object>};
   const keys = parseKeyFile(key, 'secret.key');
   if (!keys.ok) throw new Error(keys.error.message);
   return {keys: keys.value, moments: Object.entries(moments)};
 }
 
 /** Returns the slots that a node reads from a bucket with these objects. */
-async function slotsIn(objects: Readonly<Record<string, string>>): Promise<readonly Uint8Array[]> {
+async function slotsIn(objects: object): Promise<readonly Uint8Array[]> {
   const memory = inMemory();
   const headers = {authorization: `Credential=${account.accessKeyId}/`};
-  for (const [name, text] of Object.entries(objects)) {
+  for (const [name, text] of Object.entries(objects as Record<string, string>)) {
     await memory({method: 'PUT', path: `/leases/blue/${name}`, headers, body: Buffer.from(text)});
   }
   const front = createFront(memory, () => null);
@@ -68,7 +68,7 @@ async function slotsIn(objects: Readonly<Record<string, string>>): Promise<reado
 }
 
 async function openBucket(release: string): Promise<unknown> {
-  const {keys, moments} = recording<Record<string, string>>(release, 'bucket');
+  const {keys, moments} = recording(release, 'bucket');
   const auth = new HmacAuthenticator('test', keys);
   const opened = moments.map(async ([moment, objects]) => {
     const slots = (await slotsIn(objects)).map((slot) => ({
@@ -81,7 +81,7 @@ async function openBucket(release: string): Promise<unknown> {
 }
 
 function openEtcd(release: string): unknown {
-  const {keys, moments} = recording<unknown>(release, 'etcd');
+  const {keys, moments} = recording(release, 'etcd');
   const seal = createSeal(() => keys);
   const context = {root: '/understudy/test', self: nodes[1], nodes, seal};
   const base64 = {toBase64: btoa, fromBase64: atob};

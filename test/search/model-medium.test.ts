@@ -29,7 +29,7 @@ const rules = [
   ['TRUSTS_UNCHECKED', 'TWO_SITES', 'overlap'],
   ['FORGETS_VERDICT', 'TWO_SITES+RESTART', 'overlap'],
   ['UNCONDITIONAL', 'DUPLICATE', 'resumedByMedium'],
-  ['UNCONDITIONAL', 'ROLLBACK', 'resumedByMedium'],
+  ['UNCONDITIONAL', 'ROLLBACK', 'overlap'],
   ['ANY_SIGN', 'DELAY+POWER_OFF', 'falseSignOfLife'],
   ['ANY_HISTORY', 'EMPTY', 'resumedByMedium'],
   ['ANY_HISTORY', 'ROLLBACK', 'resumedByMedium'],

@@ -151,11 +151,17 @@ export const slices: readonly Slice[] = [
     chaos(`chaos/short-${stage}`, `--stage ${stage} --short --parallel 5`, 20),
   ),
   chaos('chaos/bucket', '--stage bucket --short --parallel 4', 10),
+  ...['faulty-bucket', 'faulty-etcd'].map((stage) =>
+    chaos(`chaos/${stage}`, `--stage ${stage} --short --parallel 3`, 10),
+  ),
   chaos('chaos/short-mixed', `--old ${neighbourCommit} --short --parallel 4`, 8),
   ...[1, 2].map((number) =>
     chaos(`chaos/mixed-${number}`, `--old ${neighbourCommit} --parallel 2`, 4, number * 1_000_000),
   ),
   ...['postgresql', 'postgresql-witness', 'postgresql-three'].flatMap(postgresqlChaos),
+  ...['postgresql-bucket', 'postgresql-etcd'].map((stage) =>
+    chaos(`chaos/${stage}`, `--stage ${stage} --parallel 2`, 40),
+  ),
 
   ...byFiles('packages', {
     install: 'content install npm rpm',

@@ -5,6 +5,7 @@ import {waitFor} from '../../cluster/harness/wait-for.ts';
 import {Machine, type Equip} from '../../recipes/kit/machine.ts';
 import {untilReady} from '../../recipes/kit/ready.ts';
 import {typeBlocks} from '../../recipes/kit/type-blocks.ts';
+import type {FaultyMedium} from '../medium/faulty-medium.ts';
 import {Clients, psql} from './clients.ts';
 import type {Blocks} from './set-up.ts';
 
@@ -16,6 +17,8 @@ export interface Database {
   readonly cluster: Cluster;
   readonly machines: readonly Machine[];
   readonly clients: Clients;
+  /** Set if the lease is in a medium that misbehaves. */
+  readonly medium?: FaultyMedium;
 }
 
 export interface Roles {

@@ -4,6 +4,7 @@ import {setTimeout as delay} from 'node:timers/promises';
 import type {Chance} from '../../../src/base/common/chance.ts';
 import type {Cluster} from '../../cluster/harness/cluster.ts';
 import type {Machine} from '../../recipes/kit/machine.ts';
+import type {FaultyMedium} from '../medium/faulty-medium.ts';
 import {block, cutPower, dataFolder} from './database.ts';
 
 export interface Aim {
@@ -11,6 +12,7 @@ export interface Aim {
   readonly one: Machine;
   readonly others: readonly Machine[];
   readonly chance: Chance;
+  readonly say: (text: string) => void;
 }
 
 interface Fault {
@@ -26,6 +28,13 @@ const killByFile = ({node}: Machine, file: string): Promise<unknown> =>
 
 const order = ({node}: Machine, ...words: readonly string[]): Promise<unknown> =>
   node.start(['ha', ...words], 'order');
+
+async function partition({cluster: {network}, one, others}: Aim): Promise<void> {
+  for (const other of others) {
+    await network.impair({from: one.name, to: other.name});
+    await network.impair({from: other.name, to: one.name});
+  }
+}
 
 const faults: readonly Fault[] = [
   {name: 'power cut', weight: 3, begin: ({cluster, one}) => cutPower(cluster, one)},
@@ -44,12 +53,7 @@ const faults: readonly Fault[] = [
   {
     name: 'partition',
     weight: 2,
-    async begin({cluster: {network}, one, others}) {
-      for (const other of others) {
-        await network.impair({from: one.name, to: other.name});
-        await network.impair({from: other.name, to: one.name});
-      }
-    },
+    begin: partition,
   },
   {
     name: 'witness lost',
@@ -92,6 +96,64 @@ const faults: readonly Fault[] = [
 
 const weighted = faults.flatMap((fault) => Array.from({length: fault.weight}, () => fault));
 
-export function drawFault(chance: Chance, {hasWitness}: {readonly hasWitness: boolean}): Fault {
+/** Faults of the medium during a partition. The watchdog covers a dead daemon and guard. */
+function drawMediumFault(chance: Chance, medium: FaultyMedium): Omit<Fault, 'weight'> {
+  const spoiled = async (aim: Aim): Promise<void> => {
+    const {one, others, say} = aim;
+    const victims = (chance.percent(70) ? [one] : [one, ...others]).map(({name}) => name);
+    const trouble = medium.drawTrouble(chance, victims, 0);
+    say(trouble.name);
+    await trouble.begin();
+    await partition(aim);
+  };
+  const inPartition = {name: 'medium misbehaves in a partition', begin: spoiled};
+  return chance.pick([
+    inPartition,
+    inPartition,
+    {
+      name: 'medium misbehaves in a partition, then a power cut',
+      async begin(aim) {
+        await spoiled(aim);
+        // By then a primary may have confirmed commits that its standby lacks.
+        await delay(chance.between(1_000, 7_000));
+        await cutPower(aim.cluster, aim.one);
+      },
+    },
+    {
+      name: 'medium restarts empty in a partition',
+      async begin(aim) {
+        await partition(aim);
+        await delay(chance.between(0, 6_000));
+        if (chance.percent(50)) await cutPower(aim.cluster, aim.one);
+        await medium.restartEmpty();
+        if (medium.kind !== 'etcd') return;
+        // The manual prescribes this after a witness has been rebuilt.
+        const running = [aim.one, ...aim.others].filter(({node}) => node.isUp);
+        for (const machine of running) await order(machine, 'daemon', 'reload');
+      },
+    },
+    {
+      name: 'daemon and guard killed and restarted in a partition',
+      async begin(aim) {
+        const {one} = aim;
+        medium.spoil(one.name, 'unavailable');
+        await partition(aim);
+        const pids = '$(head -n 1 /run/ha/daemon.pid) $(pgrep -x ha-guard)';
+        await one.node.exec(['sh', '-c', `kill -KILL ${pids}`]);
+        await one.node.exec(['rm', '-f', '/run/ha/ha.sock']);
+        await one.type('systemctl start ha');
+      },
+    },
+  ]);
+}
+
+const mediumPercent = 60;
+
+export function drawFault(
+  chance: Chance,
+  {hasWitness}: {readonly hasWitness: boolean},
+  medium: FaultyMedium | undefined,
+): Omit<Fault, 'weight'> {
+  if (medium !== undefined && chance.percent(mediumPercent)) return drawMediumFault(chance, medium);
   return chance.pick(weighted.filter(({needsWitness}) => hasWitness || needsWitness !== true));
 }

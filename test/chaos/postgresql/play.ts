@@ -47,19 +47,23 @@ export async function playPostgresql(
       process.stdout.write(`${said.at(-1)}\n`);
     };
     const cluster = await startCluster(stage.options);
+    let database: Database | undefined;
     try {
-      const run = {stage, database: await stage.setUp(cluster), totals, say};
+      database = await stage.setUp(cluster);
+      const run = {stage, database, totals, say};
       let primary = await settle(run);
       for (; next.done !== true; next = seeds.next()) {
         primary = await playSeed(run, primary, new Chance(next.value));
       }
     } catch (error) {
       const path = join(tmpdir(), `ha-chaos-${stage.name}-${next.value}.txt`);
-      say(`FOUND: ${String(error)}\nkept in ${path}`);
+      const found = [...(database?.clients.overlaps() ?? []), String(error)];
+      say(`FOUND: ${[...new Set(found)].join('\n')}\nkept in ${path}`);
       writeFileSync(path, [...said, ...logsOf(cluster)].join('\n'));
       totals.failed.push(next.value as number);
       next = seeds.next();
     } finally {
+      database?.medium?.addTo(totals);
       await cluster.close();
     }
   }
@@ -124,12 +128,12 @@ async function strike(run: Run, aim: Machine, chance: Chance): Promise<void> {
   const {cluster, machines} = database;
   const one = aim.node.isUp ? aim : machines.find(({node}) => node.isUp);
   if (one === undefined) return;
-  const {name, begin} = drawFault(chance, stage);
+  const {name, begin} = drawFault(chance, stage, database.medium);
   say(`${one.name}: ${name}`);
   one.node.thaw();
   const others = machines.filter((other) => other !== one && other.node.isUp);
   try {
-    await begin({cluster, one, others, chance});
+    await begin({cluster, one, others, chance, say});
     totals.add(name, 1);
   } catch (error) {
     // A node that is off, or is fenced meanwhile, can not be hit.
@@ -137,8 +141,9 @@ async function strike(run: Run, aim: Machine, chance: Chance): Promise<void> {
   }
 }
 
-async function mend({cluster, machines}: Database, which = machines): Promise<void> {
+async function mend({cluster, machines, medium}: Database, which = machines): Promise<void> {
   for (const {node} of machines) node.thaw();
+  medium?.heal();
   await cluster.network.heal();
   const mended = which.map((machine) =>
     // A fencing that was on its way may hit the boot.
@@ -169,6 +174,7 @@ async function settle(run: Run): Promise<Machine> {
   const {database} = run;
   const {machines} = database;
   await mend(database);
+  await database.medium?.untilTrusted(() => Promise.all(machines.map(revive)));
   const look = async (): Promise<Machine | undefined> => {
     for (const machine of machines) await revive(machine);
     // For a moment the status may still be that from before the fault.

@@ -3,8 +3,11 @@
 import type {Cluster, ClusterOptions} from '../../cluster/harness/cluster.ts';
 import {loseCachesWhenFenced} from '../../cluster/harness/power-switch.ts';
 import {watchdogPath, WatchdogStandIn} from '../../cluster/harness/reset-line.ts';
+import {bucketKey} from '../../cluster/kit/bucket.ts';
 import {Witness, witnessAddress} from '../../cluster/kit/witness.ts';
 import type {Machine} from '../../recipes/kit/machine.ts';
+import {FaultyMedium, mediumSections} from '../medium/faulty-medium.ts';
+import type {MediumKind} from '../medium/proxy.ts';
 import {cutPower, equipment, setUp, type Database} from './database.ts';
 import {hurried, recipeSection, replaced, unfenced, withThirdNode, type Blocks} from './set-up.ts';
 
@@ -38,6 +41,13 @@ export const postgresqlStages: readonly PostgresqlStage[] = [
     hasWitness: true,
     setUp: setUpWithWitness,
   },
+  ...(['bucket', 'etcd'] as const).map((kind) => ({
+    name: `postgresql-${kind}`,
+    options: {disk: 'none'} as const,
+    takeoverMs: 18_000,
+    hasWitness: false,
+    setUp: (cluster: Cluster) => setUpWithFaultyMedium(cluster, kind),
+  })),
   {
     name: 'postgresql-three',
     options: {...equipment, nodes: ['node1', 'node2', 'node3']},
@@ -45,11 +55,26 @@ export const postgresqlStages: readonly PostgresqlStage[] = [
   },
 ];
 
-/** No fence device: each machine has a watchdog, and holds a lease at the witness. */
 async function setUpWithWitness(cluster: Cluster): Promise<Database> {
   const witness = await Witness.plug(cluster);
   await witness.setUp('create', witnessAddress);
   const code = (await witness.must('witness', 'add', 'blue')).trim();
+  const commands = `ha witness use ${code}
+sed -i '/^.arbitrator#1.$/a ttl = 5s' /etc/ha/cluster.conf`;
+  return setUpWithLease(cluster, commands);
+}
+
+async function setUpWithFaultyMedium(cluster: Cluster, kind: MediumKind): Promise<Database> {
+  const medium = await FaultyMedium.plug(cluster, kind);
+  const commands = `(umask 077; echo '${bucketKey.trim()}' >/etc/ha/bucket.key)
+cat >>/etc/ha/cluster.conf <<'END'
+${mediumSections[kind].join('\n')}
+END`;
+  return {...(await setUpWithLease(cluster, commands)), medium};
+}
+
+/** No fence device: each machine has a watchdog, and a lease that these commands configure. */
+async function setUpWithLease(cluster: Cluster, commands: string): Promise<Database> {
   const more = `cat >>/etc/ha/cluster.conf <<'END'
 [watchdog]
 device = ${watchdogPath}
@@ -57,8 +82,7 @@ mode = required
 timeout = ${watchdogMs}ms
 assume = external-watchdog
 END
-ha witness use ${code}
-sed -i '/^.arbitrator#1.$/a ttl = 5s' /etc/ha/cluster.conf
+${commands}
 `;
   const timed = hurried(recipeSection('Set up'), dead);
   const blocks = replaced(unfenced(timed), /^ha init$/gm, `$&\n${more.replaceAll('$', '$$$$')}`);

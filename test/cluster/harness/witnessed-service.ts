@@ -35,8 +35,9 @@ export interface WitnessedService {
 /**
  * `refuse`: exit code 1. `lie`: exit code 0, and nothing was done. `hang`: SIGTERM is ignored.
  * `slow`: it does its work after 8 s, which is longer than the leases of the tests.
+ * `wait`: it does its work when the trouble is mended.
  */
-export type Trouble = 'refuse' | 'lie' | 'hang' | 'slow';
+export type Trouble = 'refuse' | 'lie' | 'hang' | 'slow' | 'wait';
 
 export interface ServiceBehaviour {
   /** Seconds that `start` takes before the process is there. Default 0. */
@@ -79,6 +80,7 @@ misbehave() {
   case "$trouble" in
   lie) exit 0 ;;
   slow) sleep 8; return 0 ;;
+  wait) while [ -e "${shared}/${name}.$(hostname).$1" ]; do sleep 0.05; done; return 0 ;;
   hang) trap '' TERM; sleep 1000 ;;
   esac
   exit 1

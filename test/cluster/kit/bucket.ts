@@ -14,7 +14,7 @@ export const bucketKey = `${account.accessKeyId}:${account.secretAccessKey}\n`;
 const stores = {minio: ['minio-server', 'minio'], seaweedfs: ['seaweedfs', 'weed']} as const;
 export type StoreName = keyof typeof stores;
 
-async function programOf(store: StoreName): Promise<string> {
+export async function programOf(store: StoreName): Promise<string> {
   const [name, program] = stores[store];
   const folder = `/var/cache/understudy-tests/${name}`;
   if (!existsSync(`${folder}/.complete`)) {
