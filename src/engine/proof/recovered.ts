@@ -1,7 +1,7 @@
 /**
  * Limits the deadline of a service whose daemon and guard have both died. The other nodes count the
- * lease from the last renewal of the previous daemon, so the new one must not presume a fresh lease.
- * It keeps to the saved deadline until it has obtained a lease of its own.
+ * lease from the last renewal of the previous daemon, so the new one must not presume a fresh
+ * lease. It keeps to the saved deadline until it has obtained a lease of its own.
  */
 
 import type {SavedDeadlines} from '../../guard/types.ts';
