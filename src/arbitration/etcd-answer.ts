@@ -58,6 +58,9 @@ export function judgeAnswer(path: string, {status, text}: HttpAnswer): Judged {
   return judgeError(detail, status, numberIn(error, 'code') ?? numberIn(error, 'grpc_code'));
 }
 
+/** How a witness refuses a kind of request that it does not pass on to etcd. */
+export const unlistedRequest = 'the witness does not permit this request';
+
 /** True if etcd has said that its database is full. It then still reads, and renews leases. */
 export const isFull = (detail: string): boolean => detail.includes('database space exceeded');
 

@@ -8,6 +8,7 @@
 
 import {isDeepStrictEqual} from 'node:util';
 import {z} from 'zod';
+import {unlistedRequest} from '../arbitration/etcd-answer.ts';
 import {parsed, trialWriteBody} from '../arbitration/etcd-wire.ts';
 import {err, ok, type Result} from '../base/common/result.ts';
 import {prefixOf} from './record.ts';
@@ -107,6 +108,6 @@ export function requestReader(name: string): RequestReader {
     if (read?.success === true) return ok({path, leases: [], ttlMs: 0, writes: [], ...read.data});
     const issue = read?.error.issues[0];
     const why = issue === undefined ? '' : `: ${issue.path.join('.') || 'body'}: ${issue.message}`;
-    return err(`the witness does not permit this request${why.slice(0, 200)}`);
+    return err(`${unlistedRequest}${why.slice(0, 200)}`);
   };
 }

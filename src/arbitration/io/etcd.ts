@@ -8,7 +8,7 @@ import {isDeepStrictEqual} from 'node:util';
 import type {ArbiterConfig, ArbiterFiles} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {ArbiterAnswer, ArbiterOutcome, ArbiterQuestion, WriteFault} from '../arbiter.ts';
-import {isFull} from '../etcd-answer.ts';
+import {isFull, unlistedRequest} from '../etcd-answer.ts';
 import {probeBody, probedLease, showsChanges, storedIn} from '../etcd-readback.ts';
 import {
   field,
@@ -43,6 +43,12 @@ type Good = ArbiterOutcome & {readonly ok: true};
 /** An outcome, with the raft term of its response. */
 type Reading = {readonly ok: true; readonly term: string; readonly outcome: Good} | Fault;
 
+interface KeptAlive {
+  readonly ok: true;
+  readonly term: string;
+  readonly ttlMs: number;
+}
+
 /** The guard sends its request to each member at once, and these writes compete with each other. */
 const writeTriesMax = 4;
 
@@ -64,6 +70,12 @@ export class EtcdArbiter {
    * renewal signs the entries again.
    */
   #isSealed = false;
+  /**
+   * True if the server is a witness, which does not report a lease's remaining time. That is not
+   * needed there, because both ends of the connection authenticate each other and no gateway fits
+   * in between.
+   */
+  #isWitness = false;
   /** The entries in the last response. Null until there has been one. */
   #stored: StoredEntries | null = null;
 
@@ -138,11 +150,8 @@ export class EtcdArbiter {
     untilMs: number,
   ): Promise<ArbiterOutcome> {
     const {leaseId} = question;
-    const kept = await this.#post('/v3/lease/keepalive', {ID: leaseId}, untilMs);
-    if (!kept.ok) return kept;
-    const alive = readKeepAlive(kept.body);
-    if (alive === null)
-      return this.#reject('the response to a lease renewal is not a valid etcd response');
+    const alive = await this.#keepAlive(leaseId, untilMs);
+    if (!alive.ok) return alive;
     // A renewal that writes `member` is confirmed by reading that entry back.
     const needsProbe = alive.ttlMs > 0 && question.member === null;
     const probed = needsProbe ? await this.#probe(leaseId, untilMs) : true;
@@ -160,6 +169,27 @@ export class EtcdArbiter {
     if (done && !this.#isSealed) await this.#sealAnew(outcome, untilMs);
     const writeFault = done && question.testsWrite === true ? await this.#testWrite(untilMs) : null;
     return {...outcome, grantedMs: alive.ttlMs, done, ...(writeFault !== null && {writeFault})};
+  }
+
+  /**
+   * Restarts the lease's TTL, and reads the remaining time back. The entries alone cannot show that
+   * a renewal has arrived, because they also exist during the rest of the previous TTL.
+   */
+  async #keepAlive(leaseId: string, untilMs: number): Promise<KeptAlive | Fault> {
+    const sentMs = this.#options.nowMs();
+    const kept = await this.#post('/v3/lease/keepalive', {ID: leaseId}, untilMs);
+    if (!kept.ok) return kept;
+    const alive = readKeepAlive(kept.body);
+    if (alive === null)
+      return this.#reject('the response to a lease renewal is not a valid etcd response');
+    if (alive.ttlMs === 0 || this.#isWitness) return {ok: true, ...alive};
+    const left = await this.#post('/v3/lease/timetolive', {ID: leaseId}, untilMs);
+    this.#isWitness = !left.ok && left.detail.endsWith(unlistedRequest);
+    if (!left.ok) return this.#isWitness ? {ok: true, ...alive} : left;
+    // etcd rounds the remaining time down to whole seconds.
+    const leftMsMax = ((numberIn(left.body, 'TTL') ?? 0) + 1) * 1_000;
+    const isRenewed = this.#options.nowMs() + leftMsMax >= sentMs + alive.ttlMs;
+    return isRenewed ? {ok: true, ...alive} : this.#reject(notFromEtcd);
   }
 
   /** Reads this node's `node` entry alone (see `probeBody`). True if it has this lease. */

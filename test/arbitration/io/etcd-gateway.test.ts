@@ -115,6 +115,21 @@ describe.skipIf(!hasEtcd)('etcd behind a gateway', {timeout: 30_000}, () => {
     }
   });
 
+  it('counts no renewal that the gateway has confirmed without passing it on', async () => {
+    const {gateway, own, leaseId, renew} = await pair();
+    await good(own, renew());
+    const confirmed = gateway.passed.findLast(({path}) => path.endsWith('/keepalive'))!;
+    gateway.lie = (path) => (path === confirmed.path ? confirmed.answer : undefined);
+    const secondsLeft = async (): Promise<number> => {
+      const left = await deliver('/v3/lease/timetolive', JSON.stringify({ID: leaseId}));
+      return Number((JSON.parse(left) as {TTL: string}).TTL);
+    };
+    await expect.poll(secondsLeft, {timeout: 10_000}).toBeLessThan(58);
+    expect(await ask(own, renew())).toMatchObject({ok: false, fault: 'unreachable'});
+    gateway.lie = () => undefined;
+    expect((await good(own, renew())).done).toBe(true);
+  });
+
   it('does not take a repeated answer to the read of one entry for all entries', async () => {
     const {gateway, own, renew} = await pair();
     await good(own, renew());
