@@ -12,7 +12,7 @@ import type {ArbiterConfig} from '../../config/types.ts';
 import type {Chance} from '../../base/common/chance.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {VirtualClock} from '../../base/common/virtual-clock.ts';
-import {EtcdStore, type Change} from './etcd-store.ts';
+import {EtcdStore, type Change, type StorePorts} from './etcd-store.ts';
 import {MediumFaults, type MediumMode} from './medium-faults.ts';
 
 /** `lossy`: half of the requests and half of the answers are lost. */
@@ -37,6 +37,8 @@ export class SimEtcd {
   #replica: EtcdStore | null = null;
   /** The changes that have not reached the other replica yet, oldest first. */
   readonly #unsent: {readonly atMs: number; readonly to: EtcdStore; readonly change: Change}[] = [];
+  /** The stores that the fault `redirect` has given to single nodes. */
+  readonly #strays = new Map<NodeName, EtcdStore>();
   #clusterId = 'simulated';
   #hasMajority = true;
 
@@ -45,16 +47,9 @@ export class SimEtcd {
     this.#clock = clock;
     this.#chance = chance;
     this.faults = new MediumFaults(clock);
-    this.#store = new EtcdStore({
-      clock,
-      chance,
-      nodes: [...config.files.keys()],
-      ttlMs: config.ttlMs,
-      hasMajority: () => this.#hasMajority,
-      onChange: (from, change) => {
-        const to = from === this.#store ? this.#replica : this.#store;
-        if (to !== null) this.#unsent.push({atMs: clock.nowMs(), to, change});
-      },
+    this.#store = this.#createStore((from, change) => {
+      const to = from === this.#store ? this.#replica : this.#store;
+      if (to !== null) this.#unsent.push({atMs: clock.nowMs(), to, change});
     });
   }
 
@@ -76,6 +71,12 @@ export class SimEtcd {
     const before = new Set(this.faults.remote);
     this.#replicate();
     this.faults.set(node, mode, ms);
+    if (this.faults.modeOf(node) !== 'redirect') this.#strays.delete(node);
+    if (mode === 'redirect')
+      this.#strays.set(
+        node,
+        this.#createStore(() => undefined),
+      );
     if (this.faults.remote.has(node) && !before.has(node)) {
       this.#replica ??= this.#store.fork();
       this.#store.handOver(node, this.#replica);
@@ -153,6 +154,12 @@ export class SimEtcd {
     });
   }
 
+  #createStore(onChange: StorePorts['onChange']): EtcdStore {
+    const {files, ttlMs} = this.#config;
+    const ports = {clock: this.#clock, chance: this.#chance, nodes: [...files.keys()], ttlMs};
+    return new EtcdStore({...ports, hasMajority: () => this.#hasMajority, onChange});
+  }
+
   #later(ms: number, run: () => void): void {
     this.#clock.at(this.#clock.nowMs() + ms, run);
   }
@@ -197,7 +204,7 @@ export class SimEtcd {
   }
 
   #storeOf(node: NodeName): EtcdStore {
-    return this.faults.remote.has(node) ? this.#replica! : this.#store;
+    return this.#strays.get(node) ?? (this.faults.remote.has(node) ? this.#replica! : this.#store);
   }
 }
 

@@ -12,7 +12,7 @@ import type {VirtualClock} from '../../base/common/virtual-clock.ts';
 import type {Work} from '../../base/common/work.ts';
 import type {SlotMedium} from '../../heartbeat/medium/round.ts';
 import type {SimProcess} from './guard/process.ts';
-import {MediumFaults} from './medium-faults.ts';
+import {MediumFaults, type MediumMode} from './medium-faults.ts';
 
 export const pathModes = ['ok', 'slow', 'hang', 'eio'] as const;
 export type PathMode = (typeof pathModes)[number];
@@ -131,6 +131,12 @@ export abstract class SharedDisk<Data = unknown> {
     path.mode = mode;
     if (mode === 'hang') return;
     for (const run of path.held.splice(0)) run();
+  }
+
+  setFault(node: NodeName, mode: MediumMode, ms: number): void {
+    if (this.faults.modeOf(node) === 'redirect') this.attach(node, this.volumeNumber(node));
+    if (mode === 'redirect') this.#path(node).volume = new Map();
+    this.faults.set(node, mode, ms);
   }
 
   /** True if the node's path works, and the medium has given no reason to distrust it. */

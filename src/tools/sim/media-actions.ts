@@ -57,7 +57,7 @@ export function applyToMedia(media: Media, action: MediumAction): void {
   }
   for (const node of media.nodes) {
     if (action.node !== '*' && action.node !== node) continue;
-    for (const {faults} of disks) faults.set(node, action.mode, action.ms);
+    for (const disk of disks) disk.setFault(node, action.mode, action.ms);
     etcd?.setFault(node, action.mode, action.ms);
   }
 }

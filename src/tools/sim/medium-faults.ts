@@ -15,10 +15,11 @@ import type {VirtualClock} from '../../base/common/virtual-clock.ts';
  * - `throttle`: the medium accepts one write to an object in `ms`.
  * - `lag`: the node uses a second replica, and writes reach the other replica after `ms`.
  * - `split`: the node uses a second replica, and the replication stops.
+ * - `redirect`: the node reaches another store, which is empty and has the same identifier.
  * - `ok` ends the fault. If the node used a second replica, the replicas catch up and become one.
  */
 export const timedModes = ['delay', 'duplicate', 'stale', 'throttle', 'lag'] as const;
-export const plainModes = ['ok', 'discard', 'gateway', 'split'] as const;
+export const plainModes = ['ok', 'discard', 'gateway', 'split', 'redirect'] as const;
 export type MediumMode = (typeof timedModes)[number] | (typeof plainModes)[number];
 
 /** `medium` is the name of a disk or bucket, `etcd`, or `*` for all of them. */

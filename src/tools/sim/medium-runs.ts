@@ -149,6 +149,7 @@ function requestFault(setting: Setting, node: string): Action {
   const [mode, ms] = chance.pick<readonly [MediumMode, number]>([
     ['discard', 0],
     ['gateway', 0],
+    ['redirect', 0],
     ['stale', timeMs],
     ['delay', timeMs],
     ['duplicate', timeMs],
@@ -198,14 +199,17 @@ function mediumAlone(setting: Setting): Steps {
   return [...morning(setting), ...Array.from({length: chance.between(1, 3)}, one).flat()];
 }
 
-/** The medium mistreats a node's requests, from shortly before or after its links fail. */
+/** The medium fails or is replaced shortly before or after a node's links fail. */
 function partition(setting: Setting): Steps {
   const {chance, nodes} = setting;
   const cut = chance.percent(80) ? owner : chance.pick(nodes);
-  const begin = requestFault(setting, chance.pick([cut, cut, cut, '*', chance.pick(nodes)]));
   const gapMs = chance.pick([0, 0, chance.between(0, 3_000), pause(setting)]);
+  const begin = chance.percent(80)
+    ? requestFault(setting, chance.pick([cut, cut, cut, '*', chance.pick(nodes)]))
+    : restore(setting, gapMs);
   return [
     ...morning(setting),
+    ...(begin.verb === 'replace' ? afterBackup(setting) : []),
     ...(chance.percent(70)
       ? [begin, gapMs, ...links('cut', cut)]
       : [...links('cut', cut), gapMs, begin]),
