@@ -13,10 +13,10 @@ export const media: readonly Defect[] = [
     by,
   },
   {
-    name: 'medium: a restored medium testifies about the time before the restore',
-    file: 'ownership/medium-trust.ts',
-    find: 'brokenMs < sinceMs',
-    replace: 'sinceMs > -Infinity',
+    name: 'medium: a replaced or restored medium is taken for the original',
+    file: 'engine/media/history.ts',
+    find: 'trust.replaced = why;',
+    replace: "if (why !== '') return;",
     by,
   },
   {
