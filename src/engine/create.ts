@@ -125,8 +125,6 @@ function emptyEngine(options: EngineOptions): Engine {
     ownDevice: {attempt: 0, askedMs: null, calls: []},
     deferred: [],
     stall: new Stall(),
-    judgedAny: false,
-    readyNewsCount: 0,
     alarms: new Map(),
     contests: contestsIn(config),
     out: [],
@@ -191,6 +189,7 @@ const nothingReported = {
   rotation: 0,
   isPartial: false,
   claimsDigest: null,
+  readyNewsCount: 0,
 } as const;
 
 const noTrouble = {
@@ -198,6 +197,7 @@ const noTrouble = {
   storageFault: null,
   reviewLeft: 0,
   duplicateNode: false,
+  judgedAny: false,
 } as const;
 
 const notLeaving = {

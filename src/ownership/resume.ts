@@ -139,18 +139,25 @@ function doubtAbout(question: Question, peer: PeerRuntime): Refusal | null {
   const {endMs} = service.lease.suspension!;
   const isSilent = !isAlive(peer) || peer.signMs < endMs;
   if (isSilent && hasNotClaimed(question, peer)) return null;
-  if (claimOf(service, peer)?.unseen === true || hasForgotten(engine, service, peer.name))
-    return no('outcome-unknown', `${peer.name} has lost its saved state, and may have run it`);
-  const isRestarted = peer.incarnation > 0 && !hasRunSince(engine, peer, endMs);
-  if (isRestarted && !witnessHasNoClaim(question, peer)) {
-    const restart = `the daemon on ${peer.name} has restarted during the suspension`;
-    return no('outcome-unknown', `${restart}, and its predecessor may have run the service`);
-  }
+  const forgetful = mayHaveForgotten(question, peer);
+  if (forgetful !== null) return forgetful;
   const passed = passPeer({...question, peer});
   if (!passed.ok) return passed;
   if (isAlive(peer)) return unacknowledged(question, peer);
   if (peer.left && peer.complete) return null;
   return no('outcome-unknown', `${peer.name} is out now, but may have run the service meanwhile`);
+}
+
+/** Refuses for good if the peer might have run the service without remembering it. */
+function mayHaveForgotten(question: Question, peer: PeerRuntime): Refusal | null {
+  const {engine, service} = question;
+  if (claimOf(service, peer)?.unseen === true || hasForgotten(engine, service, peer.name))
+    return no('outcome-unknown', `${peer.name} has lost its saved state, and may have run it`);
+  const {endMs} = service.lease.suspension!;
+  const isRestarted = peer.incarnation > 0 && !hasRunSince(engine, peer, endMs);
+  if (!isRestarted || witnessHasNoClaim(question, peer)) return null;
+  const restart = `the daemon on ${peer.name} has restarted during the suspension`;
+  return no('outcome-unknown', `${restart}, and its predecessor may have run the service`);
 }
 
 /** A takeover by a lease needs the disks and etcd if there are both, so either is enough here. */

@@ -59,6 +59,8 @@ function answerOf(command: Command, at: string): string {
       );
     case 'confirm-dead':
       return `${command.node} counts as dead until it is heard again`;
+    case 'reset-medium':
+      return `${at} treats ${command.medium} as new`;
     case 'shutdown':
       return `${at} says goodbye`;
     default:

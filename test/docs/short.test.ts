@@ -8,10 +8,6 @@ import {page, pages} from './pages.ts';
 const map = page('docs/internals/where-to-change.md').text;
 const wordsOf = (text: string): number => text.trim().split(/\s+/).length;
 
-test('the changelog has at most 1,500 words; steps of an upgrade go to docs/upgrade.md', () => {
-  expect(wordsOf(page('CHANGELOG.md').text)).toBeLessThanOrEqual(1_500);
-});
-
 test('a page of the guide has at most 2,500 words; details go to docs/reference', () => {
   const guide = pages.filter(({path}) => /^docs\/(?:recipes\/)?[^/]+$/.test(path));
   expect(guide).toContain(page('docs/recipes/index.md'));

@@ -61,6 +61,7 @@ beforeEach(() => {
       openBeside: () => undefined,
       learn: (link, node, address) => void done.push(`learn ${link} ${node} ${address}`),
       writeSlot: (disk) => void done.push(`slot ${disk}`),
+      readSlots: (disk) => void done.push(`read ${disk}`),
     },
     arbiter: {ask: (id) => void done.push(`ask ${id}`)},
     watchdog: {

@@ -74,8 +74,10 @@ export const excuses: readonly RemediedExcuse<Suspect>[] = [
     covers: ({sight}) => sight !== null && sight.isCloned && !sight.isHeard,
   },
   {
-    when: 'A machine that was removed from the cluster takes a service over with its old files.',
-    remedy: 'Disable `ha` on it.',
+    when:
+      'A removed machine boots with its old configuration, learns of its removal from no node, ' +
+      'disk, bucket or witness, and takes a service over.',
+    remedy: 'Run `systemctl disable --now ha` on it, or reinstall it.',
     covers: ({sight}) => sight !== null && sight.hasRemovedUs && sight.proof !== null,
   },
   {
