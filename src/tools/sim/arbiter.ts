@@ -181,11 +181,11 @@ export class SimEtcd {
       const isStale = faults.modeOf(node) === 'stale' && replaced() !== expected;
       return isStale ? unseen : this.#outcome(node, done);
     };
-    // A renewal that writes no entry is confirmed by a read that shows the lease.
-    const pretend = (): ArbiterOutcome =>
-      expected === null
-        ? this.#outcome(node, this.#storeOf(node).holds(node, question.leaseId))
-        : unseen;
+    // A renewal that writes no entry is confirmed by reading the lease's remaining time back.
+    const pretend = (): ArbiterOutcome => {
+      const isKept = expected === null && this.#storeOf(node).seemsRenewed(question.leaseId);
+      return isKept ? this.#outcome(node, true) : unseen;
+    };
     faults.write(node, {store, pretend, answer});
   }
 

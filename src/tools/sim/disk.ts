@@ -30,7 +30,7 @@ export interface Item<Data> {
    * only partly written or because the disk was rolled back to an older image.
    */
   readonly writtenMs: number | null;
-  /** The version that this one has replaced, and when. It is kept only while a reader may get it. */
+  /** The version that this one has replaced, and when. It is kept only during a fault. */
   readonly replaced?: {readonly item: Item<Data>; readonly atMs: number};
 }
 

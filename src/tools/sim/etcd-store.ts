@@ -92,8 +92,11 @@ export class EtcdStore {
     return question.kind === 'read' || !question.member ? null : (member?.revision ?? 0);
   }
 
-  holds(node: NodeName, leaseId: string): boolean {
-    return this.#row(node).present?.leaseId === leaseId;
+  /** True if the remaining time of the lease, in the whole seconds of etcd, could be a full TTL. */
+  seemsRenewed(leaseId: string): boolean {
+    const {clock, ttlMs} = this.#ports;
+    const leftMs = (this.#leases.get(leaseId) ?? 0) - clock.nowMs();
+    return (Math.floor(leftMs / 1_000) + 1) * 1_000 >= ttlMs;
   }
 
   /** Carries out a request. Returns false if its condition does not hold. */
@@ -141,7 +144,7 @@ export class EtcdStore {
     if (present !== null && this.#leases.delete(present.leaseId)) to.#prolong(present.leaseId);
   }
 
-  /** Applies a change of the other replica. As with `etcdctl make-mirror`, it gets a new revision. */
+  /** Applies a change of the other replica. It gets a new revision, as with `make-mirror`. */
   mirror({node, key, entry}: Change): void {
     const revision = this.#next();
     Object.assign(this.#row(node), {[key]: entry && {...entry, revision}});

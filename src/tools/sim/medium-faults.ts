@@ -32,7 +32,7 @@ export type MediumAction =
       /** Zero for the modes without a time. */
       readonly ms: number;
     }
-  /** Replaces the medium by one with the content of `ageMs` ago, or by an empty one if it is null. */
+  /** The new medium has the content of `ageMs` ago, or is empty if that is null. */
   | {
       readonly verb: 'replace';
       readonly medium: string;
