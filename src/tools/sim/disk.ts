@@ -9,9 +9,8 @@ import type {DiskConfig} from '../../config/types.ts';
 import type {Chance} from '../../base/common/chance.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {VirtualClock} from '../../base/common/virtual-clock.ts';
-import type {Work} from '../../base/common/work.ts';
+import type {Timers, Work} from '../../base/common/work.ts';
 import type {SlotMedium} from '../../heartbeat/medium/round.ts';
-import type {SimProcess} from './guard/process.ts';
 import {MediumFaults, type MediumMode} from './medium-faults.ts';
 
 export const pathModes = ['ok', 'slow', 'hang', 'eio'] as const;
@@ -48,7 +47,7 @@ interface Path<Data> {
 /** A process that accesses the disk. */
 export interface DiskUser {
   readonly node: NodeName;
-  readonly process: SimProcess;
+  readonly process: Timers & {readonly isAlive: boolean; readonly isPowered: boolean};
   /** `request` is the guard's process that only writes the request for the long lease. */
   readonly role: 'daemon' | 'watcher' | 'request';
 }
