@@ -33,6 +33,7 @@ import type {NodeName} from '../base/common/ids.ts';
 import type {Leases, LeasesLeft} from '../state/own-leases.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {arbiterLeaseEndMs} from './arbiter.ts';
+import {whyNoLease} from './medium-trust.ts';
 import {quorumLeaseEndMs, isCountedOut, shortQuorumEndMs} from './quorum.ts';
 import type {Engine} from '../state/state.ts';
 
@@ -215,8 +216,10 @@ export function isAwareArbiter({config, ownLease}: Engine): boolean {
 
 /** The deadlines that a request on the disks, or one in etcd, would give. */
 export function longEndsMs(engine: Engine): {readonly diskMs: number; readonly arbiterMs: number} {
+  // A request in a replaced medium may never reach the nodes that still use the original.
+  const distrusted = engine.config.disks.filter(({id}) => whyNoLease(engine, id) !== null);
   return {
-    diskMs: diskLeaseEndMs(engine, 'proven', new Set()),
+    diskMs: diskLeaseEndMs(engine, 'proven', new Set(distrusted.map(({id}) => id))),
     arbiterMs: engine.arbiter.lease.untilMs - lastStepsMs,
   };
 }

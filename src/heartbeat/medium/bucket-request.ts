@@ -43,7 +43,9 @@ export class RequestObject {
     const objects = this.#objects;
     const reads = [objects.get(`${this.#node}.slot`), this.read()] as const;
     const [slot, first] = yield* together(objects.timers, reads);
-    const matching = decodeObject(slot?.text ?? '')?.matching ?? 'none';
+    // The request extends the daemon's last write, so it is worthless in a store that lacks it.
+    if (slot === null) throw new BucketFault("the store has lost this node's slot");
+    const matching = decodeObject(slot.text)?.matching ?? 'none';
     const how = {matching, untilMs: steps.untilMs, beforeSending: () => steps.sending()};
     let replaces = first;
     for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
