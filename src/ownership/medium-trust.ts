@@ -55,14 +55,9 @@ export function distrustOf(engine: Engine, id: string, peer: PeerRuntime): strin
 }
 
 /** True if the medium has not passed the test with this peer, although the test is possible. */
-export function needsTest(engine: Engine, trust: MediumTrust, peer: PeerRuntime): boolean {
-  return canTest(engine, peer) && !trust.verified.has(peer.name);
-}
-
-/** Without receipts from the peer, only a slot that stands still is noticed (slot-trust.ts). */
-export function canTest({config}: Engine, peer: PeerRuntime): boolean {
-  // peer 0.5: it sends no receipts.
-  return peer.sendsReceipts && config.links.length > 0;
+export function needsTest({config}: Engine, trust: MediumTrust, peer: PeerRuntime): boolean {
+  // peer 0.5: it sends no receipts, so only a slot that stands still is noticed (slot-trust.ts).
+  return peer.sendsReceipts && config.links.length > 0 && !trust.verified.has(peer.name);
 }
 
 /**

@@ -123,7 +123,7 @@ export async function resetMedium(invocation: Invocation, medium: string): Promi
   const missed = meant.filter((one) => !reached.includes(one)).map(({name}) => name);
   const command = {verb: 'reset-medium', medium} as const;
   const steps = reached.map(({name: node}): Step => {
-    return {node, command, title: `reset ${printable(medium)} on ${node}`, duty: 'needed'};
+    return {node, command, title: `reset ${printable(medium)} on ${node}`, duty: 'each'};
   });
   const rest = `The command did not reach ${missed.join(', ')}. Run it there too.`;
   return missed.length === 0

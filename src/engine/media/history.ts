@@ -5,10 +5,9 @@
  * use the original, so the medium grants no lease until it has been verified with them.
  */
 
-import {canTest} from '../../ownership/medium-trust.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import {isOlder, type MediumTrust, type Version} from '../../state/medium-trust.ts';
-import type {PeerRuntime} from '../../state/peer.ts';
+import {isOff, type PeerRuntime} from '../../state/peer.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
 import {saveTrust} from './saved-trust.ts';
 
@@ -46,25 +45,28 @@ export function noteVersion(
 /** Call this when the medium has turned out to be another one, or to have lost data. */
 export function noteReplaced(engine: Engine, trust: MediumTrust, why: string): void {
   trust.replaced = why;
+  engine.guard.isStale = true;
   breakHistory(engine, trust, why);
 }
 
 /**
- * Accepts a replaced medium once every peer is known to use it too. An operator's confirmation that
- * a peer is dead stands in for that peer.
+ * Accepts a replaced medium once the peers are known to use it too. A node that is known to be off
+ * is not waited for, provided that another peer shares the medium or an operator has confirmed all
+ * of them dead.
  */
 export function acceptIfShared(engine: Engine, trust: MediumTrust): void {
   if (trust.replaced === null) return;
-  const isSharing = (peer: PeerRuntime): boolean =>
-    peer.confirmedDead !== null ||
-    trust.verified.has(peer.name) ||
-    (!canTest(engine, peer) && hasWrittenSince(engine, trust, peer));
-  if ([...engine.peers.values()].every(isSharing)) accept(engine, trust);
+  const peers = [...engine.peers.values()];
+  const others = peers.filter((peer) => !isSharedWith(engine, trust, peer));
+  const isExcused = (peer: PeerRuntime): boolean =>
+    peer.confirmedDead !== null || (others.length < peers.length && (peer.left || isOff(peer)));
+  if (others.every(isExcused)) accept(engine, trust);
 }
 
-function hasWrittenSince(engine: Engine, {id, brokenMs}: MediumTrust, peer: PeerRuntime): boolean {
-  const track = engine.peerView.tracksOf(peer.name).find(({medium}) => medium.id === id);
-  return track !== undefined && track.lastMs > brokenMs;
+/** Without a working link, a slot that changes is the only evidence that can be had. */
+function isSharedWith(engine: Engine, trust: MediumTrust, {name}: PeerRuntime): boolean {
+  const slot = engine.peerView.tracksOf(name).find(({medium}) => medium.id === trust.id);
+  return trust.verified.has(name) || (slot !== undefined && slot.lastMs > trust.brokenMs);
 }
 
 /** Lets a replaced medium grant leases again. Its history stays broken. */
