@@ -36,6 +36,7 @@ export function checkWitnessAnswer(
     const peer = engine.peers.get(row.node);
     if (peer === undefined) continue;
     checkLease(engine, row, issuedMs);
+    checkEntries(engine, row, {revision, issuedMs});
     // Revisions belong to the whole etcd, so they are valid for every daemon of the peer.
     const shown = {incarnation: peer.incarnation, sequence: revision};
     checkReceipt(engine, trust, {peer, issuedMs, shown});
@@ -66,6 +67,29 @@ function checkLease(engine: Engine, {node, present, member}: ArbiterRow, issuedM
   const isLater = awaited.sentAfterMs > leaseless.sinceMs + config.arbiter!.ttlMs;
   if (isLater && awaited.heardMs <= issuedMs)
     disqualify(engine, trust, `it does not show ${engine.node} the lease that ${node} holds`);
+}
+
+/**
+ * Two mirrors can be at the same revision, because each counts the writes of its own node. A read
+ * at the revision of a peer's receipt must therefore also show the entries with which that peer has
+ * joined, unless the witness has lost its data in the meantime.
+ */
+function checkEntries(
+  engine: Engine,
+  {node, present, member}: ArbiterRow,
+  {revision, issuedMs}: {readonly revision: number; readonly issuedMs: number},
+): void {
+  const trust = trustOf(engine);
+  const {awaited} = onMediumOf(trust, node);
+  if (awaited === null || awaited.heardMs > issuedMs || revision < awaited.receipt.position) return;
+  if (trust.replaced !== null || trust.brokenMs >= awaited.heardMs) return;
+  const isShown = present !== null || (member?.life ?? 0) >= awaited.incarnation;
+  if (!isShown && engine.peerView.twinMs(node, engine.nowMs) === 0)
+    disqualify(
+      engine,
+      trust,
+      `it does not show ${engine.node} the entries that ${node} has written`,
+    );
 }
 
 /** Call this after each response that counts, and before a heartbeat is sent. */
