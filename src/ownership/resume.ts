@@ -14,7 +14,7 @@ import {isHeld} from './arbiter.ts';
 import {findsNoClaim, hasRunSince} from './claim.ts';
 import {hasForgotten} from './doubts.ts';
 import type {Reading} from './evidence.ts';
-import {witnessVouches} from './medium-trust.ts';
+import {isUnbrokenSince, witnessVouches} from './medium-trust.ts';
 import {peersOf} from './instance.ts';
 import {contenders, isAwareArbiter, NodeLease} from './node-lease.ts';
 import {passPeer} from './pass-peers.ts';
@@ -156,8 +156,18 @@ function mayHaveForgotten(question: Question, peer: PeerRuntime): Refusal | null
   const {endMs} = service.lease.suspension!;
   const isRestarted = peer.incarnation > 0 && !hasRunSince(engine, peer, endMs);
   if (!isRestarted || witnessHasNoClaim(question, peer)) return null;
+  if (isWitnessAwaited(engine, endMs))
+    return no('no-right', 'the witness has not yet confirmed that there was no takeover');
   const restart = `the daemon on ${peer.name} has restarted during the suspension`;
   return no('outcome-unknown', `${restart}, and its predecessor may have run the service`);
+}
+
+/** True if the witness works and could vouch, but has not granted the long lease yet. */
+function isWitnessAwaited(engine: Engine, sinceMs: number): boolean {
+  const {config, arbiter} = engine;
+  if (config.arbiter === null || arbiter.fault !== null || arbiter.markedUs !== null) return false;
+  const hasLease = isHeld(engine) && isAwareArbiter(engine);
+  return !hasLease && isUnbrokenSince(engine, config.arbiter.id, sinceMs);
 }
 
 /** A takeover by a lease needs the disks and etcd if there are both, so either is enough here. */

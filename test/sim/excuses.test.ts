@@ -122,10 +122,10 @@ describe('the rule about hiccups', () => {
 
   it.each<[string | null, string, string, string]>([
     [null, 'disks=0 quorum=stop', 'run 3s', 'node2'],
-    ['L6', 'disks=0 quorum=stop', 'ha node3 shutdown; run 3s', 'node2'],
+    [null, 'disks=0 quorum=stop', 'ha node3 shutdown; run 3s', 'node2'],
     [null, 'disks=0 quorum=stop', 'ha node3 shutdown; run 3s', 'node1'],
-    ['L6', 'disks=1', 'run 3s', 'node1 node2'],
-    ['L6', 'disks=1', 'ha node3 shutdown; run 3s', 'node1 node2'],
+    [null, 'disks=1', 'run 3s', 'node1 node2'],
+    ['L6', 'disks=0 etcd=yes', 'ha node3 shutdown; run 3s', 'node1 node2'],
     ['L6', 'disks=0 etcd=yes', 'run 3s', 'node1 node2'],
   ])('breaks %s by a restart with %s, after "%s" and new daemons on %s', (broken, ...words) => {
     const [proof, beforeCrash, nodes] = words;

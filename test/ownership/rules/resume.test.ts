@@ -58,6 +58,7 @@ cases('beside a living peer a service', refusal, suspended, {
   'not if the daemon of the peer has restarted since': ['outcome-unknown', restarted(10_000)],
   'resumes if that daemon was heard before the deadline': [null, restarted(10_001)],
   'resumes beside a new daemon if the witness has no claim': [null, restarted(1_000), witness],
+  'waits for a lease on that witness': ['no-right', restarted(1_000), witness, noLease],
   'not if that witness was restored': [
     'outcome-unknown',
     restarted(1_000),

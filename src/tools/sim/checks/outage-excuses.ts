@@ -108,6 +108,11 @@ function isAbsenceForgotten({world, service, owner, left, restarted}: Hiccup): b
 /** The suspension can not be resumed. It is given up once the silent node is proven out. */
 const isInDoubt = (hiccup: Hiccup): boolean => isAbsenceForgotten(hiccup) && reachesReserve(hiccup);
 
+function isPeerUnvouched({world, owner, restarted, verbs}: Hiccup): boolean {
+  const hasWitness = world.etcd !== null && !verbs.has('etcd') && !verbs.has('etcd-members');
+  return !hasWitness && [...restarted].some((node) => node !== owner);
+}
+
 type OutageExcuse = Excuse<Hiccup> & {readonly costs: Harm};
 
 const ownExcuses: readonly OutageExcuse[] = [
@@ -136,10 +141,10 @@ const ownExcuses: readonly OutageExcuse[] = [
   {
     when:
       'The daemon of another node restarts while the service is suspended, so that ' +
-      '[its report](#the-end-of-a-suspension) might come from a restored state directory.',
+      '[its report](#the-end-of-a-suspension) might come from a restored state directory, and ' +
+      'no witness works all along.',
     costs: 'restart',
-    covers: (hiccup) =>
-      reachesReserve(hiccup) && [...hiccup.restarted].some((node) => node !== hiccup.owner),
+    covers: (hiccup) => reachesReserve(hiccup) && isPeerUnvouched(hiccup),
   },
   {
     when: 'At the end of the lease a process waits for its storage, and neither freezes nor dies.',
