@@ -69,7 +69,7 @@ const goneBack =
 const faults: Readonly<Record<DropReason, string>> = {
   'truncated': 'is incomplete: the device is too small',
   'oversized': 'is longer than a record',
-  'bad-magic': 'contains no heartbeat record: another program has written to it',
+  'bad-magic': 'contains no heartbeat record: it was erased, or another program overwrote it',
   'bad-version': 'was written by another version of ha',
   'other-cluster': 'belongs to another cluster',
   'unknown-sender': 'was written by another node',

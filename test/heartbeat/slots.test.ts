@@ -158,13 +158,13 @@ describe('a slot that must not be believed is down, with the reason, and never a
       'foreign data',
       () => new Uint8Array(1_024).fill(0xe5),
       'bad-magic',
-      'contains no heartbeat record: another program has written to it',
+      'contains no heartbeat record: it was erased, or another program overwrote it',
     ],
     [
       'wiped',
       () => new Uint8Array(1_024),
       'bad-magic',
-      'contains no heartbeat record: another program has written to it',
+      'contains no heartbeat record: it was erased, or another program overwrote it',
     ],
     [
       'of another cluster',

@@ -50,7 +50,7 @@ export const reasons = {
   'copy-unheard': 'another node may have written without this one, and might have newer data',
   'disk-wait': "the other node's lease has not expired yet",
   'disk-unreadable':
-    'the shared disk has failed or can not be trusted, so it proves no expired lease',
+    'the shared disk or bucket has failed or cannot be trusted, so it proves no expired lease',
   'medium-disqualified':
     'the nodes do not see the same data in a shared disk, bucket or witness, so it grants no lease',
   'medium-replaced':
@@ -63,7 +63,8 @@ export const reasons = {
     'the other node might have lost quorum only moments ago, so its services might still run',
   'no-quorum': 'this node has no majority: it is in contact with too few nodes',
   'arbiter-wait': 'the other node might still hold its lease on the witness',
-  'arbiter-unreachable': 'the witness does not answer, so no lease can be checked or renewed',
+  'arbiter-unreachable':
+    'the witness does not answer or cannot be trusted, so no lease can be checked or renewed',
   'arbiter-no-member':
     'the other node never had a lease on this witness, so its missing lease proves nothing',
   'arbiter-back': 'this node can reach the witness again, and holds a lease there',
