@@ -48,7 +48,7 @@ describe('a table of keys', () => {
 
 describe('a key of cluster.conf is in the digest if and only if it has `agree`', () => {
   /** Values for keys that accept none of the usual ones. */
-  const more = ['10.9.0.7', '128', 'node1 node2 node3'];
+  const more = ['10.9.0.7', '128', 'node1 node2 node3', 'https://s3.example.com/leases/red'];
   /** The other lines of the section, for keys that the usual ones do not permit. */
   const beside: Readonly<Record<string, readonly string[]>> = {
     no_quorum: ['name = blue', 'nodes = node1 node2 node3'],

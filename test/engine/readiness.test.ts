@@ -182,6 +182,8 @@ describe.each(moves)('$verb', (command) => {
     for (const desk of desks) desk.give({type: 'reload', config: {...before, links}});
     run(desks, 50);
     expect(one.engine.peers.get(node2)?.proven).toBe(false);
+    // The owner counts as overdue until it has been heard again, so node2 probes the service.
+    desks[1].probe('down');
     one.command(command);
     run(desks, 2_500);
     expect(replies(one).filter(({exit}) => exit !== exitCodes.done)).toEqual([]);

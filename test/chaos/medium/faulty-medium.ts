@@ -9,7 +9,6 @@ import {startOnStation} from '../../cluster/harness/station-process.ts';
 import {waitFor} from '../../cluster/harness/wait-for.ts';
 import {programOf, withBucket} from '../../cluster/kit/bucket.ts';
 import {askView} from '../../cluster/kit/status.ts';
-import type {Totals} from '../totals.ts';
 import {mediumFaults, type MediumFault, type MediumKind} from './proxy.ts';
 
 const station = {name: 'medium', number: 91};
@@ -117,7 +116,7 @@ export class FaultyMedium {
   }
 
   /** Adds how many requests each fault has affected. A fault that met none has tested nothing. */
-  addTo(totals: Totals): void {
+  addTo(totals: {add: (what: string, count: number) => void}): void {
     const affected = this.#read('affected').split('\n');
     for (const [fault, text] of Object.entries(mediumFaults)) {
       const count = affected.filter((one) => one === fault).length;
