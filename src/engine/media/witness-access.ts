@@ -70,9 +70,10 @@ function checkLease(engine: Engine, {node, present, member}: ArbiterRow, issuedM
 }
 
 /**
- * Two mirrors can be at the same revision, because each counts the writes of its own node. A read
- * at the revision of a peer's receipt must therefore also show the entries with which that peer has
- * joined, unless the witness has lost its data in the meantime.
+ * An idle witness is not written again, so a mirror that has missed a peer's write would pass every
+ * later test. One miss therefore disqualifies it, unless it has lost its data in the meantime. Two
+ * mirrors can be at the same revision, because each counts the writes of its own node, so the read
+ * must also show the entries with which the peer has joined.
  */
 function checkEntries(
   engine: Engine,
@@ -81,9 +82,10 @@ function checkEntries(
 ): void {
   const trust = trustOf(engine);
   const {awaited} = onMediumOf(trust, node);
-  if (awaited === null || awaited.heardMs > issuedMs || revision < awaited.receipt.position) return;
+  if (awaited === null || awaited.heardMs > issuedMs) return;
   if (trust.replaced !== null || trust.brokenMs >= awaited.heardMs) return;
-  const isShown = present !== null || (member?.life ?? 0) >= awaited.incarnation;
+  const hasJoined = present !== null || (member?.life ?? 0) >= awaited.incarnation;
+  const isShown = hasJoined && revision >= awaited.receipt.position;
   if (!isShown && engine.peerView.twinMs(node, engine.nowMs) === 0)
     disqualify(
       engine,
