@@ -6,6 +6,7 @@ import {waitFor} from './harness/wait-for.ts';
 import {arbitratorSection, EtcdMembers} from './kit/etcd.ts';
 import {pulsing} from './kit/guarded.ts';
 import {pairTest, type Pair, type PairOptions} from './kit/pair.ts';
+import {untilWitnessReady} from './kit/witness-ready.ts';
 
 /** More than two leases. A stop that must not happen can only be waited for. */
 const leasesMs = 11_000;
@@ -18,7 +19,7 @@ async function alone(pair: Pair, {disk}: PairOptions): Promise<void> {
   const members = disk === 'none' ? await EtcdMembers.start(pair.cluster) : null;
   await pair.start();
   await pair.untilRuns('node1', 'node2');
-  if (members !== null) await waitFor('node1 has its lease', () => members.hasLease('node1'));
+  if (members !== null) await untilWitnessReady(pair, members);
   // After a clean shutdown the long lease would keep the service, and not the lease watcher.
   pair.daemon('node2').signal('SIGKILL');
   await pair.daemon('node2').ended;
@@ -76,7 +77,7 @@ pairTest('the last node rides out an outage of etcd', media['etcd']!, async (pai
   const members = await EtcdMembers.start(pair.cluster);
   await pair.start();
   await pair.untilRuns('node1', 'node2');
-  await waitFor('node2 has its lease', () => members.hasLease('node2'));
+  await untilWitnessReady(pair, members);
   await pair.must('node2', 'daemon', 'stop', '--yes');
   await waitFor('node1 has told etcd of its long lease', async () =>
     (await members.entry('member/node1')).includes('extraMs'),

@@ -6,6 +6,7 @@ import {arbitratorSection, EtcdMembers} from './kit/etcd.ts';
 import {neverSuspended} from './kit/guarded.ts';
 import {pairTest, serviceName, type Pair, type PairOptions} from './kit/pair.ts';
 import {waitFor} from './harness/wait-for.ts';
+import {untilWitnessReady} from './kit/witness-ready.ts';
 
 /** Longer than dead time, lease, and what etcd takes to end one: what could happen has happened. */
 const quietMs = 15_000;
@@ -16,10 +17,7 @@ async function running(pair: Pair): Promise<EtcdMembers> {
   const members = await EtcdMembers.start(pair.cluster);
   await pair.start();
   await pair.untilRuns('node1', 'node2');
-  // A service may start before its node has a lease. Without one the arbiter proves nothing.
-  for (const name of ['node1', 'node2']) {
-    await waitFor(`${name} has its lease`, () => members.hasLease(name));
-  }
+  await untilWitnessReady(pair, members);
   return members;
 }
 

@@ -2,10 +2,10 @@
 
 import {expect} from 'vitest';
 import type {HoldView} from '../../../src/state/view.ts';
-import {waitFor} from '../harness/wait-for.ts';
 import {arbitratorSection, EtcdMembers} from './etcd.ts';
 import type {Pair, PairOptions} from './pair.ts';
 import {askView} from './status.ts';
+import {untilWitnessReady} from './witness-ready.ts';
 
 export const leases = {
   disk: {disk: 'faulty'},
@@ -51,9 +51,7 @@ export async function runGuarded(
   const names = pair.cluster.nodes.map(({name}) => name);
   await pair.start();
   await pair.untilRuns('node1', ...names.slice(1));
-  for (const name of etcd === null ? [] : names) {
-    await waitFor(`${name} has its lease`, () => etcd?.hasLease(name));
-  }
+  if (etcd !== null) await untilWitnessReady(pair, etcd);
   await expect.poll(async () => (await holdOf(pair))?.loose).toEqual(loose);
 }
 
