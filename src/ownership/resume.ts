@@ -134,7 +134,7 @@ function keepsInstance(engine: Engine, service: ServiceRuntime, peer: PeerRuntim
 }
 
 function doubtAbout(question: Question, peer: PeerRuntime): Refusal | null {
-  const {engine, service} = question;
+  const {service} = question;
   // After a pause of this machine a silent peer still counts as alive for a dead time.
   const {endMs} = service.lease.suspension!;
   const isSilent = !isAlive(peer) || peer.signMs < endMs;
