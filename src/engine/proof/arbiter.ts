@@ -310,6 +310,8 @@ function apply(engine: Engine, config: ArbiterConfig, answered: Answered): void 
         `the witness confirms that the lease of ${peer} has ended (revision ${revision})`,
       );
       record(engine, {kind: 'peer', service: null, cause: why, data: {peer, revision}});
+      // The claim is a proof also for a service that is waiting for fencing.
+      markAllDirty(engine);
     }
   }
 }

@@ -193,7 +193,10 @@ export class NeedlessEnd implements Observer {
   #hasLease(node: NodeName): boolean {
     const {world} = this.#ledger;
     const {disks, etcd} = world;
-    const writes = disks.every((disk) => disk.serves(node) && !disk.isCopy(node));
+    // A renewal is worthless on a disk that another node does not read, whichever has the copy.
+    const writes = disks.every(
+      (disk) => disk.serves(node) && !world.nodes.some((one) => disk.isCopy(one)),
+    );
     return (
       !isExcused(doubtfulLease, {ledger: this.#ledger, node}) &&
       (disks.length > 0 ? writes : etcd?.serves(node) === true)
