@@ -27,7 +27,7 @@ _ha() {
     '') words="alert apply array carp check clear completion config confirm-dead daemon demo dr drain drill events explain fence freeze freeze-start freeze-stop hb help history hook import init invite join key links metrics mon monitor node patch proxy relocate replay report restart run schedule simulate st start status stop switch sync takeover thaw timeline undrain unfreeze version web why witness" ;;
     status|st) flags="--conf --state --run --nodename --help --json --node --compact --check --all" words="$(ha completion services 2>/dev/null)" ;;
     monitor|mon) flags="--conf --state --run --nodename --help --node --all" words="" ;;
-    hb|links) flags="--conf --state --run --nodename --help --json --node" words="" ;;
+    hb|links) flags="--conf --state --run --nodename --help --json --node --reset" words="" ;;
     explain|why) flags="--conf --state --run --nodename --help --json --node --all" words="$(ha completion services 2>/dev/null)" ;;
     events) flags="--conf --state --run --nodename --help --json --node --follow --limit --service" words="" ;;
     history) flags="--conf --state --run --nodename --help --json --node --limit" words="$(ha completion services 2>/dev/null)" ;;

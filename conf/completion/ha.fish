@@ -76,6 +76,7 @@ complete -c ha -n '__fish_seen_subcommand_from hb links' -l nodename -r -d 'name
 complete -c ha -n '__fish_seen_subcommand_from hb links' -l help -s h -d 'show this help'
 complete -c ha -n '__fish_seen_subcommand_from hb links' -l json -d 'print JSON, for scripts'
 complete -c ha -n '__fish_seen_subcommand_from hb links' -l node -s n -r -d 'send the command to this node'
+complete -c ha -n '__fish_seen_subcommand_from hb links' -l reset -r -d 'treat this disk, bucket or witness as new, and verify it again'
 complete -c ha -f -n '__fish_seen_subcommand_from explain why' -a '(ha completion services 2>/dev/null)'
 complete -c ha -n '__fish_seen_subcommand_from explain why' -l conf -r -d 'configuration directory (HA_CONF)'
 complete -c ha -n '__fish_seen_subcommand_from explain why' -l state -r -d 'state directory (HA_STATE)'
