@@ -9,7 +9,7 @@ import {initialised} from '../cli/initialised.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {disk, healthy, holding, local, multicast, other, own, peerLink} from '../status/views.ts';
 import {node, node1, node2, peerNode, service} from '../status/views.ts';
-import {specialWords} from '../tidy/special-words.ts';
+import {internalCodes} from './internal-codes.ts';
 
 const web = `[DEFAULT]
 nodes = node1 node2
@@ -55,10 +55,10 @@ async function typed(view: DaemonView, line: string, programName = 'ha'): Promis
 }
 
 describe.each(['status', 'status web', 'explain web'])('ha %s', (line) => {
-  test('says nothing of leases while all is well, and needs no other word', async () => {
+  test('says nothing of leases while all is well, and shows no internal code', async () => {
     const text = await typed(withWitness(), line);
     expect(text).not.toMatch(/lease|etcd|\.\.\.\./i);
-    expect(specialWords(text)).toEqual([]);
+    expect(internalCodes(text)).toEqual([]);
     expect(text).toMatchSnapshot();
   });
 

@@ -8,7 +8,7 @@ import {readdirSync, readFileSync, writeFileSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
 import {reasons, type ReasonCode} from '../../src/base/common/reasons.ts';
 import {remediesFor} from '../../src/operator/status/remedies.ts';
-import {specialWords} from '../tidy/special-words.ts';
+import {internalCodes} from './internal-codes.ts';
 import {playSituation, readSituation} from './situation.ts';
 
 const directory = new URL('./situations/', import.meta.url);
@@ -35,7 +35,7 @@ describe('the screen', () => {
     expect(broken, text).toEqual([]);
     // First: an update keeps nothing that does not help.
     expect(isAsSaid, text).toBe(true);
-    expect(specialWords(text), text).toEqual([]);
+    expect(internalCodes(text), text).toEqual([]);
     if (process.env['UPDATE'] === '1') {
       writeFileSync(new URL(name, directory), source + rule + text);
     } else expect(text).toBe(golden);

@@ -7,7 +7,7 @@ import {headline} from '../../src/operator/status/headline.ts';
 import {servingOf} from '../../src/operator/status/serving.ts';
 import {naming} from '../naming.ts';
 import {Stage} from '../sim/stage.ts';
-import {specialWords} from '../tidy/special-words.ts';
+import {internalCodes} from './internal-codes.ts';
 import {Console} from './console.ts';
 
 const pairs = {
@@ -45,10 +45,10 @@ test.each(Object.entries(pairs))('no link is blamed for a power cut: %s', async 
   expect(screens).toContain('web runs on node2');
   expect(screens).not.toMatch(ofOneWay);
   expect(screens).not.toMatch(/hb#\d to node1/);
-  expect(specialWords(screens)).toEqual([]);
+  expect(internalCodes(screens)).toEqual([]);
   const events = (await (await Console.open(stage, 'node2')).ha(['events'])).stdout;
   expect(events).toContain('takeover from node1');
-  expect(specialWords(events)).toEqual([]);
+  expect(internalCodes(events)).toEqual([]);
 });
 
 test('a link that fails in one direction is named, and its node is not', async () => {
@@ -71,10 +71,10 @@ test('a standby reads as one, and a stop by order as a stop', async () => {
   const stage = started(pairs.replicated);
   const desk = await Console.open(stage, 'node2');
   expect((await desk.ha(['status'])).stdout).toMatch(/^web +STARTED, primary +STANDBY$/m);
-  expect(specialWords((await desk.ha(['stop', 'web'])).stdout)).toEqual([]);
+  expect(internalCodes((await desk.ha(['stop', 'web'])).stdout)).toEqual([]);
   const screens = await watch(stage, 1);
   expect(screens).toContain('web is stopped by order');
-  expect(specialWords(screens)).toEqual([]);
+  expect(internalCodes(screens)).toEqual([]);
   expect((await desk.ha(['status', '-c'])).stdout).toContain('node1=FROZEN_STOP');
   for (const verb of ['status', 'explain']) {
     expect((await desk.ha([verb, 'web', '--all'])).stdout).toContain('epoch');
@@ -103,7 +103,7 @@ test('a freeze is said in plain words, whichever command meets it', async () => 
   }
   expect(said[2]).toContain('it is STARTED (frozen)');
   expect(said[4]).toContain('web is STOPPED (frozen)');
-  expect(specialWords(said.join(''))).toEqual([]);
+  expect(internalCodes(said.join(''))).toEqual([]);
 });
 
 test('on the last node a drain names a command that ends the service', async () => {

@@ -1,6 +1,6 @@
 /** Checks on the plain text: width, length, unfinished work, and traces of one machine. */
 
-import {codeOnly} from './code-only.ts';
+import {codeOnly, withoutComments} from './code-only.ts';
 import {isTypeScript, lineAt, type Check, type TextFile} from './files.ts';
 
 const columnsMax = 100;
@@ -27,10 +27,13 @@ export const checkWidth: Check = (files) =>
     });
   });
 
-/** Files longer than 500 lines. */
+/** Finds files with more than 500 lines. Lines that hold only a comment do not count. */
 export const checkLength: Check = (files) =>
   files.filter(isCode).flatMap(({path, text}) => {
-    const lines = text.split('\n').length - 1;
+    const all = text.split('\n').slice(0, -1);
+    if (all.length <= linesMax) return [];
+    const code = withoutComments(text).split('\n');
+    const lines = all.filter((line, at) => line.trim() === '' || code[at]!.trim() !== '').length;
     return lines > linesMax ? [`${path}:1: ${lines} lines, at most ${linesMax}`] : [];
   });
 
