@@ -54,8 +54,8 @@ test('docs/reference/rules.md has the conditions of a start, in their order', ()
 });
 
 test('docs/safety.md has each excuse of the simulator', () => {
-  const rows = excuses.map(({when, remedy}) => [when, remedy]);
-  expectTable('docs/safety.md', '| a service may run twice if | to avoid it |', rows);
+  const rows = excuses.map(({when, example, remedy}) => [when, example, remedy]);
+  expectTable('docs/safety.md', '| cause | example | how to avoid it |', rows);
 });
 
 test.each([

@@ -17,25 +17,40 @@ import {
 } from './suspect.ts';
 import type {Suspect} from './suspect.ts';
 
-export const excuses: readonly RemediedExcuse<Suspect>[] = [
+interface SplitBrainCase extends RemediedExcuse<Suspect> {
+  readonly example: string;
+}
+
+export const excuses: readonly SplitBrainCase[] = [
   {
-    when: 'The class is `address` or `none`, and the nodes do not hear each other.',
-    remedy: 'Use `exclusive` or `data`.',
+    when: 'The service has class `address` or `none`, and the nodes cannot reach each other.',
+    example:
+      'The switch between two working nodes fails. Each node considers the other one dead, and ' +
+      'both configure the service address.',
+    remedy: 'Use class `exclusive` or `data`.',
     covers: (suspect) =>
       (suspect.serviceClass === 'address' || suspect.serviceClass === 'none') &&
       isUnresolved(suspect),
   },
   {
-    when: 'A whole machine is paused for longer than its lease, and is not fenced.',
-    remedy: 'Use `data`, with fencing.',
+    when: "The owner's whole machine is paused for longer than its lease, and it is not fenced.",
+    example:
+      "A snapshot pauses node1's virtual machine, and node2 takes over. When node1 resumes, its " +
+      'service runs for a moment before the guard can act.',
+    remedy: 'Use class `data` with fencing.',
     covers: (suspect) =>
       isOutleased(suspect) &&
       suspect.nowMs <
         suspect.circumstances.suspendedUntilMs(suspect.machine.node) + returnMs(suspect),
   },
   {
-    when: 'Daemon and guard of a node are both dead or stopped, without fencing or a watchdog.',
-    remedy: 'Use `data`, with a watchdog or fencing.',
+    when:
+      'Both the daemon and the guard on the owner are dead or stopped, and the cluster has ' +
+      'neither fencing nor a watchdog.',
+    example:
+      'A script kills both processes on node1 but leaves the service running. The lease ' +
+      'expires, nothing on node1 enforces that, and node2 takes over.',
+    remedy: 'Use class `data` with a watchdog or fencing.',
     covers: (suspect) =>
       isOutleased(suspect) &&
       !wasBackInTime(suspect) &&
@@ -43,8 +58,12 @@ export const excuses: readonly RemediedExcuse<Suspect>[] = [
   },
   {
     when:
-      'The node is not fenced, and its guard may not reset it: a process survives SIGKILL with ' +
-      '`guard_reset = no`, or a stop is late or fails while the nodes share one machine.',
+      'The guard cannot stop the service and is not allowed to reset the node, and the node is ' +
+      'not fenced. Resets are forbidden by `guard_reset = no`, and when the nodes share one ' +
+      'machine.',
+    example:
+      'With `guard_reset = no`, a process on node1 is blocked in I/O and survives SIGKILL. It ' +
+      'continues its work after node2 has taken over.',
     remedy: 'Allow the reset, and give each node its own machine.',
     covers: (suspect) =>
       isOutleased(suspect) &&
@@ -52,59 +71,95 @@ export const excuses: readonly RemediedExcuse<Suspect>[] = [
         (sharesMachine(suspect.ledger.world.config) && isUnresolved(suspect))),
   },
   {
-    when: 'An operator confirms that a running node is dead, and no sign of life contradicts that.',
-    remedy: 'Check its power first.',
+    when:
+      'An operator confirms that a node is dead while it is still running, and no heartbeat ' +
+      'arrives to contradict the operator.',
+    example: 'node1 is only disconnected, but somebody runs `ha confirm-dead node1` on node2.',
+    remedy: 'Check that the machine is powered off before you confirm.',
     covers: ({sight}) => sight?.reason === 'operator-confirmed-dead' && !sight.contradicts,
   },
   {
-    when: 'A node that was confirmed dead comes back unheard, while the other node has no lease.',
-    remedy: 'Repair its links before you start it.',
+    when:
+      'A node that was confirmed dead boots again without contact to its peer, while that peer ' +
+      'holds no lease.',
+    example:
+      'node2 runs the service without the heartbeat disk after `ha confirm-dead`. node1 boots ' +
+      "with broken network links, finds node2's lease expired, and takes over.",
+    remedy: 'Repair the heartbeat links before you boot the node.',
     covers: ({sight}) =>
       (sight?.proof === 'P2' || sight?.proof === 'P3') && sight.believesUsDead && !sight.isHeard,
   },
   {
-    when: 'A fence device reports a running node as off, and the node misses a heartbeat.',
-    remedy: 'Test the device with `ha fence`.',
+    when:
+      'A fence device wrongly reports a running node as powered off, at a moment when that node ' +
+      'misses a heartbeat.',
+    example:
+      'The section `[fence#node1]` names the outlet of another machine. node2 reads "off" from ' +
+      'it and takes over while node1 is running.',
+    remedy: 'Test each fence device with `ha fence`.',
     covers: ({ledger, machine, sight}) =>
       sight?.reason === 'fenced' && ledger.isLiedAbout(machine.node),
   },
   {
-    when: 'A duplicate speaks for a node, and the machine that runs the service is not heard.',
-    remedy: 'Boot a duplicated machine without a network.',
+    when:
+      "A cloned machine sends heartbeats under a node's name while the real node, which runs " +
+      'the service, is unreachable.',
+    example:
+      "A clone of node1's virtual machine reports that the service is stopped, so node2 starts " +
+      'it.',
+    remedy: 'Boot a cloned machine without a network.',
     covers: ({sight}) => sight !== null && sight.isCloned && !sight.isHeard,
   },
   {
     when:
-      'A removed machine boots with its old configuration, learns of its removal from no node, ' +
-      'disk, bucket or witness, and takes a service over.',
-    remedy: 'Run `systemctl disable --now ha` on it, or reinstall it.',
+      'A machine that was removed from the cluster boots with its old configuration, and no ' +
+      'node, disk, bucket or witness tells it about its removal.',
+    example:
+      'The removed node3 boots during a blackout, sees from the fence devices that its former ' +
+      'peers are off, and takes over. They start the service too when they return.',
+    remedy: 'Run `systemctl disable --now ha` on a removed machine, or reinstall it.',
     covers: ({sight}) => sight !== null && sight.hasRemovedUs && sight.proof !== null,
   },
   {
     when:
-      'A node gets a copy of the shared disk, and the links fail before the nodes have heard ' +
-      'each other for two dead times of the disk.',
-    remedy: 'Read `ha status` after you move storage.',
+      'One node is attached to a copy of the heartbeat disk, and the network links fail before ' +
+      "the nodes can notice that, which can take twice the disk's dead time.",
+    example:
+      'A storage migration gives node1 a clone of the LUN, and the network fails a second ' +
+      "later. Each node renews its lease on its own disk, and sees the other's lease expire.",
+    remedy: 'Check `ha status` after you move storage.',
     covers: ({sight}) => sight !== null && sight.hasUnseenCopy && !sight.isHeard,
   },
   {
     when:
-      'A stop command exits with 0 and leaves the program running outside the cgroup of the ' +
-      'service, and the check wrongly says "down".',
-    remedy: 'Let the check look for the process, or use `type = systemd` or `simple`.',
+      "A stop command reports success but leaves the program running outside the service's " +
+      'cgroup, and the health check wrongly reports it as down.',
+    example:
+      'An init script loses its PID file, so both `stop` and `status` overlook a server that ' +
+      'was restarted by hand. A switchover then starts a second one.',
+    remedy: 'Make the check look for the process itself, or use `type = systemd` or `simple`.',
     covers: ({machine, service}) => machine.resourcesOf(service.name).some((one) => one.isHidden),
   },
   {
-    when: 'Somebody starts a second copy by hand, until a check finds it or while it is frozen.',
-    remedy: 'Use `ha start`.',
+    when:
+      'Somebody starts the service by hand on a second node. The overlap lasts until a health ' +
+      'check finds it, or for as long as the service is frozen.',
+    example: 'An administrator runs `systemctl start nginx` on the passive node.',
+    remedy: 'Start services with `ha start`.',
     covers: ({byHand, service, machine, rival}) =>
       byHand.isUnnoticed(service, machine.node) ||
       (byHand.isManual(service, machine.node) &&
         [machine, rival].some(({node}) => byHand.isFrozen(service, node))),
   },
   {
-    when: 'After one of these cases the stop of one copy lasts, or fails after a start by hand.',
-    remedy: 'Keep `stop_timeout` short, and end by hand what the status shows as STOP_FAILED.',
+    when:
+      'The nodes have noticed one of the cases above, but the surplus instance is slow to stop, ' +
+      'or it was started by hand and fails to stop.',
+    example:
+      'node1 gives way after a partition, but its stop script takes two minutes. Both instances ' +
+      'run until the script finishes.',
+    remedy:
+      'Keep `stop_timeout` short. If the status shows STOP_FAILED, stop the instance by hand.',
     covers: (suspect) =>
       (stoppingSinceMs(suspect) ?? -1) > suspect.sinceMs ||
       (suspect.byHand.isManual(suspect.service, suspect.machine.node) &&
