@@ -22,40 +22,45 @@ import {flexKeys} from './options/flex.ts';
 export const multicastKeys = {
   type: {type: 'choice', choices: ['multicast', 'unicast', 'disk', 'bucket'], agree: true},
   iface: key.word(
-    'Interface. Without it the routing table decides, and two links may use one cable.',
-    {otherwise: 'as the routing table says', scoped: true},
+    'The network interface of this link. If you omit it, the routing table decides, and two ' +
+      'links may end up on the same cable.',
+    {otherwise: 'chosen by the routing table', scoped: true},
   ),
-  address: key.ip('Own address, if the interface has several.', {
-    otherwise: 'address of the interface',
-    scoped: true,
-  }),
-  group: key.group('Multicast group. N is the number of the section.', {
+  address: key.ip(
+    "This node's address on the link. Set it if the interface has several addresses.",
+    {otherwise: "the interface's address", scoped: true},
+  ),
+  group: key.group('The multicast group. In the default, N is the number of the section.', {
     otherwise: '239.192.71.N; ff12::71:N if `address` is IPv6',
     agree: true,
   }),
-  port: key.integer('UDP port.', {range: [1, 65_535], otherwise: '10000 + N - 1', agree: true}),
-  ttl: key.integer('Routers that a frame may pass. 1 stays in the local network.', {
-    range: [1, 255],
-    default: 1,
-  }),
-  loopback: key.boolean('Yes only for two daemons on one machine.', {
-    otherwise: 'yes on `lo`, else no',
-  }),
-  dead: key.duration('Silence after which this link is down.', {
-    range: ['200ms', '1h'],
-    otherwise: '`dead` of `[cluster]`',
-    agree: true,
-  }),
+  port: key.integer('The UDP port.', {range: [1, 65_535], otherwise: '10000 + N - 1', agree: true}),
+  ttl: key.integer(
+    'The time to live of the heartbeat packets, which limits how many routers they can ' +
+      'cross. With 1, they stay in the local network.',
+    {range: [1, 255], default: 1},
+  ),
+  loopback: key.boolean(
+    'Whether heartbeats are also delivered to the sending machine. Enable this only to run ' +
+      'two daemons on one machine.',
+    {otherwise: 'yes on `lo`, otherwise no'},
+  ),
+  dead: key.duration(
+    'The dead time of this link, that is, the time without a heartbeat after which it counts ' +
+      'as down.',
+    {range: ['200ms', '1h'], otherwise: '`dead` in `[cluster]`', agree: true},
+  ),
 } as const;
 
 /** `[hb#N]` with `type = unicast`. */
 export const unicastKeys = {
   type: multicastKeys.type,
   iface: multicastKeys.iface,
-  address: key.ip('Address on this link, one for each node: `address@node1`, `address@node2`.', {
-    scoped: true,
-    agree: true,
-  }),
+  address: key.ip(
+    "A node's address on this link. Set one for each node, as `address@node1` and " +
+      '`address@node2`.',
+    {scoped: true, agree: true},
+  ),
   port: {...multicastKeys.port, scoped: true},
   dead: multicastKeys.dead,
 } as const;
@@ -63,13 +68,13 @@ export const unicastKeys = {
 /** `[hb#N]` with `type = disk`. */
 export const diskKeys = {
   type: multicastKeys.type,
-  device: key.path('Block device that all nodes share, best by `/dev/disk/by-id`.', {
-    scoped: true,
-    agree: true,
-  }),
+  device: key.path(
+    'The block device that all nodes share. Prefer a stable path under `/dev/disk/by-id`.',
+    {scoped: true, agree: true},
+  ),
   slot: key.integer(
-    'First block of the slot of a node, in blocks of 512 bytes. Write it for every node or for ' +
-      'none.',
+    "The first block of a node's slot, counted in blocks of 512 bytes. Set it either for " +
+      'every node or for none.',
     {
       range: [0, slotBlockMax],
       otherwise: 'position in `nodes` x `slot_blocks`',
@@ -77,28 +82,30 @@ export const diskKeys = {
       agree: true,
     },
   ),
-  slot_blocks: key.integer('Size of a slot. Small slots need several writes for many services.', {
-    range: [1, slotBlocksMax],
-    otherwise: 'distance between the slots, at most 64',
-    agree: true,
-  }),
-  io: key.duration(
-    'Longest time for one read or write (D). Set it longer than a path failover of the storage ' +
-      'takes. Dead time, lease and takeover grow with it.',
-    {range: ['50ms', '1m'], otherwise: '1s, fast 250ms', agree: true},
+  slot_blocks: key.integer(
+    'The size of a slot, in blocks. If the slots are small and there are many services, a ' +
+      'node needs several writes to report them all.',
+    {range: [1, slotBlocksMax], otherwise: 'distance between the slots, at most 64', agree: true},
   ),
-  renew: key.duration('Interval between two writes (R).', {
-    range: ['50ms', '5m'],
-    otherwise: '2 x io',
-    agree: true,
-  }),
+  io: key.duration(
+    'The longest time that one read or write may take (D). Set it higher than the duration ' +
+      'of a path failover in your storage. The dead time, the lease and the takeover time all ' +
+      'grow with it.',
+    {range: ['50ms', '1m'], otherwise: '1s; 250ms with `profile = fast`', agree: true},
+  ),
+  renew: key.duration(
+    "The interval between two lease renewals (R). Each renewal is a write to the node's slot.",
+    {range: ['50ms', '5m'], otherwise: '2 x io', agree: true},
+  ),
   lease: key.duration(
-    'How long a node may run its services after its last write, if no other node acknowledges ' +
-      'it (L). At least renew + 6 x io (I3).',
+    'The length of the lease (L), that is, how long a node may run its services after its ' +
+      'last write if no other node acknowledges its heartbeats. It must be at least renew + 6 ' +
+      'x io (I3).',
     {range: ['200ms', '1h'], otherwise: 'renew + 6 x io', agree: true},
   ),
   dead: key.duration(
-    'A slot that does not change for this long is silent. At least 3 x renew + 2 x io (I2).',
+    "The dead time of this link. If a node's slot does not change for this long, the node " +
+      'counts as unreachable on this link. It must be at least 3 x renew + 2 x io (I2).',
     {range: ['200ms', '1h'], otherwise: '3 x renew + 2 x io', agree: true},
   ),
 } as const;
@@ -109,21 +116,25 @@ export const diskKeys = {
  */
 export const retryKeys = {
   start_retries: key.integer(
-    'Immediate [retries](reference/states.md#retries-after-a-failed-start) of a failed start, ' +
-      'before other nodes try. Like `max_restart` of Proxmox, and `migration-threshold` - 1 of ' +
-      'Pacemaker.',
+    'How many times a failed start is ' +
+      '[retried](reference/states.md#retries-after-a-failed-start) immediately, before other ' +
+      'nodes try. This corresponds to `max_restart` in Proxmox, and to `migration-threshold` ' +
+      'minus 1 in Pacemaker.',
     {range: [0, 100], default: retryDefaults.startRetries},
   ),
   retry_delay: key.duration(
-    'Delay before the next retry. Each further one is twice as long. Like `RestartSec` of systemd.',
+    'The delay before the first retry that is not immediate, like `RestartSec` in systemd. ' +
+      'The delay doubles with each further retry.',
     {range: ['1s', '1d'], default: retryDefaults.retryDelayMs},
   ),
   retry_delay_max: key.duration(
-    'The longest delay. After this time without a failure it starts again from `retry_delay`.',
+    'The upper limit of the retry delay. After this much time without a failure, the delay ' +
+      'is reset to `retry_delay`.',
     {range: ['1s', '7d'], default: retryDefaults.retryDelayMaxMs},
   ),
   failure_memory: key.duration(
-    'Replaces these three: a failed start is retried after this time. 0: only after `ha clear ' +
+    'A fixed time after which a failed start is retried. It replaces `start_retries`, ' +
+      '`retry_delay` and `retry_delay_max`. With 0, the start is retried only after `ha clear ' +
       'SVC`.',
     {range: [0, '7d']},
   ),
@@ -131,156 +142,187 @@ export const retryKeys = {
 
 const suspendKeys = {
   suspend_timeout: key.duration(
-    'For how long the service may stay [suspended](safety.md#suspension) after its lease has ' +
-      'ended. Then it is killed. 0: it is stopped before the lease ends.',
+    'How long the service may stay [suspended](safety.md#suspension) after its lease has ' +
+      'expired, before it is killed. With 0, the service is never suspended, but is stopped ' +
+      'before the lease expires.',
     {range: [0, '1d'], default: suspendMsDefault},
   ),
 } as const;
 
 /** `[DEFAULT]` of a service file. */
 export const defaultKeys = {
-  nodes: key.names('Nodes that may run the service, the preferred one first.', {agree: true}),
+  nodes: key.names('The nodes that may run the service, in order of preference.', {agree: true}),
   class: key.choice(
-    'The [proof](safety.md#proofs-and-classes) that a takeover needs. `data` if the file has a ' +
-      'disk, fs, pool or sync section. A weaker class may run the service twice.',
+    'The class determines which [proof](safety.md#proofs-and-classes) a takeover requires. ' +
+      'The default is `data` if the file has a disk, fs, pool or sync section, or another ' +
+      'resource that [may hold data](concepts.md#class). A weaker class can allow a split ' +
+      'brain. A clone defaults to `exclusive`, or to `none` if it may run on all of its nodes ' +
+      'at once.',
     {choices: serviceClasses, otherwise: '`data` or `exclusive`', agree: true},
   ),
-  stonith: key.boolean('Yes: the same as `class = data`.', {
+  stonith: key.boolean('`yes` is equivalent to `class = data`.', {
     default: false,
     emptyIsMissing: true,
     agree: true,
   }),
   orchestrate: key.choice(
-    '`ha`: automatic. `start`: started once when the daemon starts, never moved. `no`: only by ' +
-      'command.',
+    'With `ha`, the service is started and failed over automatically. With `start`, it is ' +
+      'started once when the daemon starts, and is never moved automatically. With `no`, it ' +
+      "starts only on an operator's command.",
     {
       choices: ['ha', 'start', 'no'],
       otherwise: '`ha`; `no` if the service has only sync resources',
       agree: true,
     },
   ),
-  monitor: key.duration('Interval between two checks of a running service. 0: none.', {
-    range: [0, '1d'],
-    default: '10s',
-  }),
-  monitor_schedule: key.period("The same in OpenSVC's form: `@10` is ten minutes."),
+  monitor: key.duration(
+    'The interval between two health checks of the running service. 0 disables the checks.',
+    {range: [0, '1d'], default: '10s'},
+  ),
+  monitor_schedule: key.period(
+    "The same setting as `monitor`, in OpenSVC's notation, where `@10` means ten minutes.",
+  ),
   ...readyIntervalKeys,
-  timeout: key.duration('Default of `start_timeout` and `stop_timeout`.', {
+  timeout: key.duration('The default for `start_timeout` and `stop_timeout`.', {
     range: ['100ms', '1d'],
     default: '5m',
     agree: true,
   }),
-  start_timeout: key.duration('[Timeout](#timeouts) of the start of each resource.', {
+  start_timeout: key.duration('The [timeout](#timeouts) for starting each resource.', {
     range: ['100ms', '1d'],
     otherwise: '`timeout`',
     agree: true,
   }),
   stop_timeout: key.duration(
-    'Timeout of the stop of each resource. At the end of a lease a stop gets at most half the ' +
-      '`lease` (I4). Then the [guard](safety.md#the-guard) ends the service by force.',
+    'The timeout for stopping each resource. When the lease is about to expire, the stop ' +
+      'gets at most half of `lease` (I4), and after that the [guard](safety.md#the-guard) ' +
+      'terminates the service by force.',
     {range: ['100ms', '1d'], otherwise: '`timeout`', agree: true},
   ),
   check_timeout: key.duration(
-    'Timeout of a check. Its result is then unknown, or see `timeout_fails`.',
-    {
-      range: ['100ms', '1h'],
-      default: '10s',
-    },
+    'The timeout of a health check. The result of a check that times out is unknown, unless ' +
+      '`timeout_fails` makes it a failure.',
+    {range: ['100ms', '1h'], default: '10s'},
   ),
   ...repairKeys,
   settle_timeout: key.duration(
-    'How long a resource may need to come up or go down after its command has exited.',
+    'How long a resource may take to come up or go down after its start or stop command has ' +
+      'exited.',
     {range: ['100ms', '1d'], default: settleMsDefault},
   ),
-  restarts: key.integer('Restarts of a failed resource on its node, before the service moves.', {
+  restarts: key.integer(
+    'How many times a failed resource is restarted on the same node before the service moves.',
+    {range: [0, 100], default: 1},
+  ),
+  restart: key.integer("OpenSVC's name for `restarts`.", {
     range: [0, 100],
-    default: 1,
+    otherwise: '`restarts`',
   }),
-  restart: key.integer("OpenSVC's name of `restarts`.", {range: [0, 100], otherwise: '`restarts`'}),
   ...suspendKeys,
   ...retryKeys,
   ...trackKeys,
   ...failbackKeys,
   ...roleKeys,
   monitor_action: key.choices(
-    'What happens [when a resource dies](#when-a-resource-dies) and its restarts are used up. ' +
-      'If a resource has `monitor = yes`, only such resources trigger it.',
+    'What happens [when a resource fails](#when-a-resource-dies) and has no restarts left. ' +
+      'If any resources have `monitor = yes`, only those trigger the action.',
     {choices: monitorActionWords, otherwise: '`switch`'},
   ),
   disable: key.boolean(
-    'Yes: the service is shown, but each start fails. Also write `orchestrate = no`.',
+    'With `yes`, the service still appears in the status, but every start fails. Set ' +
+      '`orchestrate = no` as well.',
     {default: false, scoped: true, agree: true},
   ),
-  priority: key.integer('If several services can start at once, lower numbers start first.', {
-    range: [0, 1000],
-    default: priorityDefault,
-  }),
+  priority: key.integer(
+    'If several services can start at the same time, those with lower numbers start first.',
+    {range: [0, 1000], default: priorityDefault},
+  ),
   constraints: key.boolean(
-    'On which nodes the service may start: `$("{nodename}" in ("node1", "node2"))`.',
+    'An expression that determines whether the service may start on a node, such as ' +
+      '`$("{nodename}" in ("node1", "node2"))`.',
     {default: true, scoped: true, agree: true},
   ),
-  rollback: key.boolean('A failed start is always undone. `no` has no effect.', {default: true}),
-  ...flexKeys,
-  placement: key.choice('[The order](#placement) in which nodes may start the service.', {
-    choices: placementPolicies,
-    default: plainPlacement.policy,
-    instead: {none: 'If only an operator should start the service, add orchestrate = no.'},
-    agree: true,
+  rollback: key.boolean('A failed start is always rolled back, so `no` has no effect.', {
+    default: true,
   }),
+  ...flexKeys,
+  placement: key.choice(
+    'The policy that determines [the order](#placement) in which nodes may start the service.',
+    {
+      choices: placementPolicies,
+      default: plainPlacement.policy,
+      instead: {none: 'If only an operator should start the service, add orchestrate = no.'},
+      agree: true,
+    },
+  ),
   parents: key.instances(
-    'Services that this one [needs](configuration.md#order-between-services): it starts ' +
-      'after them. `db` on any node, `db@node1` on that node, `db@{nodename}` on its own.',
+    'The services that this service [depends on](configuration.md#order-between-services). ' +
+      'It starts only after them. `db` means that `db` may run on any node, `db@node1` that it ' +
+      'must run on node1, and `db@{nodename}` that it must run on the same node as this ' +
+      'service.',
     {agree: true},
   ),
   parents_down: key.choice(
-    'What the running service does when a parent fails or moves. `stop`: it stops first, and ' +
-      'comes back after the parent. `keep`: it keeps running.',
+    'What happens to this service when a parent fails or moves. With `stop`, it stops before ' +
+      'the parent, and starts again after it. With `keep`, it keeps running.',
     {choices: ['stop', 'keep'], otherwise: '`keep`, but `stop` if release 0.3 has run the service'},
   ),
   soft_parents: key.names(
-    'Services that start first and stop last, if both start or stop anyway.',
+    'Services that start before this one and stop after it, but only when both are starting ' +
+      'or stopping anyway.',
     {agree: true},
   ),
-  children: key.names('Services that have this one as a parent.', {agree: true}),
+  children: key.names('The services that have this service as a parent.', {agree: true}),
   hard_affinity: key.names(
-    'The service runs only on a node where all of these are up. They move together. If one of ' +
-      'them stops or fails, the service stops too, and starts again beside it. A restart or a ' +
-      'repair does not count. Write it in only one of two services: if both name each other, ' +
-      'neither starts. `db:standby`: only [beside a standby](clones.md#readers) of ' +
-      '`db`.',
+    'Mandatory colocation: the service runs only on a node where all of the listed services ' +
+      'are up, and it moves together with them. If one of them stops or fails, this service ' +
+      'stops too, and later starts again on the same node as that service. A restart or a ' +
+      'repair of a listed service does not stop it. Set the key in only one of the two ' +
+      'services, because neither starts if each lists the other. With `db:standby`, the ' +
+      'service runs only [on a node with a standby](clones.md#readers) of `db`.',
     {agree: true, suffix: standbySuffix},
   ),
   hard_anti_affinity: key.names(
-    'The service runs only on a node where none of these may run. If one of them comes to its ' +
-      'node, the service stops first, unless it is frozen or fails to stop. Of two that name ' +
-      'each other, the later one leaves.',
+    'Mandatory anti-colocation: the service runs only on a node where none of the listed ' +
+      'services may be running. If one of them moves to its node, this service stops first, ' +
+      'unless it is frozen or fails to stop. If two services list each other, the one that ' +
+      'came later leaves.',
     {agree: true},
   ),
   soft_affinity: key.names(
-    'Prefers nodes where these are up, before `placement`. `db:standby`: beside a standby of ' +
-      '`db`, and beside its primary while there is none.',
+    'The service prefers nodes where the listed services are up. This takes precedence over ' +
+      '`placement`. With `db:standby`, it prefers a node with a standby of `db`, or the node ' +
+      'of the primary while there is no standby.',
     {agree: true, suffix: standbySuffix},
   ),
-  soft_anti_affinity: key.names('Prefers nodes where these do not run.', {agree: true}),
+  soft_anti_affinity: key.names(
+    'The service prefers nodes where the listed services are not running.',
+    {agree: true},
+  ),
   drpnode: key.names(
-    'The preferred node of the [disaster site](disaster-recovery.md#a-disaster-site). It ' +
-      'starts the service only by order.',
+    'The preferred node at the [disaster site](disaster-recovery.md#a-disaster-site). It ' +
+      "starts the service only on an operator's command.",
     {emptyIsMissing: true, agree: true},
   ),
-  drpnodes: key.names('Further nodes of that site.', {emptyIsMissing: true, agree: true}),
-  encapnodes: key.names('Containers for which `key@encapnodes` applies.', {emptyIsMissing: true}),
+  drpnodes: key.names('The other nodes at the disaster site.', {emptyIsMissing: true, agree: true}),
+  encapnodes: key.names('The containers to which `key@encapnodes` applies.', {
+    emptyIsMissing: true,
+  }),
   flex_primary: {type: 'name', fate: 'unused'},
   drp_flex_primary: {type: 'name', fate: 'unused'},
-  scsireserv: key.boolean('Yes: `scsireserv = yes` for every section that supports it.', {
-    default: false,
-  }),
+  scsireserv: key.boolean(
+    'With `yes`, SCSI reservations are enabled in every section that supports them.',
+    {default: false},
+  ),
   prkey: key.word(
-    'Own key for [SCSI reservations](reference/rules.md#reservations), up to 16 hexadecimal ' +
-      'digits, another one for each node. The computed key also contains the epoch.',
+    'A key of your own for [SCSI reservations](reference/rules.md#reservations). It has up ' +
+      'to 16 hexadecimal digits, and must be different on each node. Unlike such a key, the ' +
+      'computed default also contains the epoch.',
     {otherwise: 'computed', scoped: true},
   ),
   no_preempt_abort: key.boolean(
-    'Yes: a takeover does not abort running writes of the other node. They may arrive later.',
+    "With `yes`, a takeover does not abort the other node's outstanding writes, so they may " +
+      'still reach the disk afterwards.',
     {default: false},
   ),
 } as const;
@@ -288,21 +330,24 @@ export const defaultKeys = {
 /** `[service#NAME]` of cluster.conf: settings that the services file of OpenHA can not express. */
 export const serviceOverrideKeys = {
   probe: key.choice(
-    '`status`: the script understands `status` (0 is up, 1 or 3 down). `none`: it has ' +
-      'no check, and the last action counts.',
+    'With `status`, the script is called with `status` as a health check, and exits with 0 ' +
+      'if the service is up, or with 1 or 3 if it is down. With `none`, there is no check, and ' +
+      'the state is inferred from the last start or stop.',
     {choices: ['none', 'status'], default: 'none'},
   ),
-  class: key.choice('The [proof](safety.md#proofs-and-classes) that a takeover needs.', {
-    choices: serviceClasses,
-    default: 'exclusive',
-    agree: true,
-  }),
+  class: key.choice(
+    'The class determines which [proof](safety.md#proofs-and-classes) a takeover requires.',
+    {choices: serviceClasses, default: 'exclusive', agree: true},
+  ),
   orchestrate: key.choice(defaultKeys.orchestrate.doc, {
     choices: defaultKeys.orchestrate.choices,
     default: 'ha',
     agree: true,
   }),
-  monitor: {...defaultKeys.monitor, doc: 'Interval between two checks, with `probe = status`.'},
+  monitor: {
+    ...defaultKeys.monitor,
+    doc: 'The interval between two health checks, if `probe = status` is set.',
+  },
   ...readyKeys,
   ...readyIntervalKeys,
   start_timeout: {...defaultKeys.timeout, doc: defaultKeys.start_timeout.doc},

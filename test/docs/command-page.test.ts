@@ -14,9 +14,11 @@ const details = page('docs/reference/command-details.md').text;
 
 const head = `# Commands
 
-**Who needs this:** everyone who looks up a command of \`ha\`. \`ha help COMMAND\` and
-\`man ha-COMMAND\` show the same. See also [the commands in detail](command-details.md), the
-[options](#options) and the [exit codes](exit-codes.md).
+**Who needs this:** everyone who wants to look up an \`ha\` command. This page shows the same text
+as \`ha help COMMAND\` and \`man ha-COMMAND\`. See also
+[the commands in detail](command-details.md), the [options](#options) and the
+[exit codes](exit-codes.md). The [glossary](glossary.md) explains terms that the help uses, such as
+"order", "copy" and "silent".
 
 <!-- Made from src/cli/command-table by test/docs/command-page.test.ts. -->
 `;
@@ -42,9 +44,9 @@ function sectionOf(command: CommandSpec): string {
   const hasDetails = details.includes(`\n## ha ${usage(command)}\n`);
   const sentences = [
     own.length > 0 && `Options: ${flags(own)}.`,
-    runHelp !== undefined && `Here \`--run\` takes ${runHelp}.`,
-    aliases !== undefined && `Also called ${quoted(aliases)}.`,
-    hasDetails && `[Details](command-details.md${anchorOf(command)}).`,
+    runHelp !== undefined && `For this command, \`--run\` takes ${runHelp}.`,
+    aliases !== undefined && `You can also invoke it as ${quoted(aliases)}.`,
+    hasDetails && `See also [the details](command-details.md${anchorOf(command)}).`,
   ].filter((text) => text !== false);
   const parts = [`### ha ${usage(command)}`, ['```', ...lines, '```'].join('\n')];
   return [...parts, ...(sentences.length > 0 ? [prose(sentences.join(' '))] : [])].join('\n\n');
@@ -55,7 +57,7 @@ function optionsSection(): string {
   const rows = names.map((name) => `| \`${optionUsage(name)}\` | ${options[name].help} |`);
   return [
     '## Options',
-    prose(`All commands but \`demo\` and \`completion\` take ${flags(globalOptions)}.`),
+    prose(`All commands except \`demo\` and \`completion\` accept ${flags(globalOptions)}.`),
     ['| option | effect |', '|---|---|', ...rows].join('\n'),
   ].join('\n\n');
 }

@@ -116,12 +116,12 @@ describe('the page of the service file', () => {
 
   test('names each action with commands and conditions, each name in braces, each modifier', () => {
     const between = (start: string): readonly string[] => {
-      const part = text.split(start)[1]!.split('.')[0]!;
+      const part = text.replaceAll('\n', ' ').split(start)[1]!.split('.')[0]!;
       return [...part.matchAll(/`([a-z_]+)`/g)].map((match) => match[1]!);
     };
-    expect(between('Commands around an action')).toEqual(triggerActions);
-    expect(between('Conditions of an action')).toEqual(conditionActions);
-    expect(between('\nNames:').toSorted()).toEqual([...knownNames].toSorted());
+    expect(between('`blocking_post_ACTION`, where')).toEqual(triggerActions);
+    expect(between('`ACTION_depends` in older files, where')).toEqual(conditionActions);
+    expect(between('names are predefined:').toSorted()).toEqual([...knownNames].toSorted());
     for (const name of modifierNames) expect(text).toContain(`{${name}:x}`);
   });
 });

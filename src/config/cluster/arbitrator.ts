@@ -17,35 +17,43 @@ import {limits} from '../../base/common/limit-table.ts';
 export const arbitratorKeys = {
   type: {type: 'choice', choices: ['etcd']},
   endpoints: key.urls(
-    'Client addresses of the members: `https://192.0.2.1:2379`. Name three members on three ' +
-      'machines, or a single [witness](choose-a-proof.md#a-witness).',
+    'The client URLs of the etcd members, such as `https://192.0.2.1:2379`. List three ' +
+      'members on three machines, or a single [witness](choose-a-proof.md#a-witness).',
     {agree: true},
   ),
-  prefix: key.path('Prefix of all keys. The role in etcd must permit reads and writes below it.', {
-    default: '/understudy',
-    agree: true,
-  }),
+  prefix: key.path(
+    'The prefix of all keys that the cluster stores in etcd. The etcd role must permit reads ' +
+      'and writes under this prefix.',
+    {default: '/understudy', agree: true},
+  ),
   ttl: key.duration(
-    'How long a node may run its services after its last renewal, if no other node ' +
-      'acknowledges it (TTL). etcd uses whole seconds, at least 1.5 election timeouts.',
-    {range: ['2s', '10m'], otherwise: '10s, fast 5s', agree: true},
+    'The length of the lease (TTL), that is, how long a node may run its services after its ' +
+      'last renewal if no other node acknowledges its heartbeats. etcd uses whole seconds, and ' +
+      'grants at least 1.5 times its election timeout.',
+    {range: ['2s', '10m'], otherwise: '10s; 5s with `profile = fast`', agree: true},
   ),
   timeout: key.duration(
-    'Longest time for one request, over all endpoints. At most (ttl - ttl / 4) / 2 (I12).',
+    'The timeout of one request, including the attempts on all endpoints. It must not exceed ' +
+      '(ttl - ttl / 4) / 2 (I12).',
     {range: ['100ms', '1m'], otherwise: '`ttl` / 8'},
   ),
-  ca_file: key.path('Certificates that signed those of the members.', {
-    otherwise: 'the CA certificates of the system',
+  ca_file: key.path("The CA certificates with which the members' certificates are verified.", {
+    otherwise: "the system's CA certificates",
     scoped: true,
   }),
   cert_file: key.path(
-    'Certificate of this node, if etcd demands one (`--client-cert-auth`). It must have no ' +
-      'common name (CN) if etcd has users.',
+    "This node's client certificate, if etcd requires one (`--client-cert-auth`). If etcd " +
+      'has user authentication enabled, the certificate must not have a common name (CN).',
     {scoped: true},
   ),
-  key_file: key.path('Its key, mode 0600.', {scoped: true}),
-  user: key.word('User of etcd, if it has users.', {scoped: true}),
-  password_file: key.path('Its password on one line, mode 0600.', {scoped: true}),
+  key_file: key.path('The private key for `cert_file`. The file must have mode 0600.', {
+    scoped: true,
+  }),
+  user: key.word('The etcd user name, if etcd has user authentication enabled.', {scoped: true}),
+  password_file: key.path(
+    'A file with mode 0600 that contains the password of `user` on one line.',
+    {scoped: true},
+  ),
 } as const;
 
 /**

@@ -13,28 +13,34 @@ import type {DiskDraft} from './drafts.ts';
 export const bucketKeys = {
   type: diskKeys.type,
   url: key.word(
-    'The bucket, and a folder in it for this cluster alone: `https://STORE/BUCKET/FOLDER`, or ' +
-      '`https://BUCKET.STORE/FOLDER`.',
+    'The URL of the bucket, including a directory that only this cluster uses: ' +
+      '`https://STORE/BUCKET/FOLDER` or `https://BUCKET.STORE/FOLDER`.',
     {agree: true},
   ),
   region: key.word('The region for which requests are signed.', {
-    otherwise: 'that in a URL of AWS, else `us-east-1`',
+    otherwise: 'the region in an AWS URL, otherwise `us-east-1`',
   }),
-  credentials_file: key.path('File with the access key and its secret, mode 0600.', {}),
-  credentials_command: key.command('Or a command that prints them.', {pathOnly: true}),
-  ca_file: key.path('Certificates that signed that of the store.', {
-    otherwise: 'the CA certificates of the system',
+  credentials_file: key.path(
+    'A file with mode 0600 that contains the access key ID and the secret key.',
+    {},
+  ),
+  credentials_command: key.command(
+    'A command that prints the credentials, as an alternative to `credentials_file`.',
+    {pathOnly: true},
+  ),
+  ca_file: key.path("The CA certificates with which the store's certificate is verified.", {
+    otherwise: "the system's CA certificates",
   }),
-  io: key.duration('Longest time for one request (D).', {
+  io: key.duration('The longest time that one request may take (D).', {
     range: ['50ms', '1m'],
     otherwise: '1s',
     agree: true,
   }),
-  renew: key.duration('Interval between two writes (R). A store may charge for each.', {
-    range: ['50ms', '5m'],
-    otherwise: '5 x io',
-    agree: true,
-  }),
+  renew: key.duration(
+    'The interval between two lease renewals (R). Each renewal is a write, for which the ' +
+      'provider may charge.',
+    {range: ['50ms', '5m'], otherwise: '5 x io', agree: true},
+  ),
   lease: diskKeys.lease,
   dead: diskKeys.dead,
 } as const;

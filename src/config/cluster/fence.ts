@@ -18,52 +18,60 @@ import type {FenceConfig, FenceMethod} from '../types.ts';
 import {isPath} from '../read/value.ts';
 
 export const fenceKeys = {
-  agent: key.word('Name or path of a fence agent.', {agree: true}),
-  password_file: key.path('File with the password of the device, mode 0600.'),
+  agent: key.word('The name or path of a fence agent.', {agree: true}),
+  password_file: key.path('A file with mode 0600 that contains the password of the fence device.'),
   command: key.command(
-    'Program that switches the node off, called without a shell. `HA_FENCE_NODE` has its name.',
+    "A command that powers the node off. It runs without a shell, and finds the node's name " +
+      'in `HA_FENCE_NODE`.',
     {pathOnly: true},
   ),
-  status: key.command('Program that exits with 2 if the node is off, and with 0 if it is on.', {
-    pathOnly: true,
-  }),
+  status: key.command(
+    'A command that reports the power state. It must exit with 2 if the node is off, and ' +
+      'with 0 if it is on.',
+    {pathOnly: true},
+  ),
   verify: key.choice(
-    '`exit`: there is no `status`, and exit code 0 of `command` counts as proof. You guarantee ' +
-      'that.',
+    'How the power-off is verified. With `status`, the device must report that the node is ' +
+      'off. With `exit`, there is no `status` command, and exit code 0 from `command` is ' +
+      'accepted instead, so you must guarantee that this code is reliable.',
     {choices: ['status', 'exit'], default: 'status', agree: true},
   ),
   action: key.choice(
-    '`reboot`: off, verified, then on again, unless it fails again and again. Only for agents.',
+    'With `off`, the fenced node stays off. With `reboot`, it is powered on again once the ' +
+      'power-off has been verified, unless it keeps failing. `reboot` requires an `agent`.',
+    {choices: ['off', 'reboot'], default: 'off', agree: true},
+  ),
+  timeout: key.duration(
+    'The timeout of one attempt. An agent needs the sum of its `delay`, `login_timeout`, ' +
+      '`shell_timeout`, `power_wait` and `power_timeout`, which is 30 s for fence_ipmilan and ' +
+      '68 s for fence_aws.',
     {
-      choices: ['off', 'reboot'],
-      default: 'off',
+      range: ['1s', '10m'],
+      otherwise: '20s, or the time that `agent` needs',
+      default: '20s',
       agree: true,
     },
   ),
-  timeout: key.duration(
-    'Time for one try. An agent needs the sum of its `delay`, `login_timeout`, ' +
-      '`shell_timeout`, `power_wait` and `power_timeout`: 30 s for fence_ipmilan, 68 s for ' +
-      'fence_aws.',
-    {range: ['1s', '10m'], otherwise: '20s, or what `agent` needs', default: '20s', agree: true},
+  retries: key.integer(
+    'How many times a failed attempt is repeated before the next level is tried.',
+    {range: [0, 5], default: 1, agree: true},
   ),
-  retries: key.integer('Further tries before the next level.', {
-    range: [0, 5],
-    default: 1,
-    agree: true,
-  }),
   delay: key.duration(
-    'How long another node with fewer services waits before it fences NODE, so that two nodes ' +
-      'do not fence each other (I11). See [fencing](reference/rules.md#fencing).',
+    'How long a node that runs fewer services than NODE waits before it fences NODE. The ' +
+      'delay keeps two nodes from fencing each other (I11). See ' +
+      '[fencing](reference/rules.md#fencing).',
     {
       range: [0, '10m'],
-      otherwise: 'none with a lease, else by the devices as measured',
+      otherwise:
+        'none with a lease, otherwise computed from the measured response times of the devices',
       agree: true,
     },
   ),
   test_interval: key.duration(
-    'Time between two [tests](reference/readiness.md#proofs) of the device by each other node, ' +
-      'also after a failure. A start of the daemon and a reload test it at once.',
-    {range: ['1s', '1d'], otherwise: '5m; after a failure 1m, then longer'},
+    'The interval at which each other node [tests](reference/readiness.md#proofs) the ' +
+      'device. If you set this key, it also applies after a failed test. The device is also ' +
+      'tested immediately when the daemon starts or reloads.',
+    {range: ['1s', '1d'], otherwise: '5m; after a failed test 1m, doubling up to 5m'},
   ),
 } as const;
 

@@ -18,18 +18,18 @@ const intervalMsMin = 50;
 
 export const pingKeys = {
   targets: key.addresses(
-    'One to eight addresses that answer pings, a link-local one as `fe80::1%eth0`. Do not use ' +
-      'cluster nodes.',
+    'One to eight addresses that answer pings. Write a link-local address as `fe80::1%eth0`. ' +
+      'Do not use the addresses of cluster nodes.',
     {scoped: true},
   ),
-  needed: key.integer('This many targets must answer.', {
-    range: [1, targetsMax],
-    otherwise: 'more than half of the targets',
-    scoped: true,
-  }),
+  needed: key.integer(
+    'The number of targets that must answer for the node to count as connected.',
+    {range: [1, targetsMax], otherwise: 'more than half of the targets', scoped: true},
+  ),
   interval: key.duration(
-    'Time between two pings of a target. 3 x interval + beat + delay must not exceed `dead`.',
-    {range: [intervalMsMin, '1m'], otherwise: '`beat`; shorter if `dead` is short', scoped: true},
+    'The interval between two pings to the same target. The sum 3 x interval + beat + delay ' +
+      'must not exceed `dead`.',
+    {range: [intervalMsMin, '1m'], otherwise: '`beat`, or less if `dead` is short', scoped: true},
   ),
 } as const;
 

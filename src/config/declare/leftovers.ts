@@ -5,7 +5,9 @@ import {key} from '../read/key.ts';
 
 export const leftoverKeys = {
   leftovers: key.choice(
-    '`keep`: [processes that its stop leaves](#the-processes-of-a-service) are not ended.',
+    'What happens to [processes that are still running after the ' +
+      'stop](#the-processes-of-a-service). With `end` they are terminated, and with `keep` ' +
+      'they are left running.',
     {choices: ['end', 'keep'], default: 'end'},
   ),
 };

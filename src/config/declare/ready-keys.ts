@@ -6,17 +6,19 @@ import {key} from '../read/key.ts';
 
 export const readyKeys = {
   ready: key.verb(
-    '`yes` calls the script with `ready` on the nodes that do not run the service. Or a ' +
-      'command. Exit code 0 [ready](reference/readiness.md), 1 not ready, 2 behind.',
+    'The [readiness check](reference/readiness.md), which runs on the nodes that do not run ' +
+      'the service. `yes` calls the script with the argument `ready`; you can also give a ' +
+      "command. Exit code 0 means ready, 1 means not ready, and 2 means that the node's data " +
+      'is behind.',
     {otherwise: 'no', scoped: true},
   ),
 };
 
 export const readyIntervalKeys = {
   ready_interval: key.duration(
-    'Interval between two [checks of readiness](reference/readiness.md) on a node that does not ' +
-      'run the service.',
-    {range: ['1s', '1d'], otherwise: '6 x `monitor`, else 1m'},
+    'The interval between two [readiness checks](reference/readiness.md) on a node that does ' +
+      'not run the service.',
+    {range: ['1s', '1d'], otherwise: '6 x `monitor`, or 1m if `monitor` is 0'},
   ),
 };
 

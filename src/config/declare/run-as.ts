@@ -13,23 +13,36 @@ import type {Values} from './values.ts';
 import {key} from '../read/key.ts';
 
 const size = key.size(
-  'The limits of setrlimit(2); illumos has no `memlock`, `rss` and `nproc`. `limit_vmem` is' +
-    ' `limit_as`. `limit_rss` has no effect on Linux.',
+  'Resource limits, as in setrlimit(2). `limit_vmem` is another name for `limit_as`. ' +
+    '`limit_rss` has no effect on Linux, and illumos does not support `memlock`, `rss` or ' +
+    '`nproc`.',
   {scoped: true},
 );
-const count = key.integer('CPU seconds, open files, processes of the user.', {
-  range: [0, 1_000_000_000],
-  scoped: true,
-});
+const count = key.integer(
+  "The limits on CPU time in seconds, on open files, and on the number of the user's " +
+    'processes.',
+  {range: [0, 1_000_000_000], scoped: true},
+);
 
 export const runAsKeys = {
-  user: key.name('User that runs its commands.', {otherwise: 'as the daemon', scoped: true}),
-  group: key.name('Its group.', {otherwise: 'the primary group of `user`', scoped: true}),
-  cwd: key.path('Working directory.', {otherwise: '`/`', scoped: true}),
-  environment: key.text('`NAME=VALUE` words. `PATH`, `LD_*` and names of `ha` are refused.', {
+  user: key.name('The user that the commands run as.', {
+    otherwise: "the daemon's user",
     scoped: true,
   }),
-  umask: key.word('Three octal digits: `027`.', {otherwise: 'as the daemon', scoped: true}),
+  group: key.name('The group that the commands run as.', {
+    otherwise: 'the primary group of `user`',
+    scoped: true,
+  }),
+  cwd: key.path('The working directory of the commands.', {otherwise: '`/`', scoped: true}),
+  environment: key.text(
+    'Environment variables, as a list of `NAME=VALUE` words. `PATH`, `LD_*` and the ' +
+      'variables that `ha` sets are rejected.',
+    {scoped: true},
+  ),
+  umask: key.word('The umask, as three octal digits such as `027`.', {
+    otherwise: "the daemon's umask",
+    scoped: true,
+  }),
   limit_as: size,
   limit_core: size,
   limit_cpu: {...count, unit: 'seconds'},

@@ -19,10 +19,11 @@ import type {runAsKeys} from './run-as.ts';
 import type {Values} from './values.ts';
 import {key} from '../read/key.ts';
 
-const list = key.text('[Variables from files](#variables-from-files): `NAME=OBJECT/KEY ...`', {
-  scoped: true,
-  emptyIsValue: true,
-});
+const list = key.text(
+  'Environment variables whose [values come from files](#variables-from-files), as ' +
+    '`NAME=OBJECT/KEY ...`.',
+  {scoped: true, emptyIsValue: true},
+);
 
 export const storedKeys = {
   configs_environment: list,

@@ -5,17 +5,17 @@ import type {CodeEntry} from './code-entry.ts';
 export const agentCodes = {
   HA_CONF_OCF_AGENT: {
     severity: 'warning',
-    sentence: 'This host can not run the agent that an [ocf#N] section names.',
+    sentence: 'This host cannot run the agent that an [ocf#N] section names.',
     remedy: 'Install the agent (Debian: resource-agents), or correct "type".',
   },
   HA_CONF_OCF_METADATA: {
     severity: 'warning',
-    sentence: 'An agent has no metadata, so its parameters can not be checked.',
+    sentence: 'An agent has no metadata, so its parameters cannot be checked.',
     remedy: 'Run the agent with "meta-data" by hand. A working agent prints XML and exits with 0.',
   },
   HA_CONF_OCF_PACEMAKER: {
     severity: 'warning',
-    sentence: 'An agent calls programs of Pacemaker, which get no answer without Pacemaker.',
+    sentence: "An agent calls Pacemaker's command-line tools, which do not work without Pacemaker.",
     remedy:
       'Try a start before you rely on it. For an address in a cloud use "provider" of [ip#N].',
   },
@@ -46,14 +46,16 @@ export const agentCodes = {
   },
   HA_CONF_OCF_PROMOTABLE: {
     severity: 'error',
-    sentence: 'The key "promotable" does not fit the roles that the agent has.',
+    sentence: 'The key "promotable" does not match the roles that the agent supports.',
     remedy:
       'For a primary and standbys write promotable = yes. For a single instance that works ' +
       'without promotion, as pgsql and mysql do, write unpromoted = yes.',
   },
   HA_CONF_CLIENT: {
     severity: 'warning',
-    sentence: 'A program with type = simple only tells another manager what to run.',
+    sentence:
+      'A program with type = simple is only a client that asks another manager to run the ' +
+      'workload, so ha cannot tell whether the workload has ended.',
     remedy:
       'Use a type such as [container#N]. Or add a "stop" that ends the work, and exits with 0 ' +
       'also if none runs, and a "check" that looks for it.',
@@ -65,24 +67,27 @@ export const agentCodes = {
   },
   HA_CONF_MOUNTD: {
     severity: 'warning',
-    sentence: 'On FreeBSD an NFS share needs a mountd that runs, and reads the exports file of ha.',
+    sentence: "On FreeBSD, an NFS share requires a running mountd that reads ha's exports file.",
     remedy: 'Add /var/run/ha.exports to mountd_flags in rc.conf, and restart mountd.',
   },
   HA_CONF_NO_HOLD: {
     severity: 'note',
-    sentence: 'This host can not hold packets back, so clients may get errors in a start or stop.',
+    sentence:
+      'This host cannot hold back client packets, so clients may get errors while the service ' +
+      'starts or stops.',
     remedy: 'On Linux install nftables. To accept the errors, write hold_clients = no.',
   },
   HA_CONF_ADDRESS_MANAGED: {
     severity: 'note',
-    sentence: 'A manager of the network removes service addresses, which ha then adds again.',
+    sentence: 'A network manager on this host removes service addresses, which ha then adds again.',
     remedy:
       'For systemd-networkd set KeepConfiguration=static. NetworkManager has no such setting.',
   },
   HA_CONF_NOT_REPEATED: {
     severity: 'note',
     sentence:
-      'After a split both nodes have run a post_start, and the one that stays does not repeat it.',
+      'After a split brain, both nodes have run post_start, and the node that keeps the service ' +
+      'does not run it again.',
     remedy: 'If it routes the address to its node, write "provider" or "claim" in [ip#N] instead.',
   },
   HA_CONF_HAST_ASYNC: {
@@ -94,13 +99,12 @@ export const agentCodes = {
   },
   HA_CONF_DEVD_RULE: {
     severity: 'warning',
-    sentence: 'A rule of devd changes roles of HAST or moves a pool, without asking the daemon.',
+    sentence: 'A devd rule changes HAST roles or moves a pool without going through the daemon.',
     remedy: 'Remove the rule on both nodes, then type "service devd restart".',
   },
   HA_CONF_CARP_SKEW: {
     severity: 'warning',
-    sentence:
-      'The advskew in rc.conf lets a node take the address from the active one at its boot.',
+    sentence: 'The advskew in rc.conf lets a booting node take the address from the active node.',
     remedy: 'Write an advskew above that of the resource into rc.conf of all nodes, such as 100.',
   },
   HA_CONF_DRBD_FENCING: {
@@ -121,22 +125,24 @@ export const agentCodes = {
   },
   HA_CONF_DATABASE: {
     severity: 'warning',
-    sentence: 'A setting or a file of PostgreSQL on this host endangers the service or its data.',
+    sentence: 'A PostgreSQL setting or file on this host endangers the service or its data.',
     remedy: 'Correct the line that the finding names, on all nodes.',
   },
   HA_CONF_DATABASE_UNFIT: {
     severity: 'error',
-    sentence: 'PostgreSQL can not run with copies, because of a setting, its data or the password.',
+    sentence:
+      'PostgreSQL cannot run with replication, because of a setting, its data directory or the ' +
+      'password file.',
     remedy: 'Correct what the finding names, on all nodes.',
   },
   HA_CONF_UNIT_MISSING: {
     severity: 'warning',
-    sentence: 'systemd on this host does not know the unit, or can not load it.',
+    sentence: 'systemd on this host does not know the unit, or cannot load it.',
     remedy: 'Install the unit. If you changed its file, type "systemctl daemon-reload".',
   },
   HA_CONF_UNIT_MASKED: {
     severity: 'warning',
-    sentence: 'A unit is masked, so it can not start.',
+    sentence: 'A unit is masked, so it cannot start.',
     remedy: 'Type "systemctl unmask" with the name of the unit.',
   },
   HA_CONF_UNIT_ENABLED: {

@@ -14,16 +14,16 @@ const fileCodes = {
     'Type "ha init --nodes node1,node2", or name another directory with --conf.',
   ),
   HA_CONF_DIRECTORY_WRITABLE: error(
-    'Other users can write to the configuration directory. So they could run commands with the ' +
+    'Other users can write to the configuration directory, so they could run commands with the ' +
       "daemon's privileges.",
     'Type "chmod o-w" with the path of the directory.',
   ),
   HA_CONF_FILE_WRITABLE: error(
-    'Another user can change a file that the daemon uses, or a folder above that file.',
+    'Another user can change a file that the daemon uses, or one of its parent directories.',
     'Type the command that the finding shows. Then check whether anyone has altered the file.',
   ),
   HA_CONF_FILE_UNREADABLE: error(
-    'A file of the configuration can not be read.',
+    'A configuration file cannot be read.',
     'The path must be a regular file that the daemon can read.',
   ),
   HA_CONF_FILE_TOO_LARGE: error(
@@ -47,10 +47,10 @@ const fileCodes = {
     'Write "key = value", "[section]" or "# comment".',
   ),
   HA_CONF_DUPLICATE_SECTION: error(
-    'A file has the same section twice.',
+    'A section appears twice in a file.',
     'Keep one of the sections.',
   ),
-  HA_CONF_DUPLICATE_KEY: error('A section has the same key twice.', 'Keep one of the keys.'),
+  HA_CONF_DUPLICATE_KEY: error('A key appears twice in a section.', 'Keep one of the keys.'),
   HA_CONF_UNKNOWN_SECTION: warning(
     'The name of a section is unknown. The section has no effect.',
     'Correct the name or remove the section.',
@@ -84,7 +84,7 @@ const fileCodes = {
     'Remove one of the references that form the loop.',
   ),
   HA_CONF_EXPRESSION: error(
-    'An expression in $() can not be evaluated.',
+    'An expression in $() cannot be evaluated.',
     'Use only numbers, references, quoted text and the operators listed in docs/configuration.md.',
   ),
   HA_CONF_VALUE_TOO_LONG: error(
@@ -111,7 +111,7 @@ const fileCodes = {
     'No action is needed. Note that "ha check" does not check the programs in this command.',
   ),
   HA_CONF_VALUE_REPLACED: warning(
-    'ha can not use this OpenSVC setting as written, and uses a substitute value.',
+    'ha cannot use this OpenSVC setting as written, and uses a substitute value.',
     'Set the intended value explicitly.',
   ),
   HA_CONF_COMMENT: warning(
@@ -164,7 +164,7 @@ const nodeCodes = {
     'Add a second node.',
   ),
   HA_CONF_NAME_COLLISION: error(
-    'Two names have the same 32-bit hash, so heartbeats can not tell them apart.',
+    'Two names have the same 32-bit hash, so heartbeats cannot tell them apart.',
     'Change one of the two names.',
   ),
 } as const satisfies Record<string, CodeEntry>;
@@ -195,11 +195,11 @@ const openhaCodes = {
 
 const mediaCodes = {
   HA_CONF_NO_LINK: error(
-    'No heartbeat is configured, so the nodes can not see each other.',
+    'No heartbeat link is configured, so the nodes cannot see each other.',
     'Add an [hb#1] section to cluster.conf, or add heartbeat lines to OpenHA\'s file "monitor".',
   ),
   HA_CONF_SINGLE_LINK: warning(
-    'There is only one heartbeat. If it fails, the other node seems to be dead.',
+    'There is only one heartbeat link. If it fails, the other node appears to be dead.',
     'Add a second heartbeat over another network, or over a shared disk.',
   ),
   HA_CONF_LINK_INCOMPLETE: error(
@@ -219,7 +219,8 @@ const mediaCodes = {
     'No action is needed. Unlike OpenHA, ha can tell which node sent a packet.',
   ),
   HA_CONF_INTERFACE_MISSING: warning(
-    'The interface of a heartbeat does not exist here or lacks IPv4, so that link stays down.',
+    'The interface of a heartbeat link is missing or has no IPv4 address, so the link stays ' +
+      'down.',
     'Correct the name, connect the interface, or write an IPv6 group.',
   ),
   HA_CONF_SLOT_OVERLAP: error(
@@ -236,14 +237,14 @@ const mediaCodes = {
     'Configure a lower start block for the slot, or use a larger device.',
   ),
   HA_CONF_DEVICE_MISSING: warning(
-    'This host can not open the device of a disk heartbeat. The heartbeat stays down.',
+    'This host cannot open the device of a disk heartbeat, so that link stays down.',
     'Correct the path, or connect the device.',
   ),
 } as const satisfies Record<string, CodeEntry>;
 
 const secretCodes = {
   HA_CONF_SECRET_MISSING: error(
-    'There is no secret.key, so heartbeats can not be signed.',
+    'There is no secret.key, so heartbeats cannot be signed.',
     'Type "ha init" on one node and copy secret.key to the others.',
   ),
   HA_CONF_SECRET_READABLE: error(
@@ -251,7 +252,7 @@ const secretCodes = {
     'Type "chmod 600 secret.key". If somebody may have read the key, make a new one.',
   ),
   HA_CONF_SECRET_SHORT: error(
-    'secret.key is too short for a key of 256 bits.',
+    'secret.key is too short to hold a 256-bit key.',
     'Move secret.key away, type "ha init", and copy the new file to the other nodes.',
   ),
   HA_CONF_SECRET_LINK: error(
@@ -295,7 +296,7 @@ const serviceCodes = {
     'Write script = PATH and start = true, or start = COMMAND.',
   ),
   HA_CONF_PARENTS_DOWN: note(
-    'A service has a parent, and its file does not say what it does when that one fails or moves.',
+    'A service has a parent, but does not specify what happens when the parent fails or moves.',
     'Write parents_down = stop or parents_down = keep in [DEFAULT].',
   ),
   HA_CONF_NO_CHECK: note(
@@ -303,7 +304,8 @@ const serviceCodes = {
     'Write check = true, or check = COMMAND, or add a check script such as C10web to SERVICE.d.',
   ),
   HA_CONF_HANG_UNSEEN: note(
-    'A program that hangs is never replaced: a timeout is no failure, or the check only connects.',
+    'A hung program is never restarted, because check timeouts do not count as failures or the ' +
+      'check only connects.',
     'Write timeout_fails = yes, or no to keep this. With tcp://, write check_send or check_expect.',
   ),
   HA_CONF_LAUNCHERS_TWICE: error(
@@ -332,7 +334,7 @@ const serviceCodes = {
     'Write netns = bridge.',
   ),
   HA_CONF_VOLUME: warning(
-    'A volume is a local folder on each node. Its data does not move with the service.',
+    'A volume is a local directory on each node, so its data does not move with the service.',
     "Mount one of the service's file systems on that folder, or copy the folder with [sync#N].",
   ),
   HA_CONF_STANDBY: error(
@@ -341,7 +343,7 @@ const serviceCodes = {
     'Remove "standby" from this section, or add a resource that is not a standby resource.',
   ),
   HA_CONF_ENCAP: error(
-    '"encap" is set, but the resource can not run in a container, or the container is unknown.',
+    '"encap" is set, but the resource cannot run in a container, or the container is unknown.',
     'Remove "encap" from the resource\'s section, or set it to a container of the service.',
   ),
   HA_CONF_STOP_ORDER: warning(
@@ -364,11 +366,11 @@ const serviceCodes = {
   ),
   HA_CONF_VALUE_MISSING: warning(
     'A resource reads an environment variable from a file that is missing on this host, so the ' +
-      'resource can not start.',
+      'resource cannot start.',
     'Write the value into the file, without a trailing newline. A secret file needs mode 0600.',
   ),
   HA_CONF_VALUE_UNFIT: warning(
-    'A resource can not start, because ha can not use the file that holds the value of an ' +
+    'A resource cannot start, because ha cannot use the file that holds the value of an ' +
       'environment variable.',
     'Correct the file. If somebody may have read a secret, change the secret.',
   ),
@@ -382,7 +384,7 @@ const serviceCodes = {
     'Type "chmod +x" with the path of the script.',
   ),
   HA_CONF_SCRIPT_UNFIT: warning(
-    'A script can not run because of a problem with its #! line, its interpreter or the file ' +
+    'A script cannot run because of a problem with its #! line, its interpreter or the file ' +
       'system that it is on.',
     'Correct the reported fault. Until then the resource can not be started or stopped.',
   ),
@@ -391,12 +393,12 @@ const serviceCodes = {
     'Remove the script, or give it a name such as S10web.',
   ),
   HA_CONF_RUN_AS: warning(
-    'A command can not run with the configured user, working directory or resource limits.',
+    'A command cannot run with the configured user, working directory or resource limits.',
     'Correct "user", "group", "cwd" or the resource limits. If "cwd" is missing only because ' +
       'the service has not mounted it yet, ignore this warning.',
   ),
   HA_CONF_SCRIPT_WRITABLE: error(
-    'Another user can change a script, or one of its parent folders.',
+    'Another user can change a script, or one of its parent directories.',
     'Type "chmod o-w" with the path of the script or folder.',
   ),
 } as const satisfies Record<string, CodeEntry>;
@@ -407,7 +409,7 @@ const fenceCodes = {
     'Either set "agent" and the agent\'s parameters, or set "command" and "status".',
   ),
   HA_CONF_FENCE_NO_STATUS: error(
-    'A fence section sets "command" but not "status", so ha can not verify that the node is off.',
+    'A fence section sets "command" but not "status", so ha cannot verify that the node is off.',
     'Set "status" to a command that exits with 2 if the node is off, and with 0 if it is on.',
   ),
   HA_CONF_FENCE_UNVERIFIED: warning(
@@ -416,7 +418,7 @@ const fenceCodes = {
     'If possible, set "status" and remove "verify".',
   ),
   HA_CONF_FENCE_UNFIT: warning(
-    'This fence agent does not control the power, so it can not prove that a node is off. ha ' +
+    'This fence agent does not control the power, so it cannot prove that a node is off. ha ' +
       'ignores the section that uses this agent.',
     'Use an agent that can power the node off. To protect disks, write type = scsireserv in ' +
       'a [disk#N] section of the service.',
@@ -426,7 +428,7 @@ const fenceCodes = {
     'Increase the timeout, or remove the key "timeout".',
   ),
   HA_CONF_FENCE_PROGRAM: warning(
-    'The fence agent or fence command can not run on this host, so this fence level will fail.',
+    'The fence agent or fence command cannot run on this host, so this fence level will fail.',
     'Install the package fence-agents-NAME (Debian 12: fence-agents), or correct the path.',
   ),
   HA_CONF_FENCE_PARAMETER: warning(
@@ -443,11 +445,12 @@ const fenceCodes = {
       'change the password.',
   ),
   HA_CONF_FENCE_STANDBY: warning(
-    'Commits wait for a standby that has failed, until its node is proved off.',
+    "If a standby's node fails, commits block until it returns or is confirmed to be powered " +
+      'off.',
     'Add a heartbeat disk, a witness, or a [fence#NODE] section for each node of the service.',
   ),
   HA_CONF_FENCE_PARTIAL: warning(
-    'Some nodes can not be fenced, so fencing can not prove that they are off.',
+    'Some nodes have no fence device, so fencing cannot prove that they are off.',
     'Add a [fence#NODE] section for each node.',
   ),
 } as const satisfies Record<string, CodeEntry>;
@@ -458,7 +461,7 @@ const arrayCodes = {
     'Type "ha array check NAME", and compare the fingerprint with the one on the array console.',
   ),
   HA_CONF_ARRAY_FILE: warning(
-    'This host can not read the private key or password file for an array.',
+    'This host cannot read the private key or password file for an array.',
     'Install the key or password file with mode 0600.',
   ),
   HA_CONF_ARRAY_SECRET: error(
@@ -475,7 +478,7 @@ const arrayCodes = {
     'Set "array" and "rcg" for each node, such as array@node2 = NAME.',
   ),
   HA_CONF_ARRAY_PROGRAM: warning(
-    "This host can not run a storage array's command-line client.",
+    "This host cannot run a storage array's command-line client.",
     'Install the client, or correct the key "cli".',
   ),
 } as const satisfies Record<string, CodeEntry>;

@@ -4,12 +4,12 @@ import {error, warning, type CodeEntry} from './code-entry.ts';
 
 export const safetyCodes = {
   HA_CONF_CLAIMED_TWICE: error(
-    'Two sections claim one thing, such as an address, a device or a port. Files that are in ' +
-      'force already stay so, with an alarm.',
+    'Two sections claim the same resource, such as an address, a device or a port. If the ' +
+      'active configuration already has this error, it stays active and raises an alarm.',
     'Give each service its own, or remove one of the two sections.',
   ),
   HA_CONF_CLONE: error(
-    'A service with topology = flex has a resource or a key that needs a single active node.',
+    'A service with topology = flex has a resource or a key that requires a single active node.',
     'Move the resource to a failover service, or remove the key.',
   ),
   HA_CONF_I1_DEAD: error(
@@ -53,30 +53,30 @@ export const safetyCodes = {
       'separate network.',
   ),
   HA_CONF_ARBITER_FEW: warning(
-    'The etcd cluster has only two members, so it loses its quorum if either one fails.',
+    'The etcd cluster has only two members, so it loses quorum if either one fails.',
     'Use three members on three machines, or a single member.',
   ),
   HA_CONF_QUORUM: error(
-    'no_quorum needs at least three nodes. The values "stop" and "self-fence" can not ' +
-      'be used with a disk heartbeat or a witness.',
+    'no_quorum requires at least three nodes, and its values "stop" and "self-fence" cannot be ' +
+      'combined with a disk heartbeat or a witness.',
     'Remove no_quorum, or use at least three nodes. With a disk heartbeat or a witness, ' +
       'write no_quorum = freeze.',
   ),
   HA_CONF_ARBITER_FILE: error(
-    'This host can not read a certificate, key or password file of the witness.',
+    'This host cannot read a certificate, key or password file for the witness.',
     'Make sure that the file exists and that the daemon can read it.',
   ),
   HA_CONF_ARBITER_WRITABLE: warning(
-    'Another user can change a key, password or certificate file of the witness.',
+    'Another user can change a key, password or certificate file for the witness.',
     'Copy the file to the configuration directory, and configure the path of the copy.',
   ),
   HA_CONF_ARBITER_SECRET: error(
-    'Other users can read a key or password of the witness.',
+    'Other users can read a key or password file for the witness.',
     'Type "chmod 600" with the path of the file.',
   ),
   HA_CONF_PROOF_MISSING: warning(
     'A service will not fail over automatically. Its class requires proof that the failed node ' +
-      'has stopped it, and this configuration can not give that proof.',
+      'has stopped it, and this configuration cannot provide that proof.',
     'Add fencing, or a lease on a shared disk or on a third machine (a witness). Without ' +
       'fencing, a service with disks or replication (class data) also needs watchdogs.',
   ),
@@ -93,7 +93,7 @@ export const safetyCodes = {
     'Write tls = yes into [web], or listen only on 127.0.0.1 behind a proxy with TLS.',
   ),
   HA_CONF_SYSTEM_LACKS: error(
-    'A resource needs something that the operating system of this host does not have.',
+    "A resource requires a feature that this host's operating system does not have.",
     'Remove the resource or the key, or remove this node from "nodes" of the service.',
   ),
   HA_CONF_WATCHDOG_MISSING: warning(
@@ -101,8 +101,8 @@ export const safetyCodes = {
     'Load the watchdog driver, correct the key "device", or write mode = off.',
   ),
   HA_CONF_WATCHDOG_VIRTUAL: warning(
-    'The watchdog of a virtual machine stops while the machine is paused. So the other nodes ' +
-      'can not be sure that this node was reset. Services of class data need that proof.',
+    'The watchdog of a virtual machine stops while the machine is paused, so the other nodes ' +
+      'cannot be sure that this node was reset. Services of class data require that proof.',
     'Write assume = no-vm-pause in [watchdog] if this machine is never paused, or use fencing.',
   ),
   HA_CONF_GUARD_SLOW_STOP: warning(
@@ -110,36 +110,40 @@ export const safetyCodes = {
     'Make the stop faster, or make the lease more than twice as long as the stop.',
   ),
   HA_CONF_GUARD_RESETS: warning(
-    'The guard can not end a resource of a service. If the stop is late, it resets the node.',
+    "The guard cannot terminate one of a service's resources, so it resets the node if the " +
+      'stop does not finish in time.',
     'Make sure that the stop fits into its reserve. To forbid the reset, write guard_reset = no.',
   ),
   HA_CONF_GUARD_UNGUARDED: warning(
-    'The guard can neither end a service nor reset its node, so an expired lease permits no ' +
-      'takeover.',
+    'The guard can neither terminate a service nor reset its node, so an expired lease does ' +
+      'not permit a takeover.',
     'Let the guard reset the node, or add fencing.',
   ),
   HA_CONF_GUARD_NO_RESET: warning(
-    'The guard can not reset a node, so a process that survives SIGKILL outlives its lease.',
+    'The guard cannot reset a node, so a process that survives SIGKILL keeps running after the ' +
+      'lease has expired.',
     'The daemon needs root, CAP_SYS_BOOT and the call reboot(2): see CapabilityBoundingSet= and ' +
       'SystemCallFilter= of its unit. If cluster.conf has guard_reset = no or self_fence = exit, ' +
       'remove that.',
   ),
   HA_CONF_GUARD_NO_CGROUPS: warning(
-    'Services get no cgroups on this host, so the guard may miss some of their processes.',
+    'Services do not get cgroups on this host, so the guard may miss some of their processes.',
     'On Linux, run the daemon as root, with the cgroup file system mounted for writing. Its unit ' +
       'needs ProtectControlGroups=no.',
   ),
   HA_CONF_GUARD_NO_FREEZER: warning(
-    'A trial could not freeze and kill a cgroup on this host, so services may not be suspended.',
+    'A test of the cgroup freezer and of killing a cgroup failed on this host, so suspending a ' +
+      'service may not work.',
     'Use Linux 5.2 or newer, with cgroup v2 mounted for writing. A security policy must allow ' +
       'writes to cgroup.freeze and cgroup.kill. Or write suspend_timeout = 0.',
   ),
   HA_CONF_GUARD_ONE_MACHINE: warning(
-    'The nodes share one machine, so the guard resets none of them, and a service may run twice.',
+    'The nodes share one machine, so the guard never resets it, and a split brain is possible.',
     'Outside of tests, give each node its own machine, and use no loopback for heartbeats.',
   ),
   HA_CONF_GUARD_OLDER_NODE: warning(
-    'A node runs release 0.3 or older. No service is started or taken over beside it.',
+    'A node runs release 0.3 or older. No service is started or taken over while that node is ' +
+      'running.',
     'Upgrade that node to 0.4 first.',
   ),
   HA_CONF_CLASS_NONE: warning(

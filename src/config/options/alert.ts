@@ -10,52 +10,69 @@ import {readSection, type Section} from '../section/section.ts';
 import type {Settings} from '../read/settings.ts';
 
 export const alertKeys = {
-  mail: key.text('Addresses that get a mail.'),
-  from: key.word('The sender of the mail.', {otherwise: '`understudy@` and the name of the node'}),
-  smtp: key.word(
-    'The mail server: `smtp://USER@HOST:587`, or `smtps://USER@HOST`. With a user it must ' +
-      'offer TLS.',
-    {otherwise: '`sendmail` of the node'},
-  ),
-  starttls: key.choice('[Encryption](reference/alerts.md#mail) on the way to `smtp`.', {
-    choices: ['offered', 'required', 'unverified', 'never'],
-    default: 'offered',
+  mail: key.text('The email addresses to which alerts are sent.'),
+  from: key.word('The sender address of the emails.', {
+    otherwise: "`understudy@` followed by the node's name",
   }),
-  webhook: key.word('An HTTP address that gets JSON.'),
-  webhook_file: key.path(
-    'A file with that address, mode 0600. Use it where the address is a secret, as with Slack ' +
-      'and Teams.',
+  smtp: key.word(
+    'The mail server, as `smtp://USER@HOST:587` or `smtps://USER@HOST`. If you give a user, ' +
+      'the server must offer TLS.',
+    {otherwise: "the node's `sendmail`"},
   ),
-  form: key.choice('The JSON that the receiver expects.', {
+  starttls: key.choice(
+    'Whether the connection to the `smtp` server is [encrypted](reference/alerts.md#mail).',
+    {choices: ['offered', 'required', 'unverified', 'never'], default: 'offered'},
+  ),
+  webhook: key.word('An HTTP URL to which alerts are sent as JSON.'),
+  webhook_file: key.path(
+    'A file with mode 0600 that contains the webhook URL. Use it instead of `webhook` if the ' +
+      'URL is a secret, as it is with Slack and Teams.',
+  ),
+  form: key.choice('The JSON format that the receiver expects.', {
     choices: ['json', 'slack', 'teams', 'pagerduty'],
     default: 'json',
   }),
-  template: key.path('A file with [other JSON](reference/alerts.md#webhooks).'),
-  proxy: key.word('The proxy for the webhook: `http://HOST:3128`, or `https://USER@HOST`.'),
-  proxy_password_file: key.path('The password of that user, mode 0600.'),
+  template: key.path(
+    'A file with a template for [a custom JSON format](reference/alerts.md#webhooks).',
+  ),
+  proxy: key.word('The HTTP proxy for the webhook, as `http://HOST:3128` or `https://USER@HOST`.'),
+  proxy_password_file: key.path(
+    'A file with mode 0600 that contains the password of the proxy user.',
+  ),
   command: key.command(
-    'A program. It gets [the variables](reference/alerts.md#programs) that alert agents of ' +
-      'Pacemaker get.',
+    'A program to run for each alert. It receives the same [environment ' +
+      'variables](reference/alerts.md#programs) as a Pacemaker alert agent.',
     {pathOnly: true},
   ),
-  recipient: key.text('`CRM_alert_recipient` for the program.'),
-  user: key.name('The user who runs the program.', {otherwise: 'as the daemon'}),
-  password_file: key.path('The password for `smtp`, or the routing key of PagerDuty, mode 0600.'),
-  ca_file: key.path('Certificates that signed the one of the server.', {
+  recipient: key.text('The value that the program receives in `CRM_alert_recipient`.'),
+  user: key.name('The user that the program runs as.', {otherwise: "the daemon's user"}),
+  password_file: key.path(
+    'A file with mode 0600 that contains the password for `smtp`, or the PagerDuty routing ' +
+      'key.',
+  ),
+  ca_file: key.path("The CA certificates with which the server's certificate is verified.", {
     otherwise: 'the CA certificates of the system and of Node.js',
   }),
   severity: key.choice('The lowest severity that is reported.', {
     choices: ['critical', 'warning', 'note'],
     default: 'warning',
   }),
-  services: key.names('Only faults of these are reported.', {otherwise: 'all'}),
-  nodes: key.names('Only faults of these are reported.', {otherwise: 'all'}),
-  after: key.duration('A shorter fault is not reported.', {range: [0, '1h'], default: '20s'}),
-  remind: key.duration('Interval between reminders of a lasting fault. 0: none.', {
-    range: [0, '30d'],
-    default: '4h',
+  services: key.names('Only faults of the listed services or nodes are reported.', {
+    otherwise: 'all',
   }),
-  timeout: key.duration('Time for one try.', {range: ['1s', '5m'], default: '30s'}),
+  nodes: key.names('Only faults of the listed services or nodes are reported.', {otherwise: 'all'}),
+  after: key.duration('How long a fault must last before it is reported.', {
+    range: [0, '1h'],
+    default: '20s',
+  }),
+  remind: key.duration(
+    'The interval between reminders while a fault lasts. 0 disables reminders.',
+    {range: [0, '30d'], default: '4h'},
+  ),
+  timeout: key.duration('The timeout of one delivery attempt.', {
+    range: ['1s', '5m'],
+    default: '30s',
+  }),
 } as const;
 
 type AlertSettings = Settings<typeof alertKeys>;

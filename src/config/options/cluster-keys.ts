@@ -13,37 +13,38 @@ import {fieldsOf, type Field} from '../read/settings.ts';
 export const trackModes = ['yes', 'interface', 'ping', 'no'] as const;
 
 export const clusterKeys = {
-  name: key.name('Name of the cluster. Nodes with another name are ignored.', {
+  name: key.name('The name of the cluster. Nodes that use a different cluster name are ignored.', {
     default: 'ha',
     agree: true,
     feeds: 'name',
   }),
   nodes: key.names(
-    'The nodes, as `uname -n` prints them. Their order decides if nothing else does.',
+    'The names of the nodes, as `uname -n` prints them. Their order is used to break ties.',
     {otherwise: 'the `nodes` file', agree: true, feeds: 'nodes'},
   ),
   takeover: key.choice(
-    '`proven`: automatic takeover with the proof that the class needs. `manual`: only after ' +
-      '`ha confirm-dead NODE`.',
+    'With `proven`, a node takes a service over automatically once it has the proof that the ' +
+      "service's class requires. With `manual`, it does so only after `ha confirm-dead NODE`.",
     {choices: ['proven', 'manual'], default: 'proven', agree: true},
   ),
   stop_failed: key.choice(
-    'What happens to a living node that can not stop a service of class `exclusive` or `data`. ' +
-      '`fence`: another node fences it, with everything that runs there. Without a fence device ' +
-      'the stop is repeated. `latch`: the service stays down until a check finds it stopped, ' +
-      'or until `ha clear SVC --confirm-stopped`.',
+    'What happens when a running node cannot stop a service of class `exclusive` or `data`. ' +
+      'With `fence`, another node fences it, which also ends everything else that runs there; ' +
+      'if it has no fence device, the stop is retried. With `latch`, the service is not ' +
+      'started anywhere until a health check finds it stopped, or until you run `ha clear SVC ' +
+      '--confirm-stopped`.',
     {choices: ['fence', 'latch'], default: 'fence', agree: true},
   ),
   guard_reset: key.boolean(
-    'Whether the [guard](safety.md#the-guard) may reset the node if a service has not ended ' +
-      'with its lease. With `no`, an expired lease proves nothing for a service that the guard ' +
-      'can not end.',
+    'Whether the [guard](safety.md#the-guard) may reset the node if a service is still ' +
+      'running after its lease has expired. With `no`, an expired lease does not permit the ' +
+      'takeover of a service that the guard cannot terminate.',
     {default: true, scoped: true, feeds: 'neverReset'},
   ),
   no_quorum: key.choice(
-    'For three nodes or more: what a node does [without a ' +
-      'majority](reference/rules.md#three-nodes-and-more). `stop` and `self-fence` are refused ' +
-      'together with a disk heartbeat or a witness.',
+    'What a node does when it [loses quorum](reference/rules.md#three-nodes-and-more), in a ' +
+      'cluster of three or more nodes. `stop` and `self-fence` cannot be combined with a disk ' +
+      'heartbeat or a witness.',
     {
       choices: ['ignore', 'freeze', 'stop', 'self-fence'],
       default: 'ignore',
@@ -52,88 +53,106 @@ export const clusterKeys = {
     },
   ),
   profile: key.choice(
-    '`fast` shortens `beat`, `dead` and the `io` of disks. Do not use it on machines that ' +
-      'stall, or with slow storage.',
+    '`fast` lowers the defaults of `beat`, `dead` and the `io` of disks. Do not use it on ' +
+      'machines that may stall, or with slow storage.',
     {choices: ['default', 'fast'], default: 'default', agree: true, feeds: 'timing'},
   ),
   beat: key.duration(
-    'Interval between two heartbeats (h). If a link has a dead time below 5s, the default is a ' +
-      'fifth of the shortest dead time.',
-    {range: ['50ms', '1m'], otherwise: '1s, fast 200ms', agree: true, feeds: 'timing'},
+    'The interval between two heartbeats (h). If any link has a dead time below 5s, the ' +
+      'default is a fifth of the shortest dead time.',
+    {
+      range: ['50ms', '1m'],
+      otherwise: '1s; 200ms with `profile = fast`',
+      agree: true,
+      feeds: 'timing',
+    },
   ),
   dead: key.duration(
-    'Silence after which a link is down. At least 3 beats + 2 delays + stall (I1, I13). ' +
-      'Shorter values detect a failure earlier, but may treat a busy node as silent.',
-    {range: ['200ms', '1h'], otherwise: '5s, fast 1s', agree: true, feeds: 'timing'},
+    'The dead time, that is, the time without a heartbeat after which a link counts as down. ' +
+      'It must be at least 3 x beat + 2 x delay + stall (I1, I13). A shorter value detects ' +
+      'failures sooner, but may mistake a busy node for an unreachable one.',
+    {
+      range: ['200ms', '1h'],
+      otherwise: '5s; 1s with `profile = fast`',
+      agree: true,
+      feeds: 'timing',
+    },
   ),
   lease: key.choice(
-    '`short`: the lease [ends within the dead time](reference/rules.md#the-short-lease), so a ' +
-      'crash costs no more than `dead`. A machine that is paused for longer loses its services. ' +
-      '`long`: a takeover waits for the `lease` of the disk, the `ttl` or three dead times.',
+    'With `short`, the lease [expires within the dead ' +
+      'time](reference/rules.md#the-short-lease), so a takeover after a crash waits no longer ' +
+      'than `dead`. In return, a machine that is paused for longer than that loses its ' +
+      "services. With `long`, a takeover waits for the disk's `lease`, for the witness's " +
+      '`ttl`, or for three dead times if it relies on quorum.',
     {choices: ['long', 'short'], otherwise: '`long`; `ha init` writes `short`'},
   ),
   stall: key.duration(
-    'If the daemon did not run for longer than this, it checks everything before it acts (S).',
+    'The longest tolerated stall of the daemon (S). If the daemon has not run for longer ' +
+      'than this, it checks everything again before it acts.',
     {range: ['20ms', '1m'], otherwise: 'one beat', agree: true, feeds: 'timing'},
   ),
-  delay: key.duration('Longest delay of the network that the rules assume (d).', {
+  delay: key.duration('The longest network delay that the timing rules assume (d).', {
     range: ['1ms', '10s'],
     default: '50ms',
     agree: true,
     feeds: 'timing',
   }),
   grace: key.duration(
-    'How long a node starts nothing after a stall (G). Write it only to wait longer (I7).',
+    'How long a node refrains from starting services after a stall (G). Set this key only to ' +
+      'lengthen the wait (I7).',
     {range: ['50ms', '1h'], otherwise: '2 x beat + delay + stall', agree: true, feeds: 'timing'},
   ),
   damping: key.duration(
-    'A node that has taken a service over waits this long before it takes it over again, if ' +
-      'another node ran it in between. After an expired lease it waits only if this key is ' +
-      'written. `ha clear` ends the wait, and retries of a failed start ' +
-      'skip it. A node is also fenced automatically only once in this time, with ' +
-      '`action = reboot` only if this key is written; `ha fence` does not wait. 0: no wait.',
+    'Limits repeated takeovers and fencing. If a node has taken a service over, and another ' +
+      'node has run the service since, the first node waits this long before it takes the ' +
+      'service over again. For a takeover on an expired lease, the wait applies only if you ' +
+      'set this key explicitly. `ha clear` ends the wait, and retries of a failed start skip ' +
+      'it. In addition, a node is fenced automatically at most once in this time. With `action ' +
+      '= reboot`, that limit applies only if you set this key explicitly, and it never applies ' +
+      'to `ha fence`. 0 disables damping.',
     {range: [0, '1d'], default: '5m', agree: true, feeds: 'timing'},
   ),
   startup_fencing: key.duration(
-    'How long a node may take to boot. After a power cut a majority of three nodes or more then ' +
-      'fences it; 0: never. After `action = reboot` an alarm follows. Set it longer than the ' +
-      'slowest machine needs.',
+    'How long a node may take to boot. In a cluster of three or more nodes, a node that has ' +
+      'not returned this long after a power outage is fenced by the nodes that have quorum; 0 ' +
+      'disables this fencing. If a node has not returned this long after fencing with `action ' +
+      '= reboot`, an alarm is raised. Set it higher than the boot time of your slowest machine.',
     {range: [0, '1d'], default: '15m', feeds: 'timing'},
   ),
   hold_down: key.duration(
-    'A link that flaps counts again after three stable beats. Each loss doubles this time, up ' +
-      'to `hold_down`.',
+    'The longest time for which a flapping link is held down. A link that recovers counts as ' +
+      'up after three stable beats, and each further loss doubles that time, up to this limit.',
     {range: [0, '1h'], default: '1m', feeds: 'timing'},
   ),
   track: key.choice(
-    'How to notice that [clients do not reach](reference/rules.md#clients) a service. `yes`: ' +
-      'carrier and ping targets. `interface`: carrier only. `ping`: ping targets only, also for ' +
-      'a service without a known interface. Like `track_interface` of keepalived, and ' +
-      '`ethmonitor` and `ping` of Pacemaker.',
+    'How a node detects that [clients cannot reach](reference/rules.md#clients) a service. ' +
+      "`yes` uses both the interface's carrier and the ping targets, and `interface` uses only " +
+      'the carrier. `ping` uses only the ping targets, and also works for a service whose ' +
+      'interface is not known. This corresponds to `track_interface` in keepalived, and to ' +
+      '`ethmonitor` and `ping` in Pacemaker.',
     {choices: trackModes, default: 'yes', feeds: 'services'},
   ),
   track_delay: key.duration(
-    'How long clients must be cut off before the service moves. At least `dead`. Like `dampen` ' +
-      'of Pacemaker.',
+    'How long clients must be cut off before the service moves, like `dampen` in Pacemaker. ' +
+      'It must be at least `dead`.',
     {range: ['1s', '1h'], otherwise: '2 x `dead`', feeds: 'services'},
   ),
   announce_interval: key.duration(
-    'Time between two regular [announcements](#announcements) of an address, at least 1s. 0: ' +
-      'none. Like `garp_master_refresh` of keepalived.',
+    'The interval between the periodic [announcements](#announcements) of a service address, ' +
+      'like `garp_master_refresh` in keepalived. It must be at least 1s, or 0 to disable them.',
     {range: [0, '1d'], default: '1m', feeds: 'announceIntervalMs'},
   ),
-  peer_port: key.integer('TCP port for orders between the nodes. 0: none.', {
-    range: [0, 65_535],
-    default: 7717,
-    scoped: true,
-  }),
-  log_format: key.choice('The form of [the log](reference/unit-file.md#the-log).', {
+  peer_port: key.integer(
+    'The TCP port on which the nodes send commands to each other. 0 disables the port.',
+    {range: [0, 65_535], default: 7717, scoped: true},
+  ),
+  log_format: key.choice('The format of [the log](reference/unit-file.md#the-log).', {
     choices: ['json', 'text'],
-    otherwise: '`json`, on a terminal `text`; `ha init` writes `text`',
+    otherwise: '`json`, or `text` on a terminal; `ha init` writes `text`',
   }),
   freeze_secondary_on_start: key.boolean(
-    'A node that is not first in `nodes` of a service freezes it when its daemon starts. As in ' +
-      'OpenHA.',
+    'With `yes`, a starting daemon freezes each service that does not list its node first in ' +
+      '`nodes`, as OpenHA does.',
     {default: false},
   ),
 } as const;

@@ -18,17 +18,18 @@ export interface FailbackConfig {
 
 export const failbackKeys = {
   failback: key.choice(
-    '`auto`: the running service [returns](#failback) to a node that it prefers.',
+    'With `auto`, the running service [moves back](#failback) to a preferred node when that ' +
+      'node is available again.',
     {choices: ['never', 'auto'], default: 'never'},
   ),
   failback_delay: key.duration(
-    'How long that node must have been up and ready. At least `dead`. Like `preempt_delay` of ' +
-      'keepalived.',
+    'How long the preferred node must have been up and ready before a failback, like ' +
+      '`preempt_delay` in keepalived. It must be at least `dead`.',
     {range: [0, '1d'], default: '1m'},
   ),
   failback_window: key.schedule(
-    "When a failback may begin, in the node's local time: `02:00-04:00 sat,sun`. A " +
-      '[schedule](reference/schedules.md) without `@` and `~`.',
+    "When a failback may begin, in the node's local time, such as `02:00-04:00 sat,sun`. The " +
+      'value is a [schedule](reference/schedules.md) without `@` and `~`.',
     {otherwise: 'any time'},
   ),
 } as const;

@@ -20,16 +20,21 @@ export interface FilesCopy extends Settings<typeof filesCopyKeys> {
 }
 
 export const filesCopyKeys = {
-  schedule: key.schedule('When the active node sends its files automatically.', {
+  schedule: key.schedule('When the active node automatically sends its files to the other nodes.', {
     otherwise: 'never',
     default: {entries: []},
     scoped: true,
   }),
-  postsync: key.command('Command on the receiver after it accepted files, at most a minute.', {
+  postsync: key.command(
+    'A command that runs on a receiving node after it has accepted files. It may run for at ' +
+      'most a minute.',
+    {scoped: true},
+  ),
+  optional: key.boolean('This flag is shown in the status, and has no other effect.', {
+    default: false,
     scoped: true,
   }),
-  optional: key.boolean('Only shown in the status.', {default: false, scoped: true}),
-  disable: key.boolean('Yes: the files are neither compared nor sent.', {
+  disable: key.boolean('With `yes`, the files are neither compared nor sent.', {
     default: false,
     field: 'disabled',
     scoped: true,

@@ -14,23 +14,35 @@ export interface Flex {
 const count = {range: [0, 1_000], agree: true} as const;
 
 export const flexKeys = {
-  topology: key.choice('`flex`: the service runs on several nodes, as a [clone](clones.md).', {
-    choices: ['failover', 'flex'],
-    default: 'failover',
-    agree: true,
-  }),
-  flex_min: key.integer('Fewer instances are an alarm. A drain leaves at least so many.', {
-    ...count,
-    default: 1,
-  }),
-  flex_target: key.integer('The number of instances that is kept. `{#nodes}`: one on each node.', {
-    ...count,
-    otherwise: '`flex_min`',
-  }),
-  flex_max: key.integer('No start makes more instances than this. 0: no limit.', {
-    ...count,
-    otherwise: 'the number of nodes',
-  }),
+  topology: key.choice(
+    'With `failover`, the service runs on one node at a time. With `flex`, it runs on ' +
+      'several nodes as a [clone](clones.md).',
+    {choices: ['failover', 'flex'], default: 'failover', agree: true},
+  ),
+  flex_min: key.integer(
+    'The minimum number of instances. An alarm is raised if fewer are running, and a drain ' +
+      'leaves at least this many running.',
+    {
+      ...count,
+      default: 1,
+    },
+  ),
+  flex_target: key.integer(
+    'The number of instances that the cluster keeps running. Use `{#nodes}` for one instance ' +
+      'on each node.',
+    {
+      ...count,
+      otherwise: '`flex_min`',
+    },
+  ),
+  flex_max: key.integer(
+    'The maximum number of instances, which no start may exceed. 0 means that there is no ' +
+      'limit.',
+    {
+      ...count,
+      otherwise: 'the number of nodes',
+    },
+  ),
 } as const;
 
 /** True for a clone that may run on all its nodes at once. Its starts need no proof. */

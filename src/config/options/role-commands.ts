@@ -15,20 +15,23 @@ export interface RoleCommands extends Readonly<Record<Role, readonly string[] | 
 
 export const roleKeys = {
   on_passive: key.command(
-    'Runs when this node [becomes passive](#commands-for-the-role-of-a-node): at the start of ' +
-      'the daemon, at the end of a stop, and after a fault.',
+    'A command that runs when this node [becomes passive](#commands-for-the-role-of-a-node) ' +
+      'for the service, that is, when the daemon starts, at the end of a stop, and when a ' +
+      'fault is over.',
     {scoped: true},
   ),
   on_fault: key.command(
-    'Runs when this node can not have the service: a required check fails, a tracked interface ' +
-      'is down, or the start has failed.',
+    'A command that runs when this node becomes unable to run the service, because a ' +
+      'required check fails, a tracked interface is down, or the start has failed.',
     {scoped: true},
   ),
-  on_shutdown: key.command('Runs before the daemon exits, after the service has stopped.', {
-    scoped: true,
-  }),
+  on_shutdown: key.command(
+    'A command that runs before the daemon exits, after the service has stopped.',
+    {scoped: true},
+  ),
   on_timeout: key.duration(
-    'Time limit of these three. In a stop `on_passive` shares `stop_timeout` instead.',
+    'The timeout of `on_passive`, `on_fault` and `on_shutdown`. When `on_passive` runs as ' +
+      'part of a stop, it counts against `stop_timeout` instead.',
     {range: ['100ms', '1h'], default: '1m'},
   ),
 } as const;

@@ -22,33 +22,34 @@ export interface TrackCheck
 }
 
 export const trackCheckKeys = {
-  check: key.command('The command. It runs without a shell.', {scoped: true}),
-  ...urlKeys,
-  required: key.boolean(
-    'Yes: where the check fails, the service stops at once and does not start, even if it then ' +
-      'runs nowhere. A freeze keeps it running.',
-    {default: false, scoped: true},
-  ),
-  interval: key.duration('Time between the starts of two runs. Runs do not overlap.', {
-    range: ['100ms', '1d'],
-    default: '2s',
+  check: key.command('The command that performs the check. It runs without a shell.', {
     scoped: true,
   }),
-  timeout: key.duration('Time limit of one run.', {
+  ...urlKeys,
+  required: key.boolean(
+    'With `yes`, a node on which the check fails stops the service immediately and does not ' +
+      'start it, even if the service then runs nowhere. A frozen service keeps running.',
+    {default: false, scoped: true},
+  ),
+  interval: key.duration(
+    'The interval from the start of one run to the start of the next. Runs never overlap.',
+    {range: ['100ms', '1d'], default: '2s', scoped: true},
+  ),
+  timeout: key.duration('The timeout of one run.', {
     range: ['100ms', '1h'],
     default: '10s',
     scoped: true,
   }),
   failures: key.integer(
-    'Failures in a row before the check counts as failed. Where the service is stopped, the ' +
-      'first result of a daemon counts at once.',
+    'The number of consecutive failures after which the check counts as failed. On a node ' +
+      'where the service is stopped, the first result after the daemon starts counts ' +
+      'immediately.',
     {range: [1, 1_000], default: 1, scoped: true},
   ),
-  successes: key.integer('Successes in a row before it counts as good again.', {
-    range: [1, 1_000],
-    default: 1,
-    scoped: true,
-  }),
+  successes: key.integer(
+    'The number of consecutive successes after which a failed check counts as passing again.',
+    {range: [1, 1_000], default: 1, scoped: true},
+  ),
   user: runAsKeys.user,
   group: runAsKeys.group,
 } as const;

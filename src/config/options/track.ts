@@ -23,17 +23,18 @@ export interface TrackConfig {
 
 /** Keys of one service. */
 export const trackKeys = {
-  track: key.choice('As in `[cluster]`, for this service.', {
+  track: key.choice('Overrides `track` in `[cluster]` for this service.', {
     choices: trackModes,
-    otherwise: 'that of `[cluster]`',
+    otherwise: 'the value in `[cluster]`',
   }),
-  track_interface: key.text('Interfaces that clients use. Needed if a script sets the address.', {
-    otherwise: 'the interfaces of its addresses',
-    scoped: true,
-  }),
-  track_delay: key.duration('As in `[cluster]`, for this service.', {
+  track_interface: key.text(
+    'The interfaces through which clients reach the service. You must set this key if a ' +
+      'script configures the service address.',
+    {otherwise: "the interfaces of the service's addresses", scoped: true},
+  ),
+  track_delay: key.duration('Overrides `track_delay` in `[cluster]` for this service.', {
     range: ['1s', '1h'],
-    otherwise: 'that of `[cluster]`',
+    otherwise: 'the value in `[cluster]`',
   }),
 } as const;
 

@@ -14,8 +14,9 @@ import type {Place} from '../findings/place.ts';
 
 export const watchdogKeys = {
   mode: key.choice(
-    '`required`: services of class `data` start only with an armed watchdog. `automatic`: they ' +
-      'start anyway, but then do not move automatically.',
+    'With `required`, a service of class `data` starts only if the watchdog is armed. With ' +
+      '`automatic`, it also starts if the watchdog cannot be armed, but it then does not fail ' +
+      'over automatically on an expired lease.',
     {
       choices: ['off', 'automatic', 'required'],
       otherwise: '`automatic`, but `off` without the section',
@@ -23,25 +24,26 @@ export const watchdogKeys = {
       scoped: true,
     },
   ),
-  device: key.path('Device of the driver, or a FIFO with `assume = external-watchdog`.', {
+  device: key.path('The watchdog device. With `assume = external-watchdog`, it can be a FIFO.', {
     default: '/dev/watchdog',
     scoped: true,
   }),
   timeout: key.duration(
-    'The node is reset if the watchdog was not fed for this long (T). Drivers may round it up. ' +
-      'Short values can reset a stalling machine (I6). Long values delay takeovers by twice the ' +
-      'time (I5).',
+    'The node is reset if the watchdog is not fed for this long (T). The driver may round ' +
+      'the value up. A short timeout can reset a machine that merely stalls (I6), and a long ' +
+      'one delays takeovers, which wait for twice the timeout (I5).',
     {range: ['1s', '10m'], default: '5s', scoped: true},
   ),
   assume: key.choice(
-    'What you guarantee. `no-vm-pause`: this virtual machine is never paused, saved or ' +
-      'migrated. `external-watchdog`: the reader of `device` resets the node after `timeout`. If ' +
-      'it is not true, both nodes may write to the data.',
+    'A guarantee that you give, because the daemon cannot verify it. `no-vm-pause` states ' +
+      'that this virtual machine is never paused, saved or migrated. `external-watchdog` ' +
+      'states that the program that reads `device` resets the node after `timeout`. If the ' +
+      'statement is false, two nodes may write to the data at once.',
     {choices: ['nothing', 'no-vm-pause', 'external-watchdog'], default: 'nothing', scoped: true},
   ),
   self_fence: key.choice(
-    'How the node resets itself if it has lost its lease and a service is still running. If ' +
-      'one method fails, the next of this list follows. `exit` only ends the daemon.',
+    'How the node resets itself if it has lost its lease while a service is still running. ' +
+      'If a method fails, the next one in the list is tried. `exit` only terminates the daemon.',
     {choices: ['watchdog', 'sysrq', 'reboot', 'exit'], default: 'watchdog', scoped: true},
   ),
 } as const;

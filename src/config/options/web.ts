@@ -11,35 +11,39 @@ import type {Settings} from '../read/settings.ts';
 
 export const webKeys = {
   listen: key.text(
-    'Up to eight of `ADDRESS:PORT`, `[IPV6]:PORT`, `*:PORT` for all addresses, and `PORT` for ' +
-      '127.0.0.1.',
+    'Up to eight addresses to listen on. Each is `ADDRESS:PORT`, `[IPV6]:PORT`, `*:PORT` for ' +
+      'all addresses, or just `PORT` for 127.0.0.1.',
     {default: '127.0.0.1:7780', scoped: true},
   ),
-  user: key.word('The process becomes this user once its ports are open.', {
+  user: key.word('The user to which the HTTP server switches once it has opened its ports.', {
     default: 'nobody',
     scoped: true,
   }),
   look: key.choice(
-    'Who may read the state of the cluster. Load balancers never need a [token](web.md#tokens).',
+    'Who may read the state of the cluster. The health checks of load balancers never need a ' +
+      '[token](web.md#tokens).',
     {choices: ['everyone', 'token'], default: 'everyone', scoped: true},
   ),
-  orders: key.boolean('Accept [orders](reference/http.md#orders) from holders of a token.', {
-    default: false,
-    scoped: true,
-  }),
+  orders: key.boolean(
+    'Whether clients with a token may send [operator commands](reference/http.md#orders).',
+    {default: false, scoped: true},
+  ),
   names: key.text(
-    'Names that browsers use for this node, beside its addresses and the names of the nodes.',
+    "Additional host names under which browsers reach this node. The node's addresses and " +
+      'the names of the cluster nodes are always accepted.',
     {scoped: true},
   ),
-  tls: key.boolean('Encrypt. Without `certificate` each node makes [its own](web.md#tls).', {
-    otherwise: 'yes with a `certificate`, else no',
-    scoped: true,
-  }),
+  tls: key.boolean(
+    'Whether the port uses TLS. If `certificate` is not set, each node generates [its own ' +
+      'certificate](web.md#tls).',
+    {otherwise: 'yes if `certificate` is set, otherwise no', scoped: true},
+  ),
   certificate: key.path(
-    'Certificate of this node with its chain, PEM. A renewed file is used within seconds.',
+    "A PEM file with this node's certificate and its chain. A renewed file is picked up " +
+      'within seconds.',
     {scoped: true},
   ),
-  key: key.path('Its key, mode 0600.', {scoped: true}),
+  key: key.path('The private key for `certificate`. The file must have mode 0600.', {scoped: true}),
 } as const;
 
 export interface WebAddress {

@@ -9,16 +9,20 @@ import {urlKeys} from './url-keys.ts';
 
 const own = {scoped: true, ownOnly: true} as const;
 const time = {...own, range: ['100ms', '1d'], isRaised: true} as const;
-const actionTime = {...time, otherwise: '`timeout`, else `[DEFAULT]`'} as const;
+const actionTime = {...time, otherwise: '`timeout`, otherwise the value in `[DEFAULT]`'} as const;
 const off = {...own, default: false} as const;
 
 /** Common keys that have an effect in this version. */
 const usedKeys = {
-  timeout: key.duration('Default of `start_timeout` and `stop_timeout` of this resource.', time),
-  start_timeout: key.duration('[Timeout](#timeouts) of its start.', actionTime),
-  stop_timeout: key.duration('Timeout of its stop.', actionTime),
+  timeout: key.duration(
+    "The default for this resource's `start_timeout` and `stop_timeout`.",
+    time,
+  ),
+  start_timeout: key.duration('The [timeout](#timeouts) for starting the resource.', actionTime),
+  stop_timeout: key.duration('The timeout for stopping the resource.', actionTime),
   check_timeout: key.duration(
-    'Timeout of a check. Its result is then unknown, or see `timeout_fails`.',
+    'The timeout of a health check. The result of a check that times out is unknown, unless ' +
+      '`timeout_fails` makes it a failure.',
     {
       ...time,
       range: ['100ms', '1h'],
@@ -28,46 +32,56 @@ const usedKeys = {
   ...urlKeys,
   ...ownOnly(repairKeys),
   settle_timeout: key.duration(
-    'How long it may need to come up or go down after its command has exited.',
+    'How long the resource may take to come up or go down after its start or stop command ' +
+      'has exited.',
     {...own, range: ['100ms', '1d'], otherwise: '`[DEFAULT]`'},
   ),
-  optional: key.boolean('Yes: a failure of this resource does not fail the service.', {
-    default: false,
-    scoped: true,
-  }),
+  optional: key.boolean(
+    'With `yes`, a failure of this resource does not cause the service to fail.',
+    {default: false, scoped: true},
+  ),
   disable: key.boolean(
-    'Yes: the resource is not started or checked. If it is up, its next stop is the last.',
+    'With `yes`, the resource is neither started nor checked. If it is up when you disable ' +
+      'it, the next stop still stops it.',
     off,
   ),
   tags: key.tags(
-    'Words for `--tags`. `noaction`: never started or stopped. `nostatus`: not checked. ' +
-      '`encap`: see that key. `zone` is refused.',
+    'Tags by which `--tags` selects resources. Some tags have a special meaning: a resource ' +
+      'with `noaction` is never started or stopped, one with `nostatus` is not checked, and ' +
+      '`encap` works like the key of that name. The tag `zone` is rejected.',
     {scoped: true},
   ),
   subset: key.name(
-    'Subset in its family. Resources without one start first, then the subsets by name.',
+    'The subset of its family to which the resource belongs. Resources without a subset ' +
+      'start first, followed by the subsets in the order of their names.',
     {scoped: true},
   ),
-  monitor: key.boolean('Yes: its failure triggers `monitor_action`.', off),
-  restart: key.integer('Restarts on its node after a failure, before the service moves.', {
-    ...own,
-    range: [0, 100],
-    booleanIsZero: true,
-    otherwise: '`[DEFAULT]`',
-  }),
+  monitor: key.boolean('With `yes`, a failure of this resource triggers `monitor_action`.', off),
+  restart: key.integer(
+    'How many times the resource is restarted on the same node after a failure, before the ' +
+      'service moves.',
+    {
+      ...own,
+      range: [0, 100],
+      booleanIsZero: true,
+      otherwise: '`[DEFAULT]`',
+    },
+  ),
   encap: key.inside(
-    'It runs [inside the container](#inside-a-container) of the service, or in the named one:' +
-      ' `container#1`.',
-    {...own, otherwise: 'tag `encap`'},
+    "With `yes`, the resource runs [inside the service's container](#inside-a-container). " +
+      'You can also name the container, such as `container#1`.',
+    {...own, otherwise: 'yes with the tag `encap`'},
   ),
   standby: key.boolean(
-    'It runs on every node, also where the service is stopped: [standby](#standby).',
+    'With `yes`, this is a [standby resource](#standby), which runs on every node, even ' +
+      'where the service is stopped.',
     {otherwise: '`always_on`', scoped: true},
   ),
-  always_on: key.names('Old form of `standby`: names of nodes, or `nodes`.', {
-    emptyIsMissing: true,
-  }),
-  restart_delay: key.duration('Shortest time between two restarts.', {
+  always_on: key.names(
+    'An older form of `standby`. The value is a list of node names, or the word `nodes`.',
+    {emptyIsMissing: true},
+  ),
+  restart_delay: key.duration('The minimum time between two restarts of the resource.', {
     range: [0, '1h'],
     default: 0,
     scoped: true,

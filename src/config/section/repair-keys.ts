@@ -11,28 +11,32 @@ import type {KeyValue} from '../read/key-spec.ts';
 
 export const repairKeys = {
   check_interval: key.duration(
-    'Interval between two [checks](#when-a-resource-dies) of a running resource. 0: none. Not ' +
-      'below a `check_timeout` that is written.',
-    {range: [0, '1d'], otherwise: '`monitor` of the service'},
+    'The interval between two [health checks](#when-a-resource-dies) of a running resource. ' +
+      '0 disables the checks. If you set `check_timeout`, the interval must not be shorter ' +
+      'than that.',
+    {range: [0, '1d'], otherwise: "the service's `monitor`"},
   ),
-  check_failures: key.integer('Failed checks in a row that make a failure.', {
-    range: [1, 100],
-    default: 1,
-  }),
-  timeout_fails: key.boolean('Yes: a check that runs into `check_timeout` has failed.', {
-    otherwise: 'yes for `[ocf#N]` and with `check_url`, else no',
+  check_failures: key.integer(
+    'The number of consecutive failed checks after which the resource counts as failed.',
+    {range: [1, 100], default: 1},
+  ),
+  timeout_fails: key.boolean('With `yes`, a check that exceeds `check_timeout` counts as failed.', {
+    otherwise: 'yes for `[ocf#N]` and with `check_url`, otherwise no',
   }),
   on_fail: key.choice(
-    '`restart`: in place, `restart` times, and then the service moves. `move`: it moves at ' +
-      'once. `ignore`: the failure is only reported.',
+    'What happens when a resource fails. With `restart`, it is restarted in place as many ' +
+      'times as the key `restart` allows, and then the service moves. With `move`, the service ' +
+      'moves immediately. With `ignore`, the failure is only reported.',
     {choices: ['restart', 'move', 'ignore'], default: 'restart'},
   ),
   failure_timeout: key.duration(
-    'Restarts are forgotten after this time without a failure. 0: not while the service runs.',
+    'The restart count is reset after this much time without a failure. With 0, it is not ' +
+      'reset while the service runs.',
     {range: [0, '365d'], otherwise: '`retry_delay_max`'},
   ),
   restart_after: key.boolean(
-    'Yes: it restarts with each resource that starts before it, as in a group of Pacemaker.',
+    'With `yes`, the resource is also restarted whenever a resource that starts before it is ' +
+      'restarted, as in a Pacemaker group.',
     {default: false},
   ),
 } as const;

@@ -9,11 +9,18 @@ const own = {scoped: true, ownOnly: true} as const;
 
 export const urlKeys = {
   check_url: key.text(
-    'A [built-in check](#checks-of-tcp-and-http): `tcp://HOST:PORT`, `http://...`, `https://...`.',
+    'The URL for a [built-in health check](#checks-of-tcp-and-http): `tcp://HOST:PORT`, ' +
+      '`http://...` or `https://...`.',
     own,
   ),
-  check_send: key.text('For TCP a text to send. For HTTP further headers.', own),
-  check_expect: key.text('A text that the answer must contain, or a status code of HTTP.', own),
+  check_send: key.text(
+    'The text that a TCP check sends, or additional request headers for an HTTP check.',
+    own,
+  ),
+  check_expect: key.text(
+    'A text that the response must contain, or the expected HTTP status code.',
+    own,
+  ),
 } as const;
 
 type Key = keyof typeof urlKeys;

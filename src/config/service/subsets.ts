@@ -15,8 +15,8 @@ import {key} from '../read/key.ts';
 /** Keys of `[subset#FAMILY:NAME]` in a service file. */
 export const subsetKeys = {
   parallel: key.boolean(
-    'Yes: its resources start and stop at the same time. Resources that need another one of ' +
-      'them still wait for it.',
+    'With `yes`, the resources of the subset start and stop in parallel. A resource that ' +
+      'depends on another one in the subset still waits for it.',
     {default: false, scoped: true},
   ),
 };

@@ -30,58 +30,94 @@ import {
 } from '../schema-of.ts';
 
 export const avail = z.enum(['up', 'down', 'warn', 'n/a']);
-export const rid = [text, 'The resource, such as `app#1`.'] as const;
+export const rid = [text, 'The resource ID, such as `app#1`.'] as const;
 
 export const cause = keys({
   reason: [text, 'A reason code.'],
-  detail: [text, 'The particulars, in words.'],
+  detail: [text, 'The details, as text.'],
 }).meta({id: 'Cause'});
 
 export const ordered = {
-  by: [text, 'Who ordered it.'],
-  why: [text, 'The reason that was given.'],
-  since: [text, 'When it began.'],
-  untilMs: [ms.nullable(), '`until` on the monotonic clock of this daemon.'],
-  until: [text.nullable(), 'When it expires. Null: only an operator ends it.'],
+  by: [text, 'Who issued the directive.'],
+  why: [text, 'The reason that the operator gave.'],
+  since: [text, 'When the directive took effect.'],
+  untilMs: [ms.nullable(), "The value of `until` on this daemon's monotonic clock."],
+  until: [
+    text.nullable(),
+    'When the directive expires, or null if it lasts until an operator ends it.',
+  ],
 } as const;
 
 export const freeze = of<FreezeInfo>()(keys(ordered)).meta({id: 'Freeze'});
 
 const lacks = keys({
-  bytes: [z.number().exactOptional(), 'At least so many bytes.'],
-  ms: [ms.exactOptional(), 'The writes of at most so long.'],
+  bytes: [z.number().exactOptional(), 'A lower bound on the missing data, in bytes.'],
+  ms: [ms.exactOptional(), 'An upper bound on the time span of the missing writes.'],
 })
   .meta({id: 'Lack'})
   .nullable();
 
 const check = of<AgedCheck>()(
   keys({
-    about: [text, 'A resource, a section such as `fence#node1`, or a word such as `start`.'],
-    word: [z.enum([...readyWords, 'n/a']), 'Its result. `n/a`: there is nothing to measure.'],
-    detail: [text, 'What it has found.'],
-    remedy: [text.exactOptional(), 'A command that helps, to be typed on that node.'],
-    ageMs: [ms, 'Since it ran.'],
-    isMendedByMove: [onlyTrue, 'It hinders only a takeover: a planned move mends it.'],
-    loses: [text.exactOptional(), 'What a move there would lose. A planned one asks first.'],
-    isProof: [onlyTrue, 'It tests fencing or a lease, which a planned move does not need.'],
-    score: [z.number().exactOptional(), 'Ranks the instances for a promotion. The highest wins.'],
-    bars: [onlyTrue, 'Only `--force` promotes this instance now.'],
+    about: [
+      text,
+      'What was checked: a resource, a section such as `fence#node1`, or a keyword such as ' +
+        '`start`.',
+    ],
+    word: [
+      z.enum([...readyWords, 'n/a']),
+      'The result of the check. `n/a` means that there is nothing to measure.',
+    ],
+    detail: [text, 'What the check found, as text.'],
+    remedy: [
+      text.exactOptional(),
+      'A command that may fix the problem. Run it on the node that was checked.',
+    ],
+    ageMs: [ms, 'The time since the check ran.'],
+    isMendedByMove: [
+      onlyTrue,
+      'True if the problem affects only a failover, because a switchover fixes it.',
+    ],
+    loses: [
+      text.exactOptional(),
+      'What a move to that node would lose, apart from data. A switchover asks for ' +
+        'confirmation first.',
+    ],
+    isProof: [
+      onlyTrue,
+      'True if the check tests fencing or a lease, which a switchover does not need.',
+    ],
+    score: [
+      z.number().exactOptional(),
+      'The promotion score of the instance. The instance with the highest score is ' + 'promoted.',
+    ],
+    bars: [onlyTrue, 'True if this instance can currently be promoted only with `--force`.'],
     reach: [
       keys({
-        era: [z.number(), 'Grows with each promotion. It counts before `bytes`.'],
-        bytes: [z.number(), 'The position in the data.'],
-        ms: [ms, 'The age of the last write that it is known to have.'],
+        era: [
+          z.number(),
+          'A number that increases with each promotion, like a PostgreSQL timeline. It is ' +
+            'compared before `bytes`.',
+        ],
+        bytes: [z.number(), 'The replication position, in bytes.'],
+        ms: [ms, 'The age of the last write that the replica is known to have.'],
       }).exactOptional(),
-      'How far its copy is.',
+      'How far the replica on that node has advanced.',
     ],
     copy: [
       keys({
-        writer: [text.nullable(), 'The node that wrote last.'],
-        isWhole: [flag.nullable(), 'It holds a complete state of the data, even if an old one.'],
-        lacks: [lacks, 'What a start here would lose.'],
-        isDiverged: [onlyTrue, 'Both sides were written since they were last the same.'],
+        writer: [text.nullable(), 'The node that last wrote to the data.'],
+        isWhole: [
+          flag.nullable(),
+          'True if the replica holds a complete state of the data, even if that state is old.',
+        ],
+        lacks: [lacks, 'The data that a start on that node would lose.'],
+        isDiverged: [
+          onlyTrue,
+          'True if both sides have been written to since they were last in sync.',
+        ],
       }).exactOptional(),
-      'Only of a resource whose data is copied between the nodes.',
+      'The state of the replica. Present only for a resource whose data is replicated.',
     ],
   }),
 ).meta({id: 'Check'});
@@ -89,10 +125,24 @@ const check = of<AgedCheck>()(
 const readiness = of<ReadinessView>()(
   keys({
     word: [z.enum(readyWords), 'Whether the node could take the service over.'],
-    startWord: [z.enum(readyWords), 'The same without fencing and leases: for a planned move.'],
-    why: [check.nullable(), 'The weakest check. Null: all have passed, or none is told yet.'],
-    checks: [z.array(check), 'Of a ready node, only `ha status SVC` has all of them.'],
-    ageMs: [ms.exactOptional(), 'Only of this node: since its resources were checked.'],
+    startWord: [
+      z.enum(readyWords),
+      'The same result without the checks of fencing and leases. It applies to a ' + 'switchover.',
+    ],
+    why: [
+      check.nullable(),
+      'The check with the worst result. Null if all checks have passed, or if the node has ' +
+        'not reported any yet.',
+    ],
+    checks: [
+      z.array(check),
+      'The individual checks. For a node that is ready, only `ha status SVC` lists all of ' +
+        'them.',
+    ],
+    ageMs: [
+      ms.exactOptional(),
+      'The time since the resources were checked. Present only for this node.',
+    ],
   }),
 ).meta({id: 'Readiness'});
 
@@ -100,15 +150,23 @@ const role = of<RoleView>()(
   keys({
     word: [
       z.enum(['primary', 'standby', 'changing', 'down', 'unknown']),
-      '`changing`: it is being promoted or demoted.',
+      'The role of the instance. `changing` means that it is being promoted or demoted.',
     ],
-    lag: [lacks.exactOptional(), 'Only of a standby that measures it: what it lacks.'],
+    lag: [
+      lacks.exactOptional(),
+      'The replication lag. Present only for a standby that measures it.',
+    ],
     archive: [
       keys({
-        lagBytes: [z.number(), 'What is not archived yet.'],
-        hasGap: [z.boolean(), 'It may lack a part that the primary does not have.'],
+        lagBytes: [z.number(), 'The amount of log that has not been archived yet.'],
+        hasGap: [
+          z.boolean(),
+          'True if the archive may lack a part of the log that the primary does not have ' +
+            'either.',
+        ],
       }).exactOptional(),
-      'Only of a primary that archives its log, and only from that node.',
+      'The state of the log archive. Present only for a primary that archives its log, and ' +
+        'only in the status from that node.',
     ],
   }),
 ).meta({id: 'Role'});
@@ -117,35 +175,53 @@ const copyState = of<CopyState>()(
   keys({
     word: [
       z.enum(['complete', 'in-quorum', 'asynchronous', 'incomplete', 'unknown']),
-      'Whether it has every confirmed write.',
+      'Whether the replica has every committed write.',
     ],
-    why: [text, 'The reason, in words.'],
-    lacks: [lacks, 'What it lacks.'],
-    newer: [texts, 'While the service is down: the living nodes whose copy is newer.'],
-    uncompared: [texts, 'The same for those whose copy may be newer.'],
-    stateLost: [onlyTrue, 'Its node has lost its saved state.'],
+    why: [text, 'The reason, as text.'],
+    lacks: [lacks, 'The data that the replica lacks.'],
+    newer: [texts, 'While the service is down, the reachable nodes whose replica is newer.'],
+    uncompared: [
+      texts,
+      'While the service is down, the reachable nodes whose replica may be newer.',
+    ],
+    stateLost: [onlyTrue, "True if the replica's node has lost its saved state."],
   }),
 ).meta({id: 'CopyState'});
 
 const fault = of<ResourceFaultView>()(
   keys({
     rid,
-    kind: [z.enum(['broken', 'unknown', 'impaired', 'stray']), 'What its checks have found.'],
-    detail: [text, 'The same in words.'],
-    severity: [z.enum(['note', 'warning', 'critical']), 'A `note` raises no alarm.'],
-    ageMs: [ms, 'Since it began.'],
+    kind: [
+      z.enum(['broken', 'unknown', 'impaired', 'stray']),
+      'The kind of fault that the health checks have found.',
+    ],
+    detail: [text, 'A description of the fault.'],
+    severity: [
+      z.enum(['note', 'warning', 'critical']),
+      'How serious the fault is. A `note` raises no alarm.',
+    ],
+    ageMs: [ms, 'The time since the fault began.'],
   }),
 ).meta({id: 'Fault'});
 
 const repair = of<RepairView>()(
   keys({
     rid,
-    failedChecks: [count, 'Failed checks in a row.'],
-    failedChecksMax: [count, 'So many make a failure.'],
-    restarts: [count, 'Restarts that still count.'],
-    restartsMax: [count, 'So many are allowed.'],
-    next: [z.enum(['restart', ...monitorActionWords]), 'What a failure leads to now.'],
-    forgetMs: [ms.nullable(), 'If it stays well for so long, the restarts are forgotten.'],
+    failedChecks: [count, 'The number of consecutive failed checks.'],
+    failedChecksMax: [
+      count,
+      'The number of consecutive failed checks after which the resource counts as failed.',
+    ],
+    restarts: [count, 'The number of restarts that still count against the limit.'],
+    restartsMax: [count, 'The number of restarts that are allowed.'],
+    next: [
+      z.enum(['restart', ...monitorActionWords]),
+      'The action that the next failure would trigger.',
+    ],
+    forgetMs: [
+      ms.nullable(),
+      'The time until the restart count is reset, if the resource stays healthy.',
+    ],
   }),
 ).meta({id: 'Repair'});
 
@@ -154,63 +230,99 @@ const older = of<OlderView>()(
     rid,
     why: [
       z.enum(['changed', 'renamed', 'removed', 'disabled', 'taken']),
-      'What has become of its section. `taken`: this section waits for such a resource.',
+      "What has happened to the resource's section since the resource started. `taken` " +
+        'marks the opposite case: this section has to wait for a resource that still runs ' +
+        'with its old settings.',
     ],
-    detail: [text, 'The same in words.'],
+    detail: [text, 'The same information as text.'],
   }),
 ).meta({id: 'Older'});
 
 const hold = of<HoldView>()(
   keys({
-    leftMs: [ms, 'The time until its deadline.'],
-    loose: [texts, 'The resources that the guard can not end.'],
-    suspendMs: [ms.exactOptional(), 'Only if the guard would suspend it: for at most so long.'],
-    suspended: [onlyTrue, 'It is suspended now.'],
+    leftMs: [ms, "The time until the guard's deadline for the service."],
+    loose: [texts, 'The resources that the guard cannot terminate.'],
+    suspendMs: [
+      ms.exactOptional(),
+      'The longest time for which the service would stay suspended. Present only if the ' +
+        'guard would suspend it.',
+    ],
+    suspended: [onlyTrue, 'True if the service is currently suspended.'],
   }),
 ).meta({id: 'Hold'});
 
 export const instance = withKeysOf<StatusJson['services'][string]['instances'][string]>()(
   keys({
-    state: [z.enum(serviceStates), '`UNKNOWN` if the node is silent.'],
-    epoch: [count.exactOptional(), 'The epoch that the node knows.'],
-    avail: [avail.exactOptional(), 'Whether the service is up there.'],
-    since: [instant.exactOptional(), 'When the state began.'],
-    unguarded: [flag.exactOptional(), 'The service may outlive its lease there.'],
+    state: [
+      z.enum(serviceStates),
+      'The state of the service on that node. It is `UNKNOWN` if the node is unreachable.',
+    ],
+    epoch: [count.exactOptional(), "The service's epoch, as known to that node."],
+    avail: [avail.exactOptional(), 'Whether the service is up on that node.'],
+    since: [instant.exactOptional(), 'When the service entered this state.'],
+    unguarded: [
+      flag.exactOptional(),
+      'True if the service might keep running on that node after its lease expires.',
+    ],
     readiness: [
       readiness.nullable().exactOptional(),
-      'Null on the active node, and until the node has told.',
+      'Whether that node could take over. Null on the active node, and until the node has ' +
+        'reported its readiness.',
     ],
-    role: [role.exactOptional(), 'Only with a promotable resource.'],
-    copy: [copyState.exactOptional(), 'Only with copies, after the first start.'],
-    reason: [text.exactOptional(), 'The reason code of the state.'],
-    detail: [text.exactOptional(), 'The particulars, in words.'],
-    waiting: [cause.nullable().exactOptional(), 'What it waits for.'],
+    role: [
+      role.exactOptional(),
+      'The role of the instance. Present only if the service has a promotable resource.',
+    ],
+    copy: [
+      copyState.exactOptional(),
+      "The state of that node's replica. Present only if the service replicates its data " +
+        'and has been started before.',
+    ],
+    reason: [text.exactOptional(), 'The reason code for the current state.'],
+    detail: [text.exactOptional(), 'The details of that reason, as text.'],
+    waiting: [cause.nullable().exactOptional(), 'What the service is waiting for.'],
     waitMs: [
       ms.nullable().exactOptional(),
-      'The longest time until that is looked at again. Null: only an event ends the wait.',
+      'The longest time until the wait is evaluated again, or null if only an event can ' +
+        'end it.',
     ],
-    tries: [count.exactOptional(), 'Failed starts in a row.'],
-    nextTryAt: [text.nullable().exactOptional(), 'When the next start is tried. Null: no retry.'],
-    verified: [flag.exactOptional(), 'Checks of its resources confirm the state.'],
-    freeze: [freeze.nullable().exactOptional(), 'Who froze the service.'],
+    tries: [count.exactOptional(), 'The number of consecutive failed starts.'],
+    nextTryAt: [
+      text.nullable().exactOptional(),
+      'When the start will be retried, or null if no retry is scheduled.',
+    ],
+    verified: [flag.exactOptional(), 'True if health checks of the resources confirm the state.'],
+    freeze: [freeze.nullable().exactOptional(), 'Who froze the service, when and why.'],
     progress: [
       anything.nullable().exactOptional(),
-      'The running step of a start or stop: `rid`, `action`, `step`, `steps`, `phase`, `detail`.',
+      'The current step of a start or stop, with the keys `rid`, `action`, `step`, ' +
+        '`steps`, `phase` and `detail`.',
     ],
-    planAgeMs: [ms.nullable().exactOptional(), 'Since that start or stop began.'],
-    planBudgetMs: [ms.nullable().exactOptional(), 'Its time limit.'],
+    planAgeMs: [ms.nullable().exactOptional(), 'The time since the current start or stop began.'],
+    planBudgetMs: [ms.nullable().exactOptional(), 'The time limit of the current start or stop.'],
     resources: [
       z.array(anything).nullable().exactOptional(),
-      'The last check of each resource: `rid`, `state`, `detail`.',
+      'The result of the last check of each resource, with the keys `rid`, `state` and ' +
+        '`detail`.',
     ],
-    faults: [z.array(fault).exactOptional(), 'What is wrong with its resources.'],
-    repairs: [z.array(repair).exactOptional(), 'Only while failures count.'],
-    older: [z.array(older).exactOptional(), 'The resources that run as an older file had them.'],
-    hold: [hold.nullable().exactOptional(), 'Null: the guard does not hold the service.'],
+    faults: [z.array(fault).exactOptional(), "The current faults of the service's resources."],
+    repairs: [
+      z.array(repair).exactOptional(),
+      'The failure and restart counts of the resources. Present only while a resource has ' +
+        'failures that still count.',
+    ],
+    older: [
+      z.array(older).exactOptional(),
+      'The resources that still run with the settings of an earlier configuration.',
+    ],
+    hold: [
+      hold.nullable().exactOptional(),
+      "The guard's deadline for the service, or null if the guard holds none.",
+    ],
   }),
 ).meta({
   id: 'Instance',
   description:
-    'A silent node has only `state` and `copy`. Only the node that answers has `reason` and the ' +
-    'keys after it.',
+    'For an unreachable node, only `state` and `copy` are present. ' +
+    'The keys from `reason` onwards are present only for this node.',
 });

@@ -14,52 +14,78 @@ import {count, flag, instant, keys, ms, of, text, texts, withKeysOf} from '../sc
 
 const direction = z.enum(['up', 'down', 'unknown']);
 const heard = {
-  rx: [direction, 'Whether this node receives the heartbeats of the other.'],
-  tx: [direction, 'Whether the other node receives those of this one.'],
+  rx: [direction, "Whether this node receives the peer's heartbeats."],
+  tx: [direction, "Whether the peer receives this node's heartbeats."],
   state: [
     z.enum(['up', 'degraded', 'down', 'unknown', 'auth', 'held-down']),
-    'Both directions in one word.',
+    'The combined state of both directions.',
   ],
-  ageMs: [ms.nullable(), 'Since the other node was last heard here. Null: never.'],
+  ageMs: [
+    ms.nullable(),
+    "The time since the peer's last heartbeat on this link, or null if none has arrived.",
+  ],
 } as const;
 
 export const link = of<MediumView>()(
   keys({
-    id: [text, 'Its section, such as `hb#1`.'],
-    kind: [z.enum(['multicast', 'unicast', 'disk']), 'Its type.'],
-    label: [text, 'Its interface, address and port, or its device and slot.'],
-    fault: [text.nullable(), 'What is wrong with it on this node.'],
-    sentAgeMs: [ms.nullable(), 'Since this node last sent a heartbeat there.'],
+    id: [text, "The link's section, such as `hb#1`."],
+    kind: [z.enum(['multicast', 'unicast', 'disk']), 'The type of the link.'],
+    label: [text, "The link's interface, address and port, or its device and slot."],
+    fault: [text.nullable(), 'What is wrong with the link on this node, or null if nothing is.'],
+    sentAgeMs: [ms.nullable(), 'The time since this node last sent a heartbeat on this link.'],
     peers: [
       z.array(
         keys({
-          node: [text, 'Its name.'],
+          node: [text, 'The name of the peer.'],
           ...heard,
-          deadMs: [ms, 'After so long a silence the link is down.'],
+          deadMs: [ms, 'The time without a heartbeat after which the link counts as down.'],
         }),
       ),
-      'The other nodes.',
+      'The state of the link to each other node.',
     ],
   }),
 ).meta({id: 'Link'});
 
 const fence = of<FenceView>()(
   keys({
-    state: [z.enum(['none', 'pending', 'confirmed', 'failed']), 'How far the fencing is.'],
-    levels: [count, 'The number of its fence devices.'],
-    detail: [text, 'The result of the last attempt.'],
-    lied: [flag, 'A device reported the node as off, but it was heard after that.'],
+    state: [
+      z.enum(['none', 'pending', 'confirmed', 'failed']),
+      'The progress of fencing the node.',
+    ],
+    levels: [count, 'The number of fence devices that are configured for the node.'],
+    detail: [text, 'The result of the last fencing attempt.'],
+    lied: [
+      flag,
+      'True if a device reported the node as off, but a heartbeat arrived from it ' + 'afterwards.',
+    ],
     seenOn: [
       flag.nullable().exactOptional(),
-      'The first device has reported the node as on. Null: it has no `status` command.',
+      'True if the first fence device has reported the node as on. Null if the device has ' +
+        'no `status` command.',
     ],
-    ageMs: [ms.nullable(), 'Since the state began. Null: there was no attempt.'],
-    errors: [texts.exactOptional(), 'The last error of each device whose last call has failed.'],
-    leftMs: [ms.exactOptional(), 'Until this node fences it automatically, if it intends to.'],
-    dampedMs: [ms.exactOptional(), 'For how long `damping` still forbids that.'],
-    isBooting: [z.literal(true).exactOptional(), 'It was switched on again, and has time to boot.'],
-    callMs: [ms.exactOptional(), 'How long the last `status` of a device took.'],
-    isTimed: [flag.exactOptional(), 'Without a lease, the fence delay may follow from that time.'],
+    ageMs: [
+      ms.nullable(),
+      'The time since this state began, or null if fencing has not been attempted.',
+    ],
+    errors: [texts.exactOptional(), 'The error of each device whose most recent call failed.'],
+    leftMs: [
+      ms.exactOptional(),
+      'The time until this node fences that node automatically. Present only if it intends ' +
+        'to.',
+    ],
+    dampedMs: [
+      ms.exactOptional(),
+      'The remaining time for which `damping` forbids automatic fencing.',
+    ],
+    isBooting: [
+      z.literal(true).exactOptional(),
+      'True if the node was powered on again, and its time to boot has not run out.',
+    ],
+    callMs: [ms.exactOptional(), 'How long the last `status` call to a device took.'],
+    isTimed: [
+      flag.exactOptional(),
+      'True if the fence delay, which applies without a lease, can be computed from ' + '`callMs`.',
+    ],
   }),
 ).meta({id: 'Fence'});
 
@@ -67,75 +93,101 @@ export const node = withKeysOf<StatusJson['nodes'][string]>()(
   keys({
     state: [
       z.enum(['alive', 'degraded', 'silent', 'left', 'dead', 'joining']),
-      'As this node sees it.',
+      'The state of the node, as this node sees it. `silent` means unreachable.',
     ],
-    local: [flag, 'It is the node that answers.'],
-    frozen: [flag, 'The node is frozen.'],
-    drained: [flag, 'The node is drained.'],
-    incarnation: [count, 'Grows with each start of its daemon.'],
-    since: [instant, 'When the state began.'],
-    heardAgeMs: [ms.nullable(), 'Since its last sign of life. 0 for this node.'],
-    configSkew: [flag, 'Its configuration differs from that of this node.'],
+    local: [flag, 'True for the node that produced this status.'],
+    frozen: [flag, 'True if the node is frozen.'],
+    drained: [flag, 'True if the node is drained.'],
+    incarnation: [count, "A number that increases with each start of the node's daemon."],
+    since: [instant, 'When the node entered this state.'],
+    heardAgeMs: [
+      ms.nullable(),
+      "The time since the node's last sign of life. It is 0 for this node.",
+    ],
+    configSkew: [flag, "True if the node's configuration differs from this node's."],
     guard: [
       z.enum(['whole', 'partial']).nullable(),
-      '`partial`: a service is unguarded. Null: the node says nothing of a guard.',
+      '`partial` means that a service on the node is unguarded. Null if the node reports ' +
+        'nothing about a guard.',
     ],
-    lease: [z.enum(['short', 'long']).exactOptional(), 'Its lease now, with `lease = short`.'],
-    leaseReason: [z.string().exactOptional(), 'Why this node has the long lease.'],
+    lease: [
+      z.enum(['short', 'long']).exactOptional(),
+      'The kind of lease that the node currently holds. Present only with `lease = short`.',
+    ],
+    leaseReason: [z.string().exactOptional(), 'Why this node holds the long lease.'],
     differences: [
       texts.nullable().exactOptional(),
-      'Only of other nodes: how its configuration differs, in sentences.',
+      "Sentences that describe how the node's configuration differs. Present only for " + 'peers.',
     ],
-    fence: [fence.nullable().exactOptional(), 'Only of other nodes. Null: it has no fence device.'],
+    fence: [
+      fence.nullable().exactOptional(),
+      'The fencing state, or null if the node has no fence device. Present only for peers.',
+    ],
     links: [
       z.record(text, keys(heard)).exactOptional(),
-      'Only of other nodes: each link, by its id.',
+      'The state of each link to the node, keyed by link ID. Present only for peers.',
     ],
     addresses: [
       z.record(text, text).exactOptional(),
-      'Only of other nodes: its address on each link, by the id of the link.',
+      "The node's address on each link, keyed by link ID. Present only for peers.",
     ],
   }),
 ).meta({id: 'Node'});
 
 export const watchdog = of<WatchdogView>()(
   keys({
-    mode: [z.enum(['off', 'automatic', 'required']), 'As configured.'],
-    state: [z.enum(['off', 'arming', 'armed', 'releasing', 'failed']), 'What it does now.'],
-    device: [text.nullable(), 'Its path.'],
-    timeoutMs: [ms.nullable(), 'As its driver reports it. Null: it is not armed.'],
+    mode: [z.enum(['off', 'automatic', 'required']), 'The configured `mode`.'],
+    state: [
+      z.enum(['off', 'arming', 'armed', 'releasing', 'failed']),
+      'The current state of the watchdog.',
+    ],
+    device: [text.nullable(), 'The path of the watchdog device.'],
+    timeoutMs: [
+      ms.nullable(),
+      'The timeout that the driver reports, or null if the watchdog is not armed.',
+    ],
     proof: [
       z.enum(['P2', 'P3']).nullable(),
-      'What an expired lease of this node proves. `P3` needs a reliable watchdog.',
+      "The proof level that the expiry of this node's lease provides. `P3` requires a " +
+        'reliable watchdog.',
     ],
-    detail: [text, 'The state in words.'],
-    fedAgeMs: [ms.nullable(), 'Since it was last fed.'],
+    detail: [text, 'The state, as text.'],
+    fedAgeMs: [ms.nullable(), 'The time since the watchdog was last fed.'],
     selfFence: [
       z.enum(['watchdog', 'sysrq', 'reboot', 'exit']).nullable(),
       'How the node would reset itself.',
     ],
     keepRisk: [
       text.nullable().exactOptional(),
-      'Why it would reset the node after `ha daemon stop --keep`. Null: it would not.',
+      'Why the watchdog would reset the node after `ha daemon stop --keep`, or null if it ' +
+        'would not.',
     ],
   }),
 ).meta({id: 'Watchdog'});
 
 export const guard = of<GuardView>()(
   keys({
-    state: [z.enum(['holding', 'failed']), 'Whether it works.'],
-    detail: [text, 'Why it has failed.'],
-    pid: [count.nullable(), 'Its process.'],
-    replacedCount: [count, 'How often that process was replaced.'],
-    noReset: [text.nullable(), 'Why it would not reset the node. Null: it would.'],
-    resetFault: [text.nullable(), 'The same, apart from the configuration.'],
+    state: [
+      z.enum(['holding', 'failed']),
+      'Whether the guard is working (`holding`) or has failed.',
+    ],
+    detail: [text, 'Why the guard has failed.'],
+    pid: [count.nullable(), "The guard's process ID."],
+    replacedCount: [count, 'How many times the guard process has been replaced.'],
+    noReset: [text.nullable(), 'Why the guard would not reset the node, or null if it would.'],
+    resetFault: [
+      text.nullable(),
+      'Why the guard would be unable to reset the node even if the configuration allowed ' +
+        'it, or null if it could.',
+    ],
     keepRisk: [
       text.nullable(),
-      'Why it would end services after `ha daemon stop --keep`. Null: it would not.',
+      'Why the guard would terminate services after `ha daemon stop --keep`, or null if it ' +
+        'would not.',
     ],
     last: [
       keys({
-        service: [text, 'To which service.'],
+        service: [text, 'The service on which the guard acted.'],
         kind: [
           z.enum([
             'suspended',
@@ -147,53 +199,65 @@ export const guard = of<GuardView>()(
             'reset',
             'left',
           ]),
-          '`unplugged`: it removed the addresses. `left`: it could neither end all nor reset.',
+          "What the guard did. `unplugged` means that it removed the service's addresses. " +
+            '`left` means that it could neither terminate all resources nor reset the node.',
         ],
-        remains: [texts, 'With `reset` and `left`: what it could not end.'],
-        lateMs: [ms, 'How long after its due time it began.'],
-        ageMs: [ms, 'Since then.'],
+        remains: [
+          texts,
+          'For `reset` and `left`, the resources that the guard could not terminate.',
+        ],
+        lateMs: [ms, 'How long after the due time the guard began to act.'],
+        ageMs: [ms, 'The time since the action.'],
       }).nullable(),
-      'What it did last.',
+      "The guard's most recent action.",
     ],
   }),
 ).meta({id: 'Guard'});
 
 export const ping = of<PingView>()(
   keys({
-    needed: [count, 'How many targets must answer.'],
-    reachable: [flag, 'Enough of them do.'],
-    fault: [text.nullable(), 'Why this node can not send pings.'],
+    needed: [count, 'The number of targets that must answer.'],
+    reachable: [flag, 'True if enough targets answer.'],
+    fault: [text.nullable(), 'Why this node cannot send pings, or null if it can.'],
     targets: [
       z.array(
         keys({
-          address: [text, 'As configured.'],
-          answers: [flag, 'It answers now.'],
-          ageMs: [ms.nullable(), 'Since the last ping that it answered.'],
+          address: [text, 'The configured address of the target.'],
+          answers: [flag, 'True if the target currently answers.'],
+          ageMs: [ms.nullable(), 'The time since the last ping that the target answered.'],
         }),
       ),
-      'Each target.',
+      'The state of each target.',
     ],
   }),
 ).meta({id: 'Ping'});
 
 export const arbiter = of<ArbiterView>()(
   keys({
-    id: [text, 'Its section.'],
+    id: [text, "The name of the witness's section."],
     state: [
       z.enum(['held', 'none', 'failed']),
-      'Whether this node has its lease. `failed`: there is no usable answer.',
+      'Whether this node holds its lease. `failed` means that the witness gives no usable ' +
+        'response.',
     ],
-    detail: [text, 'The state in words.'],
-    writeFault: [text.exactOptional(), 'Only if it answers, but takes no writes: why.'],
-    leftMs: [ms.nullable(), 'How long the lease of this node still lasts.'],
+    detail: [text, 'The state, as text.'],
+    writeFault: [
+      text.exactOptional(),
+      'Why the witness rejects writes. Present only if it responds but accepts no writes.',
+    ],
+    leftMs: [ms.nullable(), "The time until this node's lease expires."],
     ttlMs: [ms, 'The length of a lease.'],
-    answeredAgeMs: [ms.nullable(), 'Since the last request that it answered.'],
-    revision: [count, 'The revision of its store.'],
+    answeredAgeMs: [ms.nullable(), 'The time since the last request that the witness answered.'],
+    revision: [count, 'The revision of the etcd store.'],
     nodes: [
       z.array(
         keys({
-          node: [text, 'Its name.'],
-          lease: [z.enum(['held', 'none', 'marked-out', 'never-seen']), 'As last known.'],
+          node: [text, 'The name of the node.'],
+          lease: [
+            z.enum(['held', 'none', 'marked-out', 'never-seen']),
+            "The last known state of the node's lease. `marked-out` means that the node has lost " +
+              'its lease and a takeover claim is recorded against it.',
+          ],
         }),
       ),
       'The lease of each node.',

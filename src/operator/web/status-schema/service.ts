@@ -14,116 +14,144 @@ const treeState = z.enum(treeStates);
 
 const flex = of<FlexView>()(
   keys({
-    min: [count, 'The fewest instances that it needs.'],
-    max: [count, 'The most that may run.'],
-    target: [count, 'How many should run.'],
-    up: [count, 'How many run.'],
-    starting: [count, 'How many are starting.'],
-    unknown: [count, 'Nodes on which one may run, such as silent ones.'],
+    min: [count, 'The minimum number of instances.'],
+    max: [count, 'The maximum number of instances.'],
+    target: [count, 'The number of instances that should be running.'],
+    up: [count, 'The number of instances that are running.'],
+    starting: [count, 'The number of instances that are starting.'],
+    unknown: [
+      count,
+      'The number of nodes on which an instance might be running, such as unreachable ' + 'nodes.',
+    ],
   }),
 ).meta({id: 'Flex'});
 
 const resource = keys({
-  status: [treeState, 'Its state on this node.'],
-  label: [text, 'What it is, such as its address or its path.'],
-  log: [texts, 'Remarks on its state.'],
-  monitor: [flag, 'It is monitored.'],
-  disable: [flag, 'It is disabled.'],
-  optional: [flag, 'It is optional.'],
-  encap: [flag, 'It runs inside a container.'],
-  standby: [onlyTrue, 'It also runs where the service does not.'],
-  stopped: [onlyTrue, 'An operator has stopped it.'],
+  status: [treeState, 'The state of the resource on this node.'],
+  label: [text, 'A short description of the resource, such as its address or path.'],
+  log: [texts, 'Remarks on the state of the resource.'],
+  monitor: [flag, 'True if the resource is monitored.'],
+  disable: [flag, 'True if the resource is disabled.'],
+  optional: [flag, 'True if the resource is optional.'],
+  encap: [flag, 'True if the resource runs inside a container.'],
+  standby: [onlyTrue, 'True if the resource also runs on nodes where the service is stopped.'],
+  stopped: [onlyTrue, 'True if an operator has stopped the resource.'],
 }).meta({id: 'Resource'});
 
 export const service = withKeysOf<StatusJson['services'][string]>()(
   keys({
-    class: [z.enum(['none', 'address', 'exclusive', 'data']), 'What a takeover needs.'],
-    owner: [text.nullable(), 'The node that runs it. Null if none does, and for a clone.'],
-    frozen: [flag, 'The service is frozen.'],
-    avail: [avail, 'Whether it is up in the cluster.'],
-    serves: [z.enum(servingWords), 'Whether it serves its clients. Only `no` can be `DOWN`.'],
-    epoch: [count, 'Grows with each new owner.'],
-    orchestrate: [z.enum(['ha', 'start', 'no']), 'As configured.'],
-    nodes: [texts, 'The nodes that may run it.'],
-    drpnodes: [texts.exactOptional(), 'Only with a disaster site: its nodes.'],
+    class: [
+      z.enum(['none', 'address', 'exclusive', 'data']),
+      'The class of the service, which determines the proof that a takeover requires.',
+    ],
+    owner: [
+      text.nullable(),
+      'The node that runs the service. Null if no node does, and always null for a clone.',
+    ],
+    frozen: [flag, 'True if the service is frozen.'],
+    avail: [avail, 'Whether the service is up anywhere in the cluster.'],
+    serves: [
+      z.enum(servingWords),
+      'Whether the service is serving its clients. It is shown as `DOWN` only if this is `no`.',
+    ],
+    epoch: [count, 'A number that increases with each new owner.'],
+    orchestrate: [z.enum(['ha', 'start', 'no']), 'The configured value of `orchestrate`.'],
+    nodes: [texts, 'The nodes that may run the service.'],
+    drpnodes: [
+      texts.exactOptional(),
+      'The nodes of the disaster site. Present only if the service has such a site.',
+    ],
     failback: [
       keys({
-        to: [text, 'That node.'],
-        cause: [cause.nullable(), 'On the node that runs it: why it has not moved yet.'],
-        leftMs: [ms.nullable(), 'The time until the move, if it waits only for that.'],
+        to: [text, 'The preferred node, to which the service will move.'],
+        cause: [
+          cause.nullable(),
+          'Why the service has not moved yet. Only the node that runs the service reports this.',
+        ],
+        leftMs: [
+          ms.nullable(),
+          'The time until the move, if the service is only waiting for time to pass.',
+        ],
       }).exactOptional(),
-      'Only with `failback = auto`, while it runs and prefers another node.',
+      'The pending failback. Present only with `failback = auto`, while the service is ' +
+        'running and prefers another node.',
     ],
-    flex: [flex.exactOptional(), 'Only of a clone.'],
-    instances: [z.record(text, instance), 'The service on each node, by the name of the node.'],
+    flex: [flex.exactOptional(), 'The instance counts. Present only for a clone.'],
+    instances: [
+      z.record(text, instance),
+      'The state of the service on each node, keyed by node name.',
+    ],
     tree: [
       keys({
-        overall: [treeState, 'All resources together.'],
-        avail: [treeState, 'Those that make up the service.'],
-        sync: [treeState, 'Its scheduled copies.'],
-        hb: [treeState, 'The heartbeats.'],
-        resources: [z.record(text, resource), 'Each resource, by its id.'],
+        overall: [treeState, 'The combined state of all resources.'],
+        avail: [treeState, 'The combined state of the resources that provide the service.'],
+        sync: [treeState, "The combined state of the service's scheduled replication jobs."],
+        hb: [treeState, 'The combined state of the heartbeats.'],
+        resources: [z.record(text, resource), 'The resources, keyed by resource ID.'],
       }),
-      'Its resources on this node.',
+      "The service's resources on this node.",
     ],
   }),
 ).meta({id: 'Service'});
 
 const lag = keys({
-  node: [text, 'The node that holds the copy.'],
-  ageMs: [ms.nullable(), 'The age of its data. Null: it has never received any.'],
-  maxMs: [ms, 'The age that is allowed.'],
-  fault: [text.nullable(), 'Why the last transfer has failed.'],
+  node: [text, 'The node that holds the replica.'],
+  ageMs: [ms.nullable(), "The age of the replica's data, or null if it has never received any."],
+  maxMs: [ms, 'The maximum age that is allowed.'],
+  fault: [text.nullable(), 'Why the last transfer failed.'],
   refusal: [
     z.enum(['foreign-data', 'no-source', 'last-failed']).exactOptional(),
-    'Only if that fault needs an operator.',
+    'The kind of fault. Present only if the fault requires an operator.',
   ],
   datasets: [
     z
       .array(
         keys({
-          name: [text, 'Its name on the active node.'],
-          ageMs: [ms.nullable(), 'The age of its data.'],
+          name: [text, 'The name of the dataset on the active node.'],
+          ageMs: [ms.nullable(), "The age of the dataset's data."],
         }),
       )
       .exactOptional(),
-    'Only with several datasets: the oldest ones, then the newest.',
+    'The oldest datasets, followed by the newest one. Present only if there are several.',
   ],
 }).meta({id: 'Lag'});
 
 export const copy = of<CopyView>()(
   keys({
-    service: [text, 'Its service.'],
-    rid: [text, 'Its section, such as `sync#1`.'],
-    label: [text, 'What it copies.'],
-    state: [avail, 'Whether it is up to date.'],
-    logs: [texts, 'Why it is not `up`.'],
-    optional: [flag, 'It is optional.'],
-    disabled: [flag, 'It is disabled.'],
-    lags: [z.array(lag).exactOptional(), 'How old the copy on each node is.'],
+    service: [text, 'The service to which the replication job belongs.'],
+    rid: [text, "The job's section, such as `sync#1`."],
+    label: [text, 'What the job replicates.'],
+    state: [avail, 'Whether the replicas are up to date.'],
+    logs: [texts, 'The reasons why the state is not `up`.'],
+    optional: [flag, 'True if the job is optional.'],
+    disabled: [flag, 'True if the job is disabled.'],
+    lags: [z.array(lag).exactOptional(), 'The age of the replica on each node.'],
   }),
 ).meta({id: 'Copy'});
 
 export const processes = of<ServiceProcesses>()(
   keys({
-    node: [text, 'The node on which they run.'],
-    count: [count, 'How many there are.'],
-    faults: [texts, 'Why those of a resource could not be listed.'],
+    node: [text, 'The node on which the processes run.'],
+    count: [count, 'The number of processes.'],
+    faults: [texts, 'The reasons why the processes of a resource could not be listed.'],
     noCgroups: [
       text.exactOptional(),
-      'Only if the node has no cgroups: why. `list` may lack some.',
+      'Why the node has no cgroups. If this key is present, `list` may be incomplete.',
     ],
     list: [
       z.array(
         keys({
           rid,
-          pid: [count, 'Its number.'],
-          name: [text, 'Its program, without the arguments.'],
-          cpuMs: [ms.nullable(), 'Its processor time, with that of its ended children.'],
-          memoryBytes: [z.number().nullable(), 'Its resident memory.'],
+          pid: [count, 'The process ID.'],
+          name: [text, 'The name of the program, without its arguments.'],
+          cpuMs: [
+            ms.nullable(),
+            'The CPU time of the process, including that of its terminated children.',
+          ],
+          memoryBytes: [z.number().nullable(), 'The resident memory of the process.'],
         }),
       ),
-      'At most 100 of them.',
+      'Up to 100 of the processes.',
     ],
   }),
 );

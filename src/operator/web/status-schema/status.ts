@@ -16,50 +16,64 @@ import {copy, processes, service} from './service.ts';
 
 const standingOrder = of<OrderView>()(
   keys({
-    kind: [z.enum(['freeze', 'stop', 'drain', 'keep', 'confirm-dead']), 'What was ordered.'],
-    service: [text.nullable(), 'Null: all services.'],
-    node: [text.nullable(), 'Null: all nodes.'],
-    except: [texts, 'The nodes for which it does not hold.'],
-    version: [count, 'Of two orders about the same thing, the higher one holds.'],
+    kind: [z.enum(['freeze', 'stop', 'drain', 'keep', 'confirm-dead']), 'The kind of directive.'],
+    service: [
+      text.nullable(),
+      'The service to which the directive applies, or null for all services.',
+    ],
+    node: [text.nullable(), 'The node to which the directive applies, or null for all nodes.'],
+    except: [texts, 'The nodes to which the directive does not apply.'],
+    version: [
+      count,
+      'If two directives have the same subject, the one with the higher version applies.',
+    ],
     ...ordered,
   }),
 ).meta({id: 'StandingOrder'});
 
 const takeover = of<TakeoverView>()(
   keys({
-    possible: [flag, 'The services would be taken over if their node failed now.'],
-    source: [text, 'What would allow it, such as `disk lease`, or `none`.'],
-    proof: [z.enum(proofClasses), 'The strength of that proof.'],
+    possible: [flag, 'True if the services would be taken over if their node failed now.'],
+    source: [
+      text,
+      'The mechanism that would permit the takeover, such as `disk lease`, or `none`.',
+    ],
+    proof: [z.enum(proofClasses), 'The proof level that this mechanism provides.'],
     worstMs: [
       ms.nullable(),
-      'The longest time from the failure to the start. Null: not automatic.',
+      'The longest time from the failure until the services begin to start elsewhere, or ' +
+        'null if the takeover is not automatic.',
     ],
-    usualMs: [ms.exactOptional(), 'The usual time, if the node hangs with its power on.'],
+    usualMs: [
+      ms.exactOptional(),
+      'The typical takeover time when the node hangs but stays powered on.',
+    ],
     except: [
       texts.exactOptional(),
-      'Services that would stay down, also because no node is ready. `unknown` does not count.',
+      'The services that would stay down, including those for which no node is ready. A ' +
+        'readiness of `unknown` does not put a service on this list.',
     ],
     damping: [
       keys({
-        delays: [z.enum(['fencing', 'takeover']), 'What would wait.'],
-        of: [text, 'The node or the service.'],
-        leftMs: [ms, 'For how long. It is part of `worstMs`.'],
+        delays: [z.enum(['fencing', 'takeover']), 'The action that would be delayed.'],
+        of: [text, 'The node whose fencing, or the service whose takeover, would be delayed.'],
+        leftMs: [ms, 'The remaining delay, which is included in `worstMs`.'],
       }).exactOptional(),
-      'Only if `damping` would delay this node.',
+      'Present only if `damping` would delay an action of this node.',
     ],
   }),
 ).meta({id: 'Takeover'});
 
 const alarm = of<AlarmView>()(
   keys({
-    code: [text, 'Such as `JEOPARDY`.'],
-    severity: [z.enum(['warning', 'critical']), 'How urgent it is.'],
-    text: [text, 'What is wrong.'],
-    remedies: [texts, 'Commands that can end it.'],
-    service: [text.exactOptional(), 'Only if the alarm names one.'],
-    node: [text.exactOptional(), 'Only if the alarm names one.'],
-    part: [text.exactOptional(), 'Only if the alarm names a device or a copy.'],
-    ageMs: [ms, 'Since it began.'],
+    code: [text, 'The alarm code, such as `JEOPARDY`.'],
+    severity: [z.enum(['warning', 'critical']), 'The severity of the alarm.'],
+    text: [text, 'A description of what is wrong.'],
+    remedies: [texts, 'Commands that may resolve the alarm.'],
+    service: [text.exactOptional(), 'The affected service, if the alarm names one.'],
+    node: [text.exactOptional(), 'The affected node, if the alarm names one.'],
+    part: [text.exactOptional(), 'The affected device or replica, if the alarm names one.'],
+    ageMs: [ms, 'The time since the alarm was raised.'],
   }),
 ).meta({id: 'Alarm'});
 
@@ -67,26 +81,26 @@ const trouble = withKeysOf<StatusJson['problems'][number]>()(
   keys({
     id: [
       text,
-      'Such as `DOWN web`. The same on all nodes, whatever the reason. ' +
-        'Parts of one problem share it.',
+      'The ID of the problem, such as `DOWN web`. It is the same on all nodes, and does ' +
+        'not depend on the reason. Entries that are parts of one problem share an ID.',
     ],
-    ids: [texts, 'All problems that the entry stands for.'],
+    ids: [texts, 'The IDs of all problems that this entry represents.'],
     kind: [text, 'The first word of `id`.'],
-    service: [text.nullable(), 'The service that it concerns.'],
-    node: [text.nullable(), 'The node that it concerns.'],
-    severity: [z.enum(['critical', 'warning', 'note']), 'How urgent it is.'],
-    subject: [text.nullable(), 'What the screen names before the title.'],
-    title: [text, 'What is wrong.'],
-    ageMs: [ms.nullable(), 'Since it began.'],
-    sentences: [texts, 'The explanation.'],
+    service: [text.nullable(), 'The affected service.'],
+    node: [text.nullable(), 'The affected node.'],
+    severity: [z.enum(['critical', 'warning', 'note']), 'The severity of the problem.'],
+    subject: [text.nullable(), 'The subject that `ha status` prints before the title.'],
+    title: [text, 'A short statement of what is wrong.'],
+    ageMs: [ms.nullable(), 'The time since the problem began.'],
+    sentences: [texts, 'The sentences that explain the problem.'],
     commands: [
       z.array(
         keys({
-          command: [text, 'The whole line.'],
-          onlyIf: [text.nullable(), 'What must be true before you type it.'],
+          command: [text, 'The complete command line.'],
+          onlyIf: [text.nullable(), 'A condition that you must verify before you run the command.'],
         }),
       ),
-      'What to type.',
+      'The commands that may resolve the problem.',
     ],
   }),
 ).meta({id: 'Trouble'});
@@ -95,55 +109,64 @@ const trouble = withKeysOf<StatusJson['problems'][number]>()(
 export const status = withKeysOf<StatusJson>()(
   keys({
     cluster: [text, 'The name of the cluster.'],
-    node: [text, 'The node that answers: "this node" in the meanings of all keys.'],
+    node: [text, 'The node that produced this status. The other descriptions call it "this node".'],
     grade: [
       z.enum(['A', 'B', 'C', 'D']),
-      'The safety of the configuration, as in `ha check --all`.',
+      'The safety grade of the configuration, as shown by `ha check --all`.',
     ],
-    at: [instant, 'The time of this status.'],
-    level: [z.enum(levels), 'The word of the first line.'],
-    summary: [text, 'The text after it.'],
-    stale: [z.null(), 'Only the command `ha` shows an old status.'],
-    takeover: [takeover, 'What a failure of a node would lead to.'],
-    watchdog: [watchdog.nullable(), 'Of this node.'],
-    guard: [guard.nullable(), 'Of this node. Null: no service needs one.'],
-    ping: [ping.nullable(), 'Of this node. Null: it has no ping targets.'],
+    at: [instant, 'The time at which this status was produced.'],
+    level: [
+      z.enum(levels),
+      'The overall state, which is the keyword in the first line of `ha status`.',
+    ],
+    summary: [text, 'The text that follows the keyword in that line.'],
+    stale: [z.null(), 'Always null, because only the `ha` command shows a stale status.'],
+    takeover: [takeover, 'What would happen if a node failed now.'],
+    watchdog: [watchdog.nullable(), "This node's watchdog."],
+    guard: [guard.nullable(), "This node's guard, or null if no service needs one."],
+    ping: [ping.nullable(), "This node's ping targets, or null if it has none."],
     arbiter: [
       arbiter.nullable(),
-      'The witness or etcd, as this node sees it. Null: there is none.',
+      'The witness or etcd cluster as this node sees it, or null if there is none.',
     ],
-    joining: [flag, 'The daemon has just started.'],
-    frozen: [freeze.nullable(), 'Who froze the cluster.'],
-    orders: [z.array(standingOrder), 'The orders that stand.'],
-    nodes: [z.record(text, node), 'Each node, by its name.'],
-    links: [z.array(link), 'Each heartbeat.'],
-    services: [z.record(text, service), 'Each service, by its name.'],
-    alarms: [z.array(alarm), 'The alarms that last.'],
-    problems: [z.array(trouble), 'The problems at the end of the screen.'],
-    copies: [z.array(copy), 'The scheduled copies of all services.'],
-    drops: [z.record(text, count), 'The rejected frames, by reason.'],
+    joining: [flag, 'True if the daemon has just started.'],
+    frozen: [
+      freeze.nullable(),
+      'Who froze the cluster, when and why. Null if the cluster is not frozen.',
+    ],
+    orders: [
+      z.array(standingOrder),
+      'The active cluster-wide directives, such as freezes and drains.',
+    ],
+    nodes: [z.record(text, node), 'The nodes, keyed by name.'],
+    links: [z.array(link), 'The heartbeat links.'],
+    services: [z.record(text, service), 'The services, keyed by name.'],
+    alarms: [z.array(alarm), 'The active alarms.'],
+    problems: [z.array(trouble), 'The problems that `ha status` lists at the end of its output.'],
+    copies: [z.array(copy), 'The scheduled replication jobs of all services.'],
+    drops: [z.record(text, count), 'The number of rejected heartbeat frames, keyed by reason.'],
     stalls: [
       keys({
-        count: [count, 'How often.'],
-        lastAgeMs: [ms.nullable(), 'Since the last time.'],
-        worstMs: [ms, 'The longest time.'],
+        count: [count, 'The number of stalls.'],
+        lastAgeMs: [ms.nullable(), 'The time since the last stall.'],
+        worstMs: [ms, 'The duration of the longest stall.'],
       }),
-      'When the daemon has stalled.',
+      "The stalls of this node's daemon.",
     ],
     daemon: [
       keys({
-        reachable: [flag, 'It has answered.'],
-        version: [text, 'Its release.'],
-        pid: [count, 'Its process.'],
-        startedAt: [instant, 'When it started.'],
+        reachable: [flag, 'True if the daemon responded.'],
+        version: [text, "The daemon's release."],
+        pid: [count, "The daemon's process ID."],
+        startedAt: [instant, 'When the daemon started.'],
         loopLag: [
           keys({p99Ms: [ms, 'The 99th percentile.'], maxMs: [ms, 'The maximum.']}),
-          'How late its event loop runs.',
+          "The lag of the daemon's event loop.",
         ],
-        configDigest: [text, 'A checksum of the configuration in force.'],
-        configDirectory: [text, 'Where it reads the configuration.'],
+        configDigest: [text, 'A checksum of the active configuration.'],
+        configDirectory: [text, 'The directory from which the daemon reads its configuration.'],
       }),
-      'Of this node.',
+      "This node's daemon.",
     ],
   }),
 ).meta({id: 'Status'});
@@ -152,9 +175,16 @@ export const status = withKeysOf<StatusJson>()(
 export const printedStatus = status.extend(
   keys({
     stale: [
-      keys({ageMs: [ms, 'Its age.'], why: [text, 'Why there is no answer.']}).nullable(),
-      'Null, unless the daemon did not answer and this is its last status. Over HTTP always null.',
+      keys({
+        ageMs: [ms, 'The age of the saved status.'],
+        why: [text, 'Why the daemon did not respond.'],
+      }).nullable(),
+      'Null, unless the daemon did not respond and this is its last saved status. It is ' +
+        'always null over HTTP.',
     ],
-    processes: [processes.nullable().exactOptional(), 'Only of `ha status SVC`.'],
+    processes: [
+      processes.nullable().exactOptional(),
+      "The service's processes. Present only in the output of `ha status SVC`.",
+    ],
   }).shape,
 );
