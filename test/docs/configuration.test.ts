@@ -64,7 +64,7 @@ describe('the pages of the files', () => {
       const names = Object.keys(keys).filter((key) => keys[key]!.agree === true);
       return names.length === 0 ? [] : [[heading, codes(names)]];
     });
-    expectTable('docs/configuration.md', '| section | compared |', rows);
+    expectTable('docs/configuration.md', '| section | keys that must agree |', rows);
   });
 });
 

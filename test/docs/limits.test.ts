@@ -48,7 +48,7 @@ test.each([
   ['docs/reference/types/share.nfs.md', `At most ${shown(service.nfsClients)} clients`],
   [
     'docs/migration-opensvc.md',
-    `${shown(cluster.services)} services, ${shown(cluster.heartbeats)} heartbeats`,
+    `${shown(cluster.services)} services and ${shown(cluster.heartbeats)} heartbeat links`,
   ],
 ])('%s says the same: %s', (path, text) => {
   expect(page(path).text.replaceAll(/\s+/g, ' ')).toContain(text);

@@ -105,6 +105,6 @@ test('the manual has this table', () => {
   const others = Object.values(otherFiles).map(({files, code}) => {
     return [files, 'an error', code === null ? '-' : `\`${code}\``];
   });
-  const head = '| files | another writer is | code |';
+  const head = '| files | finding if another user can write to them | code |';
   expectTable('docs/configuration.md', head, [...deciding, ...others]);
 });
