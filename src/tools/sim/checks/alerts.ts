@@ -45,7 +45,7 @@ interface Process {
 }
 
 export const unalerted: readonly Excuse<Cause>[] = [
-  {when: 'The problem is a mere note.', covers: ({severity}) => severity === 'note'},
+  {when: 'The problem has only the severity `note`.', covers: ({severity}) => severity === 'note'},
 ];
 
 export const stillOpen: readonly Excuse<{
@@ -54,11 +54,15 @@ export const stillOpen: readonly Excuse<{
   readonly views: readonly DaemonView[];
 }>[] = [
   {
-    when: 'An alert stays open while a node is off. Nobody knows whether its problems are over.',
+    when:
+      'An alert stays open while a node is powered off, because nobody can tell whether that ' +
+      "node's problems have been resolved.",
     covers: ({world, views}) => views.length < world.nodes.length,
   },
   {
-    when: 'An alert stays open while its service runs nowhere, or a worse problem hides its own.',
+    when:
+      'An alert stays open while its service is not running anywhere, or while a more serious ' +
+      'problem masks the one that it reports.',
     covers: ({cause, views}) => isCovered(cause, views),
   },
 ];

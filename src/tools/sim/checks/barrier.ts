@@ -11,14 +11,18 @@ import {isExcused, type Excuse, type Report} from './rule.ts';
 
 export const shortPause: readonly Excuse<Timing & {readonly pauseMs: number}>[] = [
   {
-    when: 'The pause was no longer than a beat and `stall`, so that the daemon may not notice it.',
+    when:
+      'The pause lasted no longer than one beat plus `stall`, so the daemon might ' +
+      'not notice it.',
     covers: ({pauseMs, beatMs, stallMs}) => pauseMs <= (beatMs + stallMs) * 1.01,
   },
 ];
 
 export const underWay: readonly Excuse<{readonly action: string; readonly isBegun: boolean}>[] = [
   {
-    when: 'The script is a stop, or belongs to a start that was under way before the stall.',
+    when:
+      'The script is a stop script, or is part of a start that was already in progress before ' +
+      'the stall.',
     covers: ({action, isBegun}) => action === 'stop' || isBegun,
   },
 ];

@@ -28,7 +28,7 @@ export const unordered: readonly Excuse<{
 }>[] = [
   repair,
   {
-    when: 'A switch fails, and the service starts again on the node that had it.',
+    when: 'A switchover fails, and the service starts again on the node where it ran before.',
     covers: ({isReturn}) => isReturn,
   },
 ];

@@ -25,11 +25,13 @@ const safetyReasons: ReadonlySet<string> = new Set([
 
 export const hastyStop: readonly Excuse<AtService & {readonly reason: string}>[] = [
   {
-    when: 'The parent must stop at once: its lease or reservation is lost, or it runs twice.',
+    when:
+      'The parent must stop immediately, because it has lost its lease or its SCSI reservation, ' +
+      'or because it is running on two nodes.',
     covers: ({reason}) => safetyReasons.has(reason),
   },
   {
-    when: 'The probe of the parent has given no clear answer within the last 2 s.',
+    when: "The parent's probe has failed to give a clear result within the last 2 s.",
     covers: ({ledger: {world}, node, service}) =>
       world
         .machine(node)

@@ -44,23 +44,25 @@ export interface AtService extends AtNode {
 }
 
 export const cloned: Excuse<Pick<AtNode, 'ledger'>> = {
-  when: 'Two machines use one name, or a node has heard both within `hold_down` and a dead time.',
+  when:
+    'Two machines use the same node name, or a node has received heartbeats from both of them ' +
+    'within the last `hold_down` plus one dead time.',
   covers: ({ledger}) => ledger.isCloneRemembered(),
 };
 
 export const storageFaulty: Excuse<AtNode> = {
-  when: 'The state directory of the node is full or slow.',
+  when: "The node's state directory is full or slow.",
   covers: ({ledger, node}) => ledger.world.machine(node).storage.mode !== 'ok',
 };
 
 export const oldFiles: Excuse<AtNode> = {
-  when: 'Not all nodes have the newest files in force.',
+  when: 'The newest configuration is not yet active on all nodes.',
   covers: ({ledger: {world}}) =>
     world.nodes.some((one) => world.configured(one).config !== world.config),
 };
 
 export const otherVersion: Excuse<AtNode> = {
-  when: 'The node sends frames of another version.',
+  when: 'The node sends heartbeats with a different protocol version.',
   covers: ({ledger, node}) => ledger.world.version(node) !== 'same',
 };
 
@@ -70,7 +72,7 @@ export const drained: Excuse<AtNode> = {
 };
 
 export const unsettled: Excuse<AtNode> = {
-  when: 'The node sees a node that is shutting down, or that has another configuration.',
+  when: 'The node sees a peer that is shutting down, or that has a different configuration.',
   covers: ({ledger, node}) => {
     const engine = ledger.world.daemon(node)?.engine;
     const nodes = engine === undefined ? [] : view(engine, engine.nowMs).nodes;
@@ -82,7 +84,7 @@ export const unsettled: Excuse<AtNode> = {
 };
 
 export const notAutomatic: Excuse<AtService> = {
-  when: 'The service lacks `orchestrate = ha`.',
+  when: 'The service does not have `orchestrate = ha`.',
   covers: ({service}) => service.orchestrate !== 'ha',
 };
 
@@ -102,7 +104,7 @@ export const noInstance: Excuse<AtService> = {
 };
 
 export const unclearProbe: Excuse<AtService> = {
-  when: 'The last probe of the service gave no clear answer on one of its nodes.',
+  when: 'The last probe of the service gave no clear result on one of its nodes.',
   covers: ({ledger, service}) =>
     service.nodes.some((node) => {
       const probe = ledger.world.daemon(node)?.engine.byName.get(service.name)?.probe;
@@ -113,7 +115,7 @@ export const unclearProbe: Excuse<AtService> = {
 /** What keeps a node from every duty. */
 export const unable: readonly Excuse<AtNode>[] = [
   {
-    when: 'The daemon of the node is paused or dead.',
+    when: "The node's daemon is paused or dead.",
     covers: ({ledger, node}) => ledger.world.daemon(node)?.paused !== false,
   },
   {
@@ -129,7 +131,7 @@ export const outOfStep: readonly Excuse<AtNode>[] = [
   otherVersion,
   oldFiles,
   {
-    when: 'The daemon of the node is leaving with `--keep`.',
+    when: "The node's daemon is shutting down with `--keep`.",
     covers: ({ledger, node}) => ledger.world.daemon(node)?.engine.leaving === 'keeping',
   },
 ];

@@ -30,7 +30,7 @@ const mending: readonly Command['verb'][] = [
 ];
 
 export const failingBack: Excuse<{readonly failbackAgeMs: number}> = {
-  when: `A failback of the service began less than ${moveMs / 1_000} s before the end.`,
+  when: `A failback of the service began less than ${moveMs / 1_000} s before the run ended.`,
   covers: ({failbackAgeMs}) => failbackAgeMs < moveMs,
 };
 

@@ -30,11 +30,13 @@ interface Act {
 
 export const frozenActs: readonly Excuse<Act>[] = [
   {
-    when: 'A suspended service is resumed, and gets its addresses back.',
+    when: 'The action resumes a suspended service, which gets its addresses back.',
     covers: ({isResumed}) => isResumed,
   },
   {
-    when: 'The stop was ordered, or began before the freeze or the restart of the daemon.',
+    when:
+      'An operator has requested the stop, or the stop began before the freeze or before the ' +
+      'daemon restarted.',
     covers: ({kind, verb = 'probe', isUnfinished}) =>
       kind === 'stop' && (isUnfinished || stopVerbs.has(verb)),
   },
@@ -46,15 +48,19 @@ export const frozenNodeStops: readonly Excuse<{
   readonly isBegun: boolean;
 }>[] = [
   {
-    when: 'Only the node is frozen, and the stop has another reason than the end of a lease.',
+    when:
+      'Only the node is frozen, not the service, and the service is stopped for a reason other ' +
+      'than an expired lease.',
     covers: ({reason}) => reason !== 'lease-lost',
   },
   {
-    when: 'A lease ends before all nodes have answered the freeze of the node.',
+    when: 'The lease expires before all other nodes have acknowledged that the node is frozen.',
     covers: ({isAnswered}) => !isAnswered,
   },
   {
-    when: 'The guard had begun the stop before that answer, and the daemon completes it.',
+    when:
+      'The guard began the stop before all other nodes had acknowledged the freeze, and the ' +
+      'daemon completes that stop.',
     covers: ({isBegun}) => isBegun,
   },
 ];
@@ -63,11 +69,15 @@ export const frozenTakeovers: readonly Excuse<
   Pick<Act, 'verb'> & {readonly reason: string; readonly isKnown: boolean}
 >[] = [
   {
-    when: 'An operator has ordered the takeover, confirmed the owner dead, or shut it down.',
+    when:
+      'An operator has requested the takeover, has confirmed that the owner is dead, or has shut ' +
+      'the owner down.',
     covers: ({verb, reason}) => orderedReasons.has(reason) || takeVerbs.has(verb),
   },
   {
-    when: 'The node that takes over has not heard of the freeze, or knows that it was lifted.',
+    when:
+      'The node that takes over has not learned of the freeze, or knows that it has ' +
+      'been lifted.',
     covers: ({isKnown}) => !isKnown,
   },
 ];

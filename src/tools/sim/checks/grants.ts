@@ -40,20 +40,24 @@ export const ownStarts = [repair, flexService];
 
 export const unrecorded: readonly Excuse<ActionPlan>[] = [
   {
-    when: 'A stop has no record. It must also work while the disk fails.',
+    when:
+      'A stop is carried out without a record, because stopping must work even while the local ' +
+      'disk is failing.',
     covers: ({kind}) => kind === 'stop',
   },
   {
     when:
-      'The addresses of a suspended service come back without a record, while the disk fails. ' +
-      'The service goes on under its saved epoch.',
+      'A suspended service gets its addresses back without a record, because the local disk is ' +
+      'failing. The service continues under its saved epoch.',
     covers: ({resumes}) => resumes === true,
   },
 ];
 
 export const unproved: readonly Excuse<Passed>[] = [
   {
-    when: 'The main site needs no verdict about the disaster site, which starts only by order.',
+    when:
+      'A node at the main site needs no verdict about a node at the disaster recovery site, ' +
+      'because the service starts there only on an operator command.',
     covers: ({service: {drpnodes}, node, other}) =>
       drpnodes.includes(other) && !drpnodes.includes(node),
   },
@@ -61,25 +65,31 @@ export const unproved: readonly Excuse<Passed>[] = [
 
 export const heardLately: readonly Excuse<Passed>[] = [
   {
-    when: 'The node has shut down, was confirmed dead, or was fenced and has no daemon again yet.',
+    when:
+      'The verdict is about a node that was reachable until recently, but that has since shut ' +
+      'down, was confirmed dead, or was fenced and has not started a new daemon yet.',
     covers: ({ledger, other, reason}) =>
       reason === 'clean-leave' ||
       reason === 'operator-confirmed-dead' ||
       (reason === 'fenced' && ledger.wasSwitchedOff(other)),
   },
   {
-    when: 'A fence device has reported the running node as off.',
+    when: 'A fence device has wrongly reported a running node as powered off.',
     covers: ({ledger, other, reason}) => reason === 'fenced' && ledger.isLiedAbout(other),
   },
   {
-    when: 'The proof is P0 or P1, and a second machine with the same name hides the heard node.',
+    when:
+      'The takeover is based on P0 or P1, and a second machine with the same name masks the ' +
+      'heartbeats of the reachable node.',
     covers: ({ledger, proof}) => (proof === 'P0' || proof === 'P1') && ledger.isCloneRemembered(),
   },
 ];
 
 export const unstopped: readonly Excuse<Passed>[] = [
   {
-    when: 'The program has outlived its stop command, and its check wrongly says "down".',
+    when:
+      'The program has survived its stop command, and its health check wrongly ' +
+      'reports it as down.',
     covers: ({ledger, other, service}) =>
       ledger.world
         .machine(other)
@@ -87,7 +97,9 @@ export const unstopped: readonly Excuse<Passed>[] = [
         .some((one) => one.isHidden),
   },
   {
-    when: 'A duplicate has handed over, and the machine that runs the service is not heard.',
+    when:
+      "A cloned machine has handed the service over under a node's name, while the real node, " +
+      'which runs the service, is unreachable.',
     covers: ({ledger, node, other, service}) => {
       const {machines, clock, config} = ledger.world;
       const duplicates = machines.filter((one) => one.node === other && one.isClone);
@@ -100,11 +112,11 @@ export const unstopped: readonly Excuse<Passed>[] = [
 
 export const pastFailedStop: readonly Excuse<Passed & {readonly latchedTurn: number}>[] = [
   {
-    when: 'The node of the failed stop is proved to be off (P4).',
+    when: 'The node on which the stop failed is known to be powered off (P4).',
     covers: ({proof}) => proof === 'P4',
   },
   {
-    when: 'No frame has told the starting node of the failed stop.',
+    when: 'No heartbeat has informed the starting node of the failed stop.',
     covers: ({ledger, node, other, latchedTurn}) =>
       ledger.heardMade(node, other).turn < latchedTurn,
   },
@@ -114,12 +126,12 @@ export const unknownEpoch: readonly Excuse<
   Known & {readonly node: NodeName; readonly earlier: Start}
 >[] = [
   {
-    when: 'No frame has told the node of the earlier start.',
+    when: 'No heartbeat has informed the node of the earlier start.',
     covers: ({node, earlier, heardMs}) =>
       earlier.node !== node && heardMs.get(earlier.node)! <= earlier.atMs + slackMs,
   },
   {
-    when: 'The earlier epoch was lost with a state directory.',
+    when: 'The earlier epoch was lost together with a state directory.',
     covers: ({node, earlier, epochs}) =>
       earlier.plan.epoch > (earlier.node === node ? epochs.own : epochs.highest),
   },

@@ -22,23 +22,23 @@ export const idleExcuses: readonly Excuse<Idler>[] = [
   ...duties.unable,
   duties.drained,
   {
-    when: 'The node is at the disaster site, or the service ran there last.',
+    when: 'The node is at the disaster recovery site, or the service last ran at that site.',
     covers: ({ledger, node, service: {name, drpnodes}}) =>
       drpnodes.some((one) => one === node || ledger.facts(one, name)?.owner === true),
   },
   {
-    when: 'The service is START_FAILED on the node, and only `ha clear` ends that.',
+    when: 'The service is START_FAILED on the node, and only `ha clear` can end that state.',
     covers: ({ledger, node, service: {name, retry, failureMemoryMs}}) =>
       ledger.state(node, name)?.state === 'START_FAILED' &&
       (ledger.facts(node, name)?.tries?.latched === true ||
         (retry === undefined && failureMemoryMs === 0)),
   },
   {
-    when: 'A start has failed on the node, and its script is still faulty.',
+    when: 'A start has failed on the node, and the start script is still faulty.',
     covers: (idler) => hasFailed(idler) && duties.hasFaultyStart(idler),
   },
   {
-    when: 'The service needs the lease of a majority, and the node hears none.',
+    when: 'The service requires quorum, and the node cannot reach a majority of the nodes.',
     covers: ({ledger, contact, node, service: {serviceClass}}) => {
       const {quorum, nodes, timing} = ledger.world.config;
       if (quorum?.leaseMs == null || !['exclusive', 'data'].includes(serviceClass)) return false;

@@ -31,16 +31,22 @@ interface Holder {
 export const earlyStart: readonly Excuse<Holder>[] = [
   flexService,
   {
-    when: 'The daemon of the owner was paused or dead within the last lease and its wait.',
+    when:
+      "The owner's daemon was paused or dead recently, that is, within the lease time plus the " +
+      'time that another node waits for the lease.',
     covers: ({ledger, node}) =>
       ledger.blind(node).untilMs > ledger.world.clock.nowMs() - returnMs(ledger.world.config),
   },
   {
-    when: 'One of the nodes has a copy of the shared disk, and there was no time to notice that.',
+    when:
+      'One of the nodes is attached to a copy of the shared disk, and the nodes have not had ' +
+      'time to notice that.',
     covers: ({sight}) => sight?.hasUnseenCopy === true,
   },
   {
-    when: 'The owner was told that the starting node is dead, and they do not hear each other.',
+    when:
+      'An operator has told the owner that the starting node is dead, and the two nodes cannot ' +
+      'reach each other.',
     covers: ({sight}) => sight?.believesUsDead === true && !sight.isHeard,
   },
 ];

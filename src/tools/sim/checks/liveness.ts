@@ -16,7 +16,9 @@ type Views = ReadonlyMap<NodeName, EngineView>;
 
 export const unheard: readonly Excuse<{readonly world: World; readonly node: NodeName}>[] = [
   {
-    when: 'A node is off, in a cluster with fencing. The other nodes are still checked.',
+    when:
+      'A node is powered off in a cluster with fencing. The rule still applies to ' +
+      'the other nodes.',
     covers: ({world, node}) => !world.machine(node).powered && world.config.fences.length > 0,
   },
 ];
@@ -27,18 +29,18 @@ export const untrue: readonly Excuse<{
   readonly isActive: boolean;
 }>[] = [
   {
-    when: 'A resource has no probe, so the node can not know whether it runs.',
+    when: 'A resource has no probe, so the node cannot know whether it is running.',
     covers: ({service}) =>
       service.resources.some((one) => one.type === 'script' && one.probe === 'none'),
   },
   {
-    when: 'A resource has died on a frozen node, which still says STARTED.',
+    when: 'A resource has died on a frozen node, which still reports the service as STARTED.',
     covers: ({seen, isActive}) =>
       !isActive &&
       (seen.clusterFrozen !== null || seen.nodes.some(({local, frozen}) => local && frozen)),
   },
   {
-    when: 'Only optional resources are down, and the last probe has found that.',
+    when: 'Only optional resources are down, and the last probe has detected that.',
     covers: ({service, seen, isActive}) => {
       const own = seen.services.find(({name}) => name === service.name)?.instances;
       const isFound = own?.some(({local}) => local?.probe?.state === 'down') === true;

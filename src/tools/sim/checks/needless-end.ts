@@ -31,13 +31,13 @@ export const doubtfulLease: readonly Excuse<AtNode>[] = [
   oldFiles,
   cloned,
   {
-    when: 'The cluster has a quorum, and the nodes do not all hear each other well.',
+    when: 'The cluster relies on quorum, and not all nodes are in stable contact.',
     covers: ({ledger}) => ledger.world.config.quorum !== null,
   },
   {
     when:
-      'The only lease is in etcd, which has a takeover claim against the node, and not all other ' +
-      'nodes can acknowledge it.',
+      'etcd is the only place that stores leases, it holds a takeover claim against the node, ' +
+      "and not all other nodes are able to acknowledge the node's heartbeats.",
     covers: ({ledger, node}) =>
       ledger.world.disks.length === 0 &&
       ledger.world.etcd?.isClaimed(node) === true &&
@@ -47,14 +47,18 @@ export const doubtfulLease: readonly Excuse<AtNode>[] = [
 
 export const unleased: readonly Excuse<Pick<GuardNews, 'kind'>>[] = [
   {
-    when: 'The guard only removes the addresses of class `address`, which has no lease.',
+    when:
+      'The guard merely removes the addresses of a service of class `address`, ' +
+      'which has no lease.',
     covers: ({kind}) => kind === 'unplugged',
   },
 ];
 
 export const completed: readonly Excuse<{readonly isBegun: boolean}>[] = [
   {
-    when: 'The daemon completes a stop that the guard has begun. That act of the guard is checked.',
+    when:
+      "The daemon completes a stop that the guard has begun. The rule is applied to the guard's " +
+      'action instead.',
     covers: ({isBegun}) => isBegun,
   },
 ];

@@ -19,9 +19,11 @@ export const uncounted = [notAutomatic, unclearProbe];
 
 export const noPlace: readonly Excuse<AtService>[] = [
   drained,
-  {when: 'A start script of the service is faulty on the node.', covers: hasFaultyStart},
+  {when: "One of the service's start scripts is faulty on the node.", covers: hasFaultyStart},
   {
-    when: 'Parents or hard affinities keep the instance from the node, or it awaits a soft parent.',
+    when:
+      'Parents or hard affinities prevent an instance from running on the node, or the instance ' +
+      'is waiting for a soft parent.',
     covers: ({ledger, node, service: {name, placement}}) => {
       const runs = (service: ServiceName, on: NodeName | null): boolean =>
         (on === null ? ledger.world.nodes : [on]).some(

@@ -43,11 +43,13 @@ export const unjudged: readonly Excuse<
 >[] = [
   flexService,
   {
-    when: 'The fault begins within 4 dead times after a takeover, or after a node went or came.',
+    when:
+      'The fault begins within 4 dead times after a takeover, or after a node has ' +
+      'left or joined.',
     covers: ({world, calmMs}) => calmMs < 4 * world.config.timing.deadMs,
   },
   {
-    when: 'The cluster has `rough=yes`, which is a lasting fault.',
+    when: 'The scenario sets `rough=yes`, which is a permanent fault and not a transient one.',
     covers: ({world}) => world.shape.rough === true,
   },
 ];

@@ -20,14 +20,19 @@ export const unstarted: readonly Excuse<duties.AtService>[] = [
   duties.unclearProbe,
   ...duties.unable,
   duties.drained,
-  {when: 'The service has a disaster site.', covers: ({service}) => service.drpnodes.length > 0},
+  {
+    when: 'The service has a disaster recovery site.',
+    covers: ({service}) => service.drpnodes.length > 0,
+  },
 ];
 
 export const misplaced: readonly Excuse<duties.AtService>[] = [
   ...duties.unable,
   duties.oldFiles,
   {
-    when: 'A partner of its `hard_affinity` is STOP_FAILED on the node, and may still be up.',
+    when:
+      'A service that is named in `hard_affinity` is STOP_FAILED on the node, so it may still be ' +
+      'running there.',
     covers: ({ledger, node, service}) =>
       service.placement.hardAffinity.some(
         (one) => ledger.state(node, one)?.state === 'STOP_FAILED',

@@ -23,7 +23,9 @@ interface Restart {
 
 export const restarts: readonly Excuse<Restart>[] = [
   {
-    when: 'The class is `address` or `none` in the files of a node. Lost packets can move these.',
+    when:
+      'The service has class `address` or `none` in the configuration of at least one node. ' +
+      'Packet loss alone can make such a service move.',
     covers: ({world, service}) =>
       world.nodes
         .flatMap((node) => world.configured(node).config.services)
@@ -31,7 +33,7 @@ export const restarts: readonly Excuse<Restart>[] = [
         .some(({serviceClass}) => proofRank(proofNeeded[serviceClass]) < proofRank('P2')),
   },
   {
-    when: 'The start follows a failure of the service, or a stop for its parent.',
+    when: 'The start follows a failure of the service, or a stop that was caused by its parent.',
     covers: ({isOwed}) => isOwed,
   },
 ];

@@ -33,13 +33,17 @@ interface Retaken {
 export const undamped: readonly Excuse<Retaken>[] = [
   flexService,
   {
-    when: 'The proof is P4, or it is P2 or P3 and the files do not set `damping`.',
+    when:
+      'The takeover is based on P4, or it is based on P2 or P3 and the configuration does not ' +
+      'set `damping` explicitly.',
     covers: ({ledger, proof}) =>
       proof === 'P4' ||
       (ledger.world.config.timing.dampsLeases !== true && (proof === 'P2' || proof === 'P3')),
   },
   {
-    when: 'The node has not heard that another one has run the service since its last takeover.',
+    when:
+      'The node has not learned that another node has run the service since its own ' +
+      'last takeover.',
     covers: ({ledger, node, taken}) =>
       [...taken.since].every(([other, turn]) => ledger.heardMade(node, other).turn < turn),
   },

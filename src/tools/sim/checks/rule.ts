@@ -86,12 +86,14 @@ export function isExcused<Case>(excuses: readonly Excuse<Case>[], found: Case): 
 }
 
 export const flexService: Excuse<{readonly service: Pick<ServiceConfig, 'flex'>}> = {
-  when: 'The service is a clone. Its instances are no rivals.',
+  when: 'The service is a clone, whose instances are meant to run at the same time.',
   covers: ({service}) => service.flex !== undefined,
 };
 
 export const repair: Excuse<{readonly isRepair: boolean}> = {
-  when: 'The start only restarts a failed resource of a service that runs on the node.',
+  when:
+    'The start merely restarts a failed resource of a service that is already ' +
+    'running on the node.',
   covers: ({isRepair}) => isRepair,
 };
 

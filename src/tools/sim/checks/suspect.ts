@@ -141,7 +141,9 @@ function isUnknownToDaemon(suspect: Suspect): boolean {
 export const unresolved: readonly Excuse<Suspect>[] = [
   cloned,
   {
-    when: 'After a split: the contact or a state is newer than 3 beats, `stall` and 1 s.',
+    when:
+      'After a split brain, the two nodes have been back in contact, or the service has been in ' +
+      'its current state, for less than 3 beats plus `stall` plus 1 s.',
     covers: (suspect) => {
       const {ledger, machine, rival, service, nowMs} = suspect;
       const changedMs = ledger.world
@@ -152,21 +154,29 @@ export const unresolved: readonly Excuse<Suspect>[] = [
     },
   },
   {
-    when: 'After a split: a copy is frozen, is being stopped, or could not be stopped.',
+    when:
+      'After a split brain, one of the instances is frozen, is being stopped, or could not be ' +
+      'stopped.',
     covers: (suspect) =>
       stateAmong(suspect, ['STOP_FAILED', 'FROZEN_START']) !== undefined ||
       stoppingSinceMs(suspect) !== null,
   },
   {
-    when: 'After a split: an earlier daemon has left a script that can not be found or killed.',
+    when:
+      'After a split brain, a script that an earlier daemon has left behind cannot be found or ' +
+      'killed.',
     covers: ({machine, service}) => machine.resourcesOf(service.name).some((one) => one.lingers),
   },
   {
-    when: 'After a split: a copy is UNKNOWN, because its probe gives no answer.',
+    when:
+      'After a split brain, one of the instances is UNKNOWN because its probe does ' +
+      'not respond.',
     covers: isUnknownToDaemon,
   },
   {
-    when: 'After a split: a write to the state directory has failed within the last seconds.',
+    when:
+      'After a split brain, a write to the state directory has failed within the ' +
+      'last few seconds.',
     covers: (suspect) =>
       suspect.nowMs <
       suspect.ledger.storageFailedMs(suspect.machine.node) + commitMsMax + settleMs(suspect),

@@ -36,22 +36,24 @@ const lookMs = 1_000;
 const forceMs = 60_000;
 
 const switchedOff: Excuse<World> = {
-  when: 'Fencing has switched a node off since the repair.',
+  when: 'Fencing has powered a node off since the repair.',
   covers: (world) => world.nodes.some((node) => !world.machine(node).powered),
 };
 
 const forgotten: Excuse<ReadonlySet<NodeName>> = {
   when:
-    'The last writer, or a copy that it awaits, has lost its state directory or got an old one, ' +
-    'or its daemon has ended while that was full. `ha start --force` on that writer must then ' +
-    'help.',
+    'The last primary or one of its synchronous standbys has lost its state directory, has had ' +
+    'it replaced by an old one, or its daemon has exited while that directory was full. In these ' +
+    'cases `ha start --force` on that primary must bring the service back.',
   covers: (nodes) => nodes.size > 0,
 };
 
 const outrun: Excuse<readonly number[]> = {
   when:
-    'A copy that the last writer awaits has missed two or more records, because its daemon was ' +
-    'away. That looks like a restore, and the same command must help.',
+    'A synchronous standby of the last primary has missed two or more updates of the record of ' +
+    'up-to-date replicas, because its daemon was down. That looks like a restored state ' +
+    'directory, so `ha start --force` on that primary is needed, and must bring the service ' +
+    'back.',
   covers: (missed) => missed.some((count) => count >= 2),
 };
 
@@ -67,14 +69,15 @@ interface Traces {
 export const untraced: readonly Excuse<Traces>[] = [
   {
     when:
-      'The node that confirmed the write has since got an old state directory, or both it and ' +
-      'the promoted node have lost theirs. No trace of that write may be left.',
+      'The state directory of the node that acknowledged the write has since been replaced by an ' +
+      'old one, or both that node and the promoted node have lost their state directories. In ' +
+      'these cases no trace of the write may be left.',
     covers: ({writer, heir}) => writer === 'old' || (writer !== undefined && heir !== undefined),
   },
   {
     when:
-      'The disk or witness was restored from a backup that is as new as what the promoted node ' +
-      'had last read there.',
+      'The heartbeat disk or the witness was restored from a backup that is as new as the last ' +
+      'state that the promoted node had read from it.',
     covers: ({isUnaware}) => isUnaware,
   },
 ];
