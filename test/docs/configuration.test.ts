@@ -101,7 +101,7 @@ It accepts the [keys of all resources](#familyn).\n\n${keyTable(keys)}`;
       /^# (.*)/.exec(text)![1]!,
       forms[0]!,
     ]);
-    expectTable('docs/reference/types/index.md', '| type | what it is | section |', rows);
+    expectTable('docs/reference/types/index.md', '| type | description | section |', rows);
   });
 
   test('say how they were tested, as the overview does', () => {

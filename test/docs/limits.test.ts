@@ -39,11 +39,11 @@ test.each([
   ['docs/reference/types/disk.raw.md', `At most ${shown(service.rawDevices)} devices`],
   [
     'docs/reference/types/disk.zpool.md',
-    `At most ${shown(service.poolFolders)} folders or devices`,
+    `At most ${shown(service.poolFolders)} directories or devices`,
   ],
   [
     'docs/reference/types/disk.hast.md',
-    `Up to ${shown(service.hastResources)} resources of \`hast.conf\``,
+    `Up to ${shown(service.hastResources)} resources in \`hast.conf\``,
   ],
   ['docs/reference/types/share.nfs.md', `At most ${shown(service.nfsClients)} clients`],
   [

@@ -113,9 +113,20 @@ test('the manual has each code of an agent, with what a monitor says by it', () 
   ]);
   expectTable(
     'docs/reference/types/app.ocf.md',
-    '| exit code of `monitor` | the resource is |',
+    '| exit code of `monitor` | state of the resource |',
     rows,
   );
+});
+
+test('the manual lists each agent that does not imply class data', () => {
+  const source = readFileSync(
+    new URL('../../src/drivers/app/ocf/type.ts', import.meta.url),
+    'utf8',
+  );
+  const declared = /const harmlessAgents = \[([^\]]+)\]/.exec(source)![1]!.match(/\w+/g)!;
+  const text = sectionOf('docs/reference/types/app.ocf.md', 'Agents that do not imply class data');
+  const listed = text.slice(text.indexOf('\n|')).match(/(?<=`)\w+(?=`)/g)!;
+  expect(listed.toSorted()).toEqual(declared.toSorted());
 });
 
 test('docs/internals/wire-format.md has each field of the header', () => {
@@ -149,11 +160,11 @@ test('docs/reference/opensvc.md has each other name', () => {
     code(`${word} = NODE`),
     code(`${key}@NODE = ${value}`),
   ]);
-  expectTable('docs/reference/opensvc.md', '| generation | there | here |', [
-    ...sections,
-    ...keys,
-    ...lists,
-  ]);
+  expectTable(
+    'docs/reference/opensvc.md',
+    '| generation | name in OpenSVC | name in understudy |',
+    [...sections, ...keys, ...lists],
+  );
 });
 
 test('docs/reference/opensvc.md has each key that is not supported', () => {

@@ -54,29 +54,31 @@ const stopMsDefault = 30_000;
 const digestStopMs = 5_000;
 
 const whenKeys = {
-  schedule: key.schedule('[When it runs](reference/schedules.md).', {
+  schedule: key.schedule('The [schedule](reference/schedules.md) on which the task runs.', {
     default: {entries: []},
     otherwise: 'never',
     scoped: true,
   }),
-  run_timeout: key.duration(
-    'Timeout of one run, after which it is killed. `timeout` is the same.',
-    {range: ['100ms', '1d'], default: '1h', scoped: true, field: 'runMs'},
+  run_timeout: key.duration('The timeout after which a run is killed. `timeout` is a synonym.', {
+    range: ['100ms', '1d'],
+    default: '1h',
+    scoped: true,
+    field: 'runMs',
+  }),
+  max_age: key.duration(
+    'An alarm is raised unless a run that began within this time has succeeded.',
+    {range: ['1s', '366d'], otherwise: 'no alarm', scoped: true},
   ),
-  max_age: key.duration('An alarm is raised if no run that began within this time has succeeded.', {
-    range: ['1s', '366d'],
-    otherwise: 'no alarm',
-    scoped: true,
-  }),
-  on_error: key.command('Command on the host after a failed run, within the same timeout.', {
-    scoped: true,
-    joins: true,
-  }),
+  on_error: key.command(
+    'A command that runs on the host after a failed run. The same timeout applies to it.',
+    {scoped: true, joins: true},
+  ),
 };
 
 const taskKeys = {
   command: key.command(
-    'Program with its arguments. Joined commands, such as `A && B`, run in `/bin/sh`.',
+    'The program to run, with its arguments. A compound command, such as `A && B`, runs in ' +
+      '`/bin/sh`.',
     {scoped: true, joins: true, otherwise: 'required'},
   ),
   ...whenKeys,

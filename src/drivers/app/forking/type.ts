@@ -74,29 +74,40 @@ export const launcherDefaults = {
 type AppDraft = ResourceDraft<AppResource>;
 type AppValues = Values<typeof keys & typeof commonKeys>;
 
-export const retcodesKey = key.text('Meaning of the exit codes of `check`: `CODE:STATE`.', {
-  otherwise: '`0:up 1:down 3:down`',
-  scoped: true,
-});
+export const retcodesKey = key.text(
+  'The state that each exit code of `check` stands for, as a list of `CODE:STATE`.',
+  {
+    otherwise: '`0:up 1:down 3:down`',
+    scoped: true,
+  },
+);
 
 const keys = {
   script: key.file(
-    'Called with `start`, `stop` and `status`. A name without a slash is in `SERVICE.d`.',
-    {otherwise: 'the launchers of SERVICE.d', scoped: true},
+    'The script that is called with the argument `start`, `stop` or `status`. A name without ' +
+      'a slash is looked up in the directory `SERVICE.d`.',
+    {otherwise: 'the launchers in `SERVICE.d`', scoped: true},
   ),
   start: key.verb(
-    '`yes`: calls the script with `start`. A number does the same, and sets the order. Or a' +
-      ' command.',
+    'How to start the application. `yes` calls the script with `start`. A number does the ' +
+      'same and also sets the start order. Any other value except `no` is a command to run.',
     {otherwise: 'no', scoped: true},
   ),
-  stop: key.verb('The same with `stop`.', {otherwise: 'no', scoped: true}),
-  check: key.verb('The same with `status`: code 0 is up, 1 or 3 down, others unknown.', {
-    otherwise: 'no',
-    scoped: true,
-  }),
+  stop: key.verb(
+    'How to stop the application. The values are those of `start`, and the script is called ' +
+      'with `stop`.',
+    {otherwise: 'no', scoped: true},
+  ),
+  check: key.verb(
+    'How to check the application. The values are those of `start`, and the script is called ' +
+      'with `status`. Exit code 0 means up, 1 or 3 means down, and any other code means ' +
+      'unknown.',
+    {otherwise: 'no', scoped: true},
+  ),
   ...readyKeys,
   copy: key.boolean(
-    'Yes: the commands [keep a copy of the data](#copies-that-a-script-keeps) on each node.',
+    'Set this to `yes` if the commands [maintain a replica of the ' +
+      'data](#copies-that-a-script-keeps) on each node.',
     {default: false},
   ),
   retcodes: retcodesKey,

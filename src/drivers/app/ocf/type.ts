@@ -48,29 +48,28 @@ export interface OcfResource extends Resource<
 }
 
 const keys = {
-  type: key.word('The agent: `ocf:heartbeat:IPaddr2`, or `IPaddr2` for one of `heartbeat`.', {
-    scoped: true,
-    required: 'heartbeat:IPaddr2',
-    field: 'agent',
-    check: agentFault,
-  }),
-  params: key.text(
-    'Parameters as `NAME=VALUE`, for names that are keys here, such as `user` or `type`.',
-    {otherwise: 'the other keys', scoped: true, ownOnly: true},
+  type: key.word(
+    'The agent, such as `ocf:heartbeat:IPaddr2`. Agents of the provider `heartbeat` can be ' +
+      'named without the prefix: `IPaddr2`.',
+    {scoped: true, required: 'heartbeat:IPaddr2', field: 'agent', check: agentFault},
   ),
-  check_level: key.integer('`OCF_CHECK_LEVEL` of its monitor: 0, 10 or 20.', {
-    range: [0, 100],
-    default: 0,
-    scoped: true,
-  }),
-  promotable: key.boolean('Yes: it runs on every node, and is promoted where the service runs.', {
-    default: false,
-    ownOnly: true,
-  }),
+  params: key.text(
+    'Parameters for the agent, as a list of `NAME=VALUE`. Use this key for a parameter that ' +
+      'has the same name as a key of `ha`, such as `user` or `type`.',
+    {otherwise: "the section's other keys", scoped: true, ownOnly: true},
+  ),
+  check_level: key.integer(
+    "The value of `OCF_CHECK_LEVEL` for the agent's `monitor` action: 0, 10 or 20.",
+    {range: [0, 100], default: 0, scoped: true},
+  ),
+  promotable: key.boolean(
+    'If `yes`, the resource runs on every node and is promoted on the active node.',
+    {default: false, ownOnly: true},
+  ),
   // A resource whose agent has `promote` might not work without that call.
   unpromoted: key.boolean(
-    'Yes: an agent that supports promotion is started without it (`pgsql`, `mysql` as a ' +
-      'single instance).',
+    'If `yes`, an agent that supports promotion is started but never promoted. Use this to ' +
+      'run `pgsql` or `mysql` as a single instance.',
     {default: false},
   ),
   ...leftoverKeys,

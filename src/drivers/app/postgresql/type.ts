@@ -12,56 +12,74 @@ import {checkDatabases, unitsOf} from './config/check-host.ts';
 
 const keys = {
   data: key.path('The data directory.', {required: '/var/lib/postgresql/15/main', scoped: true}),
-  password_file: key.path('File with the password of `replication_user`, mode 0600.', {
-    required: '/etc/ha/db.password',
-  }),
-  settings_file: key.path('Settings for all nodes. They win over those in `config_file`.'),
-  hba_file: key.path('The `pg_hba.conf` of all nodes. `ha` adds the lines that it needs.'),
-  ident_file: key.path('The `pg_ident.conf` of all nodes.'),
-  port: key.integer('The port of PostgreSQL on each node.', {
+  password_file: key.path(
+    'The file that contains the password of `replication_user`. It must have mode 0600.',
+    {required: '/etc/ha/db.password'},
+  ),
+  settings_file: key.path(
+    'A file of PostgreSQL settings for all nodes. They override the settings in `config_file`.',
+  ),
+  hba_file: key.path('The `pg_hba.conf` for all nodes. `ha` adds the lines that it needs itself.'),
+  ident_file: key.path('The `pg_ident.conf` for all nodes.'),
+  port: key.integer('The port on which PostgreSQL listens on every node.', {
     range: [1, 65_535],
     default: 5432,
     agree: true,
   }),
-  address: key.word('Where the other nodes reach it: `address@node1 = 10.0.1.1`.', {
-    otherwise: 'its addresses on the heartbeat networks, then its name',
-    scoped: true,
-    check: (text) =>
-      /^[\w.:%-]+$/.test(text) ? null : mustBe('address', 'a host name or an address', text),
-  }),
-  slot_limit: key.size('How much WAL the primary keeps for a standby that is away.', {
-    otherwise: '`4g`',
-    check: (size) =>
-      Number(size) >= 2 ** 20
-        ? null
-        : mustBe('slot_limit', 'at least 1m', `${Number(size) || size}`),
-    scoped: true,
-  }),
-  fetch_command: key.command('Restores a backup into the folder `%p`, for a new copy.', {
-    scoped: true,
-    pathOnly: true,
-  }),
+  address: key.word(
+    "The address at which the other nodes connect to this node's server, for example " +
+      '`address@node1 = 10.0.1.1`.',
+    {
+      otherwise: "the node's addresses on the heartbeat networks, then its name",
+      scoped: true,
+      check: (text) =>
+        /^[\w.:%-]+$/.test(text) ? null : mustBe('address', 'a host name or an address', text),
+    },
+  ),
+  slot_limit: key.size(
+    'The maximum amount of WAL that the primary retains for a disconnected standby.',
+    {
+      otherwise: '`4g`',
+      check: (size) =>
+        Number(size) >= 2 ** 20
+          ? null
+          : mustBe('slot_limit', 'at least 1m', `${Number(size) || size}`),
+      scoped: true,
+    },
+  ),
+  fetch_command: key.command(
+    'A command that restores a backup into the directory `%p`. If it is set, new standbys are ' +
+      'created from the backup.',
+    {scoped: true, pathOnly: true},
+  ),
   await_other_site: key.boolean(
-    'No: commits do not wait for a standby at the other site (`nodes`, `drpnodes`).',
+    'If `no`, commits do not wait for standbys at the other site. The two sites are `nodes` ' +
+      'and `drpnodes`.',
     {default: true},
   ),
-  programs: key.path('The folder with `pg_ctl`.', {
-    otherwise: 'follows from `data`',
+  programs: key.path('The directory that contains `pg_ctl`.', {
+    otherwise: 'derived from `data`',
     scoped: true,
   }),
-  config_file: key.path('Your `postgresql.conf`.', {
-    otherwise: 'follows from `data`',
+  config_file: key.path('The path of your `postgresql.conf`.', {
+    otherwise: 'derived from `data`',
     scoped: true,
   }),
-  user: key.name('The user that runs it, and its superuser.', {default: 'postgres', ownOnly: true}),
-  replication_user: key.word('The role with which the nodes connect. `ha` creates it.', {
-    default: 'ha_replica',
-    agree: true,
-    check: (text) =>
-      /^(?!pg_)[a-z_][a-z0-9_]{0,62}$/.test(text)
-        ? null
-        : mustBe('replication_user', 'a name such as ha_replica', text),
-  }),
+  user: key.name(
+    'The operating system user that runs PostgreSQL. It is also the database superuser.',
+    {default: 'postgres', ownOnly: true},
+  ),
+  replication_user: key.word(
+    'The role that the nodes use to connect to each other. `ha` creates it.',
+    {
+      default: 'ha_replica',
+      agree: true,
+      check: (text) =>
+        /^(?!pg_)[a-z_][a-z0-9_]{0,62}$/.test(text)
+          ? null
+          : mustBe('replication_user', 'a name such as ha_replica', text),
+    },
+  ),
 };
 
 interface Layout {

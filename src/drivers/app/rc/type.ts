@@ -8,7 +8,7 @@ import {leftoverKeys, readLeftovers} from '../../../config/declare/leftovers.ts'
 import {key} from '../../../config/read/key.ts';
 
 const keys = {
-  service: key.name("A service of FreeBSD's rc.d. It must not be enabled in `rc.conf`.", {
+  service: key.name('The name of a FreeBSD rc.d service. It must not be enabled in `rc.conf`.', {
     scoped: true,
     required: 'nginx',
     agree: true,

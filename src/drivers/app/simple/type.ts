@@ -28,27 +28,27 @@ export interface SimpleAppResource
 }
 
 const keys = {
-  script: key.file('As in `[app#N]`.', {scoped: true}),
-  start: key.verb('The program with its arguments.', {
+  script: key.file('A script, as for the type [`app`](reference/types/app.md).', {scoped: true}),
+  start: key.verb('The program to run, with its arguments.', {
     scoped: true,
     otherwise: 'required',
   }),
   stop: key.verb(
-    'Command that ends it. The rest gets SIGTERM, and SIGKILL after three quarters of ' +
-      '`stop_timeout`.',
+    'A command that stops the program. Any remaining processes receive SIGTERM, and SIGKILL ' +
+      'after three quarters of `stop_timeout`.',
     {otherwise: 'a signal', scoped: true},
   ),
-  check: key.verb('Additional check, for example for a program that can hang.', {
-    otherwise: 'its processes',
+  check: key.verb('An additional health check, for example for a program that can hang.', {
+    otherwise: 'only the processes are checked',
     scoped: true,
   }),
   ...readyKeys,
   retcodes: retcodesKey,
-  kill: key.choice('Who gets SIGTERM: the first process (`parent`) or all (`tree`).', {
-    choices: ['parent', 'tree'],
-    default: 'parent',
-    scoped: true,
-  }),
+  kill: key.choice(
+    'Which processes receive SIGTERM: only the main process (`parent`), or all of them ' +
+      '(`tree`).',
+    {choices: ['parent', 'tree'], default: 'parent', scoped: true},
+  ),
   ...runAsKeys,
   ...storedKeys,
 };

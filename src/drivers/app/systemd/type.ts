@@ -9,18 +9,16 @@ import {key} from '../../../config/read/key.ts';
 import {checkUnits} from './config/check-host.ts';
 
 const keys = {
-  unit: key.word('[The unit](#units-of-systemd). It must not be enabled.', {
+  unit: key.word('The name of the unit. It must not be enabled.', {
     scoped: true,
     required: 'nginx.service',
     agree: true,
     check: unitFault,
   }),
   ready: key.command(
-    'A command that checks [readiness](reference/readiness.md), as in `[app#N]`.',
-    {
-      scoped: true,
-      ownOnly: true,
-    },
+    'A command that checks [readiness](reference/readiness.md), as for the type ' +
+      '[`app`](reference/types/app.md).',
+    {scoped: true, ownOnly: true},
   ),
 };
 

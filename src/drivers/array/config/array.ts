@@ -12,33 +12,51 @@ import {limits} from '../../../base/common/limit-table.ts';
 import {key} from '../../../config/read/key.ts';
 
 export const arrayKeys = {
-  type: key.word('`hp3par`. Other arrays are not used.', {otherwise: 'required'}),
+  type: key.word(
+    'The type of the array. Only `hp3par` is supported, and arrays of other types are not ' +
+      'used.',
+    {otherwise: 'required'},
+  ),
   method: key.choice(
-    "`ssh`; `cli`: the array's client on this host; `proxy`: [a " +
-      'proxy](reference/arrays.md#through-a-proxy).',
+    "How to reach the array: by `ssh`, through the array's command-line client on this host " +
+      '(`cli`), or through [a proxy](reference/arrays.md#through-a-proxy) (`proxy`).',
     {choices: ['ssh', 'cli', 'proxy'], default: 'ssh'},
   ),
-  manager: key.word('Name or address of the management port, or of the proxy.', {
+  manager: key.word("The host name or address of the array's management port, or of the proxy.", {
     otherwise: 'NAME',
   }),
-  port: key.integer('TCP port of ssh or of the proxy.', {range: [1, 65_535], otherwise: '22; 443'}),
-  username: key.word('For `ssh`: a user with the role `super`.'),
-  key: key.path('For `ssh`: its private key without a passphrase, mode 0600.'),
-  hostkey: key.text('For `ssh`: the host key of the array. `ha array check NAME` writes it.'),
-  legacy_algorithms: key.boolean('For `ssh`: permits SHA-1, which old firmware needs.', {
-    default: false,
+  port: key.integer('The TCP port for ssh or for the proxy.', {
+    range: [1, 65_535],
+    otherwise: '22 for ssh, 443 for a proxy',
   }),
-  cli: key.word('For `cli`: path or name of the client.', {default: 'cli'}),
-  pwf: key.path('For `cli`: password file of `setpassword -saveonly -file`, mode 0600.'),
-  uuid: key.word('For `proxy`: the id of this node in the list of the proxy.', {scoped: true}),
-  ca_file: key.path(
-    'For `proxy`: its certificate, or the one that signed it. Without it only public ' +
-      'authorities count.',
+  username: key.word('With `method = ssh`, a user on the array that has the role `super`.'),
+  key: key.path(
+    "With `method = ssh`, that user's private key. It must have no passphrase, and mode 0600.",
   ),
-  timeout: key.duration('Longest time for a query. Changes use `start_timeout` of the resource.', {
-    range: ['1s', '5m'],
-    default: '10s',
+  hostkey: key.text(
+    "With `method = ssh`, the array's host key. `ha array check NAME` fills it in.",
+  ),
+  legacy_algorithms: key.boolean(
+    'With `method = ssh`, whether SHA-1 is allowed. Old firmware needs it.',
+    {default: false},
+  ),
+  cli: key.word('With `method = cli`, the path or name of the client program.', {default: 'cli'}),
+  pwf: key.path(
+    'With `method = cli`, the password file that `setpassword -saveonly -file` has written. ' +
+      'It must have mode 0600.',
+  ),
+  uuid: key.word("With `method = proxy`, this node's ID in the proxy's allow list.", {
+    scoped: true,
   }),
+  ca_file: key.path(
+    "With `method = proxy`, the proxy's certificate or that of the CA that signed it. Without " +
+      'this key, only public CAs are trusted.',
+  ),
+  timeout: key.duration(
+    "The timeout for a query. Commands that change the array use the resource's " +
+      '`start_timeout` instead.',
+    {range: ['1s', '5m'], default: '10s'},
+  ),
 };
 
 export interface ArrayConfig {

@@ -41,41 +41,40 @@ export interface Hp3parResource extends Resource<
 }
 
 const keys = {
-  array: key.word('The `[array#NAME]` of this node.', {
+  array: key.word("The name of the `[array#NAME]` section for this node's array.", {
     scoped: true,
     ownOnly: true,
     otherwise: 'required',
   }),
-  rcg: key.word('Name of the group on that array.', {
+  rcg: key.word('The name of the remote copy group on that array.', {
     scoped: true,
     ownOnly: true,
     otherwise: 'required',
   }),
-  mode: key.choice('Expected mode of the group. Another one gives the status `warn`.', {
-    choices: ['async', 'sync'],
-    ownOnly: true,
-    otherwise: 'required; `sync` in a `[disk#N]`',
-  }),
-  sync_max_delay: key.duration('Oldest allowed copy. A bare number is minutes.', {
-    range: ['1m', '365d'],
-    bare: 'm',
-    default: '1d3h',
-    field: 'delayMs',
-  }),
-  force_sync: key.boolean('The copy is updated before the direction changes, so nothing is lost.', {
-    default: true,
-    ownOnly: true,
-  }),
+  mode: key.choice(
+    'The replication mode that the group is expected to have. Any other mode results in the ' +
+      'status `warn`.',
+    {choices: ['async', 'sync'], ownOnly: true, otherwise: 'required; `sync` in a `[disk#N]`'},
+  ),
+  sync_max_delay: key.duration(
+    'The maximum age of the replica. A number without a unit means minutes.',
+    {range: ['1m', '365d'], bare: 'm', default: '1d3h', field: 'delayMs'},
+  ),
+  force_sync: key.boolean(
+    'If `yes`, the replica is updated before the replication is reversed, so that no data is ' +
+      'lost.',
+    {default: true, ownOnly: true},
+  ),
   auto_takeover: key.boolean(
-    'Yes: if the arrays do not reach each other, the copy is promoted automatically. The ' +
-      'last writes are lost.',
+    'If `yes`, the replica is promoted automatically when the arrays cannot reach each other. ' +
+      'The last writes are then lost.',
     {default: false, ownOnly: true},
   ),
-  schedule: key.schedule('When the daemon updates the copy. Not for groups with a period.', {
-    default: {entries: []},
-    otherwise: 'never',
-    scoped: true,
-  }),
+  schedule: key.schedule(
+    'When the daemon updates the replica. Do not set this for a group that has its own period ' +
+      'on the array.',
+    {default: {entries: []}, otherwise: 'never', scoped: true},
+  ),
 };
 
 export const hp3parKind: ResourceKind<Hp3parResource> = defineType({

@@ -36,54 +36,56 @@ export interface SymcloneResource extends Resource<'sync.symclone', typeof clone
 }
 
 const cloneKeys = {
-  consistent: key.boolean('All clones show the same moment (`-consistent`).', {
+  consistent: key.boolean('If `yes`, all clones capture the same point in time (`-consistent`).', {
     default: true,
     scoped: true,
     ownOnly: true,
   }),
-  precopy: key.boolean('Clones are copied before they are activated (`-precopy`).', {
-    default: true,
-    scoped: true,
-    ownOnly: true,
-  }),
-  recreate_timeout: key.duration('How long a start waits for new clones.', {
+  precopy: key.boolean(
+    'If `yes`, the data is copied before the clones are activated (`-precopy`).',
+    {default: true, scoped: true, ownOnly: true},
+  ),
+  recreate_timeout: key.duration('How long a start waits for the clones to be recreated.', {
     range: [0, '1d'],
     default: '5m',
     scoped: true,
     ownOnly: true,
     field: 'recreateMs',
   }),
-  restore_timeout: key.duration('How long `ha sync restore` waits for its end.', {
+  restore_timeout: key.duration('How long `ha sync restore` waits for the restore to finish.', {
     range: [0, '1d'],
     default: '5m',
     scoped: true,
     ownOnly: true,
     field: 'restoreMs',
   }),
-  sync_max_delay: key.duration('Oldest allowed clones. A bare number is minutes.', {
-    range: [0, '365d'],
-    bare: 'm',
-    default: '1d3h',
-    field: 'delayMs',
-  }),
-  schedule: key.schedule('When the clones are recreated, if the service is stopped on all nodes.', {
-    default: {entries: []},
-    otherwise: 'never',
-    scoped: true,
-  }),
+  sync_max_delay: key.duration(
+    'The maximum age of the clones. A number without a unit means minutes.',
+    {range: [0, '365d'], bare: 'm', default: '1d3h', field: 'delayMs'},
+  ),
+  schedule: key.schedule(
+    'When the clones are recreated. This happens only while the service is stopped on all ' +
+      'nodes.',
+    {default: {entries: []}, otherwise: 'never', scoped: true},
+  ),
 };
 
 const keys = {
-  symid: key.word('Number of the array.', {ownOnly: true}),
-  pairs: key.text('`SOURCE:CLONE` for each device: `00B60:00B61 00B62:00B63`.', {
-    scoped: true,
-    ownOnly: true,
-  }),
-  symdg: key.word('Instead of `pairs`: the device group with sources and clones.', {ownOnly: true}),
-  symdevs: key.text('With `symdg`: the clones with their array, `000190300001:04321`.', {
-    scoped: true,
-    ownOnly: true,
-  }),
+  symid: key.word('The ID of the array.', {ownOnly: true}),
+  pairs: key.text(
+    'One `SOURCE:CLONE` pair for each device, for example `00B60:00B61 00B62:00B63`.',
+    {scoped: true, ownOnly: true},
+  ),
+  symdg: key.word(
+    'The device group that contains the sources and the clones. It is an alternative to ' +
+      '`pairs`.',
+    {ownOnly: true},
+  ),
+  symdevs: key.text(
+    'With `symdg`, the clone devices, each preceded by the ID of its array: ' +
+      '`000190300001:04321`.',
+    {scoped: true, ownOnly: true},
+  ),
   ...cloneKeys,
 };
 

@@ -26,18 +26,18 @@ export interface SymsrdfsResource extends ResourceBase {
 }
 
 const keys = {
-  symid: key.word('Number of the array of each node.', {
+  symid: key.word("The ID of this node's array.", {
     scoped: true,
     ownOnly: true,
     otherwise: 'required',
   }),
-  symdg: key.word('Device group, with the same name on all nodes.', {
+  symdg: key.word('The device group. It must have the same name on all nodes.', {
     ownOnly: true,
     otherwise: 'required',
     field: 'group',
     agree: true,
   }),
-  rdfg: key.integer('Number of its RDF group.', {
+  rdfg: key.integer("The number of the device group's RDF group.", {
     range: [1, 250],
     ownOnly: true,
     otherwise: 'required',

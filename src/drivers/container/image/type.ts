@@ -45,37 +45,51 @@ const off = {...scoped, default: false} as const;
 
 /** The keys for running a container. Both `[container#N]` and container tasks accept them. */
 export const runKeys = {
-  type: key.choice('`oci` is podman where it is installed, else docker.', {
-    choices: ['docker', 'podman', 'oci'],
-    otherwise: '`oci`',
-  }),
-  image: key.word('The image.', {scoped: true, otherwise: 'required'}),
-  name: key.name('Name of the container. Nothing else may use it.', {
-    otherwise: '`SERVICE.container.N`',
+  type: key.choice(
+    'The container engine. `oci` selects podman if it is installed, and docker otherwise.',
+    {choices: ['docker', 'podman', 'oci'], otherwise: '`oci`'},
+  ),
+  image: key.word('The image to run.', {scoped: true, otherwise: 'required'}),
+  name: key.name('The name of the container. No other container may use this name.', {
+    otherwise: '`SERVICE.container.N`, or `SERVICE.task.N` for a task',
     scoped: true,
   }),
-  command: key.text('Command inside, else that of the image.', scoped),
-  entrypoint: key.text('Program before `command`, else that of the image.', scoped),
-  run_args: key.text('Further options of `docker run`. `--restart` is refused.', scoped),
-  environment: key.text('`NAME=VALUE ...` inside.', scoped),
-  ...storedKeys,
-  volume_mounts: key.text(
-    '`/HOST/PATH:/PATH[:ro] ...`. Use file systems of the service for data that must move.',
+  command: key.text(
+    "The command to run in the container. It replaces the image's command.",
     scoped,
   ),
-  devices: key.text('`/dev/HOST:/dev/NAME ...`', scoped),
-  hostname: key.name('Its host name.', scoped),
-  netns: key.word('`host`, `none`, a network of the engine, or `container#N` of this service.', {
-    otherwise: '`none`',
-    scoped: true,
-  }),
-  pidns: key.word('`host`, or `container#N`.', scoped),
-  ipcns: key.word('`host`, `private`, `shareable`, or `container#N`.', scoped),
-  utsns: key.choice('Shares the host name, or the users, of the host.', {
-    choices: ['host'],
-    scoped: true,
-  }),
-  userns: key.choice('Shares the host name, or the users, of the host.', {
+  entrypoint: key.text(
+    "The program to which `command` is passed. It replaces the image's entry point.",
+    scoped,
+  ),
+  run_args: key.text('Additional options for `docker run`. `--restart` is not allowed.', scoped),
+  environment: key.text(
+    'Environment variables for the container, as a list of `NAME=VALUE`.',
+    scoped,
+  ),
+  ...storedKeys,
+  volume_mounts: key.text(
+    'Mounts, as a list of `/HOST/PATH:/PATH[:ro]`. Put data that must move with the service ' +
+      "on one of the service's file systems.",
+    scoped,
+  ),
+  devices: key.text(
+    'Devices to pass to the container, as a list of `/dev/HOST:/dev/NAME`.',
+    scoped,
+  ),
+  hostname: key.name("The container's host name.", scoped),
+  netns: key.word(
+    "The container's network: `host`, `none`, a network of the engine, or `container#N` to " +
+      'share the network of another container of this service.',
+    {otherwise: '`none`', scoped: true},
+  ),
+  pidns: key.word('The PID namespace to share: `host` or `container#N`.', scoped),
+  ipcns: key.word('The IPC namespace: `host`, `private`, `shareable` or `container#N`.', scoped),
+  utsns: key.choice(
+    "With `host`, the container shares the host's UTS namespace, and therefore its host name.",
+    {choices: ['host'], scoped: true},
+  ),
+  userns: key.choice("With `host`, the container shares the host's user namespace.", {
     choices: ['host'],
     scoped: true,
   }),
@@ -83,35 +97,42 @@ export const runKeys = {
   // meant for `[app#N]`. Also, ha 0.1 did not support these keys for containers, so inheriting them
   // would change the containers of existing files.
   ...ownOnly({
-    user: key.word('User inside, `NAME` or `UID:GID`.', scoped),
-    cwd: key.path('Working directory inside.', {
-      otherwise: 'the working directory of the image',
+    user: key.word('The user in the container, as `NAME` or `UID:GID`.', scoped),
+    cwd: key.path('The working directory in the container.', {
+      otherwise: "the image's working directory",
       scoped: true,
     }),
-    sysctl: key.text('`net.ipv4.ip_forward=1 ...` inside.', scoped),
-    read_only: key.boolean('Its root file system is read-only.', off),
+    sysctl: key.text(
+      'Kernel parameters for the container, as a list such as `net.ipv4.ip_forward=1`.',
+      scoped,
+    ),
+    read_only: key.boolean("If `yes`, the container's root file system is read-only.", off),
     init: key.boolean(
-      'A small init ends its leftover processes. Podman needs the package `catatonit` for it.',
+      'If `yes`, a small init process in the container cleans up leftover processes. Podman ' +
+        'needs the package `catatonit` for this.',
       off,
     ),
   }),
-  privileged: key.boolean('Yes: all rights of root on this host.', off),
-  interactive: key.boolean('As `-i` and `-t` of `docker run`.', off),
-  tty: key.boolean('As `-i` and `-t` of `docker run`.', off),
-  image_pull_policy: key.choice('`always`: pulls the image each time the container is created.', {
-    choices: ['once', 'always'],
-    default: 'once',
-    scoped: true,
-  }),
+  privileged: key.boolean(
+    'If `yes`, the container has all the privileges of root on the host.',
+    off,
+  ),
+  interactive: key.boolean('These correspond to the options `-i` and `-t` of `docker run`.', off),
+  tty: key.boolean('These correspond to the options `-i` and `-t` of `docker run`.', off),
+  image_pull_policy: key.choice(
+    'With `always`, the image is pulled each time the container is created.',
+    {choices: ['once', 'always'], default: 'once', scoped: true},
+  ),
 };
 
 const keys = {
   ...runKeys,
   detach: key.boolean(
-    'No: the start waits for its end, and its exit code counts. Not for servers.',
+    'If `no`, the start waits for the container to exit, and its exit code decides whether ' +
+      'the start has succeeded. Do not use `no` for a server.',
     {default: true, scoped: true},
   ),
-  rm: key.boolean('Yes: the container and its data are removed when it stops.', {
+  rm: key.boolean('If `yes`, the container and its data are removed when it stops.', {
     default: false,
     scoped: true,
     field: 'remove',

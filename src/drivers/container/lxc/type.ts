@@ -4,24 +4,26 @@ import {defineType, type Resource, type ResourceKind} from '../../../config/decl
 import {key} from '../../../config/read/key.ts';
 
 const keys = {
-  name: key.name('Its name for `lxc-start`.', {
+  name: key.name('The name of the container, as passed to `lxc-start`.', {
     otherwise: 'the name of the service',
     scoped: true,
     agree: true,
   }),
-  container_data_dir: key.path('Folder of all containers (`lxc-start -P`).', {
+  container_data_dir: key.path('The directory that holds the containers (`lxc-start -P`).', {
     otherwise: "LXC's default",
     scoped: true,
     field: 'folder',
   }),
-  cf: key.path('Its configuration file.', {
-    otherwise: '`config` in the folder of the container',
+  cf: key.path("The container's configuration file.", {
+    otherwise: "`config` in the container's directory",
     scoped: true,
     field: 'configFile',
   }),
-  ping: key.name('Address or name that must answer a ping before the start counts.', {
-    scoped: true,
-  }),
+  ping: key.name(
+    'An address or host name that must answer a ping before the start is considered ' +
+      'successful.',
+    {scoped: true},
+  ),
 };
 
 export interface LxcResource extends Resource<'container.lxc', typeof keys> {

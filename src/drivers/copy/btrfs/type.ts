@@ -45,14 +45,18 @@ export interface BtrfsCopyResource
 }
 
 const keys = {
-  src: key.text('`LABEL:SUBVOLUME`: the label of the disk, and the path from its top.', {
+  src: key.text(
+    "The source, as `LABEL:SUBVOLUME`: the label of the file system, and the subvolume's path " +
+      'from the top level.',
+    {scoped: true, ownOnly: true, otherwise: 'required'},
+  ),
+  dst: key.text('The destination on the receiver, in the same format as `src`.', {
+    otherwise: '`src`',
     scoped: true,
     ownOnly: true,
-    otherwise: 'required',
   }),
-  dst: key.text('The same on the receiver.', {otherwise: '`src`', scoped: true, ownOnly: true}),
-  target: {...targetKey, doc: 'Receivers: `nodes`, `drpnodes`.'},
-  recursive: key.boolean('Yes is refused: write a section for each subvolume.', {
+  target: {...targetKey, doc: 'The nodes that receive the data: `nodes`, `drpnodes` or both.'},
+  recursive: key.boolean('`yes` is not supported. Write a separate section for each subvolume.', {
     default: false,
     scoped: true,
   }),

@@ -37,35 +37,39 @@ const scheduleDefault = '04:00-06:00@121';
 const neverMs = 1;
 
 export const copyTimeKeys = {
-  schedule: key.schedule('[When it is copied](reference/schedules.md).', {
+  schedule: key.schedule('The [schedule](reference/schedules.md) on which this section runs.', {
     otherwise: '`sync_schedule`',
     scoped: true,
     ownOnly: true,
   }),
-  sync_schedule: key.schedule('Default for all copies, in `[DEFAULT]`.', {
-    scoped: true,
-    default: nightly(),
-    otherwise: scheduleDefault,
-  }),
-  sync_max_delay: key.duration('Older copies are reported. A bare number is minutes.', {
-    range: [0, '365d'],
-    bare: 'm',
-    default: '1d3h',
-    scoped: true,
-  }),
+  sync_schedule: key.schedule(
+    'The default schedule for all `[sync#N]` sections. Set it in `[DEFAULT]`.',
+    {scoped: true, default: nightly(), otherwise: scheduleDefault},
+  ),
+  sync_max_delay: key.duration(
+    'A replica or snapshot that is older than this is reported. A number without a unit means ' +
+      'minutes.',
+    {range: [0, '365d'], bare: 'm', default: '1d3h', scoped: true},
+  ),
 };
 
-export const targetKey = key.tags('Receivers: `nodes`, `drpnodes`, or `local` for this node.', {
-  otherwise: 'required',
-  scoped: true,
-});
+export const targetKey = key.tags(
+  'The nodes that receive the data: `nodes`, `drpnodes`, or `local` for this node.',
+  {
+    otherwise: 'required',
+    scoped: true,
+  },
+);
 
-export const bandwidthKey = key.integer('KB/s to each node. 0 means no limit.', {
-  range: [0, 100_000_000],
-  default: 0,
-  scoped: true,
-  field: 'bandwidth',
-});
+export const bandwidthKey = key.integer(
+  'The bandwidth limit for each receiver, in KB/s. 0 means no limit.',
+  {
+    range: [0, 100_000_000],
+    default: 0,
+    scoped: true,
+    field: 'bandwidth',
+  },
+);
 
 /**
  * Reads the common replication settings, except `target`. `stopMs` is the default time limit for

@@ -8,28 +8,32 @@ import {key} from '../../../config/read/key.ts';
 
 export const sendKeys = {
   keep_src: key.text(
-    '[Snapshots to keep](disaster-recovery.md#how-long-snapshots-are-kept) on the sender, ' +
-      'and on the receivers.',
+    'The [snapshots to retain](disaster-recovery.md#how-long-snapshots-are-kept) on the ' +
+      'sender (`keep_src`) and on the receivers (`keep_dst`).',
     {scoped: true},
   ),
   keep_dst: key.text(
-    '[Snapshots to keep](disaster-recovery.md#how-long-snapshots-are-kept) on the sender, ' +
-      'and on the receivers.',
+    'The [snapshots to retain](disaster-recovery.md#how-long-snapshots-are-kept) on the ' +
+      'sender (`keep_src`) and on the receivers (`keep_dst`).',
     {scoped: true},
   ),
   auto_takeover: key.boolean(
-    'Yes: after a failure a copy younger than `sync_max_delay` starts automatically. The ' +
-      'last writes are lost.',
+    'If `yes`, the service fails over automatically to a replica that is younger than ' +
+      '`sync_max_delay`. The last writes are then lost.',
     {default: false, ownOnly: true},
   ),
   presnap_trigger: key.command(
-    'Command before the snapshot, at most a minute. If it fails, nothing is copied.',
+    'A command that runs before the snapshot is taken, for at most a minute. If it fails, ' +
+      'nothing is sent.',
     {scoped: true},
   ),
-  postsnap_trigger: key.command('Command after the snapshot. It always runs.', {scoped: true}),
+  postsnap_trigger: key.command(
+    'A command that runs after the snapshot, whether or not the earlier steps have succeeded.',
+    {scoped: true},
+  ),
   ...copyTimeKeys,
   // The first transfer may have to send terabytes over a slow link.
-  sync_timeout: key.duration('Timeout of one copy to one node.', {
+  sync_timeout: key.duration('The timeout for one transfer to one node.', {
     range: ['1s', '14d'],
     default: '1d',
     scoped: true,

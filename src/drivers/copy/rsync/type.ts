@@ -47,29 +47,38 @@ const followsLinks = /^(?:-[a-zA-Z]*[Lk]|--copy-(?:unsafe-|dir)?links$)/;
 
 const keys = {
   src: key.paths(
-    'What is copied. A slash at the end means the content of the folder. Other mounted file' +
-      ' systems are left out.',
+    'The paths to replicate. A trailing slash means the contents of the directory. Other file ' +
+      'systems that are mounted below a path are skipped.',
     {scoped: true, required: '/srv/web/'},
   ),
   dst: key.path(
-    'Destination. Files that are missing in `src` are deleted there, [if they came from ' +
-      'it](#files-that-did-not-come-from-the-source).',
+    'The destination directory. Files that do not exist in `src` are deleted from it, ' +
+      '[provided that they came from the source](#files-that-did-not-come-from-the-source).',
     {scoped: true, required: '/srv/web'},
   ),
   target: targetKey,
-  dstfs: key.path('File system that must be mounted and writable on the receiver.', {scoped: true}),
-  options: key.text('Further options of rsync, after `-HAXpogDtrlx --stats --delete --force`.', {
+  dstfs: key.path('A file system that must be mounted and writable on the receiver.', {
     scoped: true,
   }),
-  reset_options: key.boolean('Yes: `options` replaces these.', {default: false, scoped: true}),
-  exclude: key.text('Patterns of rsync that are neither copied nor deleted.', {scoped: true}),
-  bwlimit: bandwidthKey,
-  snap: key.boolean('Copy [from a snapshot](#copy-from-a-snapshot) of LVM or btrfs.', {
+  options: key.text(
+    'Additional rsync options. They follow the default options, `-HAXpogDtrlx --stats ' +
+      '--delete --force`.',
+    {scoped: true},
+  ),
+  reset_options: key.boolean('If `yes`, `options` replaces the default options.', {
     default: false,
     scoped: true,
   }),
+  exclude: key.text('rsync patterns for files that are neither copied nor deleted.', {
+    scoped: true,
+  }),
+  bwlimit: bandwidthKey,
+  snap: key.boolean(
+    'If `yes`, the files are read [from an LVM or btrfs snapshot](#copy-from-a-snapshot).',
+    {default: false, scoped: true},
+  ),
   ...copyTimeKeys,
-  sync_timeout: key.duration('Timeout of one copy to one node.', {
+  sync_timeout: key.duration('The timeout for one transfer to one node.', {
     range: ['1s', '1d'],
     default: '1h',
     scoped: true,

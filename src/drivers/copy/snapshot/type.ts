@@ -32,16 +32,29 @@ export interface SnapshotResource extends CopyBase, Settings<Pick<typeof keys, '
 
 const keys = {
   type: {type: 'choice', choices: ['btrfssnap', 'zfssnap']} as const,
-  dataset: key.text('With `zfssnap`: the datasets.', {scoped: true, ownOnly: true}),
-  subvol: key.text('With `btrfssnap`: `LABEL:SUBVOLUME ...`', {scoped: true, ownOnly: true}),
-  keep: key.integer('Number of snapshots to keep.', {range: [1, 10_000], default: 3, scoped: true}),
-  recursive: key.boolean('With all datasets or subvolumes below.', {
-    otherwise: '`yes` for `zfssnap`, else `no`',
+  dataset: key.text('With `type = zfssnap`, the datasets to snapshot.', {
+    scoped: true,
+    ownOnly: true,
+  }),
+  subvol: key.text(
+    'With `type = btrfssnap`, the subvolumes to snapshot, as a list of `LABEL:SUBVOLUME`.',
+    {scoped: true, ownOnly: true},
+  ),
+  keep: key.integer('The number of snapshots to keep.', {
+    range: [1, 10_000],
+    default: 3,
     scoped: true,
   }),
-  name: key.name('A word in the names of the snapshots of btrfs.', {scoped: true, ownOnly: true}),
+  recursive: key.boolean('If `yes`, all descendant datasets or subvolumes are included.', {
+    otherwise: '`yes` for `zfssnap`, `no` for `btrfssnap`',
+    scoped: true,
+  }),
+  name: key.name('A word to include in the names of btrfs snapshots.', {
+    scoped: true,
+    ownOnly: true,
+  }),
   ...copyTimeKeys,
-  sync_timeout: key.duration('Timeout of one run.', {
+  sync_timeout: key.duration('The timeout for one run.', {
     range: ['1s', '1h'],
     default: '5m',
     scoped: true,

@@ -43,16 +43,31 @@ export interface ZfsCopyResource
 }
 
 const keys = {
-  src: key.text('The dataset.', {scoped: true, ownOnly: true, otherwise: 'required'}),
-  dst: key.text('Its name on the receiver.', {otherwise: '`src`', scoped: true, ownOnly: true}),
+  src: key.text('The dataset to replicate.', {scoped: true, ownOnly: true, otherwise: 'required'}),
+  dst: key.text('The name of the dataset on the receiver.', {
+    otherwise: '`src`',
+    scoped: true,
+    ownOnly: true,
+  }),
   target: {
     ...targetKey,
-    doc: 'Receivers: `nodes`, `drpnodes`, or `local` for another pool of this node.',
+    doc:
+      'The nodes that receive the data: `nodes`, `drpnodes`, or `local` for another pool on ' +
+      'this node.',
   },
-  recursive: key.boolean('With all datasets below it.', {default: true, scoped: true}),
-  intermediary: key.boolean('With snapshots that others created.', {default: true, scoped: true}),
+  recursive: key.boolean('If `yes`, all descendant datasets are included.', {
+    default: true,
+    scoped: true,
+  }),
+  intermediary: key.boolean('If `yes`, snapshots that `ha` did not create are sent too.', {
+    default: true,
+    scoped: true,
+  }),
   bwlimit: bandwidthKey,
-  exclude: key.text('Datasets below `src` that are left out, with `*`.', {scoped: true}),
+  exclude: key.text(
+    'Datasets below `src` that are not replicated. A name may contain the wildcard `*`.',
+    {scoped: true},
+  ),
   ...sendKeys,
 };
 

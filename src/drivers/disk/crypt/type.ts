@@ -14,13 +14,14 @@ const keys = {
     scoped: true,
     field: 'device',
   }),
-  name: key.word('Its name in `/dev/mapper`.', {
+  name: key.word('The name of the decrypted device in `/dev/mapper`.', {
     otherwise: '`SERVICE.disk.N`',
     ownOnly: true,
     agree: true,
   }),
   key_file: key.path(
-    'File with the passphrase or key, mode 0600. All bytes count, also a line end.',
+    'The file that contains the passphrase or key. It must have mode 0600. Every byte is part ' +
+      'of the key, including a trailing newline.',
     {required: '/etc/ha/web.key', scoped: true},
   ),
   manage_passphrase: note,

@@ -13,7 +13,7 @@ import {checkHost} from './config/check-host.ts';
 const note = {type: 'text', fate: 'unused', scoped: true, ownOnly: true} as const;
 
 const keys = {
-  res: key.word('A resource of `drbd.conf`, with all its volumes.', {
+  res: key.word('The name of a resource in `drbd.conf`. All of its volumes are included.', {
     required: 'r0',
     scoped: true,
     ownOnly: true,
@@ -23,13 +23,14 @@ const keys = {
   }),
   // DRBD needs 10 s to notice that its peer has lost power, and connects only every 10 s.
   connect_timeout: key.duration(
-    'How long a start waits until the copies are connected and up to date.',
+    'How long a start waits for the replicas to connect and become up to date.',
     {range: [0, '10m'], default: '30s', field: 'connectMs'},
   ),
-  disk: key.word('The local disk below it: `/dev/vg1/web`. It may then be `standby`.', {
-    scoped: true,
-    ownOnly: true,
-  }),
+  disk: key.word(
+    'The local backing disk, such as `/dev/vg1/web`. Naming it here allows the resource that ' +
+      'provides this disk to be a `standby` resource.',
+    {scoped: true, ownOnly: true},
+  ),
   addr: note,
   port: note,
   network: note,

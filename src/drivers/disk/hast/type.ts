@@ -16,15 +16,14 @@ import {checkHost} from './config/check-host.ts';
 const namesMax = limits.service.hastResources.most;
 
 const keys = {
-  name: key.text(`Up to ${namesMax} resources of \`hast.conf\`. They change their role together.`, {
-    required: 'disk1 disk2',
-    ownOnly: true,
-    agree: true,
-    field: 'names',
-  }),
-  conf: key.path('The file that hastd reads.', {default: '/etc/hast.conf', scoped: true}),
+  name: key.text(
+    `Up to ${namesMax} resources in \`hast.conf\`, which always change their role together.`,
+    {required: 'disk1 disk2', ownOnly: true, agree: true, field: 'names'},
+  ),
+  conf: key.path('The configuration file of hastd.', {default: '/etc/hast.conf', scoped: true}),
   worker_timeout: key.duration(
-    'How long a start waits for the old worker, which survives a dead primary by 20 s.',
+    "How long a start waits for hastd's secondary worker process to exit. That process " +
+      'outlives a dead primary by 20 s.',
     {range: ['1s', '10m'], default: '25s', field: 'workerMs'},
   ),
 };

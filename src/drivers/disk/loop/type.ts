@@ -6,7 +6,7 @@ import {defineType, type Resource, type ResourceKind} from '../../../config/decl
 import {key} from '../../../config/read/key.ts';
 
 const keys = {
-  file: key.path('The file, on storage that the other node can read.', {
+  file: key.path('The backing file. It must be on storage that the other node can read.', {
     required: '/srv/images/data.img',
     scoped: true,
     agree: true,

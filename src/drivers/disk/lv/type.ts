@@ -16,13 +16,13 @@ const nameOf = (name: string, what: string) => (value: string) =>
   isVolumeName(value) ? null : mustBe(name, `the name of ${what}`, value);
 
 const keys = {
-  vg: key.word('The volume group.', {
+  vg: key.word('The name of the volume group.', {
     ...own,
     required: 'vg1',
     field: 'group',
     check: nameOf('vg', 'a volume group'),
   }),
-  name: key.word('The volume, without its group.', {
+  name: key.word('The name of the logical volume, without its volume group.', {
     ...own,
     required: 'data',
     check: nameOf('name', 'a logical volume, without its group'),

@@ -34,19 +34,21 @@ const disksMax = limits.service.arrayDisks.most;
 const note = {type: 'text', fate: 'unused', scoped: true} as const;
 
 const keys = {
-  uuid: key.word('UUID, as `mdadm --detail` prints it.', {
+  uuid: key.word("The array's UUID, as `mdadm --detail` prints it.", {
     scoped: true,
     ownOnly: true,
     emptyIsMissing: true,
   }),
   degraded: key.boolean(
-    'Yes: it starts also with missing members. Then an outdated half of a mirror may start.',
+    'If `yes`, the array is started even if members are missing. This can start the outdated ' +
+      'half of a mirror.',
     {default: false, scoped: true},
   ),
   name: {...note, ownOnly: true},
-  devs: key.text('Without `uuid`: all disks of the array. The UUID is read from them.', {
-    scoped: true,
-  }),
+  devs: key.text(
+    'All disks of the array. If `uuid` is not set, the UUID is read from these disks.',
+    {scoped: true},
+  ),
   level: note,
   chunk: note,
   layout: note,

@@ -20,17 +20,19 @@ import {key} from '../../../config/read/key.ts';
  */
 const devicesMax = limits.service.rawDevices.most;
 
-const owner = key.name('Owner and group that a start sets.', {scoped: true});
+const owner = key.name('The owner and the group that a start sets on the devices.', {scoped: true});
 
 const keys = {
-  devs: key.paths(`At most ${devicesMax} devices, best by \`/dev/disk/by-id\`.`, {
-    required: '/dev/disk/by-id/NAME',
-    scoped: true,
-    field: 'devices',
-  }),
+  devs: key.paths(
+    `At most ${devicesMax} devices, preferably named by their paths in \`/dev/disk/by-id\`.`,
+    {required: '/dev/disk/by-id/NAME', scoped: true, field: 'devices'},
+  ),
   user: owner,
   group: owner,
-  perm: key.word('Mode that a start sets: three octal digits.', {scoped: true, field: 'mode'}),
+  perm: key.word('The mode that a start sets on the devices, as three octal digits.', {
+    scoped: true,
+    field: 'mode',
+  }),
   create_char_devices: {type: 'boolean', fate: 'unused'},
 } as const;
 

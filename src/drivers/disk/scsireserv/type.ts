@@ -46,24 +46,26 @@ const devicesMax = limits.service.reservedDisks.most;
 /** The start order of a reservation. It is below that of any disk, so reservations start first. */
 const firstOfAll = -1;
 
-const off = {default: false, otherwise: '`[DEFAULT]`, else no'} as const;
+const off = {default: false, otherwise: 'the value in `[DEFAULT]`, or `no`'} as const;
 
 /** The settings of a reservation. They may be written in `[disk#1]` or in `[disk#1pr]`. */
 export const reservationKeys = {
   prkey: key.word(
-    'Own key for [SCSI reservations](reference/rules.md#reservations), up to 16 hexadecimal ' +
-      'digits, another one for each node.',
-    {otherwise: '`[DEFAULT]`, else computed', scoped: true},
+    'A key of your choice for [SCSI reservations](reference/rules.md#reservations), with up ' +
+      'to 16 hexadecimal digits. Each node needs a different key.',
+    {otherwise: 'the value in `[DEFAULT]`, or a computed key', scoped: true},
   ),
   no_preempt_abort: key.boolean(
-    'Yes: a takeover does not abort running writes of the other node. They may arrive later.',
+    "If `yes`, a takeover does not abort the other node's outstanding writes, so they may " +
+      'still reach the disk afterwards.',
     off,
   ),
 };
 
 const keys = {
   devs: key.paths(
-    'All disks of the service, by `/dev/disk/by-id` or `/dev/mapper`. Partitions are refused.',
+    'All disks of the service, named by their paths in `/dev/disk/by-id` or `/dev/mapper`. ' +
+      'Partitions are not allowed.',
     {scoped: true},
   ),
   ...reservationKeys,
@@ -75,10 +77,15 @@ const keys = {
  */
 export const reservedKeys = {
   promote_rw: key.boolean(
-    'Yes: write-protected disks below it are made writable before its start. Only on Linux.',
+    'If `yes`, the underlying disks are made writable before the resource starts, in case ' +
+      'they are write-protected. This works only on Linux.',
     off,
   ),
-  scsireserv: key.boolean('Yes: its disks are [reserved](reference/rules.md#reservations).', off),
+  scsireserv: key.boolean(
+    'If `yes`, the underlying disks are protected by [SCSI ' +
+      'reservations](reference/rules.md#reservations).',
+    off,
+  ),
   ...reservationKeys,
 };
 

@@ -7,11 +7,11 @@ import {key} from '../../../config/read/key.ts';
 import {isVolume} from '../../../base/common/disk-source.ts';
 
 const keys = {
-  type: key.choice('A disk without a type is a volume group.', {
+  type: key.choice('A `[disk#N]` section without a type is a volume group.', {
     choices: ['vg', 'lvm'],
     default: 'vg',
   }),
-  name: key.word('The volume group.', {
+  name: key.word('The name of the volume group.', {
     required: 'vg1',
     scoped: true,
     ownOnly: true,

@@ -11,23 +11,23 @@ import {key} from '../../../config/read/key.ts';
 const devicesMax = limits.service.poolFolders.most;
 
 const keys = {
-  name: key.word('Name of the pool.', {
+  name: key.word('The name of the pool.', {
     required: 'tank',
     scoped: true,
     ownOnly: true,
     agree: true,
     check: nameFault,
   }),
-  devs: key.paths(`At most ${devicesMax} folders or devices to search (\`zpool import -d\`).`, {
-    default: [],
-    scoped: true,
-    field: 'devices',
-  }),
-  multihost: key.boolean("Value of the pool's property `multihost`, set at each start.", {
+  devs: key.paths(
+    `At most ${devicesMax} directories or devices to search for the pool (\`zpool import -d\`).`,
+    {default: [], scoped: true, field: 'devices'},
+  ),
+  multihost: key.boolean("The value to which each start sets the pool's `multihost` property.", {
     agree: true,
   }),
   stat_timeout: key.duration(
-    'If the first file system does not answer within this time, the state is unknown.',
+    "If the pool's first file system does not respond within this time, the resource's state " +
+      'is unknown.',
     {range: ['100ms', '10m'], default: '5s', scoped: true, field: 'statMs'},
   ),
 };

@@ -6,9 +6,12 @@ import {key} from '../../../config/read/key.ts';
 import type {Settings} from '../../../config/read/settings.ts';
 
 export const ownerKeys = {
-  user: key.name('Owner that a start gives to the folder.', {scoped: true}),
-  group: key.name('Its group.', {scoped: true}),
-  perm: key.word('Its mode: three or four octal digits.', {scoped: true, field: 'mode'}),
+  user: key.name('The owner that a start sets on the directory.', {scoped: true}),
+  group: key.name('The group that a start sets on the directory.', {scoped: true}),
+  perm: key.word('The mode that a start sets on the directory, as three or four octal digits.', {
+    scoped: true,
+    field: 'mode',
+  }),
 };
 
 /** Null leaves that part unchanged. */

@@ -5,7 +5,7 @@ import {ownerKeys, ownerPrograms, isMode} from '../config/owner.ts';
 import {key} from '../../../config/read/key.ts';
 
 const keys = {
-  path: key.path('The folder. A start creates it if it is missing.', {
+  path: key.path('The directory. A start creates it if it does not exist.', {
     required: '/srv/data/spool',
     scoped: true,
     agree: true,

@@ -60,16 +60,17 @@ const instead = {
 
 const keys = {
   type: key.choice(
-    'Type of the file system. `auto`: `mount` finds it. `none` with `mnt_opt = bind` is `bind`.',
+    'The file system type. With `auto`, `mount` detects the type. `none` together with ' +
+      '`mnt_opt = bind` is the same as `bind`.',
     {choices: [...fsTypes, 'none'], instead, otherwise: '`auto`'},
   ),
   dev: key.word(
-    'Block device, image file, `LABEL=`, `UUID=`, `PARTLABEL=`, `PARTUUID=`, `HOST:/PATH` for' +
-      ' nfs, a folder for bind, any word for tmpfs. Do not use names that may change, such as ' +
-      '`/dev/sdb`.',
+    'What to mount: a block device, an image file, `LABEL=`, `UUID=`, `PARTLABEL=` or ' +
+      '`PARTUUID=`. Use `HOST:/PATH` for nfs, a directory for bind, and any word for tmpfs. ' +
+      'Avoid device names that can change, such as `/dev/sdb`.',
     {required: '/dev/vg1/lv1', scoped: true},
   ),
-  mnt: key.path('Mount point. A start creates it if it is missing.', {
+  mnt: key.path('The mount point. A start creates it if it does not exist.', {
     required: '/srv/data',
     scoped: true,
   }),
@@ -79,7 +80,8 @@ const keys = {
   ...ownOnly(ownerKeys),
   ...reservedKeys,
   stat_timeout: key.duration(
-    'If the file system or its disk does not answer within this time, the state is unknown.',
+    "If the file system or its disk does not respond within this time, the resource's state " +
+      'is unknown.',
     {range: ['100ms', '10m'], default: '5s', scoped: true, field: 'statMs'},
   ),
 };

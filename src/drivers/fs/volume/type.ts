@@ -28,15 +28,19 @@ const note = {type: 'text', scoped: true, fate: 'unused'} as const;
 const own = {scoped: true, ownOnly: true} as const;
 
 const keys = {
-  name: key.name('Its name in `volume_mounts`.', {...own, otherwise: '`SERVICE-vol-N`'}),
-  path: key.path('The folder. A start creates it if it is missing.', {
+  name: key.name('The name by which `volume_mounts` refers to the volume.', {
+    ...own,
+    otherwise: '`SERVICE-vol-N`',
+  }),
+  path: key.path("The volume's directory. A start creates it if it does not exist.", {
     ...own,
     otherwise: '`/srv/NAME.root.vol.CLUSTER`',
     agree: true,
   }),
-  directories: key.text('Folders below it that a start creates, with the same owner and mode.', {
-    scoped: true,
-  }),
+  directories: key.text(
+    'Subdirectories that a start creates in the volume, with the same owner and mode.',
+    {scoped: true},
+  ),
   user: ownerKeys.user,
   group: ownerKeys.group,
   // The folder's mode comes from `dirperm`, not `perm`. In OpenSVC, a volume's `perm` is for files.

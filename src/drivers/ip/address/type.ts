@@ -39,33 +39,36 @@ export interface IpResource
 
 const keys = {
   type: {type: 'choice', choices: ['host'], instead: instead['ip']!},
-  ipname: key.word('IPv4 or IPv6 address, or a name that the node can resolve.', {
+  ipname: key.word('An IPv4 or IPv6 address, or a host name that the node can resolve.', {
     required: '192.0.2.10',
     scoped: true,
     field: 'name',
   }),
-  ipdev: key.word('Interface: `eth0`, or with a label for old tools `eth0:1`.', {
-    required: 'eth0',
-    scoped: true,
-  }),
-  netmask: key.word('`255.255.255.0`, `/24` or `24`; for IPv6 the prefix length.', {
-    otherwise: 'from the network of `ipdev`',
-    scoped: true,
-  }),
+  ipdev: key.word(
+    'The network interface, such as `eth0`. Add a label, as in `eth0:1`, if older tools need ' +
+      'one.',
+    {required: 'eth0', scoped: true},
+  ),
+  netmask: key.word(
+    'The netmask, written as `255.255.255.0`, `/24` or `24`. For IPv6, give the prefix length.',
+    {otherwise: 'that of the network on `ipdev`', scoped: true},
+  ),
   ...routeKeys,
   hold_clients: key.boolean(
-    'Yes: new TCP connections [wait](#clients-during-a-start-or-stop) while the service ' +
-      'starts or stops. No: no client waits.',
-    {otherwise: 'those of shares'},
+    'If `yes`, new TCP connections are [held back](#clients-during-a-start-or-stop) while the ' +
+      'service starts or stops. If `no`, no client is held back.',
+    {otherwise: 'only clients of shares are held back'},
   ),
-  hold_ports: key.text('New TCP connections and UDP wait only at these ports: `53 443`.'),
-  check_carrier: key.boolean('No: starts also on an interface without carrier.', {
+  hold_ports: key.text(
+    'Holds back new TCP connections and UDP packets only on these ports, for example `53 443`.',
+  ),
+  check_carrier: key.boolean('If `no`, the resource starts even if the interface has no carrier.', {
     default: true,
     scoped: true,
   }),
   wake_clients: key.boolean(
-    'No: the nodes do not tell each other the connections to this address, and [wake no ' +
-      'clients](#connected-clients).',
+    'If `no`, the nodes do not exchange the list of connections to this address, and do not ' +
+      '[wake its clients](#connected-clients) after a takeover.',
     {default: true},
   ),
   ...claimKeys,

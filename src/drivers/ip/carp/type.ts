@@ -33,33 +33,38 @@ const advskewMax = 239;
 const rcConfPath = '/etc/rc.conf';
 
 const keys = {
-  ipname: key.address('The address, the same on all nodes.', {
+  ipname: key.address('The virtual address. It is the same on all nodes.', {
     required: '192.0.2.10',
     ownOnly: true,
   }),
-  ipdev: key.word('Interface; before FreeBSD 10 the interface of the group, `carp0`.', {
-    required: 'eth0',
-    scoped: true,
-    field: 'device',
-    check: (name: string) =>
-      isInterface(name) && !name.includes(':') ? null : mustBe('ipdev', interfaceName, name),
-  }),
-  vhid: key.integer('Number of the group. No other CARP or VRRP group in the network may use it.', {
-    range: [1, 255],
-    required: '1',
-    ownOnly: true,
-  }),
-  password_file: key.path('Its first line is the password of the group. Only Linux needs it.', {
-    scoped: true,
-  }),
-  netmask: key.word('Netmask of the address that ucarp adds.', {default: '32'}),
-  advbase: key.integer('Seconds between two advertisements of ucarp.', {
+  ipdev: key.word(
+    "The network interface. Before FreeBSD 10, name the CARP group's own interface, such as " +
+      '`carp0`.',
+    {
+      required: 'eth0',
+      scoped: true,
+      field: 'device',
+      check: (name: string) =>
+        isInterface(name) && !name.includes(':') ? null : mustBe('ipdev', interfaceName, name),
+    },
+  ),
+  vhid: key.integer(
+    'The ID of the CARP group. No other CARP or VRRP group on the network may use it.',
+    {range: [1, 255], required: '1', ownOnly: true},
+  ),
+  password_file: key.path(
+    "A file whose first line is the CARP group's password. It is needed only on Linux.",
+    {scoped: true},
+  ),
+  netmask: key.word('The netmask with which ucarp adds the address.', {default: '32'}),
+  advbase: key.integer("The interval between ucarp's advertisements, in seconds.", {
     range: [1, 255],
     default: 1,
   }),
   advskew: key.integer(
-    'Added delay in 1/256 s while the service runs here. The smaller value wins. It must ' +
-      'differ from the one in `rc.conf`.',
+    'The delay that is added to advertisements while the service runs on this node, in units ' +
+      'of 1/256 s. The host with the lowest value wins the election. The value must differ ' +
+      'from the one in `rc.conf`.',
     {range: [0, advskewMax], default: advskewDefault, scoped: true},
   ),
 };

@@ -61,16 +61,26 @@ const refused = {type: 'text', scoped: true, fate: 'refused'} as const;
 
 const keys = {
   type: {type: 'choice', choices: ['netns', 'docker', 'cni']},
-  netns: key.word('The container: `container#0`.', {required: 'container#0', scoped: true}),
-  ipname: key.word('IPv4 or IPv6 address, or a name that the node can resolve.', {scoped: true}),
-  ipdev: key.word('A bridge of the host, or the parent of a new interface.', {scoped: true}),
-  netmask: key.word('`255.255.255.0` or `24`; for IPv6 the prefix length.', {
-    otherwise: 'from the network of `ipdev`',
+  netns: key.word('The container that gets the address, such as `container#0`.', {
+    required: 'container#0',
     scoped: true,
   }),
-  gateway: key.word('Default route inside the container.', {scoped: true}),
+  ipname: key.word('An IPv4 or IPv6 address, or a host name that the node can resolve.', {
+    scoped: true,
+  }),
+  ipdev: key.word(
+    "A bridge on the host, or the host interface that becomes the parent of the container's " +
+      'interface.',
+    {scoped: true},
+  ),
+  netmask: key.word(
+    'The netmask, written as `255.255.255.0` or `24`. For IPv6, give the prefix length.',
+    {otherwise: 'that of the network on `ipdev`', scoped: true},
+  ),
+  gateway: key.word('The default gateway inside the container.', {scoped: true}),
   mode: key.choice(
-    'How it is connected to `ipdev`. `auto`: `bridge` if that is one, else `macvlan`.',
+    'How the container is connected to `ipdev`. `auto` selects `bridge` if `ipdev` is a ' +
+      'bridge, and `macvlan` otherwise.',
     {
       choices: plugModes,
       instead: {
@@ -83,18 +93,18 @@ const keys = {
       scoped: true,
     },
   ),
-  nsdev: key.word('Name of the interface inside.', {
-    otherwise: 'the first free `eth0`, `eth1` ...',
+  nsdev: key.word('The name of the interface inside the container.', {
+    otherwise: 'the first free name of `eth0`, `eth1` and so on',
     scoped: true,
   }),
-  network: key.word('With `type = cni`: a network of docker or podman.', {
+  network: key.word('With `type = cni`, the name of a docker or podman network.', {
     default: 'default',
-    otherwise: 'the default network of the container engine',
+    otherwise: "the container engine's default network",
     scoped: true,
   }),
   expose: key.text(
-    'With `type = cni`: published ports, `443/tcp:8443`. The second port is that of the host; ' +
-      'without it nothing is published.',
+    'With `type = cni`, the ports to publish, such as `443/tcp:8443`. The second port is the ' +
+      'one on the host. An entry without it publishes nothing.',
     {scoped: true},
   ),
   del_net_route: {...note, type: 'boolean'},

@@ -53,55 +53,62 @@ export interface IscsiShare extends Resource<
 }
 
 const keys = {
-  dev: key.path('Device or file: `/dev/zvol/tank/lun0`.', {
+  dev: key.path('The device or file to serve, such as `/dev/zvol/tank/lun0`.', {
     scoped: true,
     required: '/dev/zvol/tank/lun0',
     field: 'device',
   }),
-  iqn: key.word('Name of the target, only for this disk.', {
+  iqn: key.word('The name of the target. No other disk may use this target.', {
     ownOnly: true,
     required: 'iqn.2026-01.net.example:lun0',
   }),
   lun: key.integer(
-    'Number of the disk. VMware needs the number that it was formatted with. `tgt` does not' +
-      ' support 0.',
+    'The logical unit number. VMware requires the number that the disk had when it was ' +
+      'formatted. `tgt` does not support 0.',
     {range: [0, 255], default: 1, ownOnly: true},
   ),
-  clients: key.text('Who may log in: addresses, initiator names, or `ALL`.', {
+  clients: key.text('The clients that may log in: IP addresses, initiator names, or `ALL`.', {
     scoped: true,
     ownOnly: true,
     required: '192.0.2.5 192.0.2.6',
   }),
   chap_file: key.path(
-    'File with the CHAP secret as its only line, 12 to 255 characters, mode 0600.',
+    'A file whose only line is the CHAP secret, which has 12 to 255 characters. The file must ' +
+      'have mode 0600.',
     {scoped: true, ownOnly: true},
   ),
-  chap_user: key.word('The CHAP user.', {
-    otherwise: 'name of the service',
+  chap_user: key.word('The CHAP user name.', {
+    otherwise: 'the name of the service',
     scoped: true,
     ownOnly: true,
   }),
   portals: key.text(
-    'Where it is served: addresses with `lio`; a portal group with `ctld`, `comstar` and ' +
-      '`iscsitgt`.',
+    'Where the target listens. Give addresses for `lio`, and a portal group for `ctld`, ' +
+      '`comstar` and `iscsitgt`.',
     {otherwise: 'all addresses', scoped: true, ownOnly: true},
   ),
-  server: key.choice('The program that serves it.', {
+  server: key.choice('The iSCSI target software that serves the disk.', {
     choices: iscsiServers,
-    otherwise: 'the installed one',
+    otherwise: 'the one that is installed',
     scoped: true,
   }),
   naa: key.word(
-    'Identity of the disk: 32 hexadecimal digits that begin with 6, or with 0 if `iscsitgt`' +
-      ' created the disk. VMware needs the same as before.',
+    "The disk's NAA identifier: 32 hexadecimal digits that begin with 6, or with 0 if " +
+      '`iscsitgt` created the disk. VMware requires that it never changes.',
     {otherwise: 'computed', ownOnly: true},
   ),
-  serial: key.word('Serial number, at most 32 characters.', {
+  serial: key.word("The disk's serial number, with at most 32 characters.", {
     otherwise: '`naa` from its 8th digit on',
     ownOnly: true,
   }),
-  vendor: key.word('At most 8 characters.', {ownOnly: true, default: 'HA'}),
-  product: key.word('At most 16 characters.', {ownOnly: true, default: 'VOLUME'}),
+  vendor: key.word('The vendor name that the disk reports, with at most 8 characters.', {
+    ownOnly: true,
+    default: 'HA',
+  }),
+  product: key.word('The product name that the disk reports, with at most 16 characters.', {
+    ownOnly: true,
+    default: 'VOLUME',
+  }),
 };
 
 /**

@@ -30,11 +30,12 @@ export interface NfsShare extends ResourceBase {
 }
 
 const keys = {
-  path: key.path('The folder.', {scoped: true, required: '/srv/data'}),
-  opts: key.text('At most 64 clients as in exports(5): `192.0.2.0/24(rw,sync) *(ro)`.', {
-    scoped: true,
-    required: '192.0.2.0/24(rw,sync)',
-  }),
+  path: key.path('The directory to export.', {scoped: true, required: '/srv/data'}),
+  opts: key.text(
+    'The clients and their options as in exports(5), for example `192.0.2.0/24(rw,sync) ' +
+      '*(ro)`. At most 64 clients are allowed.',
+    {scoped: true, required: '192.0.2.0/24(rw,sync)'},
+  ),
 };
 
 /** The limit for the number of clients. Each one needs a separate command. */

@@ -17,35 +17,38 @@ import {collectFindings} from '../../../../config/findings/collect.ts';
 export const proxyFile = 'array-proxy.ini';
 
 export const proxyKeys = {
-  address: key.address('Address to listen on.', {otherwise: 'all'}),
-  port: key.integer('TCP port. Ports below 1024 need a start as root.', {
-    range: [1, 65_535],
-    default: 443,
-  }),
-  certificate: key.path('Its certificate (PEM), with the chain.', {otherwise: 'required'}),
-  key: key.path('The key, mode 0600. If it belongs to root, a new key needs a restart.', {
+  address: key.address('The address to listen on.', {otherwise: 'all addresses'}),
+  port: key.integer(
+    'The TCP port to listen on. For a port below 1024, the proxy must be started as root.',
+    {range: [1, 65_535], default: 443},
+  ),
+  certificate: key.path("The proxy's certificate in PEM format, including the chain.", {
     otherwise: 'required',
   }),
+  key: key.path(
+    "The certificate's private key, with mode 0600. If the file belongs to root, you must " +
+      'restart the proxy to load a new key.',
+    {otherwise: 'required'},
+  ),
   user: key.word(
-    'The user that the proxy runs as after it has opened its port. Required for a start as ' +
-      'root. Password files and logs must belong to this user.',
+    'The user that the proxy switches to after it has opened its port. This key is required ' +
+      'if the proxy is started as root. Password files and logs must belong to this user.',
   ),
   access_log: key.path(
-    'A JSON line for each command, and for each error. At 32 MiB the access log is renamed ' +
-      'to NAME.1.',
+    'The file that receives one JSON line for each command. At 32 MiB it is renamed to ' +
+      '`NAME.1`.',
     {otherwise: 'required'},
   ),
   error_log: key.path(
-    'A JSON line for each command, and for each error. At 32 MiB the access log is renamed ' +
-      'to NAME.1.',
+    'The file that receives one JSON line for each error. At 32 MiB it is renamed to `NAME.1`.',
     {otherwise: 'required'},
   ),
-  rate: key.integer('Connections per minute from one address.', {
+  rate: key.integer('The maximum number of connections per minute from one address.', {
     range: [1, 100_000],
     default: 600,
     field: 'perMinuteMax',
   }),
-  command_timeout: key.duration('Longest time for a command that changes something.', {
+  command_timeout: key.duration('The timeout for a command that changes the array.', {
     range: ['1s', '1h'],
     default: '10m',
     field: 'commandMs',
@@ -53,12 +56,15 @@ export const proxyKeys = {
 };
 
 export const allowKeys = {
-  service: key.word('Name of the service.', {otherwise: 'required'}),
-  uuid: key.text('The ids of its nodes. Keep them secret like passwords.', {otherwise: 'required'}),
-  array: key.word('Name of an `[array#NAME]` of this file.', {otherwise: 'required'}),
-  commands: key.text('The permitted commands, word for word, separated by vertical bars.', {
+  service: key.word('The name of the service that may send the commands.', {otherwise: 'required'}),
+  uuid: key.text("The IDs of the service's nodes. Keep them secret, like passwords.", {
     otherwise: 'required',
   }),
+  array: key.word('The name of an `[array#NAME]` section in this file.', {otherwise: 'required'}),
+  commands: key.text(
+    'The permitted commands, separated by vertical bars. A command must match word for word.',
+    {otherwise: 'required'},
+  ),
 };
 
 /**

@@ -23,23 +23,32 @@ export interface WithClaim extends WithStored {
 }
 
 const own = {scoped: true, ownOnly: true} as const;
-const forCommands = 'For these commands: ';
 
 export const claimKeys = {
   provider: key.text(
-    '[Claims the address](reference/providers.md) from `aws`, `azure`, `google`, `hetzner` or ' +
-      '`openstack`: `hetzner web-ip`.',
+    'The provider from whose API the node [claims the address](reference/providers.md): ' +
+      '`aws`, `azure`, `google`, `hetzner` or `openstack`, followed by its arguments, as in ' +
+      '`hetzner web-ip`.',
     own,
   ),
-  claim: key.command('For another provider: routes the address to this node.', own),
-  holder: key.command('With `claim`: prints the machine that the address is routed to.', own),
-  machine: key.word('What the provider calls this node.', {...own, otherwise: 'its name'}),
-  holder_interval: key.duration('Longest time between two questions for the holder.', {
+  claim: key.command(
+    'For any other provider, a command that routes the address to this node.',
+    own,
+  ),
+  holder: key.command(
+    'With `claim`, a command that prints the machine to which the address is currently routed.',
+    own,
+  ),
+  machine: key.word("The provider's name for this node.", {...own, otherwise: "the node's name"}),
+  holder_interval: key.duration(
+    'The maximum interval between two checks of which machine holds the address.',
+    {...own, range: ['1s', '1h'], default: '30s'},
+  ),
+  environment: {
+    ...runAsKeys.environment,
     ...own,
-    range: ['1s', '1h'],
-    default: '30s',
-  }),
-  environment: {...runAsKeys.environment, ...own, doc: `${forCommands}\`NAME=VALUE\` words.`},
+    doc: 'Environment variables for the provider commands, as a list of `NAME=VALUE`.',
+  },
   configs_environment: {...storedKeys.configs_environment, ...own},
   secrets_environment: {...storedKeys.secrets_environment, ...own},
 } as const;

@@ -8,15 +8,15 @@ import {readRouting, type Routing} from './routes.ts';
 
 export const routeKeys = {
   routes: key.text(
-    '[Routes](#routes-and-rules) that come and go with the address, separated by commas: ' +
-      '`default via 192.0.2.1`.',
+    '[Routes](#routes-and-rules) that are added and removed together with the address, ' +
+      'separated by commas. An example is `default via 192.0.2.1`.',
     {scoped: true, ownOnly: true, emptyIsValue: true},
   ),
-  rules: key.text('The same for rules: `from 192.0.2.10 table 100`.', {
-    scoped: true,
-    ownOnly: true,
-    emptyIsValue: true,
-  }),
+  rules: key.text(
+    'Routing rules that are added and removed together with the address, separated by commas. ' +
+      'An example is `from 192.0.2.10 table 100`.',
+    {scoped: true, ownOnly: true, emptyIsValue: true},
+  ),
 } as const;
 
 export interface Routed {
