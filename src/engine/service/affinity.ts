@@ -1,6 +1,7 @@
 /**
- * Keeps `hard_affinity` and `hard_anti_affinity` while a service runs: it is stopped on a node that
- * its rules no longer allow. The usual rules for a start then bring it up where they do.
+ * Enforces `hard_affinity` and `hard_anti_affinity`, the colocation constraints, while a service
+ * runs. If its constraints no longer allow a service on this node, the service is stopped here. The
+ * normal start rules then start it on a node where the constraints are met.
  */
 
 import {isPlain} from '../../config/options/placement.ts';
@@ -20,6 +21,10 @@ import {sendEvent} from './machine.ts';
 import {isHandsOff} from './moved-by-hand.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';
 
+/**
+ * Stops a running service whose hard constraints are violated on this node. If they are all met, it
+ * checks whether a soft constraint makes another node preferable.
+ */
 export function keepAffinity(engine: Engine, service: ServiceRuntime): void {
   const {state, plan, config} = service;
   if (state !== 'STARTED' || plan !== null || isPlain(config.placement)) return;
@@ -27,9 +32,9 @@ export function keepAffinity(engine: Engine, service: ServiceRuntime): void {
   const broken =
     missingPartner(engine, service) ??
     missingStandby(engine, service) ??
-    unwantedNeighbour(engine, service);
+    forbiddenNeighbour(engine, service);
   if (broken === null) return followStandby(engine, service);
-  if (broken.mayMend || isSkewed(engine)) return probeLater(engine, service);
+  if (broken.mayMend || hasPeerWithOtherConfig(engine)) return probeLater(engine, service);
   const why = cause('affinity', broken.detail);
   service.resumes = config.placement.hardAffinity.some(
     (name) => engine.byName.get(name)?.resumes === true,
@@ -38,12 +43,18 @@ export function keepAffinity(engine: Engine, service: ServiceRuntime): void {
   sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
 }
 
-/** Not every end of a wait is a change of state, which would wake the service. */
+/**
+ * Schedules a probe, so that the service is evaluated again within one dead time. A timer is needed
+ * because the condition that the caller waits for can end without any state change.
+ */
 function probeLater({nowMs, config}: Engine, service: ServiceRuntime): void {
   service.probes.planBy(nowMs + config.timing.deadMs);
 }
 
-/** With `soft_affinity = db:standby`, a service without a standby moves to a better node. */
+/**
+ * Moves a service to a better node if it has a constraint such as `soft_affinity = db:standby` and
+ * this node no longer has a standby of `db`.
+ */
 function followStandby(engine: Engine, service: ServiceRuntime): void {
   const {placement, flex} = service.config;
   const name = placement.softStandby?.find((one) => standbyEnd(engine, one) !== null);
@@ -72,8 +83,9 @@ function followStandby(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Holds a start back until the services whose `hard_anti_affinity` names it have left this node,
- * and makes them leave. One that is frozen, or has failed to stop, is not waited for.
+ * Makes this node free for `service`, by waking the local services whose `hard_anti_affinity` names
+ * it, so that they stop. Returns the reason to delay the start until they have stopped, or null.
+ * The start does not wait for a service that is frozen or has failed to stop.
  */
 export function makeRoom(engine: Engine, service: ServiceRuntime): Refusal | null {
   const {name} = service.config;
@@ -90,13 +102,20 @@ export function makeRoom(engine: Engine, service: ServiceRuntime): Refusal | nul
   return no('affinity', `hard_anti_affinity of ${other} forbids ${name}; ${other} stops first`);
 }
 
+/** A hard constraint that is violated on this node. */
 interface BrokenRule {
   readonly detail: string;
-  /** True if the rule is about to hold again, or the other service is the one to give way. */
+  /**
+   * True if the violation will end without a stop of this service, because the required service is
+   * about to start or the forbidden service will stop.
+   */
   readonly mayMend: boolean;
 }
 
-/** A partner that is UNKNOWN or STOP_FAILED may still be up, and stops nothing. */
+/**
+ * Returns the violation if a service named in `hard_affinity` is down or stopping on this node. A
+ * required service that is UNKNOWN or STOP_FAILED may still be running, so it causes no violation.
+ */
 function missingPartner(engine: Engine, {config}: ServiceRuntime): BrokenRule | null {
   const gone = config.placement.hardAffinity.filter((name) =>
     ['STOPPING', 'STOPPED', 'FROZEN_STOP', 'START_FAILED'].includes(stateHere(engine, name)),
@@ -109,6 +128,7 @@ function missingPartner(engine: Engine, {config}: ServiceRuntime): BrokenRule | 
   return {detail, mayMend: isComing(name)};
 }
 
+/** Returns the violation if `hard_affinity` requires a standby that this node no longer has. */
 function missingStandby(engine: Engine, {config}: ServiceRuntime): BrokenRule | null {
   const name = config.placement.hardStandby?.find((one) => standbyEnd(engine, one) !== null);
   if (name === undefined) return null;
@@ -116,7 +136,10 @@ function missingStandby(engine: Engine, {config}: ServiceRuntime): BrokenRule | 
   return {detail: `${rule}, but ${standbyEnd(engine, name)}`, mayMend: false};
 }
 
-function unwantedNeighbour(engine: Engine, service: ServiceRuntime): BrokenRule | null {
+/**
+ * Returns the violation if a service named in `hard_anti_affinity` runs or is about to run here.
+ */
+function forbiddenNeighbour(engine: Engine, service: ServiceRuntime): BrokenRule | null {
   const beside = service.config.placement.hardAntiAffinity
     .flatMap((name) => engine.byName.get(name) ?? [])
     .filter((one) => isUpState(one.state) || isAboutToRun(one));
@@ -131,7 +154,11 @@ function isAboutToRun({state, waiting}: ServiceRuntime): boolean {
   return state === 'STARTING' || (state === 'START_READY' && waiting?.reason === 'affinity');
 }
 
-/** Of two services that forbid each other only the later one leaves, when it is not frozen. */
+/**
+ * Returns true if `one` is the service that must leave the node because of its anti-affinity to
+ * `other`. If two running services forbid each other, only the one that started later leaves. If
+ * `one` is in any state but STARTED (frozen, for example), it is always the one that must leave.
+ */
 function givesWay(one: ServiceRuntime, other: ServiceRuntime): boolean {
   const {state, sinceMs, index, config} = one;
   if (!config.placement.hardAntiAffinity.includes(other.config.name)) return false;
@@ -139,8 +166,11 @@ function givesWay(one: ServiceRuntime, other: ServiceRuntime): boolean {
   return sinceMs === other.sinceMs ? index > other.index : sinceMs > other.sinceMs;
 }
 
-/** While the nodes have different files, no node would start the service again. */
-function isSkewed({peers, config}: Engine): boolean {
+/**
+ * Returns true if a reachable peer has a different configuration. No service is stopped for its
+ * constraints during that time, because no node would start it again.
+ */
+function hasPeerWithOtherConfig({peers, config}: Engine): boolean {
   return [...peers.values()].some((peer) => isAlive(peer) && peer.configDigest !== config.digest);
 }
 
@@ -148,6 +178,7 @@ function stateHere(engine: Engine, name: ServiceName): string {
   return stateOn(engine, name, engine.node);
 }
 
+/** Returns a phrase for messages, such as "db is STOPPED on node1". */
 function isNow(engine: Engine, name: ServiceName): string {
   return `${name} is ${stateHere(engine, name)} on ${engine.node}`;
 }

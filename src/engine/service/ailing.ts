@@ -1,8 +1,11 @@
 /**
- * A program that runs but fails its check is ailing. The cause may lie behind it, as with a
- * database that is away, and then neither a restart nor a move helps. So it gets one restart, and
- * moves only to a node that may do better. Otherwise it keeps running, with its address, and serves
- * as soon as the cause is gone. This only leaves out stops: it permits no start.
+ * Decides what to do with an *ailing* resource, which is a program that is running but fails its
+ * health check. The cause may be something that the program depends on, such as a database that is
+ * down, and then neither a restart nor a failover helps.
+ *
+ * An ailing program is therefore restarted once, and its service moves only if another node might
+ * do better. Otherwise the service keeps running with its IP address, so it serves clients again as
+ * soon as the cause is gone. The rules in this file only suppress stops, and never permit a start.
  */
 
 import type {ResourceId} from '../../base/common/ids.ts';
@@ -17,13 +20,18 @@ import {isCandidate} from '../placement/candidates.ts';
 import {readyOn} from '../placement/ready-nodes.ts';
 import {pauseAfter} from './retry-pace.ts';
 
-/** The pause between two checks while the other nodes are asked, and while the service stays. */
+/**
+ * The probe intervals for an ailing resource, in ms. `askingMs` applies while this node waits for
+ * the other nodes' check results, and `stayingMs` once it has decided to keep the service.
+ */
 const askingMs = 500;
 const stayingMs = 5_000;
 
 /**
- * True if a start or restart leaves an ailing program running. A start does so only if no other
- * node may do better. An operator, and a node that has handed the service over, get the failure.
+ * Returns true if a start or repair should leave an ailing program running instead of failing. A
+ * repair does so, and an automatic start does so only if no other node might do better. A start
+ * that an operator requested or that is part of a switchover fails instead, so that the requester
+ * learns of the problem. For a service with a promotable resource, the result is always false.
  */
 export function endures(engine: Engine, service: ServiceRuntime, isRepair: boolean): boolean {
   if (hasRoles(service.config)) return false;
@@ -32,17 +40,21 @@ export function endures(engine: Engine, service: ServiceRuntime, isRepair: boole
   return !isOrdered && betterNodes(engine, service, true).length === 0;
 }
 
-/** Call it when a start or restart of the service has left this resource ailing. */
+/** Records that a start or restart has left the resource `rid` ailing. */
 export function noteVainStart(engine: Engine, service: ServiceRuntime, rid: ResourceId): void {
   const known = noteAiling(engine, service, rid);
   known.triedMs = engine.nowMs;
   known.isFromStart ||= service.state === 'STARTING';
-  // Its checks have failed for all of `settle_timeout`, which is enough for any `check_failures`.
+  // The resource's checks have failed for the whole `settle_timeout`, so treat its `check_failures`
+  // threshold as reached.
   const {failures} = policyOf(service.config, resourceOf(service, rid));
   service.checks.set(rid, {atMs: engine.nowMs, failures, wasUp: false});
 }
 
-/** The other nodes check a standby resource themselves, so they are asked to do that now. */
+/**
+ * Records that the resource `rid` is ailing, and returns its entry. A standby resource also runs on
+ * the other nodes, so in that case they are asked for a fresh check of their own instances.
+ */
 export function noteAiling(engine: Engine, service: ServiceRuntime, rid: ResourceId): Ailing {
   const {standby = false, probeMs = 0, settleMs = 0} = resourceOf(service, rid) ?? {};
   const askMs = standby ? 2 * probeMs + settleMs + engine.config.timing.deadMs : 0;
@@ -52,28 +64,37 @@ export function noteAiling(engine: Engine, service: ServiceRuntime, rid: Resourc
   return known;
 }
 
+/** Returns true while this node is asking the other nodes to check their instances again. */
 export function asksOthers({nowMs}: Engine, {state, ailing}: ServiceRuntime): boolean {
   return state === 'STARTED' && [...ailing.values()].some(({asksUntilMs}) => nowMs < asksUntilMs);
 }
 
+/** Returns true if an ailing resource has not passed any check since the service started here. */
 export function failsSinceStart({ailing}: ServiceRuntime): boolean {
   return [...ailing.values()].some(({isFromStart}) => isFromStart);
 }
 
+/** The reason to keep a service with ailing resources on this node, and when to probe it again. */
 interface Stay {
   readonly why: string;
   readonly probeMs: number;
-  /** True if it is not decided yet. */
+  /**
+   * True if the decision is provisional, because the other nodes' check results are still awaited.
+   */
   readonly isAsking: boolean;
 }
 
-/** Why the service is not moved for these ailing resources. Null if a move may help. */
+/**
+ * Returns why the service stays on this node although the resources `rids` are ailing. Returns null
+ * if moving the service might help.
+ */
 export function reasonToStay(
   engine: Engine,
   service: ServiceRuntime,
   rids: readonly ResourceId[],
 ): Stay | null {
-  // A failure of another node has the same cause only if the program was not well here since.
+  // An earlier failure on another node suggests a common cause only if the program has never been
+  // healthy since it started here. Only in that case does such a failure rule that node out.
   const heedsFailures = rids.some(
     (rid) => service.ailing.get(rid)!.isFromStart && resourceOf(service, rid)?.standby !== true,
   );
@@ -90,8 +111,8 @@ export function reasonToStay(
 }
 
 /**
- * When a resource that stays is restarted once more. Even if the last restart was in vain, the
- * program may need one after its cause has gone.
+ * Returns when to restart an ailing resource again while its service stays on this node. Even if
+ * the last restart did not help, the program may need another one after the cause has gone.
  */
 export function nextRestartMs(service: ServiceRuntime, rid: ResourceId): number {
   const {retry = retryDefaults} = service.config;
@@ -101,7 +122,11 @@ export function nextRestartMs(service: ServiceRuntime, rid: ResourceId): number 
   return last === undefined ? 0 : last.atMs + pauseAfter(last.count - 1, retry);
 }
 
-/** What the nodes say that would take the service, and where nothing shows that it would fail. */
+/**
+ * Returns the readiness reports of the peers that could take the service and show no sign that it
+ * would fail there. An entry is null if that peer has sent no report. With `heedsFailures`, a peer
+ * on which the same program was already ailing is left out.
+ */
 function betterNodes(
   engine: Engine,
   service: ServiceRuntime,

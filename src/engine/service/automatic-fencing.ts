@@ -1,13 +1,15 @@
 /**
- * Decides when a node is fenced automatically. This happens if the node is silent, or if it failed
- * to stop a service that another node must start. A node can be fenced by any node with which it
- * shares a service.
+ * Decides when this node fences a peer automatically. It does so if the peer is unreachable (state
+ * `silent`), or if the peer failed to stop a service that this node must start. A node can be
+ * fenced by any node with which it shares a service.
  *
- * Two nodes that have lost contact must not fence each other, so one may have to wait
- * (fence-turn.ts). A node without power is not waited for (power-check.ts).
+ * Two nodes that have lost contact must not fence each other, so one of them may have to wait. The
+ * code counts this delay in *turns*, where a turn is the time that one node needs to fence the
+ * other (fence-turn.ts). No delay applies to a peer that is found powered off
+ * (proof/power-check.ts).
  *
- * A failed attempt is repeated, with growing pauses. `damping` may delay the next fencing of a
- * node that has come back.
+ * A failed attempt is repeated with exponential backoff. After a fenced node has come back, the
+ * `damping` setting may delay its next fencing.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -37,27 +39,28 @@ const retryMs = 30_000;
 const retryMsMax = 300_000;
 
 /**
- * Begins the wait before a node is fenced, and fences the node when the wait has ended. Called once
- * per turn if fencing is configured.
+ * Schedules the fencing of each peer that needs it, and begins the fencing when its delay has
+ * passed. It also runs the due tests and power checks of the fence devices. The engine calls it
+ * once per step if fencing is configured.
  */
 export function driveFencing(engine: Engine, reading: () => Reading): void {
-  const mayFire = isFit(engine);
+  const mayFire = mayFenceOthers(engine);
   for (const peer of engine.peers.values()) {
     if (peer.fence.autoAtMs !== null && !isSpent(engine, peer)) peer.fence.autoAtMs = null;
-    keepTurn(engine, peer);
+    enforceTurnDeadline(engine, peer);
     recheckPeer(engine, peer);
     const why = mayFire ? whyFence(engine, peer, reading) : null;
     if (mayFire && peer.fence.power.dark !== null) reboot(engine, peer, peer.fence.power.dark);
     peer.fence.power.dark = null;
-    aim(engine, peer, why);
-    if (engine.nowMs >= peer.fence.dueMs) fire(engine, peer, why ?? '');
+    scheduleFencing(engine, peer, why);
+    if (engine.nowMs >= peer.fence.dueMs) beginAutomaticFencing(engine, peer, why ?? '');
     testDevices(engine, peer);
     checkPower(engine, peer);
   }
   rememberFences(engine);
 }
 
-/** The time of the next automatic fencing or reading. Infinity if there is none. */
+/** Returns the time of the next automatic fencing or power check, or Infinity if none is due. */
 export function fencingDueMs(engine: Engine): number {
   if (engine.config.fences.length === 0) return Infinity;
   let dueMs = Infinity;
@@ -70,10 +73,10 @@ export function fencingDueMs(engine: Engine): number {
 }
 
 /**
- * True if this node may fence other nodes. False while it is frozen, drained, shutting down or
- * possibly faulty.
+ * Returns true if this node may fence other nodes. It may not while it is frozen, drained, shutting
+ * down or possibly faulty.
  */
-function isFit(engine: Engine): boolean {
+function mayFenceOthers(engine: Engine): boolean {
   const {frozen, drained, clusterFrozen} = engine.facts;
   return (
     engine.leaving === 'no' &&
@@ -84,7 +87,7 @@ function isFit(engine: Engine): boolean {
   );
 }
 
-/** Returns why a service needs the other node to be fenced. Null if none does. */
+/** Returns the reason why some service requires `peer` to be fenced, or null if none does. */
 function whyFence(engine: Engine, peer: PeerRuntime, reading: () => Reading): string | null {
   const {fence} = peer;
   if (peer.state !== 'silent' && !isAlive(peer)) return null;
@@ -96,52 +99,63 @@ function whyFence(engine: Engine, peer: PeerRuntime, reading: () => Reading): st
     return null;
   }
   for (const service of engine.services) {
-    if (!isShared(engine, service, peer)) continue;
+    if (!failsOverBetween(engine, service, peer)) continue;
     const why =
       peer.state === 'silent'
-        ? whySilent(engine, {service, peer, reading})
-        : whyAlive(engine, {service, peer, reading});
+        ? whyFenceUnreachable(engine, {service, peer, reading})
+        : whyFenceReachable(engine, {service, peer, reading});
     if (why !== null) return why;
   }
   return null;
 }
 
+/**
+ * Returns true if nothing about the peer itself rules out automatic fencing. For example, the peer
+ * must have a fence device, must not be frozen, and must not have been fenced too recently.
+ */
 function mayFence(engine: Engine, peer: PeerRuntime): boolean {
   if (fencesOf(engine, peer.name).length === 0 || isFrozenPeer(engine, peer)) return false;
   const isKnown = isMissing(engine, peer) || (peer.heardThisLife && !peer.isSkewed);
   return isKnown && !peer.fence.lied && !isSpent(engine, peer) && !isBooting(engine, peer);
 }
 
-/** True if the service moves between the two nodes by itself. */
-function isShared({node}: Engine, service: ServiceRuntime, {name}: PeerRuntime): boolean {
+/** Returns true if the service can fail over automatically between this node and the peer. */
+function failsOverBetween({node}: Engine, service: ServiceRuntime, {name}: PeerRuntime): boolean {
   const {config, ordered, freeze} = service;
   if (ordered.kind === null && isAcross(config, node, name)) return false;
   return config.nodes.includes(name) && freeze === null && config.orchestrate === 'ha';
 }
 
-/** A node that has just lost its power is switched on again, if its fencing would have done so. */
+/**
+ * Powers a peer on again after `device` has reported that the peer lost power. This is done only if
+ * the peer would otherwise have been fenced, because that fencing would have rebooted it too.
+ */
 function reboot(engine: Engine, peer: PeerRuntime, device: FenceConfig): void {
   if (!mayFence(engine, peer) || engine.config.takeover === 'manual') return;
   const needsProof = (service: ServiceRuntime): boolean =>
     proofRank(proofNeeded[service.config.serviceClass]) >= proofRank('P2');
-  if (!engine.services.some((one) => isShared(engine, one, peer) && needsProof(one))) return;
+  if (!engine.services.some((one) => failsOverBetween(engine, one, peer) && needsProof(one)))
+    return;
   peer.fence.autoAtMs = engine.nowMs;
   switchOn(engine, peer, {device, hasFailed: true});
 }
 
-interface Asked {
+interface FencingCase {
   readonly service: ServiceRuntime;
   readonly peer: PeerRuntime;
   readonly reading: () => Reading;
 }
 
-function whySilent(engine: Engine, {service, peer, reading}: Asked): string | null {
+/** Returns the reason why `service` requires an unreachable peer to be fenced, or null. */
+function whyFenceUnreachable(engine: Engine, {service, peer, reading}: FencingCase): string | null {
   const {name, serviceClass} = service.config;
   const judged = reading().judged(peer, name, serviceClass);
   noteJudged(engine, peer, judged);
   const {decision, cause: found} = judged.verdict;
-  if (!peer.heardThisLife) return whyMissing(engine, {service, peer, found});
-  // The mark shows the end of its lease sooner than the next renewal of ours.
+  if (!peer.heardThisLife) return whyFenceNeverSeen(engine, {service, peer, found});
+  // Request a takeover claim (a `mark`) in the witness. The witness accepts the claim as soon as
+  // the peer's lease has expired, so this node learns of the expiry before its own next lease
+  // renewal.
   if (found.reason === 'arbiter-wait' && holds(service)) wantMark(engine, peer);
   if (decision !== 'fence' && found.reason !== 'fence-failed') return null;
   if (holds(service)) return `is silent and might start ${name}, which already runs here`;
@@ -152,13 +166,12 @@ function whySilent(engine: Engine, {service, peer, reading}: Asked): string | nu
 }
 
 /**
- * Handles a peer that has not been heard since this daemon started. Returns the reason to fence the
- * peer, or null. The only possible reason is that `service` can not start here until the peer is
- * known to be off.
+ * Returns the reason to fence a peer that has been unreachable since this daemon started, or null.
+ * The only possible reason is that `service` cannot start here until the peer is known to be off.
  */
-function whyMissing(
+function whyFenceNeverSeen(
   engine: Engine,
-  {service, peer, found}: Pick<Asked, 'service' | 'peer'> & {readonly found: Cause},
+  {service, peer, found}: Pick<FencingCase, 'service' | 'peer'> & {readonly found: Cause},
 ): string | null {
   const {name, serviceClass} = service.config;
   if (proofRank(proofNeeded[serviceClass]) < proofRank('P2')) return null;
@@ -175,7 +188,7 @@ function whyMissing(
  * peer has failed to stop a service which this node is waiting to start. With `stop_failed =
  * latch`, the peer is not fenced for this, and an operator must decide.
  */
-function whyAlive(engine: Engine, {service, peer, reading}: Asked): string | null {
+function whyFenceReachable(engine: Engine, {service, peer, reading}: FencingCase): string | null {
   const {name, serviceClass} = service.config;
   if (proofRank(proofNeeded[serviceClass]) < proofRank('P2')) return null;
   if (claimOf(service, peer)?.state !== 'STOP_FAILED') return null;
@@ -185,6 +198,9 @@ function whyAlive(engine: Engine, {service, peer, reading}: Asked): string | nul
   return `could not stop ${name}, and this node is waiting to start ${name}`;
 }
 
+/**
+ * Returns true if the configuration allows a node to be fenced because it failed to stop a service.
+ */
 export function fencesFailedStops({config}: Engine): boolean {
   return config.stopFailed === 'fence' && config.takeover !== 'manual';
 }
@@ -193,7 +209,9 @@ function mayFenceAlive(engine: Engine, {proven}: PeerRuntime): boolean {
   return fencesFailedStops(engine) && proven;
 }
 
-/** True if the service is waiting to start, and its only obstacle is one of `reasons`. */
+/**
+ * Returns true if the service is waiting to start here, and its only obstacle is one of `reasons`.
+ */
 function isWaitingFor(
   engine: Engine,
   service: ServiceRuntime,
@@ -204,8 +222,11 @@ function isWaitingFor(
   return reason !== undefined && reasons.includes(reason);
 }
 
-/** Sets the time of the fencing. It may come sooner or later with each answer of a device. */
-function aim(engine: Engine, peer: PeerRuntime, why: string | null): void {
+/**
+ * Sets the time at which `peer` will be fenced, or cancels the fencing if `why` is null. The time
+ * is recomputed in every step, because the delay depends on the fence devices' response times.
+ */
+function scheduleFencing(engine: Engine, peer: PeerRuntime, why: string | null): void {
   const {fence} = peer;
   const {nowMs} = engine;
   if (why === null) {
@@ -230,6 +251,10 @@ function aim(engine: Engine, peer: PeerRuntime, why: string | null): void {
   notice(engine, 'warning', null, cause('fencing', `${peer.name} ${why}; ${peer.name} ${next}`));
 }
 
+/**
+ * Returns how many turns this node must wait before it fences the peer, and when that wait begins.
+ * If this node should have gone first but is already too late for that, it goes last.
+ */
 function turnOf(engine: Engine, peer: PeerRuntime): PeerRuntime['fence']['aimed'] {
   const turns = mayShootBack(engine, peer) ? turnsOf(engine, peer) : 0;
   const isLate =
@@ -237,8 +262,12 @@ function turnOf(engine: Engine, peer: PeerRuntime): PeerRuntime['fence']['aimed'
   return isLate ? {atMs: peer.stateSinceMs, turns: 'last'} : {atMs: engine.nowMs, turns};
 }
 
-/** The first attempt of the node that goes first sends its `off` within its turn, or not at all. */
-function keepTurn(engine: Engine, peer: PeerRuntime): void {
+/**
+ * Keeps the first attempt of the node that fences first within that node's turn. If the `off`
+ * command cannot be sent in time, the attempt is cancelled, because the peer's delay may have ended
+ * and the peer may be fencing this node.
+ */
+function enforceTurnDeadline(engine: Engine, peer: PeerRuntime): void {
   const {state, recheck, aimed, failures, asked} = peer.fence;
   if (state !== 'pending' || recheck?.isSent !== false || asked.length > 0) return;
   if (aimed.turns !== 0 || failures > 0) return;
@@ -250,7 +279,7 @@ function keepTurn(engine: Engine, peer: PeerRuntime): void {
   }
 }
 
-function fire(engine: Engine, peer: PeerRuntime, why: string): void {
+function beginAutomaticFencing(engine: Engine, peer: PeerRuntime, why: string): void {
   peer.fence.automatic = true;
   beginFence(engine, peer, cause('fencing', `${peer.name} ${why}; fencing ${peer.name}`));
 }

@@ -1,4 +1,4 @@
-/** When the regular check of each resource is due. */
+/** Computes when the next regular health check of each resource of a service is due. */
 
 import {intervalOf} from '../../config/service/repair-policy.ts';
 import type {ResourceConfig} from '../../config/types.ts';
@@ -6,8 +6,8 @@ import {isDown} from '../../state/claims.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 
 /**
- * The probe interval after a probe without a clear result, ms. It is short, because no node starts
- * the service until the result is clear. It applies even if the service is not monitored.
+ * The probe interval after a probe without a clear result, in ms. It is short, because no node
+ * starts the service until the result is clear. It applies even if the service is not monitored.
  */
 export const unclearProbeMs = 5_000;
 
@@ -16,9 +16,12 @@ export function isRunning({state}: Pick<ServiceRuntime, 'state'>): boolean {
 }
 
 /**
- * Where the service is stopped, all resources are probed together, and seldom. Only a standby
- * resource is also checked in between: if it has an interval of its own, if it is ailing, or while
- * the active node asks.
+ * Returns when the next regular check of `resource` is due, or Infinity if none is.
+ *
+ * On a node where the service is stopped, all resources are probed together at long intervals, and
+ * are not checked individually. The exception is a standby resource, which runs on passive nodes
+ * too. It is checked individually if it has its own interval, if it is running but failed its last
+ * check, or while the active node is asking for a fresh result.
  */
 export function dueMsOf(service: ServiceRuntime, resource: ResourceConfig): number {
   const {config, probes, plan, leftover, lease} = service;
@@ -37,8 +40,11 @@ export function dueMsOf(service: ServiceRuntime, resource: ResourceConfig): numb
 }
 
 /**
- * A running resource without regular checks is still probed at times, as when a freeze ends. If
- * that has left a doubt, it is checked until there is none. Nothing else would end its fault.
+ * Returns the check interval of a resource in ms, or 0 if it has no regular checks.
+ *
+ * Even a resource without regular checks is probed occasionally, for example when a freeze ends. If
+ * such a probe was inconclusive, the resource is checked until the result is clear, because
+ * otherwise its fault would never be cleared.
  */
 function checkIntervalMs(service: ServiceRuntime, resource: ResourceConfig): number {
   const intervalMs = intervalOf(service.config, resource);
@@ -47,6 +53,7 @@ function checkIntervalMs(service: ServiceRuntime, resource: ResourceConfig): num
   return fault?.kind === 'unknown' || fault?.severity === 'note' ? unclearProbeMs : 0;
 }
 
+/** Returns when the earliest regular check of any resource of the service is due. */
 export function nextCheckMs(service: ServiceRuntime): number {
   let firstMs = Infinity;
   for (const one of service.config.resources) firstMs = Math.min(firstMs, dueMsOf(service, one));

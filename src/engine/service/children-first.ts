@@ -1,7 +1,11 @@
 /**
- * The parent's side of the order. It announces STOPPING, which makes its children stop on whatever
- * node (follow-parents.ts), and holds its own stop back until they are down. It still runs
- * meanwhile, so all that would stop it for safety ends the wait.
+ * Delays the stop of a service until the services that depend on it have stopped. A service lists
+ * the services that it depends on in `parents`, and is then their *child*. This file implements the
+ * parent's side of that ordering, and follow-parents.ts implements the child's side.
+ *
+ * The parent first announces the state STOPPING, which makes its children stop on whichever node
+ * they run. It runs its own stop commands only when the children are down. Because the parent is
+ * still running during that wait, anything that makes running unsafe ends the wait at once.
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
@@ -25,18 +29,20 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {abortSide, requestProbe, startPlan} from './plans.ts';
 
+/** The reasons for a stop that is required for safety, and so never waits for the children. */
 const safetyReasons: ReadonlySet<ReasonCode> = new Set([
   'lease-lost',
   'higher-epoch',
   'reservation-lost',
 ]);
 
-/** The stop of a suspended service waits at most this long for the guard to kill it, ms. */
+/** How long the stop of a suspended service waits for the guard to kill its processes, in ms. */
 const killMsMax = 2_000;
 
 /**
- * Begins the stop of a service that has just gone from the state `from` to STOPPING. A suspended
- * one waits too, until its processes are killed: a stop command must not wake them.
+ * Begins the stop of a service that has just changed from the state `from` to STOPPING. The stop is
+ * deferred if children may have to stop first. It is also deferred if the guard has suspended the
+ * service, until the guard has killed the processes, because a stop command must not wake them.
  */
 export function beginStop(
   engine: Engine,
@@ -52,7 +58,8 @@ export function beginStop(
     startPlan(engine, service, {type: 'stop', cause: why});
     return;
   }
-  // Whether there is a child to wait for shows only after the command has reached all services.
+  // Defer the stop without looking at the children yet. Whether a child must be waited for is known
+  // only after the current command has been applied to all services.
   abortSide(engine, service);
   service.plan = {
     id: '',
@@ -67,7 +74,10 @@ export function beginStop(
   persistChanged(engine, service);
 }
 
-/** How long its relatives can delay the move of a service. Its parents may move as well. */
+/**
+ * Returns the longest time, in ms, by which start and stop ordering can delay a move of the
+ * service. It includes the service's parents, because they may be moving as well.
+ */
 export function orderDelayMs({config: {services}}: Engine, {config}: ServiceRuntime): number {
   const line = withAncestors(services, config);
   const waitMs = Math.max(...line.map(({name}) => childrenWaitMs(services, name)));
@@ -79,7 +89,10 @@ export interface Review {
   readonly reading: Reading;
 }
 
-/** Lets a stop that was held back begin, once it has nothing to wait for. */
+/**
+ * Begins a deferred stop once the children have stopped, the wait has timed out, or it is no longer
+ * safe to keep the service running. Does nothing if no stop is deferred.
+ */
 export function awaitChildren(engine: Engine, service: ServiceRuntime, review: Review): void {
   const {plan, config} = service;
   if (plan?.isHeld !== true) return;
@@ -94,7 +107,7 @@ export function awaitChildren(engine: Engine, service: ServiceRuntime, review: R
   const limitOf = ({state}: Child): number =>
     plan.startedMs + (state === 'STARTED' ? beginWaitMs : plan.budgetMs);
   const awaited = children.find((child) => nowMs < limitOf(child));
-  const danger = dangerOf(engine, service, review);
+  const danger = whyUnsafeToWait(engine, service, review);
   if (awaited !== undefined && danger === null) {
     service.waiting = cause(
       'children-first',
@@ -117,7 +130,8 @@ export function awaitChildren(engine: Engine, service: ServiceRuntime, review: R
   startPlan(engine, service, {type: 'stop', cause: service.cause});
 }
 
-function dangerOf(
+/** Returns why it is unsafe to keep the service running while its children stop, or null. */
+function whyUnsafeToWait(
   engine: Engine,
   service: ServiceRuntime,
   {leaseLost, reading}: Review,
@@ -135,13 +149,16 @@ interface Child {
   readonly state: ServiceState;
 }
 
-/** The children that stop, or are about to. One that is frozen, silent or STOP_FAILED does not. */
+/**
+ * Returns the children that are stopping or are about to stop. A child that is frozen, is
+ * STOP_FAILED or runs on an unreachable node is left out, because it will not stop.
+ */
 function awaitedChildren(
   engine: Engine,
   {config}: ServiceRuntime,
   reading: Reading,
 ): readonly Child[] {
-  // Nothing happens on the other nodes in a dry run.
+  // A dry run simulates only this node, so it must not wait for children on other nodes.
   const isDryRun = engine.preparing === null;
   return tiesToChildren(engine.config.services, config.name).flatMap((tie) => {
     const {name, nodes} = tie.child;
@@ -159,18 +176,25 @@ function awaitedChildren(
   });
 }
 
+/** Returns a child's state on `node`. A child whose move is about to stop it counts as STOPPING. */
 function childState(engine: Engine, {child}: Tie, node: NodeName): ServiceState {
   const state = presentState(engine, child.name, node);
   const isNext = state === 'STARTED' && node === engine.node && awaitsItsMove(engine, child);
   return isNext ? 'STOPPING' : state;
 }
 
-/** True if the service is part of a move of several, which will stop it in its turn. */
+/**
+ * Returns true if the service belongs to a group that is being moved. The group move stops its
+ * services in the right order (companions.ts).
+ */
 export function awaitsItsMove({moves}: Engine, {name}: Tie['child']): boolean {
   return moves.some(({first, along, isHanded}) => !isHanded && [first, ...along].includes(name));
 }
 
-/** False for a node that stops no child: it is frozen, keeps its services, or was never heard. */
+/**
+ * Returns true if `node` stops its children when their parent stops. A node does not do so if it is
+ * frozen or is shutting down with `--keep`, or if no heartbeat has ever arrived from it.
+ */
 export function keepsOrder({peers, facts, leaving}: Engine, node: NodeName): boolean {
   const peer = peers.get(node);
   if (facts.clusterFrozen !== null) return false;

@@ -1,7 +1,11 @@
 /**
- * Services with `hard_affinity` must run on the same node, so they move together. If one of them
- * can not move, none of them moves. A dependent service is stopped before the service that it
- * needs, and is started after that service.
+ * Moves a group of services to another node. Services that are tied by `hard_affinity`, called
+ * *companions*, must run on the same node, so they move together, and if one of them cannot move,
+ * none of them moves. A dependent service is stopped before the service that it needs, and is
+ * started after that service.
+ *
+ * In a `GroupMove`, `first` is the main service and `along` lists its companions. A service's
+ * `handTo` is nonzero while it is being handed over to another node (hand-over.ts).
  */
 
 import {isDisasterNode} from '../../config/times/sites.ts';
@@ -29,24 +33,28 @@ export function moveAway(
   const along = companionsOf(engine, service).map(({config}) => config.name);
   const move = {first: service.config.name, along, to, why, order, isHanded: false};
   if (along.length > 0) engine.moves.push(move);
-  advance(engine, move);
+  stopNextMembers(engine, move);
   return along;
 }
 
-/** Continues the moves that have begun. Called in each turn. */
+/** Continues the group moves that are in progress. The engine calls this in every step. */
 export function continueMoves(engine: Engine): void {
   for (const move of engine.moves.splice(0)) {
-    if (isUnderWay(engine, move)) engine.moves.push(move);
+    if (continueMove(engine, move)) engine.moves.push(move);
   }
 }
 
-function isUnderWay(engine: Engine, move: GroupMove): boolean {
+/**
+ * Advances one group move, and returns true if it is still in progress. If the main service ends up
+ * somewhere other than the planned target, its companions are redirected to follow it.
+ */
+function continueMove(engine: Engine, move: GroupMove): boolean {
   const [first, ...along] = membersOf(engine, move);
   if (first === undefined || along.length === 0) return false;
   if (!move.isHanded) {
     const stuck = [first, ...along].find((one) => isStuck(one, first));
-    if (stuck === undefined) advance(engine, move);
-    else giveUp(engine, move, stuck);
+    if (stuck === undefined) stopNextMembers(engine, move);
+    else abortMove(engine, move, stuck);
     return stuck === undefined;
   }
   if (first.handTo !== 0) return true;
@@ -55,7 +63,7 @@ function isUnderWay(engine: Engine, move: GroupMove): boolean {
   if (runner === null && isPassing) return true;
   if (runner !== move.to) {
     for (const one of along) {
-      if (runner === null || !follow(engine, one, runner)) comeBack(engine, one);
+      if (runner === null || !redirectHandOver(engine, one, runner)) cancelHandOver(engine, one);
     }
   }
   const isOver = along.every(({handTo}) => handTo === 0);
@@ -66,9 +74,9 @@ function isUnderWay(engine: Engine, move: GroupMove): boolean {
 }
 
 /**
- * True if the state of the service `one` forces a group move to be given up. `first` is the service
- * that the others move along with, and it must still be STARTED. Each of the others must be STARTED
- * or STOPPING, or have begun its handover.
+ * Returns true if the state of the service `one` forces a group move to be aborted. `first` is the
+ * main service, and it must still be STARTED. Each of the others must be STARTED or STOPPING, or
+ * have begun its handover.
  */
 function isStuck(one: ServiceRuntime, first: ServiceRuntime): boolean {
   const {state, handTo} = one;
@@ -80,7 +88,7 @@ function isStuck(one: ServiceRuntime, first: ServiceRuntime): boolean {
  * Takes the next step of a group move: stops the group's services and hands them over. A service is
  * skipped for now if another service on this node still depends on it.
  */
-function advance(engine: Engine, move: GroupMove): void {
+function stopNextMembers(engine: Engine, move: GroupMove): void {
   const members = membersOf(engine, move);
   const budgetMs = members.reduce((sum, one) => sum + orderBudgetMs(one), 0);
   for (const service of members) {
@@ -89,7 +97,7 @@ function advance(engine: Engine, move: GroupMove): void {
     handOver(engine, service, config.nodes.indexOf(move.to));
     // Automatic takeovers are rate-limited, counted from `takenOverAtMs`. `handOver` has just
     // cleared that field, because an operator's move resets the limit. But `clients-elsewhere` is
-    // an automatic move, made because clients can not reach this node. So restore the field.
+    // an automatic move, made because clients cannot reach this node, so restore the field.
     if (move.why.reason === 'clients-elsewhere') service.takenOverAtMs = takenOverAtMs;
     if (config.name === move.first) move.isHanded = true;
     else service.handUntilMs = engine.nowMs + budgetMs;
@@ -109,11 +117,11 @@ function causeOf({first, to, why}: GroupMove, {config}: ServiceRuntime): Cause {
  * Aborts a group move. The main service has not been stopped yet and stays here. Any other service
  * of the group that was already stopped is started here again.
  */
-function giveUp(engine: Engine, move: GroupMove, stuck: ServiceRuntime): void {
+function abortMove(engine: Engine, move: GroupMove, stuck: ServiceRuntime): void {
   const {first, along, order} = move;
   for (const name of along) {
     const one = engine.byName.get(name);
-    if (one !== undefined) comeBack(engine, one);
+    if (one !== undefined) cancelHandOver(engine, one);
   }
   if (order === null || !engine.orders.delete(order)) return;
   const {name} = stuck.config;
@@ -126,10 +134,10 @@ function giveUp(engine: Engine, move: GroupMove, stuck: ServiceRuntime): void {
 /**
  * Redirects the handover of `service` to `runner`, the node where the main service of its group has
  * started instead of on the planned target. Without the handover, a `runner` at the other site
- * would not start `service` until an operator ordered it. Returns false if the handover can not be
+ * would not start `service` until an operator requested it. Returns false if the handover cannot be
  * redirected.
  */
-function follow(engine: Engine, service: ServiceRuntime, runner: NodeName): boolean {
+function redirectHandOver(engine: Engine, service: ServiceRuntime, runner: NodeName): boolean {
   const index = service.config.nodes.indexOf(runner);
   if (runner === engine.node || index === -1 || service.handTo === 0) return false;
   if (service.handTo !== index + 1) {
@@ -140,12 +148,12 @@ function follow(engine: Engine, service: ServiceRuntime, runner: NodeName): bool
   return true;
 }
 
-function comeBack(engine: Engine, service: ServiceRuntime): void {
+/** Cancels the handover of a companion, so that it starts on this node again. */
+function cancelHandOver(engine: Engine, service: ServiceRuntime): void {
   if (service.handTo === 0) return;
   const {config} = service;
-  // Cancel the handover, so that the service can start on this node again. `endHandOver` is enough
-  // if this node starts the service automatically. If it does not, for example at a disaster site,
-  // use `withdrawHandOver`, which also requests the start.
+  // `endHandOver` is enough if this node starts the service automatically. If it does not, for
+  // example at a disaster recovery site, use `withdrawHandOver`, which also requests the start.
   const startsByRule = config.orchestrate === 'ha' && !isDisasterNode(config, engine.node);
   if (startsByRule) endHandOver(engine, service);
   else withdrawHandOver(engine, service);

@@ -1,7 +1,8 @@
 /**
- * Handles a service that runs on two nodes (docs/reference/rules.md, D20). The instance with the
- * lower epoch is stopped. A service of class `data` is frozen on both nodes instead, because the
- * copies of the data may differ and only an operator can choose one.
+ * Resolves a split brain, in which a service runs on two nodes (docs/reference/rules.md, D20). Each
+ * start of a service has an epoch, like a term in Raft, and the instance with the lower epoch is
+ * stopped. A service of class `data` is frozen on both nodes instead, because the two replicas may
+ * have diverged and only an operator can choose between them.
  */
 
 import {announceService} from '../../state/claims.ts';
@@ -19,8 +20,8 @@ import {endAbsence, forgiveTakeover, isSenior, noteAbsence} from './seniority.ts
 import {findRival, outranks} from '../../ownership/rival.ts';
 
 /**
- * Handles the case that another node also runs the service. Returns true if this node gives way, by
- * freezing or stopping the service here.
+ * Checks whether another node also runs the service, and resolves the conflict if so. Returns true
+ * if this node gives way, by freezing or stopping its own instance.
  */
 export function resolveConflict(
   engine: Engine,
@@ -30,8 +31,9 @@ export function resolveConflict(
   noteAbsence(engine, service, reading);
   if (service.state !== 'STARTED' && service.state !== 'STARTING') return false;
   // After a freeze, the reported states may be outdated, because somebody may have moved the
-  // service by hand. Wait a limited time for our own probe before deciding on a conflict. A
-  // node that is starting resources can not probe, and knows without it that they run here.
+  // service by hand. So wait a limited time for our own probe before deciding on a conflict. Do not
+  // wait while an action is running here: no probe is possible then, and this node already knows
+  // that the resources are active.
   const awaitsProbe = service.reprobe.owed !== null && service.plan === null;
   if (awaitsProbe && patienceMs(engine, service) > 0) return false;
   const rival = findRival(engine, service);
@@ -45,14 +47,14 @@ export function resolveConflict(
   // was started by hand, leave both running until the freeze ends.
   const isByHand = service.byHand || !claim.owner;
   if (isByHand && isHandsOff(engine, service)) return false;
-  // A service of class `data` that runs twice is frozen on both nodes. The peer may have frozen its
-  // instance already (FROZEN_START), so the test is "not STARTING" rather than "STARTED".
+  // A service of class `data` that runs on two nodes is frozen on both. The peer may have frozen
+  // its instance already (FROZEN_START), so the test is "not STARTING" rather than "STARTED".
   if (
     service.config.serviceClass === 'data' &&
     service.state === 'STARTED' &&
     claim.state !== 'STARTING'
   ) {
-    freezeDual(engine, service, peer);
+    freezeSplitBrain(engine, service, peer);
     return true;
   }
   if (!outranks(engine, service, rival) && isSenior(engine, service, rival)) {
@@ -61,7 +63,7 @@ export function resolveConflict(
     persistChanged(engine, service);
   }
   if (outranks(engine, service, rival)) {
-    announceOnce(engine, service, peer);
+    reportSplitBrainOnce(engine, service, peer);
     return false;
   }
   // The start on this node is already being undone, so nothing more is done.
@@ -81,7 +83,10 @@ export function resolveConflict(
   return true;
 }
 
-/** When a conflict stops waiting for probes. No answer may come that would wake the service. */
+/**
+ * Returns when `resolveConflict` stops waiting for probe results, or Infinity if it is not waiting.
+ * A timer is needed because the results may never arrive.
+ */
 export function conflictDueMs(engine: Engine, service: ServiceRuntime): number {
   const {state, reprobe} = service;
   const isAsking = reprobe.owed !== null || reprobe.request.isOpen;
@@ -90,7 +95,8 @@ export function conflictDueMs(engine: Engine, service: ServiceRuntime): number {
   return leftMs > 0 ? engine.nowMs + leftMs : Infinity;
 }
 
-function announceOnce(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): void {
+/** Raises the split-brain alarm on the node that keeps the service, once per conflict. */
+function reportSplitBrainOnce(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): void {
   if (service.dual) return;
   service.dual = true;
   const why = cause(
@@ -108,7 +114,8 @@ function announceOnce(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
   announceService(engine, service);
 }
 
-function freezeDual(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): void {
+/** Freezes a service of class `data` that also runs on `peer`, and raises the alarm. */
+function freezeSplitBrain(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): void {
   const why = cause(
     'dual-active',
     `the service runs both here and on ${peer.name}; it is now frozen on this node, ` +

@@ -1,6 +1,21 @@
 /**
- * The writer's part in the record of a service's copies (base/common/copy-record.ts): it turns the
- * reports of the drivers into records, and finds out when the drivers may confirm by one.
+ * Maintains the replication record of a replicated service on its primary. The record serves the
+ * same purpose as Patroni's `/sync` key: it names the primary (the `writer`) and the replicas (the
+ * `copies`), and states that at least `acks` of those replicas have every confirmed write. A
+ * replica is promoted only if the newest record allows it. base/common/copy-record.ts has the full
+ * protocol.
+ *
+ * This file turns the reports of the replication resources (the `feeds`) into new records. It also
+ * decides when the driver may stop waiting for a replica. That is safe only when no node can be
+ * promoted under an older record, so such older records are tracked in `copies.open`.
+ *
+ * There are four kinds of replication:
+ * - `awaited`: commits wait for the replicas until the driver is told otherwise, as in PostgreSQL.
+ * - `mirror`: writes wait for the connected replicas, as in DRBD.
+ * - `agent`: a promotable OCF agent replicates asynchronously.
+ * - `scheduled`: periodic transfers, such as rsync, update the replicas.
+ *
+ * The first two kinds are synchronous, which the code calls `isWhole`.
  */
 
 import {allOf, implies, isComplete, isCoveredBy, isRival} from '../../base/common/copy-record.ts';
@@ -32,11 +47,15 @@ import {
   sendCopies,
 } from '../proof/copy-reports.ts';
 
-const nobody = allOf([]);
+/** The quorum that names no replica. */
+const emptyQuorum = allOf([]);
 
 const copyingOf = ({replica, config}: ServiceRuntime): Copying | null => replica.copyingOf(config);
 
-/** True if the writer never waits for that node. A start there compares the positions. */
+/**
+ * Returns true if the primary never waits for the replica on `node`, because that node is at the
+ * other site. A start on such a node compares replication positions instead of using the record.
+ */
 export function isUnawaited(service: ServiceRuntime, node: NodeName): boolean {
   const {writer = node} = service.replica.record ?? {};
   const staysOnSite = copyingOf(service)?.feeds.every((feed) => feed.staysOnSite) === true;
@@ -44,8 +63,8 @@ export function isUnawaited(service: ServiceRuntime, node: NodeName): boolean {
 }
 
 /**
- * True if no other node could take the service over without losing data, as far as this knows. `to`
- * is the target of a planned move.
+ * Returns true if, as far as this node knows, no other node could take the service over without
+ * losing data. `to` is the target of a switchover, if there is one.
  */
 export function lacksCopy(service: ServiceRuntime, to: NodeName | null = null): boolean {
   const {replica, copies, state} = service;
@@ -54,7 +73,10 @@ export function lacksCopy(service: ServiceRuntime, to: NodeName | null = null): 
   return copies.isCut || (runs(state) ? replica.record?.acks === 0 : replica.ahead !== null);
 }
 
-/** True if the service runs here, and a copy that should have each write is not in the record. */
+/**
+ * Returns true if the service runs here with synchronous replication, and a replica that should be
+ * synchronous is not yet in the record.
+ */
 export function awaitsCopy(engine: Engine, service: ServiceRuntime): boolean {
   if (!runs(service.state) || copyingOf(service)?.isWhole !== true) return false;
   const isBack = (node: NodeName): boolean =>
@@ -64,7 +86,10 @@ export function awaitsCopy(engine: Engine, service: ServiceRuntime): boolean {
   );
 }
 
-/** What the drivers of the writer may confirm by. Nothing while an older record may count. */
+/**
+ * Returns the record that the primary's driver may use to decide which replicas commits wait for.
+ * Returns an empty object while some node could still be promoted under an older record.
+ */
 export function recordToSend(
   engine: Engine,
   service: ServiceRuntime,
@@ -75,21 +100,29 @@ export function recordToSend(
   return {record, ...(record.acks === 0 && {alone: true})};
 }
 
-/** The first record of a start, if its driver confirms writes that must not be lost. */
+/**
+ * Returns the first record of a start, for a service with synchronous replication. Returns an empty
+ * object for any other service.
+ */
 export function firstRecord(engine: Engine, service: ServiceRuntime): Pick<Grounds, 'record'> {
   if (copyingOf(service)?.isWhole !== true) return {};
-  return {record: firstOf(engine, service)};
+  return {record: buildFirstRecord(engine, service)};
 }
 
-function firstOf(engine: Engine, service: ServiceRuntime): CopyRecord {
+function buildFirstRecord(engine: Engine, service: ServiceRuntime): CopyRecord {
   const first = {epoch: service.epoch, version: nextVersion(service), writer: engine.node};
   return {...first, ...allOf(successorsOf(engine, service))};
 }
 
-/** It goes on across starts, so that a node can tell how many records it has missed. */
+/**
+ * Returns the version of the next record. Versions keep increasing across starts, so that a node
+ * can tell how many records it has missed.
+ */
 const nextVersion = ({replica}: ServiceRuntime): number => (replica.record?.version ?? 0) + 1;
 
-/** The living nodes that have all that this node starts on. */
+/**
+ * Returns the reachable peers whose replicas contain all the data on which this node is starting.
+ */
 function successorsOf(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
   const {record} = service.replica;
   const {kind} = copyingOf(service)!;
@@ -99,19 +132,24 @@ function successorsOf(engine: Engine, service: ServiceRuntime): readonly NodeNam
   if (record === null || record.isBlank === true) return kind === 'mirror' ? living : [];
   const isOwn = record.writer === engine.node;
   if (service.ordered.isForced && !isComplete(record, engine.node)) return [];
-  // After a planned move the last transfer has gone to all. A standby of an agent must turn first.
+  // After a switchover with scheduled transfers, the final transfer has updated every replica. This
+  // does not hold for an agent's standbys, which must first attach to the new primary.
   const isHandedOver = kind === 'scheduled' && living.includes(record.writer);
   if (!isOwn && !isHandedOver && !copyingOf(service)!.isWhole) return [];
   return living.filter((node) => isComplete(record, node));
 }
 
-/** Call this BEFORE the plan of a start is saved and run. */
+/**
+ * Prepares the record for a start on this node, and publishes it if the replication kind needs one
+ * from the outset. Call this BEFORE the start action is saved and run.
+ */
 export function beginRecord(engine: Engine, service: ServiceRuntime): void {
   const {copies, replica} = service;
   if (copyingOf(service) === null) return;
-  // An agent can confirm writes before the start has ended, although it is sent no record.
+  // An agent's driver is never given a record. Publish one anyway, because the agent's program can
+  // confirm writes before the start has finished.
   const isAgent = copyingOf(service)!.kind === 'agent';
-  const record = isAgent ? firstOf(engine, service) : firstRecord(engine, service).record;
+  const record = isAgent ? buildFirstRecord(engine, service) : firstRecord(engine, service).record;
   copies.start = {
     before: replica.record,
     successors: successorsOf(engine, service),
@@ -121,15 +159,19 @@ export function beginRecord(engine: Engine, service: ServiceRuntime): void {
   if (record !== undefined) publish(engine, service, record, []);
 }
 
+/** Notes whether the progress of a start means that data may already have been written. */
 export function noteCopyStep(service: ServiceRuntime, {rid, action, phase}: PlanProgress): void {
   const {start} = service.copies;
   const feed = copyingOf(service)?.feeds.find((one) => one.rid === rid);
   if (start === null || feed === undefined || action !== 'start') return;
-  // Nothing writes to a mirror before its start has ended.
+  // Nothing can write to a mirrored disk until that resource has finished starting.
   start.mayHaveWritten ||= feed.kind !== 'mirror' || phase === 'done';
 }
 
-/** A start that has failed before it could write leaves the copies as they were. */
+/**
+ * Restores the previous record after a start that failed before it could write any data, because
+ * such a start has left all replicas unchanged.
+ */
 export function endStart(engine: Engine, service: ServiceRuntime, outcome: PlanOutcome): void {
   const {start} = service.copies;
   const copying = copyingOf(service);
@@ -145,28 +187,36 @@ export function endStart(engine: Engine, service: ServiceRuntime, outcome: PlanO
   publish(engine, service, {...before, epoch: service.epoch + 1, version: 0}, []);
 }
 
-/** Keeps what a probe says about the other copies. A resource that says nothing keeps its word. */
+/**
+ * Stores what each replication resource has reported about the replicas in a probe. If a resource
+ * reports nothing, its previous report remains in effect.
+ */
 export function noteReports(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
   for (const {rid, kind} of copyingOf(service)?.feeds ?? []) {
     const {state, shared, behind, quorum} = probe.resources.find((one) => one.rid === rid) ?? {};
     const isShared = shared === true || (kind === 'mirror' && state === 'up');
-    // Such a word names nobody, so it adds no node that is silent.
+    // A report that the data is `shared` does not name any nodes. Apply it only to nodes that are
+    // reachable or already in the record, so that it never adds an unreachable node.
     const others = otherNodes(engine, service).filter(
       (node) => isLiving(engine, node) || service.replica.record?.copies.includes(node) === true,
     );
-    const report = quorum ?? (behind === true ? nobody : isShared ? allOf(others) : undefined);
+    const report = quorum ?? (behind === true ? emptyQuorum : isShared ? allOf(others) : undefined);
     if (report !== undefined) service.copies.reports.set(rid, report);
   }
 }
 
-/** Writes that wait for a lost replica make a mirror unknown. Such a probe shows no effect yet. */
+/**
+ * Clears `isCut`, the flag for interrupted replication, once a probe has shown the effect of the
+ * interruption. A mirror reports `unknown` while its writes are blocked on a lost replica, and such
+ * a probe leaves the flag set.
+ */
 export function endCut(service: ServiceRuntime, {resources}: ServiceProbe): void {
   const isUnclear = ({rid, kind}: Feed): boolean =>
     kind === 'mirror' && resources.some((one) => one.rid === rid && one.state === 'unknown');
   service.copies.isCut &&= copyingOf(service)?.feeds.some(isUnclear) === true;
 }
 
-/** A scheduled transfer from this node has ended well. */
+/** Notes that a scheduled transfer from this node has succeeded, so its target is up to date. */
 export function onCopied(engine: Engine, copied: Copied): void {
   const service = engine.byName.get(copied.service);
   if (service === undefined || service.replica.record?.writer !== engine.node) return;
@@ -177,7 +227,10 @@ export function onCopied(engine: Engine, copied: Copied): void {
   markDirty(engine, service);
 }
 
-/** Call this whenever the service is reviewed. Returns true if its driver may now relax. */
+/**
+ * Updates the record and announces it to the peers. Call this whenever the service is evaluated.
+ * Returns true if the driver may now wait for fewer replicas than before.
+ */
 export function tendRecord(engine: Engine, service: ServiceRuntime): boolean {
   const copying = copyingOf(service);
   const {copies} = service;
@@ -185,22 +238,26 @@ export function tendRecord(engine: Engine, service: ServiceRuntime): boolean {
   const wasOpen = copies.open.length > 0;
   const before = service.replica.record;
   if (isDown(service.state)) copies.start = null;
-  // The last transfer of a stop counts too.
+  // A stop runs one final scheduled transfer, which must be recorded too.
   const sends =
     service.state === 'STOPPING' &&
     copying?.kind === 'scheduled' &&
     before?.writer === engine.node &&
     before.epoch === service.epoch;
   const isWriter =
-    copying !== null && (runs(service.state) || sends) && write(engine, service, copying);
+    copying !== null && (runs(service.state) || sends) && updateRecord(engine, service, copying);
   sendRecord(engine, service);
   noteStored(engine, service);
   if (!isWriter) return false;
-  settle(engine, service);
+  closeOldRecords(engine, service);
   const isWeaker = before !== null && !implies(service.replica.record!, before);
   return copying.kind === 'awaited' && copies.open.length === 0 && (wasOpen || isWeaker);
 }
 
+/**
+ * Announces a changed record in the heartbeats. If the primary or a pending start is waiting for
+ * the record to be stored, the heartbeat disks and the witness are also accessed at once.
+ */
 function sendRecord(engine: Engine, service: ServiceRuntime): void {
   if (!sendCopies(engine, service)) return;
   announceService(engine, service);
@@ -209,6 +266,7 @@ function sendRecord(engine: Engine, service: ServiceRuntime): void {
   if (isAwaited) readStore(engine);
 }
 
+/** Adopts, saves and announces a new record. `open` lists the older quorums that still matter. */
 function publish(
   engine: Engine,
   service: ServiceRuntime,
@@ -221,19 +279,23 @@ function publish(
   sendRecord(engine, service);
 }
 
-/** Makes the next record of a service that runs here. Returns false if it is not ours to make. */
-function write(engine: Engine, service: ServiceRuntime, copying: Copying): boolean {
+/**
+ * Creates a new record for a service that runs here, if the replicas' state has changed. Returns
+ * false if this node is not entitled to write the record.
+ */
+function updateRecord(engine: Engine, service: ServiceRuntime, copying: Copying): boolean {
   const {replica, copies, owner} = service;
-  const run = runOf(engine, service);
+  const run = nextEpochAndWriter(engine, service);
   if (run === null) return false;
   const {record} = replica;
   const others = otherNodes(engine, service);
   const isNewRun = record?.epoch !== run.epoch || record.writer !== engine.node;
-  // A service of 0.3 has no record. Its next transfer may be hours away.
+  // A service that was started by release 0.3 has no record. Assume that its replicas are up to
+  // date, because the next scheduled transfer may be hours away.
   const found = record === null && copying.kind === 'scheduled' ? others : [];
   const base = isNewRun ? allOf(copies.start?.successors ?? found) : record;
   const feeds = copying.feeds.filter(({kind}) => kind === copying.kind || kind === 'mirror');
-  const quorum = common(feeds.map((feed) => reportOf(engine, service, {feed, base})));
+  const quorum = intersectQuorums(feeds.map((feed) => reportOf(engine, service, {feed, base})));
   if (isNewRun || record.version === 0 || !isSameQuorum(quorum, record)) {
     const known = isNewRun || record.version === 0 ? eachAlone(others) : [record];
     const open = [...copies.open.filter((one) => !isSameQuorum(one, known[0] ?? one)), ...known];
@@ -246,8 +308,11 @@ function write(engine: Engine, service: ServiceRuntime, copying: Copying): boole
   return true;
 }
 
-/** Null if the service runs here, but the record of another writer is the newer one. */
-function runOf(
+/**
+ * Returns the epoch and the writer for the next record of a service that runs here. Returns null if
+ * the newest record belongs to another primary and this node must not replace it.
+ */
+function nextEpochAndWriter(
   engine: Engine,
   service: ServiceRuntime,
 ): Pick<CopyRecord, 'epoch' | 'writer'> | null {
@@ -257,23 +322,26 @@ function runOf(
     return {epoch: service.epoch, writer};
   }
   const isContested = [...service.copies.heard.values()].some((one) => isRival(record, one.record));
-  // If all other nodes are back and leave the service to this one, its copy is the one that counts.
+  // If every other node is reachable and reports the service as down, this node's data is the
+  // authoritative one, so it may replace a record of another primary.
   const yields = (node: NodeName): boolean =>
     isLiving(engine, node) && isDown(claimOf(service, engine.peers.get(node)!)?.state);
   const isLeft = service.state === 'STARTED' && otherNodes(engine, service).every(yields);
   if (record.writer === writer && !(isContested && isLeft)) return {epoch: record.epoch, writer};
-  if (!isLeft || mayBeOvertaken(engine, service)) return null;
+  if (!isLeft || mayHaveNewerPrimary(engine, service)) return null;
   service.copies.start = null;
   service.copies.reports.clear();
   return {epoch: record.epoch + 1, writer};
 }
 
 /**
- * True if the other writer may have started after the lease of this run had ended. Its writes are
- * then the later ones, also if it has stopped since, and has renewed that lease by acknowledging a
- * heartbeat. After a stall it takes a moment until the run counts as ended.
+ * Returns true if another primary may have started after this node's lease expired. That primary's
+ * writes would be newer than ours. This remains so even if it has stopped since, and has renewed
+ * our lease by acknowledging a heartbeat. The result is also true for a short time after a stall of
+ * this daemon, because the daemon does not learn at once whether its lease expired during the
+ * stall.
  */
-function mayBeOvertaken(engine: Engine, service: ServiceRuntime): boolean {
+function mayHaveNewerPrimary(engine: Engine, service: ServiceRuntime): boolean {
   const {guard, config, nowMs} = engine;
   const nodeLease = new NodeLease(engine);
   const isEnded = service.lease.suspension !== null || guard.doomed.has(service.config.name);
@@ -281,14 +349,17 @@ function mayBeOvertaken(engine: Engine, service: ServiceRuntime): boolean {
   return nodeLease.isOver(service) || (nodeLease.bind(service) && (isEnded || hasWoken));
 }
 
-/** `base` counts until the feed has reported. */
+/**
+ * Returns the quorum that one replication resource currently guarantees. `base` is used until that
+ * resource has sent its first report.
+ */
 function reportOf(
   engine: Engine,
   service: ServiceRuntime,
   {feed, base}: {readonly feed: Feed; readonly base: Quorum},
 ): Quorum {
   const {reports, start, heard} = service.copies;
-  const report = reports.get(feed.rid) ?? (feed.isDoubted === true ? nobody : base);
+  const report = reports.get(feed.rid) ?? (feed.isDoubted === true ? emptyQuorum : base);
   const others = otherNodes(engine, service);
   const isNamed = (node: NodeName): boolean => report.copies.includes(node);
   switch (feed.kind) {
@@ -297,25 +368,28 @@ function reportOf(
         others.filter((node) => {
           const peer = engine.peers.get(node)!;
           if (peer.state === 'joining') return isNamed(node);
-          // peer 0.4: it may be 0.3, which does not say whether it follows.
+          // peer 0.4: Such a peer may really run release 0.3, which does not report whether its
+          // standby follows the primary.
           const follows = heard.get(node)?.follows ?? claimOf(service, peer) !== undefined;
           return isAlive(peer) && !peer.leaving && (follows || isNamed(node));
         }),
       );
     case 'scheduled': {
-      // A copy that has got a transfer counts again when its node is back.
+      // A replica that has received a transfer since the start counts again when its node returns.
+      // A replica that has not is dropped when its node goes down.
       const isLost = (node: NodeName): boolean =>
-        isOut(engine, node) && !!start?.successors.includes(node);
+        isNodeDown(engine, node) && !!start?.successors.includes(node);
       const kept = others.filter((node) => isNamed(node) && !isLost(node));
       reports.set(feed.rid, allOf(kept));
       const has = (node: NodeName): boolean =>
         kept.includes(node) || !feed.reaches(engine.node, node);
-      return allOf(others.filter((node) => has(node) && !isOut(engine, node)));
+      return allOf(others.filter((node) => has(node) && !isNodeDown(engine, node)));
     }
     case 'awaited':
     case 'mirror': {
-      // A node that is out misses writes. It counts again only by a new report.
-      const isGone = (node: NodeName): boolean => !others.includes(node) || isOut(engine, node);
+      // A node that is down misses writes, so drop it. Only a new report can add it again.
+      const isGone = (node: NodeName): boolean =>
+        !others.includes(node) || isNodeDown(engine, node);
       if (report.acks < report.copies.length || !report.copies.some(isGone)) return report;
       const rest = allOf(report.copies.filter((node) => !isGone(node)));
       reports.set(feed.rid, rest);
@@ -324,16 +398,19 @@ function reportOf(
   }
 }
 
-/** Positions can not be compared across resources, so several of them need whole copies. */
-function common(reports: readonly Quorum[]): Quorum {
+/**
+ * Combines the quorums of several replication resources into one. Replication positions cannot be
+ * compared across resources, so a replica counts only if it has every write of every resource.
+ */
+function intersectQuorums(reports: readonly Quorum[]): Quorum {
   if (reports.length === 1) return reports[0]!;
   const has = (node: NodeName): boolean =>
     reports.every(({copies, acks}) => acks === copies.length && copies.includes(node));
   return allOf(reports[0]!.copies.filter(has));
 }
 
-/** Forgets the earlier records by which no node can be promoted any more. */
-function settle(engine: Engine, service: ServiceRuntime): void {
+/** Removes from `copies.open` the older records under which no node can be promoted any more. */
+function closeOldRecords(engine: Engine, service: ServiceRuntime): void {
   const {copies, replica} = service;
   if (copies.open.length === 0) return;
   const record = replica.record!;
@@ -346,20 +423,24 @@ function settle(engine: Engine, service: ServiceRuntime): void {
     (isLeasedByMajority(engine.config)
       ? 2 * (peers.filter(sends).length + 1) > peers.length + 1
       : copies.sent?.stored === 'yes') &&
-    // A write that has hung may have arrived after a takeover.
+    // The stored record counts only while this node holds its lease, because a delayed write may
+    // have reached the disk or witness after a takeover.
     !new NodeLease(engine).isOver(service);
   const knows = (peer: PeerRuntime): boolean => {
-    // A node that is out comes back with a new daemon, which needs the word of this node.
-    if (isOut(engine, peer.name)) return true;
+    // A node that is down will return with a new daemon, which promotes nothing until it has
+    // received this node's record.
+    if (isNodeDown(engine, peer.name)) return true;
     if (copies.heard.has(peer.name))
       return (isStored && hasPromisedToRead(engine, service, peer)) || sends(peer);
-    // peer 0.4: it may be 0.3, which reads nothing but the flag.
+    // peer 0.4: Such a peer may really run release 0.3, which ignores records. It learns that its
+    // replica is behind only from the flag `isAhead`.
     const isSent = copies.isAhead && hasHeard(engine, peer, copies.sent?.sequence ?? 0);
     return isComplete(record, peer.name) || (isAlive(peer) && isSent);
   };
   const unaware = peers.filter((peer) => !knows(peer)).map(({name}) => name);
-  // A node that is out may come back, and compare its copy with that of an unaware one.
-  const out = peers.map(({name}) => name).filter((name) => isOut(engine, name));
+  // Include the nodes that are down, because one of them may return and compare its position with
+  // that of a node that is unaware of the new record.
+  const out = peers.map(({name}) => name).filter((name) => isNodeDown(engine, name));
   const mayCount = (one: Quorum): boolean =>
     unaware.some((name) => one.copies.includes(name)) && isCoveredBy(one, [...unaware, ...out]);
   copies.open = copies.open.filter((one) => !implies(record, one) && mayCount(one));
@@ -371,7 +452,8 @@ function isLiving({peers}: Engine, node: NodeName): boolean {
   return peer !== undefined && isAlive(peer);
 }
 
-function isOut({peers}: Engine, node: NodeName): boolean {
+/** Returns true if the node is known to be down: it was declared dead or has shut down cleanly. */
+function isNodeDown({peers}: Engine, node: NodeName): boolean {
   const state = peers.get(node)?.state;
   return state === 'dead' || state === 'left';
 }

@@ -1,6 +1,11 @@
 /**
- * Decides when a running service returns to a node that it prefers. commands/failback.ts then makes
- * the move, like `ha switch`. This file only proposes: it changes no condition of a stop or start.
+ * Decides when a running service fails back, that is, returns to a node that its placement prefers.
+ * The decision is stored in `service.failback.word`, and commands/failback.ts then performs the
+ * move as an ordinary switchover. This file only proposes moves, and changes none of the conditions
+ * for a start or a stop.
+ *
+ * A failback has *not lasted* if the service soon returns to this node. Each such failback doubles
+ * the delay before the next one.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -24,17 +29,23 @@ import {claimOf, type Engine, writable} from '../../state/state.ts';
 import {firstObstacle} from './hand-over.ts';
 import {heldBy, isBusy} from './held.ts';
 
-/** After so many failbacks in a row that did not last, the service stays. */
+/** After this many consecutive failbacks that did not last, the service stays where it is. */
 export const failbackTriesMax = 3;
 const dayMs = 86_400_000;
-/** A failback has lasted if the service stays away for so long. */
+/** A failback has lasted if the service has not returned to this node for this long. */
 const lastedMs = dayMs;
-/** The longest that doubling makes a delay. */
-const patienceMsMax = 3_600_000;
-/** The most records that one stay on this node adds to the journal, apart from the move. */
+/** The upper limit for the exponential backoff of the failback delay. */
+const backoffMsMax = 3_600_000;
+/**
+ * The maximum number of failback records that are written to the journal between two arrivals of
+ * the service on this node. The record of the move itself is not counted.
+ */
 const recordsMax = 16;
 
-/** Says in `service.failback.word` whether and when the service moves. Call it at each review. */
+/**
+ * Decides whether and when the service fails back, and stores the result in
+ * `service.failback.word`. Call this whenever the service is evaluated.
+ */
 export function tendFailback(engine: Engine, service: ServiceRuntime): void {
   const {config, state} = service;
   const failback = writable(service.failback);
@@ -54,14 +65,15 @@ export function tendFailback(engine: Engine, service: ServiceRuntime): void {
   const peers = preferredPeers(engine, service);
   const isMoving = engine.moves.some(({first}) => first === config.name);
   if (peers.length === 0 || isMoving) return;
-  const found = stays(service, peers[0]!.name) ?? targetAmong(engine, service, peers);
+  const found = permanentBlock(service, peers[0]!.name) ?? targetAmong(engine, service, peers);
   if ('cause' in found) failback.word = found;
   else {
     const sinceMs = fit?.node === found.name ? fit.sinceMs : engine.nowMs;
     failback.fit = {node: found.name, sinceMs: Math.max(sinceMs, found.daemonSinceMs)};
-    failback.word = timed(engine, service, found);
+    failback.word = scheduleFailback(engine, service, found);
   }
-  // Not all that counts here is a change of this service, which would wake it.
+  // Set a timer, because some conditions for a failback can change without any event that would
+  // trigger a new evaluation of this service.
   const {cause: why, dueMs} = failback.word;
   if (why.reason === 'failback-due' || (why.reason === 'failback-waits' && peers.some(isAlive))) {
     const againMs = engine.nowMs + engine.config.timing.deadMs;
@@ -70,8 +82,10 @@ export function tendFailback(engine: Engine, service: ServiceRuntime): void {
   notify(engine, service, failback.word);
 }
 
-/** What only an operator ends. */
-function stays({failback, config}: ServiceRuntime, to: NodeName): FailbackWord | null {
+/**
+ * Returns a reason against a failback that only an operator can remove, or null if there is none.
+ */
+function permanentBlock({failback, config}: ServiceRuntime, to: NodeName): FailbackWord | null {
   const {name} = config;
   const word = (why: Cause): FailbackWord => ({cause: why, to, dueMs: null});
   if (failback.isChosen) {
@@ -82,12 +96,16 @@ function stays({failback, config}: ServiceRuntime, to: NodeName): FailbackWord |
   return word(cause('failback-given-up', detail));
 }
 
-function waits({config}: ServiceRuntime, to: NodeName, why: string): FailbackWord {
+/** Builds the decision that the failback to `to` is postponed for the reason `why`. */
+function postponed({config}: ServiceRuntime, to: NodeName, why: string): FailbackWord {
   const detail = `${config.name} does not return to ${to} now: ${why}`;
   return {cause: cause('failback-waits', detail), to, dueMs: null};
 }
 
-/** Only the best node that is up and ready counts, so that the service does not move twice. */
+/**
+ * Returns the peer to fail back to, or the reason to wait. Only the best peer that is up and ready
+ * is considered, so that the service does not have to move twice.
+ */
 function targetAmong(
   engine: Engine,
   service: ServiceRuntime,
@@ -95,17 +113,20 @@ function targetAmong(
 ): PeerRuntime | FailbackWord {
   const reasons = peers.map((peer) => whyUnfit(engine, service, peer));
   const peer = peers[reasons.indexOf(null)];
-  if (peer === undefined) return waits(service, peers[0]!.name, reasons.join('; '));
+  if (peer === undefined) return postponed(service, peers[0]!.name, reasons.join('; '));
   const why = whyHeld(engine, service, peer);
-  return why === null ? peer : waits(service, peer.name, why);
+  return why === null ? peer : postponed(service, peer.name, why);
 }
 
-/** Why the service, or one that must run beside it, has to stay although the peer is ready. */
+/**
+ * Returns why the service or one of its colocated services must stay here although `peer` is ready.
+ * Returns null if the whole group can move.
+ */
 function whyHeld(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): string | null {
   if (engine.isPatching) return 'ha patch is under way';
-  // This node would not take the service back if the start over there failed.
+  // A drained node would not take the service back if the start on the peer failed.
   if (engine.facts.drained !== null) return `${engine.node} is drained`;
-  // Nor could it take the service over if that node failed again.
+  // If the peer failed again, this node could not fence it yet, and so could not take over.
   if (peer.fence.autoAtMs !== null) {
     return `${peer.name} was fenced, and damping forbids to fence it again so soon`;
   }
@@ -116,14 +137,17 @@ function whyHeld(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): st
       heldBy(engine, one) ??
       whyUnready(engine, one, peer.name) ??
       parentElsewhere(one.config.placement, peer.name) ??
-      pushedOut(engine, one, peer.name);
+      whyWouldEvict(engine, one, peer.name);
     if (why !== null) return one === service ? why : `for ${one.config.name}, ${why}`;
   }
   return firstObstacle(engine, group, peer);
 }
 
-/** A preference is no reason to stop another service. */
-function pushedOut(engine: Engine, {config}: ServiceRuntime, node: NodeName): string | null {
+/**
+ * Returns a reason to wait if the move would force another service off `node` through
+ * `hard_anti_affinity`. A mere placement preference does not justify stopping another service.
+ */
+function whyWouldEvict(engine: Engine, {config}: ServiceRuntime, node: NodeName): string | null {
   const other = engine.services.find(
     ({config: {name, placement}}) =>
       placement.hardAntiAffinity.includes(config.name) && isUpState(stateOn(engine, name, node)),
@@ -131,18 +155,23 @@ function pushedOut(engine: Engine, {config}: ServiceRuntime, node: NodeName): st
   return other === undefined ? null : `hard_anti_affinity would stop ${other.config.name} there`;
 }
 
-function timed(engine: Engine, service: ServiceRuntime, {name: to}: PeerRuntime): FailbackWord {
+/** Returns the decision for a failback that has a target, including the time when it is due. */
+function scheduleFailback(
+  engine: Engine,
+  service: ServiceRuntime,
+  {name: to}: PeerRuntime,
+): FailbackWord {
   const {nowMs} = engine;
   const {failback, config} = service;
   const {tries, refused, fit} = failback;
   const leastMs = Math.max(config.failback!.delayMs, engine.config.timing.deadMs);
-  const delayMs = Math.max(leastMs, backoff(leastMs, tries + (refused?.count ?? 0), patienceMsMax));
+  const delayMs = Math.max(leastMs, backoff(leastMs, tries + (refused?.count ?? 0), backoffMsMax));
   const readyMs = Math.max(nowMs, fit!.sinceMs + delayMs);
   const dueMs = opensMs(engine, config.failback!, readyMs);
-  if (dueMs === null) return waits(service, to, 'its failback_window never opens');
+  if (dueMs === null) return postponed(service, to, 'its failback_window never opens');
   const isActive = (one: ServiceRuntime): boolean => one.plan !== null || isBusy(engine, one);
   if (dueMs <= nowMs && [service, ...companionsOf(engine, service)].some(isActive)) {
-    return waits(service, to, 'another action is running');
+    return postponed(service, to, 'another action is running');
   }
   const when =
     dueMs > readyMs
@@ -156,13 +185,18 @@ function timed(engine: Engine, service: ServiceRuntime, {name: to}: PeerRuntime)
   return {cause: cause('failback-due', detail), to, dueMs};
 }
 
-/** The engine counts local time in ms since 1970, as if it were UTC. */
+/**
+ * A calendar without time zones, because the engine represents local time as ms since 1970 in UTC.
+ */
 const plainClock: WallClock = {
   dayOf: (ms) => Math.floor(ms / dayMs),
   momentOf: (day, second) => day * dayMs + second * 1_000,
 };
 
-/** The first moment from `atMs` on that lies in the window. Null if there is none. */
+/**
+ * Returns the first time at or after `atMs` that lies in `failback_window`, or null if the window
+ * never opens.
+ */
 function opensMs({localOffsetMs}: Engine, {window}: FailbackConfig, atMs: number): number | null {
   if (window === undefined) return atMs;
   const fromMs = Math.floor(atMs + localOffsetMs);
@@ -170,6 +204,7 @@ function opensMs({localOffsetMs}: Engine, {window}: FailbackConfig, atMs: number
   return openMs === null ? null : atMs + (openMs - fromMs);
 }
 
+/** Writes the failback decision to the journal and the log, if its reason has changed. */
 function notify(engine: Engine, service: ServiceRuntime, word: FailbackWord): void {
   const {failback, config} = service;
   const {cause: why, to, dueMs} = word;
@@ -182,7 +217,10 @@ function notify(engine: Engine, service: ServiceRuntime, word: FailbackWord): vo
   notice(engine, why.reason === 'failback-given-up' ? 'warning' : 'info', service, why);
 }
 
-/** Counts a failback that has begun, or that the last check has refused. The delay begins anew. */
+/**
+ * Counts a failback that has begun or, if `refusal` is set, one that the final readiness check has
+ * refused. In both cases the failback delay starts over.
+ */
 export function noteFailback(service: ServiceRuntime, refusal: string | null): void {
   const failback = writable(service.failback);
   if (refusal === null) failback.tries += 1;
@@ -190,7 +228,10 @@ export function noteFailback(service: ServiceRuntime, refusal: string | null): v
   failback.fit = failback.word = null;
 }
 
-/** An operator wants the service on this node. One with a `hard_affinity` never moves alone. */
+/**
+ * Records that an operator has chosen this node for the service, which disables failback. A service
+ * with `hard_affinity` is skipped, because it only ever moves with the service that it needs.
+ */
 export function chooseHere(engine: Engine, service: ServiceRuntime): void {
   const {failback, config} = service;
   if (failback.isChosen || config.placement.hardAffinity.length > 0) return;
@@ -198,7 +239,10 @@ export function chooseHere(engine: Engine, service: ServiceRuntime): void {
   persistChanged(engine, service);
 }
 
-/** An operator has taken care of what went wrong. The delay begins anew. */
+/**
+ * Forgets the unsuccessful failbacks, because an operator has dealt with their cause. If there were
+ * any, the failback delay starts over.
+ */
 export function forgetFailbacks(service: ServiceRuntime): void {
   const failback = writable(service.failback);
   if (failback.tries > 0) failback.fit = null;
@@ -207,15 +251,15 @@ export function forgetFailbacks(service: ServiceRuntime): void {
 }
 
 /**
- * Call this when a start begins here, and another node has started the service before. `from` is
- * that node, if it is known.
+ * Updates the failback state when this node begins to start a service that last ran on another
+ * node. `from` is that node, or null if it is unknown.
  */
 export function noteArrival(engine: Engine, service: ServiceRuntime, from: NodeName | null): void {
   const failback = writable(service.failback);
   const last = from === null ? undefined : engine.peers.get(from);
   const isChosen = isOperatorsChoice(engine, service);
   const hasLasted = engine.nowMs - (failback.awayMs ?? engine.nowMs) >= lastedMs;
-  if (isChosen || hasLasted || (last !== undefined && hasLeftByOrder(service, last))) {
+  if (isChosen || hasLasted || (last !== undefined && hasLeftOnPurpose(service, last))) {
     forgetFailbacks(service);
   }
   failback.isChosen = false;
@@ -224,16 +268,16 @@ export function noteArrival(engine: Engine, service: ServiceRuntime, from: NodeN
   persistChanged(engine, service);
 }
 
-/** A drain or a shutdown is no failure of the node. */
-function hasLeftByOrder(service: ServiceRuntime, peer: PeerRuntime): boolean {
+/** Returns true if the service left `peer` because of a drain or a shutdown, and not a failure. */
+function hasLeftOnPurpose(service: ServiceRuntime, peer: PeerRuntime): boolean {
   const hasFailed = service.ready.heard.get(peer.name)?.claim.hasFailed === true;
   return !hasFailed && (peer.left || (isAlive(peer) && (peer.leaving || peer.drained)));
 }
 
 /**
- * True if the service comes here by order, although a preferred node is open. Heartbeats do not say
- * who has ordered a move, but they show each other cause of one. So this also holds for a node of
- * an older release.
+ * Returns true if an operator has sent the service to this node although a preferred node is
+ * available. Heartbeats do not say who requested a move, but they reveal every other cause of one,
+ * so the answer is found by elimination. This also works if the peer runs an older release.
  */
 function isOperatorsChoice(engine: Engine, service: ServiceRuntime): boolean {
   const preferred = preferredPeers(engine, service);
@@ -245,7 +289,8 @@ function isOperatorsChoice(engine: Engine, service: ServiceRuntime): boolean {
   const giver = handedBy(engine, service);
   if (giver === null || giver.drained || giver.leaving) return false;
   if (reachOn(engine, service, giver.name) === 'left') return false;
-  // From a worse node it may be a failback, but that would have gone to the best node.
+  // A handover from a more preferred node cannot be a failback. One from a less preferred node can
+  // be, but a failback would have chosen a better node than this one if any were ready.
   return (
     preferred.includes(giver) || preferred.some((peer) => whyUnfit(engine, service, peer) === null)
   );

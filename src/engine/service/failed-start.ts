@@ -22,7 +22,11 @@ import {handedBy} from '../../ownership/epoch.ts';
  * The reason codes of an automatic retry. If a service leaves START_FAILED with any other reason,
  * an operator or a probe has cleared the failure.
  */
-const byItself: readonly ReasonCode[] = ['failure-forgotten', 'start-again', 'possible-again'];
+const automaticRetryReasons: readonly ReasonCode[] = [
+  'failure-forgotten',
+  'start-again',
+  'possible-again',
+];
 
 /**
  * Counts the service's nodes that are known to be off. When the count grows, a failed start is
@@ -45,7 +49,7 @@ export function noteRetry(
   const {cause} = service;
   const retry = writable(service.retry);
   if (to === 'START_FAILED') noteFailedStart(engine, service, from);
-  else if (from === 'START_FAILED' && !byItself.includes(cause.reason)) {
+  else if (from === 'START_FAILED' && !automaticRetryReasons.includes(cause.reason)) {
     // An operator or a probe has cleared START_FAILED, so the earlier failures are forgotten.
     retry.failures = retry.obstacle = retry.mark = null;
   }
@@ -57,20 +61,32 @@ export function noteRetry(
   if (to !== 'START_FAILED') retry.isLost = cause.reason === 'reservation-lost';
 }
 
-/** Call this with the result of an action, before the state changes. Null for a repair. */
+/**
+ * Stores how a start ended, for the next call of `noteRetry`. Call this with the result of an
+ * action, before the state changes. `ended` is null for a repair.
+ */
 export function noteEnded({retry}: ServiceRuntime, ended: RetryRuntime['ended']): void {
   writable(retry).ended = ended;
 }
 
+/**
+ * Sets or clears the failure mark, which says that the service has failed on this node and that
+ * nothing has shown the cause to be gone. While it is set, this node reports itself as not ready.
+ */
 export function setMark({retry}: ServiceRuntime, mark: RetryRuntime['mark']): void {
   writable(retry).mark = mark;
 }
 
+/**
+ * Creates the entry for a failed stop, which remembers the switchover or restart that it was part
+ * of.
+ */
 function failedStop({config, handTo, ordered}: ServiceRuntime): FailedStop {
   const goal = {successor: config.nodes[handTo - 1] ?? null, isRestart: ordered.kind === 'restart'};
   return {...goal, tries: 0, nextMs: null, left: null, isDue: false};
 }
 
+/** Records why the service entered START_FAILED, and schedules the retry. */
 function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceState): void {
   const {config, ordered} = service;
   const retry = writable(service.retry);
@@ -100,7 +116,8 @@ function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceS
     // - if the service was being moved here, so that the previous node can take it back.
     const mayStay =
       from === 'STARTING' && ordered.kind === null && handedBy(engine, service) === null;
-    // The program of a primary that has crashed runs on as a standby, which the checks look at.
+    // A crashed primary is restarted as a standby, so the regular checks keep watching its program.
+    // A later successful check may therefore clear the failure mark (`isSeen`).
     const isSeen = hasRoles(config) && service.cause.reason === 'resource-failed';
     const hasEnded = service.ailing.size === 0;
     if (!retry.isLost)
@@ -130,6 +147,7 @@ export function reconsider({nowMs}: Engine, service: ServiceRuntime, before: Pac
   if (!waitsForPerson && !retry.isLost) writable(retry).failures = {...failures, nextMs: nowMs};
 }
 
+/** Restores a service's retry state from the data that the previous daemon saved. */
 export function createRetry({tries, marked}: ServiceFacts, nowMs: number): RetryRuntime {
   const detail = 'before this daemon started';
   const mark = marked === true ? {detail, sinceMs: nowMs, isSeen: false} : null;

@@ -1,8 +1,10 @@
 /**
- * Ends STOP_FAILED without an operator: the service is probed often, and its stop is repeated.
+ * Recovers a service from STOP_FAILED without an operator, by probing it frequently and repeating
+ * its stop.
  *
- * The state stays STOP_FAILED during such a stop. In STOPPING the other nodes would count on the
- * lease again, and the guard would have to enforce it with a reset.
+ * The state remains STOP_FAILED while the stop is repeated. If it changed to STOPPING, the other
+ * nodes would again assume that the service ends when this node's lease expires, and the guard (the
+ * process that enforces the lease) might have to reset the node to make that true.
  */
 
 import type {Cause} from '../../base/common/words.ts';
@@ -21,7 +23,10 @@ import {pauseAfter} from './retry-pace.ts';
 /** The probe interval in STOP_FAILED, ms. It applies even if the service is not monitored. */
 const probeMs = 2_000;
 
-/** Call this with each probe of a service that is STOP_FAILED, unless a stop is running. */
+/**
+ * Handles a probe result for a service that is STOP_FAILED and has no stop running. If the service
+ * is down, it leaves STOP_FAILED. Otherwise the stop is repeated when its backoff has passed.
+ */
 export function tendFailedStop(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
   const isDown = probe.verifiable && probe.state === 'down' && !isUnproven(probe);
   if (isDown && !isStopUnconfirmed(engine, service)) {
@@ -35,7 +40,8 @@ export function tendFailedStop(engine: Engine, service: ServiceRuntime, probe: S
   service.probes.planBy(nowMs + probeMs);
   const stop = service.retry.stop!;
   const left = probe.resources.filter(({state}) => state !== 'down').length;
-  // A resource that has ended late may have kept the others busy.
+  // If another resource has gone down since the last probe, retry at once, because that resource
+  // may have been what kept the others from stopping.
   if (left < (stop.left ?? 0)) stop.isDue = true;
   stop.left = Math.min(left, stop.left ?? left);
   stop.nextMs ??= nowMs + pauseAfter(stop.tries, service.config.retry);
@@ -45,7 +51,10 @@ export function tendFailedStop(engine: Engine, service: ServiceRuntime, probe: S
   startPlan(engine, service, {type: 'stop', cause: why});
 }
 
-/** A further stop would only join a process that hangs in the kernel. */
+/**
+ * Returns true if the stop may be repeated automatically. It is not repeated while a process is
+ * stuck in the kernel, for example, because another stop would only hang as well.
+ */
 function mayRepeat(engine: Engine, service: ServiceRuntime, {resources}: ServiceProbe): boolean {
   const {config, leaving, storageFault} = engine;
   if (config.stopFailed === 'latch' || isHandsOff(engine, service)) return false;
@@ -53,14 +62,22 @@ function mayRepeat(engine: Engine, service: ServiceRuntime, {resources}: Service
   return !isStuck && service.side === null && leaving === 'no' && storageFault === null;
 }
 
-/** The service is down at last. A move or a restart that the stop was part of goes on. */
+/**
+ * Ends STOP_FAILED, because the service is finally down. If the failed stop was part of a
+ * switchover or a restart, that operation continues.
+ */
 export function endFailedStop(engine: Engine, service: ServiceRuntime, why: Cause): void {
-  if (!isHandsOff(engine, service)) resume(engine, service, service.retry.stop!);
+  if (!isHandsOff(engine, service)) continueOperation(engine, service, service.retry.stop!);
   service.stopAll = false;
   sendEvent(engine, service, {type: 'probe.done', probed: 'down', cause: why});
 }
 
-function resume(engine: Engine, service: ServiceRuntime, {successor, isRestart}: FailedStop): void {
+/** Continues the switchover or restart that a failed stop had interrupted. */
+function continueOperation(
+  engine: Engine,
+  service: ServiceRuntime,
+  {successor, isRestart}: FailedStop,
+): void {
   const {nodes, flex, orchestrate} = service.config;
   const peer = successor === null || flex !== undefined ? undefined : engine.peers.get(successor);
   const isOpen = peer !== undefined && firstObstacle(engine, [service], peer) === null;

@@ -1,12 +1,16 @@
-/** Whether the checks of a service fail, and for how long. The history dates an outage back. */
+/**
+ * Reports whether a service's health checks are failing, and for how long they have been. The
+ * service history uses the duration to backdate the beginning of an outage.
+ */
 
 import {countsAtAll} from '../../failover/merge-probes.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 
 /**
- * True if the service may be active here, but is suspended, or a resource that it needs is down.
- * While it is STARTED, a check without a clear result counts too.
+ * Returns true if the service may be active on this node but is not fully serving, because it is
+ * suspended or a required resource is down. In the states STARTED and FROZEN_START, an inconclusive
+ * check counts as a failure too.
  */
 export function isUnwell(service: ServiceRuntime): boolean {
   const {state, lease, probe, faults, held, config, plan, progress} = service;
@@ -22,7 +26,10 @@ export function isUnwell(service: ServiceRuntime): boolean {
   return lease.suspension !== null || down.some((one) => countsAtAll(one) && isNeeded(one.rid));
 }
 
-/** For a record. A check that has timed out has failed since it began. */
+/**
+ * Returns for how many ms a required resource has been failing, as a field for a journal record. A
+ * check that timed out counts as failing from the moment when it began.
+ */
 export function failingOf(
   {nowMs}: Engine,
   {probe, faults, config}: ServiceRuntime,

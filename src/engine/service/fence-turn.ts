@@ -1,9 +1,12 @@
 /**
- * Keeps two nodes that have lost contact from fencing each other: says how long this node waits.
+ * Computes how long this node waits before it fences a peer, so that two nodes that have lost
+ * contact do not fence each other. This is the automatic equivalent of Pacemaker's
+ * `priority-fencing-delay`.
  *
- * With a lease, the node that keeps its own while the other's has run out does not wait. Without
- * one, the node that runs more services does not wait, and the other one waits until an `off` of
- * that node would have hit it. A node that has missed its turn goes last.
+ * If the cluster has leases, a node that holds its own lease while the peer's has expired fences at
+ * once. Without leases, the node that runs more services fences at once. The other node waits for
+ * one *turn*, which is the time that the first node needs to power it off. A node that was entitled
+ * to go first but has missed its turn goes last, that is, after the longest possible delay.
  */
 
 import {activeStates, type ServiceState} from '../../base/common/words.ts';
@@ -20,6 +23,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
 import {callsSince} from '../proof/call-times.ts';
 
+/** How much a running service of each class counts when the nodes compare what they run. */
 const weights: Readonly<Record<ServiceClass, number>> = {
   data: 4,
   exclusive: 2,
@@ -27,7 +31,10 @@ const weights: Readonly<Record<ServiceClass, number>> = {
   none: 1,
 };
 
-/** How long this node waits, by what it knows now. Asks etcd for the mark that ends the wait. */
+/**
+ * Returns the fencing delay in ms, based on what this node knows now. As a side effect, it may
+ * request a takeover claim (a `mark`) in the witness, whose acceptance ends the delay early.
+ */
 export function turnMs(engine: Engine, peer: PeerRuntime, turns: Turns): number {
   const {config, node} = engine;
   const {ownMs, peerMs} = callsSince(engine, peer);
@@ -37,11 +44,13 @@ export function turnMs(engine: Engine, peer: PeerRuntime, turns: Turns): number 
   const delayMs = (ownCallMs?: number, peerCallMs?: number): number =>
     (turns > 0 ? biasMs(config, peer.name, ownCallMs) : 0) +
     (turns > 1 ? biasMs(config, node, peerCallMs) : 0);
-  // peer 0.4: it goes by services and timeouts alone.
+  // peer 0.4: Such a peer derives its delay only from the services and the configured timeouts, so
+  // this node must do the same.
   if (isAlive(peer) || !peer.storesClaims) return delayMs();
   if (leasesOf(config).length === 0) return delayMs(ownMs, Math.max(ownMs, peerMs));
   if (turns > 0 && fencesOf(engine, peer.name)[0]?.delayMs != null) return delayMs();
-  // Of two nodes, at most one has no turn to wait for. So that one need not wait for a long lease.
+  // At most one of the two nodes has `turns === 0`, so that node can fence without waiting for the
+  // peer's disk lease to expire.
   const leaseMs = turns === 0 ? 0 : Math.max(0, ...config.disks.map((disk) => disk.leaseMs));
   if (hasLostLease(peerEvidence(engine, peer), {leaseMs, deadMs: config.timing.deadMs})) return 0;
   wantMark(engine, peer);
@@ -49,21 +58,26 @@ export function turnMs(engine: Engine, peer: PeerRuntime, turns: Turns): number 
 }
 
 /**
- * Until when the node that goes first must begin, so that its `off` hits the peer before that sends
- * its own. The peer's dead time began no sooner than the last heartbeat that it has acknowledged.
- * A node is later than that after a stall, or if the links failed in one direction first.
+ * Returns the latest time at which the node that goes first may begin to fence, so that its `off`
+ * command takes effect before the peer sends its own. Returns Infinity if there is no such limit.
+ *
+ * The peer's dead time began no earlier than the last of our heartbeats that it acknowledged, so
+ * the limit is counted from there. This node can miss it after a stall, or if the links failed in
+ * one direction first.
  */
 export function turnEndsMs(engine: Engine, peer: PeerRuntime): number {
   const {config, node, peerView} = engine;
   if (isAlive(peer) || !peer.storesClaims || leasesOf(config).length > 0) return Infinity;
-  // A written delay is the operator's own allowance for this.
+  // If this node's fence device has an explicit `delay`, the operator has chosen the margin.
   if (fencesOf(engine, node)[0]?.delayMs !== null) return Infinity;
   const deadMs = Math.max(...config.links.map((link) => link.deadMs));
   return (peerView.echoSentMs(peer.name) ?? Infinity) + deadMs + skewMs(config.timing);
 }
 
 /**
- * The same for the `off` of that fencing. A device that is slow for us is slow for the peer too.
+ * Returns the latest time at which the node that goes first may send its `off` command. This is
+ * `turnEndsMs` plus the time for the preceding `status` call. A slow device extends the limit,
+ * because a device that is slow for this node is slow for the peer too.
  */
 export function lastOffMs(engine: Engine, peer: PeerRuntime): number {
   const {peerMs} = callsSince(engine, peer);
@@ -73,24 +87,25 @@ export function lastOffMs(engine: Engine, peer: PeerRuntime): number {
 }
 
 /**
- * For how many fencings this node waits. Each node adds up the `weights` of the services that it
- * runs, and of those that the other node runs. The node with the higher total waits for none, and
- * in a tie the one that comes first in `nodes`.
+ * Returns how many turns this node waits before it fences `peer`. Each node adds up the `weights`
+ * of the services that it runs, and of those that the other node runs. The node with the higher
+ * total does not wait. In a tie, the node that comes first in `nodes` does not wait.
  *
- * If the last heartbeats were lost, the two nodes can get different totals. To be safe, a node
+ * If the last heartbeats were lost, the two nodes can compute different totals. To be safe, a node
  * counts one of its own services only if the peer has acknowledged that service's state. So the
  * nodes never both fence at once, but both can conclude that they must wait.
  *
- * In that case their delays must differ, so the later node in `nodes` waits for two. That is not
- * needed if the peer knows of no service here, because it then fences at once. It does not know
- * of those that were taken over from it since it fell silent.
+ * In that case their delays must differ, so the node that comes later in `nodes` waits for two
+ * turns. One turn is enough if the peer knows of no service on this node, because the peer then
+ * fences at once. The peer cannot know of services that this node took over after losing contact
+ * with it.
  */
 export function turnsOf(engine: Engine, peer: PeerRuntime): 0 | 1 | 2 {
   const {config, node} = engine;
   const shared = sharedWith(engine, peer);
   const ranThere = (service: ServiceRuntime): boolean => isActive(claimOf(service, peer)?.state);
-  const own = sum(shared, (service) => holds(service) && hasAcknowledged(service, peer));
-  const theirs = sum(shared, ranThere);
+  const own = totalWeight(shared, (service) => holds(service) && hasAcknowledged(service, peer));
+  const theirs = totalWeight(shared, ranThere);
   const isEarlier = config.nodes.indexOf(node) < config.nodes.indexOf(peer.name);
   if (own > theirs || (own === theirs && isEarlier)) return 0;
   const isIdle = shared.every(
@@ -103,15 +118,20 @@ export function turnsOf(engine: Engine, peer: PeerRuntime): 0 | 1 | 2 {
   return isEarlier || isIdle ? 1 : 2;
 }
 
+/** Returns true if the service is running or starting on this node. */
 export function holds({state}: ServiceRuntime): boolean {
   return state === 'STARTED' || state === 'STARTING';
 }
 
-/** True if the peer may want to fence this node: it is silent, or a stop has failed here. */
+/**
+ * Returns true if the peer may want to fence this node, because the two have lost contact or
+ * because a stop has failed here.
+ */
 export function mayShootBack(engine: Engine, peer: PeerRuntime): boolean {
   return !isAlive(peer) || sharedWith(engine, peer).some(({state}) => state === 'STOP_FAILED');
 }
 
+/** Returns the services that can run on the peer, except for clones of class `none`. */
 function sharedWith({services}: Engine, {name}: PeerRuntime): readonly ServiceRuntime[] {
   return services.filter((one) => one.config.nodes.includes(name) && !needsNoProof(one));
 }
@@ -125,7 +145,8 @@ function isActive(state: ServiceState | undefined): boolean {
   return state !== undefined && activeStates.includes(state);
 }
 
-function sum(
+/** Adds up the `weights` of the services for which `runs` is true. */
+function totalWeight(
   services: readonly ServiceRuntime[],
   runs: (service: ServiceRuntime) => boolean,
 ): number {

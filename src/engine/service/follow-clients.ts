@@ -1,8 +1,8 @@
 /**
- * Moves a service if its clients can not reach it on this node. This is a planned move, like
- * `ha switch`. It happens after clients have been unable to reach this node for some time, while
- * they could reach another node of the service. This waiting time doubles after each such move. The
- * service moves back only with `failback = auto`.
+ * Moves a service if its clients cannot reach it on this node. The move is an automatic switchover.
+ * It happens after clients have been unable to reach this node for some time, while they could
+ * reach another node of the service. This waiting time doubles after each such move. The service
+ * moves back only with `failback = auto`.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -19,10 +19,10 @@ import type {Engine} from '../../state/state.ts';
 import {heldBy, isBusy} from './held.ts';
 import {trackFault} from '../../state/tracking.ts';
 
-/** The longest wait before a move, ms. */
+/** The longest wait before a move, in ms. */
 const patienceMsMax = 3_600_000;
 
-/** Moves the service if its clients can not reach it here. Called for a service that runs here. */
+/** Moves a service that runs on this node if its clients cannot reach it here. */
 export function followClients(engine: Engine, service: ServiceRuntime): void {
   const {reach} = service;
   if (service.state !== 'STARTED' || engine.moves.length > 0) return;
@@ -41,8 +41,8 @@ export function followClients(engine: Engine, service: ServiceRuntime): void {
   // - when clients became unable to reach this node (`reach.sinceMs`),
   // - when the service started here (`service.sinceMs`).
   const servedMs = reach.heard.get(next)?.sinceMs ?? engine.nowMs;
-  // `service.sinceMs` matters if an operator starts the service here on purpose, while clients can
-  // not reach this node. The service then stays for the full delay, instead of moving away at once.
+  // `service.sinceMs` matters if an operator starts the service here on purpose, while clients
+  // cannot reach this node. The service then stays for the full delay, instead of moving at once.
   const outMs = Math.max(reach.sinceMs, service.sinceMs);
   const dueMs = Math.max(outMs, servedMs) + patienceMs(engine, service);
   if (engine.nowMs < dueMs) {
@@ -58,8 +58,9 @@ export function followClients(engine: Engine, service: ServiceRuntime): void {
 /**
  * Returns how many ms to wait before moving the service to a node that clients can reach. The wait
  * doubles with each recent move. It is at least one dead time, because the same fault could have
- * cut off the target node too, and the target needs that long to notice and report the fault. A
- * check has its own count of failures against flapping, so its wait grows only up to `hold_down`.
+ * cut off the target node too, and the target needs that long to notice and report the fault. If
+ * the cause is a failed `[track#N]` check, the wait grows only up to `hold_down`, because such a
+ * check already has its own failure threshold against flapping.
  */
 function patienceMs({nowMs, config}: Engine, service: ServiceRuntime): number {
   const {reach} = service;
@@ -69,6 +70,7 @@ function patienceMs({nowMs, config}: Engine, service: ServiceRuntime): number {
   return Math.max(leastMs, backoff(leastMs, movesKept(nowMs, reach), mostMs));
 }
 
+/** Records and begins the switchover to the node with the index `target` in `nodes`. */
 function move(engine: Engine, service: ServiceRuntime, target: number): void {
   const {reach, config} = service;
   const to = config.nodes[target]!;
@@ -94,13 +96,14 @@ function move(engine: Engine, service: ServiceRuntime, target: number): void {
   notice(engine, 'warning', service, why);
   noteMove(engine, service);
   noteLeaving(service, true);
-  // A restart in place may wait for the very link that is lost.
+  // Cancel a running repair, because it may be waiting for the very link that has failed.
   abortPlan(engine, service);
   moveAway(engine, service, {to, why, order: null});
 }
 
 /**
- * Returns the best node that is known to be reachable by clients, or the reasons why there is none.
+ * Returns the index in `nodes` of the best node that clients are known to reach. If there is no
+ * such node, returns a text with the reasons.
  */
 function betterNode(engine: Engine, service: ServiceRuntime): number | string {
   const reasons: string[] = [];

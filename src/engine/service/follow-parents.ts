@@ -1,4 +1,8 @@
-/** The child's side of the order: it stops when a parent goes down, and comes back after it. */
+/**
+ * Stops a service when a service that it depends on goes down, and starts it again afterwards. A
+ * service lists the services that it depends on in `parents`, and is then their *child*. This file
+ * implements the child's side of that ordering, and children-first.ts implements the parent's side.
+ */
 
 import {tiesToParents} from '../../config/service/order.ts';
 import {isDisasterNode} from '../../config/times/sites.ts';
@@ -15,7 +19,10 @@ import {awaitsItsMove, keepsOrder} from './children-first.ts';
 import {sendEvent} from './machine.ts';
 import {abortPlan} from './plans.ts';
 
-/** Stops a service that runs or starts without its parent. An unknown parent stops nothing. */
+/**
+ * Stops a running or starting service if one of its parents is down or stopping. A parent whose
+ * state is unknown does not cause a stop.
+ */
 export function followParents(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   const {state, plan, config, freeze} = service;
   if ((state !== 'STARTED' && state !== 'STARTING') || plan?.aborted === true) return;
@@ -27,7 +34,8 @@ export function followParents(engine: Engine, service: ServiceRuntime, reading: 
     const isFree =
       freeze === null && keepsOrder(engine, engine.node) && !awaitsItsMove(engine, config);
     if (parent === 'unknown' || !isFree) {
-      // A proof comes with time, not with a change of state that would wake the service.
+      // Check again after one heartbeat interval. A timer is needed because the parent can become
+      // known to be down without any state change, for example when its node's lease expires.
       service.relativesDueMs = engine.nowMs + engine.config.timing.beatMs;
       continue;
     }
@@ -42,7 +50,11 @@ export function followParents(engine: Engine, service: ServiceRuntime, reading: 
   }
 }
 
-/** Brings a child back that no rule would start: nobody has ordered it to stay down. */
+/**
+ * Restarts a service that the daemon itself stopped (`resumes`), for example because its parent
+ * went down. This is needed only if the normal start rules would not start the service, as with
+ * `orchestrate = no`. The restart is justified because no operator asked for the stop.
+ */
 export function resumeChild(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   if (service.resumes !== true) return;
   const {config} = service;

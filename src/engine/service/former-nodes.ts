@@ -25,6 +25,9 @@ export function keepHolders(engine: Engine, service: ServiceRuntime): void {
   if (wanted.join() !== config.nodes.join()) service.config = {...config, nodes: wanted};
 }
 
+/**
+ * Returns true if `node`, which the service no longer lists, may still run or start the service.
+ */
 function mayHold(engine: Engine, service: ServiceRuntime, node: NodeName): boolean {
   if (node === engine.node) {
     const {state} = service;
@@ -32,15 +35,15 @@ function mayHold(engine: Engine, service: ServiceRuntime, node: NodeName): boole
   }
   const peer = engine.peers.get(node);
   if (peer === undefined) return false;
-  if (service.config.nodes.includes(node) && mayStartByOldFiles(engine, peer)) return true;
+  if (service.config.nodes.includes(node) && mayStartByOldConfig(engine, peer)) return true;
   const claim = claimOf(service, peer);
   // The removed node has not reported this service to this daemon. If our saved state says that the
   // service last ran there (`holder`), keep the node in the list. Drop the node once it is alive
   // and has reported all its services, or once another node runs the service.
   if (claim === undefined)
     return service.holders.last === node && !(isAlive(peer) && peer.complete);
-  // A node that was removed from the configuration stays in the service's node list while it hands
-  // the service over. Only its heartbeats say which node is to receive the service.
+  // A removed node stays in the service's node list while it hands the service over, because only
+  // its heartbeats say which node is to receive the service.
   if (claim.handTo !== 0 && isAlive(peer)) return true;
   return activeStates.includes(claim.state) || (claim.state === 'UNKNOWN' && claim.owner);
 }
@@ -49,7 +52,7 @@ function mayHold(engine: Engine, service: ServiceRuntime, node: NodeName): boole
  * True if the peer's last heartbeat showed a different configuration. That configuration may still
  * allow the peer to start the service.
  */
-function mayStartByOldFiles({config}: Engine, peer: PeerRuntime): boolean {
+function mayStartByOldConfig({config}: Engine, peer: PeerRuntime): boolean {
   const isKnown = peer.incarnation !== 0 && !peer.left && !isOff(peer);
   return isKnown && peer.configDigest !== config.digest;
 }

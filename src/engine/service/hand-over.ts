@@ -1,7 +1,8 @@
 /**
- * Handles a planned move. The active node stops the service, confirms the stop with a probe, and
- * then announces the target node. The target starts the service as if an operator had requested the
- * start, so this also works for a service that does not start automatically.
+ * Handles a switchover, which the code calls a handover. The active node stops the service,
+ * confirms the stop with a probe, and announces the target node in its heartbeats (`handTo`). The
+ * target starts the service as if an operator had requested the start, so this also works for a
+ * service that does not start automatically.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -34,20 +35,20 @@ import {byScore, unreadyText} from '../placement/ready-nodes.ts';
 import {heldThing} from '../../ownership/things-free.ts';
 
 /**
- * Begins a planned move of the service to another node. `target` is that node's index in `nodes`.
- * This function only records the move: the caller must stop the service.
+ * Begins a switchover of the service to another node. `target` is that node's index in `nodes`.
+ * This function only records the switchover, and the caller must stop the service.
  */
 export function handOver(engine: Engine, service: ServiceRuntime, target: number): void {
   const budgetMs = service.config.resources.reduce((sum, r) => sum + r.stopMs + r.startMs, 30_000);
-  // A planned move resets the rate limit on automatic takeovers.
+  // A switchover resets the rate limit on automatic takeovers.
   service.takenOverAtMs = null;
   service.handTo = target + 1;
   service.handUntilMs = engine.nowMs + budgetMs;
 }
 
 /**
- * Cancels a planned move because the next node can not take the service. The service is started
- * here again, even if it does not normally start automatically.
+ * Cancels a switchover because the target node cannot take the service. The service is started here
+ * again, even if it does not normally start automatically.
  */
 export function withdrawHandOver(engine: Engine, service: ServiceRuntime): void {
   if (service.handTo === 0) return;
@@ -56,7 +57,7 @@ export function withdrawHandOver(engine: Engine, service: ServiceRuntime): void 
 }
 
 /**
- * Ends a planned move: this node stops announcing a target node. From now on, the usual rules
+ * Ends a switchover, so that this node stops announcing a target node. From now on, the usual rules
  * decide where the service starts.
  */
 export function endHandOver(engine: Engine, service: ServiceRuntime): void {
@@ -66,9 +67,9 @@ export function endHandOver(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Chooses the next node for a planned move, and returns its index in `nodes`. If no node can take
- * the service, returns a refusal that gives the reason for each node. `worst` is the worst
- * readiness that will do.
+ * Chooses the target of a switchover, and returns its index in `nodes`. If no node can take the
+ * service, returns a refusal that gives the reason for each node. `to` is the requested target, if
+ * any, and `worst` is the lowest readiness level that is acceptable for the target.
  */
 export function chooseTarget(
   engine: Engine,
@@ -115,7 +116,10 @@ export function chooseTarget(
   return answer(exitCodes.failed, `no node can take ${name}: ${why}${way}${forced}`);
 }
 
-/** The nodes that a move could go to, the best one first. The other site needs to be named. */
+/**
+ * Returns the possible targets of a switchover, the best one first. A node at the other site is
+ * included only if `to` names it.
+ */
 export function targetsOf(
   engine: Engine,
   service: ServiceRuntime,
@@ -127,6 +131,9 @@ export function targetsOf(
     .flatMap((node) => engine.peers.get(node) ?? []);
 }
 
+/**
+ * Returns why the node is not ready for some service in `group`, or null if it is ready for all.
+ */
 function firstUnready(
   engine: Engine,
   group: readonly ServiceRuntime[],
@@ -151,7 +158,7 @@ function aloneText({config: {name, nodes}}: ServiceRuntime, site: readonly NodeN
     : `${alone} at this site. To move it to the other site: ha switch ${name} --to ${other}`;
 }
 
-/** Returns why `peer` can not take all services that move together. Null if it can. */
+/** Returns why `peer` cannot take all services in `group`, which move together. Null if it can. */
 export function firstObstacle(
   engine: Engine,
   group: readonly ServiceRuntime[],
@@ -177,7 +184,7 @@ export function firstObstacle(
 }
 
 /**
- * Checks that `target` has the same configuration as the other living nodes of the service. If not,
+ * Checks that `target` has the same configuration as the service's other reachable nodes. If not,
  * `target` would refuse to start the service, and a move would leave the service down. Returns the
  * message for that case, or null.
  */
@@ -198,8 +205,8 @@ function skewBarrier(engine: Engine, service: ServiceRuntime, target: NodeName):
 
 /**
  * Returns why `target` could not start the service after a move. For example, a third node is
- * silent, and there is no proof that it does not run the service. Null if nothing prevents the
- * start.
+ * unreachable, and there is no proof that it does not run the service. Returns null if nothing
+ * prevents the start.
  */
 function barrierFor(engine: Engine, service: ServiceRuntime, target: NodeName): string | null {
   const why = skewBarrier(engine, service, target) ?? rivalFor(engine, service.config.name, target);
@@ -227,7 +234,7 @@ function barrierFor(engine: Engine, service: ServiceRuntime, target: NodeName): 
 }
 
 /**
- * Returns why `peer` can not take the service. If the peer is not alive, the text gives only the
+ * Returns why `peer` cannot take the service. If the peer is not alive, the text gives only the
  * state of the peer, because what it last reported about the service may be outdated.
  */
 function whyNoCandidate(service: ServiceRuntime, peer: PeerRuntime): string {

@@ -1,11 +1,17 @@
-/** What keeps a running service from a move that no operator has ordered. */
+/**
+ * Checks whether the daemon may move a running service on its own initiative, for example for a
+ * failback or because clients cannot reach this node.
+ */
 
 import {neededBy} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {stopRefusal} from './stop-conditions.ts';
 
-/** Returns why the service must not move to any other node. Null if it may, unless it is busy. */
+/**
+ * Returns why the service must not be moved automatically to any other node, or null if nothing
+ * forbids a move. Callers must also check `isBusy`.
+ */
 export function heldBy(engine: Engine, service: ServiceRuntime): string | null {
   const {config, facts, leaving, storageFault, nowMs, stall} = engine;
   const {name, orchestrate} = service.config;
@@ -23,11 +29,15 @@ export function heldBy(engine: Engine, service: ServiceRuntime): string | null {
   return neededBy(engine, service, {moves: true}) ?? stopRefusal(service, false)?.text ?? null;
 }
 
+/**
+ * Returns true if a command, action or move is in progress, so that an automatic move must wait.
+ */
 export function isBusy({orders, moves}: Engine, service: ServiceRuntime): boolean {
   const {plan, side, ordered, handTo, leftover, freezeAfterStart, dual} = service;
   const isAsked = [...orders.values()].some((order) => order.service === service.config.name);
   const isPlanned = plan !== null && !plan.repair;
-  // An address may wait for an interface that stays down.
+  // The re-adding of an IP address does not count, because it may wait indefinitely for an
+  // interface that stays down.
   const isBeside = side !== null && side.purpose !== 'address';
   const isActive = isPlanned || isBeside || ordered.kind !== null || leftover !== null;
   const isChanging = freezeAfterStart !== null || dual || handTo !== 0;

@@ -34,7 +34,9 @@ export function enterLeftovers(
   }
 }
 
-/** The time for a server to do what it was ordered just before the daemon exited. */
+/**
+ * How long a server may need to finish a request that it got just before the daemon exited, in ms.
+ */
 const settlesMs = 5_000;
 
 /**
@@ -48,13 +50,16 @@ export function interruptedPlan(
   facts: ServiceFacts,
 ): ServiceRuntime['interrupted'] {
   if (facts.underWay === null || facts.bootId !== engine.bootId) return null;
-  // No daemon that knows such a type leaves a program unrecorded.
+  // For a resource type with `endsWithDaemon`, the daemon itself drives each action and records
+  // every program that it launches, so no unknown script can still be running. A short wait is
+  // enough in that case.
   const limitMs = service.resources.some((one) => traitsOf(one).endsWithDaemon === true)
     ? settlesMs
     : service.resources.reduce((sum, one) => sum + one.startMs + one.stopMs, 0);
   return {kind: facts.underWay, untilMs: engine.nowMs + limitMs, isCut: false};
 }
 
+/** Handles the daemon's report that a leftover action has ended, or that it cannot be ended. */
 export function onLeftover(engine: Engine, input: Input & {readonly type: 'leftover'}): void {
   const service = engine.byName.get(input.service);
   const known = service?.leftover ?? null;
@@ -66,7 +71,7 @@ export function onLeftover(engine: Engine, input: Input & {readonly type: 'lefto
   }
   service.leftover = null;
   const {kind} = known;
-  // A task does not change the state of its service.
+  // The kind `run` is a task, which does not change the state of its service.
   if (service.interrupted !== null && kind !== 'run') {
     const isCut = input.state === 'ended';
     service.interrupted = {kind, untilMs: engine.nowMs, isCut};
@@ -78,6 +83,7 @@ export function onLeftover(engine: Engine, input: Input & {readonly type: 'lefto
   requestProbe(engine, service);
 }
 
+/** Records that a leftover action cannot be terminated, and raises an alarm if that is new. */
 function noteLingering(engine: Engine, service: ServiceRuntime, now: LeftoverRuntime): void {
   const isNews = service.leftover?.detail !== now.detail;
   service.leftover = now;
@@ -127,10 +133,10 @@ export function waitsForLeftover(service: ServiceRuntime): Cause | null {
 }
 
 /**
- * True if the service must be stopped after an interrupted action. There are four cases:
+ * Returns true if the service must be stopped after an interrupted action. There are four cases:
  * - Some of its resources are up, and others are down.
  * - The action was a stop, and nothing proves that the program has ended.
- * - This daemon has killed the scripts of the action, and the service can not be probed.
+ * - This daemon has killed the scripts of the action, and the service cannot be probed.
  * - This daemon has killed the scripts of a stop, and all resources are still up.
  */
 export function mustTakeDown(

@@ -1,7 +1,11 @@
 /**
- * Connects the engine with the state machines of the services. This file sends an event to a state
- * machine, records the new state, and starts the actions that follow. No other file changes the
+ * Connects the engine with the XState machines of the services. This file sends an event to a state
+ * machine, records the new state, and begins the actions that follow. No other file changes the
  * state of a service.
+ *
+ * A machine requests a start or a stop by emitting an *intent*. It emits a start intent only in
+ * response to a *proposal*, an event whose guards check all the conditions for a start
+ * (permits.ts).
  */
 
 import {createActor} from 'xstate';
@@ -30,7 +34,7 @@ export function createServiceActor(input: ServiceInput, intents: ServiceIntent[]
   return startActor(createActor(serviceMachine, {input}), intents);
 }
 
-/** Starts a state machine whose requests are collected in `intents`. */
+/** Starts a state machine, and collects the intents that it emits in `intents`. */
 export function startActor(actor: ServiceActor, intents: ServiceIntent[]): ServiceActor {
   actor.on('start', (intent) => intents.push(intent));
   actor.on('stop', (intent) => intents.push(intent));
@@ -38,7 +42,9 @@ export function startActor(actor: ServiceActor, intents: ServiceIntent[]): Servi
   return actor;
 }
 
-/** Sends one event. Returns true if the state machine has changed. */
+/**
+ * Sends one event to the service's state machine. Returns true if the machine's state has changed.
+ */
 export function sendEvent(engine: Engine, service: ServiceRuntime, event: ServiceEvent): boolean {
   const before = service.actor.getSnapshot();
   const from = service.state;
@@ -50,8 +56,9 @@ export function sendEvent(engine: Engine, service: ServiceRuntime, event: Servic
     return false;
   }
   const to = stateOf(after);
-  if (to !== from) enter(engine, service, {from, to, cause: event.cause});
-  // Only a proposal can lead to a start, so the intent is a stop. `beginStop` saves the state.
+  if (to !== from) applyTransition(engine, service, {from, to, cause: event.cause});
+  // Only a proposal can lead to a start, so any intent here is a stop. In that case `beginStop`
+  // saves the state.
   if (engine.intents.splice(0).length === 0) persistChanged(engine, service);
   else beginStop(engine, service, from, event.cause);
   markDirty(engine, service);
@@ -60,7 +67,7 @@ export function sendEvent(engine: Engine, service: ServiceRuntime, event: Servic
 
 /**
  * Proposes the start of the whole service, and carries out what the state machine decides.
- * `reasonFor` words the step to START_READY or STARTING.
+ * `reasonFor` supplies the journal's reason for a transition to START_READY or STARTING.
  */
 export function sendProposal(request: StartRequest, reasonFor: (to: ServiceState) => Cause): void {
   const {engine, service} = request;
@@ -69,29 +76,40 @@ export function sendProposal(request: StartRequest, reasonFor: (to: ServiceState
   const to = stateOf(service.actor.getSnapshot());
   if (to === from) return;
   const why = to === 'STOPPED' ? request.refusal!.cause : reasonFor(to);
-  enter(engine, service, {from, to, cause: why});
+  applyTransition(engine, service, {from, to, cause: why});
   if (permit === null) persistChanged(engine, service);
   else startPlan(engine, service, {type: 'start', cause: why, permit});
   markDirty(engine, service);
 }
 
-/** Proposes to resume a suspended service. Returns the permit if the state machine agrees. */
+/**
+ * Proposes to resume a service that the guard has suspended. Returns the permit to resume it if the
+ * state machine agrees, and otherwise null.
+ */
 export function sendResume(request: StartRequest, why: Cause): Permit | null {
   const {engine, service} = request;
   const permit = propose('resume', request);
   if (permit === null) return null;
-  enter(engine, service, {from: 'UNKNOWN', to: stateOf(service.actor.getSnapshot()), cause: why});
+  applyTransition(engine, service, {
+    from: 'UNKNOWN',
+    to: stateOf(service.actor.getSnapshot()),
+    cause: why,
+  });
   markDirty(engine, service);
   return permit;
 }
 
-function enter(
+/**
+ * Does the engine's bookkeeping for a state transition, and records and announces the transition.
+ */
+function applyTransition(
   engine: Engine,
   service: ServiceRuntime,
   change: {readonly from: ServiceState; readonly to: ServiceState; readonly cause: Cause},
 ): void {
   const {from, to} = change;
-  // A stop may wait for the children, and the service is probed meanwhile.
+  // Keep the next check scheduled across the transition, because a stop may have to wait for
+  // dependent services, and the service is still probed during that wait.
   const checkMs = Math.min(nextCheckMs(service), service.probes.dueMs);
   followMachine(service);
   if (checkMs < Infinity) service.probes.planAt(checkMs);
@@ -106,7 +124,8 @@ function enter(
   // declaration or a stop can take the service out of UNKNOWN or STOP_FAILED.
   const isDoubt = (state: ServiceState): boolean => state === 'UNKNOWN' || state === 'STOP_FAILED';
   if (isDoubt(from) && to !== 'STOPPING' && !isDoubt(to)) service.leftover = null;
-  // An operator has declared the state while a failed stop was being repeated.
+  // The service has left STOP_FAILED, for example because an operator declared its state, so cancel
+  // any repeated stop that is still running.
   if (from === 'STOP_FAILED' && to !== 'STOPPING') {
     abortPlan(engine, service);
     service.plan = service.progress = null;
@@ -131,7 +150,7 @@ function enter(
   if (to === 'START_FAILED' || to === 'STOP_FAILED') withdrawStart(service);
   if (from === 'STOPPING' && to !== 'STOP_FAILED') service.stopAll = false;
   if (isDown(to) && from !== 'UNKNOWN') forgetHeld(service);
-  // The service is up, so an order to start it is fulfilled.
+  // The service is up, so any pending request to start it is fulfilled.
   if (to === 'STARTED') service.ordered.end();
   if (to === 'STARTED' && from === 'STARTING') {
     service.restarts.clear();
@@ -151,6 +170,10 @@ export function ranHere(engine: Engine, service: ServiceRuntime): boolean {
   return service.owner && wasStartedHere(engine, service);
 }
 
+/**
+ * Notes whether a service that has become STARTED was merely found running by a probe, and whether
+ * somebody started it by hand.
+ */
 function noteFound(engine: Engine, service: ServiceRuntime, from: ServiceState): void {
   if (from === 'UNKNOWN') {
     service.announcement.noteFound(!ranHere(engine, service));
@@ -171,7 +194,9 @@ function forgetHeld({held, config}: ServiceRuntime): void {
   for (const rid of held) if (!standby.has(rid)) held.delete(rid);
 }
 
-/** Saves what the next daemon must know: failures, freezes and the last completed action. */
+/**
+ * Updates the fields that are saved for the next daemon: failures and the last completed action.
+ */
 function rememberOutcome(
   engine: Engine,
   service: ServiceRuntime,
@@ -181,13 +206,14 @@ function rememberOutcome(
   noteRetry(engine, service, {from, to});
   const runs = to === 'STARTED' || to === 'FROZEN_START';
   const rests = isDown(to);
-  // If the service runs here, forget that another node ran it (`holder`).
+  // If the service runs here, forget that another node ran it.
   //
   // Then update `lastAction`, if the service runs or is stopped. The exception is a change from
-  // UNKNOWN to a stopped state: no stop has run in that case, a probe only found the service down.
+  // UNKNOWN to a stopped state, because a probe only found the service down and no stop has run.
   if (runs) service.holders.forgetLast();
   service.isUnseen &&= !runs;
-  // What a failed start has left is owed its stop like anything else that was started here.
+  // A start that failed and could not be rolled back counts as `started`, so that the resources it
+  // left behind get a real stop.
   const isLeft = to === 'STOP_FAILED' && from === 'STARTING';
   if (!runs && !isLeft && (!rests || from === 'UNKNOWN')) return;
   service.lastAction = rests ? 'stopped' : 'started';

@@ -1,7 +1,8 @@
 /**
  * Handles a service that an operator has moved by hand, without the daemon. The daemons start
- * nothing. The new node reports the service as running, and the old one reports it as stopped,
- * after the stop that it owes (owed-stop.ts).
+ * nothing in this case. The new node reports the service as running, and the old node reports it as
+ * stopped. The old node may first run the service's stop commands, because a failed check alone
+ * does not prove that a program has ended (owed-stop.ts).
  *
  * To find out where the service runs, the daemons probe it again, because an earlier report could
  * be from before the move.
@@ -24,19 +25,20 @@ import type {Refusal} from '../../ownership/refusal.ts';
 import {livingPeers} from '../../ownership/start-request.ts';
 import {takeOwnership} from '../../ownership/epoch.ts';
 
-/** The pause between two probes of a service that is sought, ms. */
+/** The probe interval while the other nodes are checking whether they run the service, in ms. */
 const soughtMs = 1_000;
 
 /**
- * True if an operator has frozen the service, this node or the cluster. Then the daemon must not
- * change the service.
+ * Returns true if an operator has frozen the service, this node or the cluster. The daemon must not
+ * change the service during a freeze.
  */
 export function isHandsOff({facts}: Engine, {freeze}: ServiceRuntime): boolean {
   return freeze !== null || facts.frozen !== null || facts.clusterFrozen !== null;
 }
 
 /**
- * Call this when a probe finds the service running, but an operator or another program started it.
+ * Adopts a service that a probe has found running although this daemon did not start it. If a peer
+ * also reports that it runs the service, all nodes are asked to probe it again.
  */
 export function onFoundRunning(engine: Engine, service: ServiceRuntime): void {
   const peers = [...engine.peers.values()];
@@ -54,8 +56,8 @@ export function onFoundRunning(engine: Engine, service: ServiceRuntime): void {
 
 /**
  * Marks the service as stopped here if it was moved to another node by hand. That is assumed if the
- * service should be running here according to its state, but our probe finds it down, and a living
- * peer claims to run the service.
+ * service should be running here according to its state, but our probe finds it down, and a
+ * reachable peer reports that it runs the service.
  */
 export function leaveMoved(engine: Engine, service: ServiceRuntime): void {
   const {state, plan, probe, reprobe} = service;
@@ -67,17 +69,17 @@ export function leaveMoved(engine: Engine, service: ServiceRuntime): void {
   if (owner === undefined) return;
   const why = cause('found-stopped', `the service is down here, and runs on ${owner.name}`);
   notice(engine, 'info', service, why);
-  // If the daemon over there has started it, nobody has moved it by hand. Then a freeze of this
-  // node does not save it the stop, just as it would not if the probe reported "up" (conflict.ts).
+  // If the peer's daemon started the service, this was a takeover and not a manual move. The stop
+  // then runs even if this node is frozen, as it would in a split brain (conflict.ts).
   const isTakenOver = state === 'STARTED' && claimOf(service, owner)?.owner === true;
-  leaveStopped(engine, service, {why, mayStop: isTakenOver || !isHandsOff(engine, service)});
+  markStopped(engine, service, {why, mayStop: isTakenOver || !isHandsOff(engine, service)});
 }
 
 /**
  * Handles the first probe after a freeze has ended. An operator may have stopped the service by
  * hand during the freeze, while the daemon still counted it as running. If the probe shows for
- * certain that the service is down, it gets the stop that it is owed, its state becomes STOPPED,
- * and the result is true. The service can then be started as usual if no other node runs it.
+ * certain that the service is down, this function runs its stop commands if necessary, lets it
+ * become STOPPED, and returns true. It can then be started as usual if no other node runs it.
  */
 export function isFoundStopped(
   engine: Engine,
@@ -87,12 +89,13 @@ export function isFoundStopped(
   if (!service.reprobe.isThawed || isHandsOff(engine, service) || !isDownForSure(probe))
     return false;
   const why = cause('found-stopped', 'the service was found stopped here after the freeze ended');
-  return leaveStopped(engine, service, {why, mayStop: true});
+  return markStopped(engine, service, {why, mayStop: true});
 }
 
 /**
- * Call this before a service is repaired or moved. If all of it is down, somebody may have moved it
- * by hand, so the other nodes probe it first. Returns what is awaited, or null.
+ * Asks the other nodes to probe a service that is completely down here, because somebody may have
+ * moved it by hand. Call this before the service is repaired or moved. Returns the reason to wait
+ * for their results, or null if there is nothing to wait for.
  */
 export function awaitOtherProbes(
   engine: Engine,
@@ -103,14 +106,16 @@ export function awaitOtherProbes(
   if (!isDownForSure(probe) || service.config.flex !== undefined || others.length === 0)
     return null;
   askWhereItIs(engine, service);
-  // When their time is over, a move may go on. A restart here still needs their answers.
+  // Only peers whose answer is not yet overdue are waited for. After that timeout a move may
+  // proceed, but the start rules still require the answers for a restart on this node.
   const awaited = others.map((peer) => awaitedProbe(engine, service, peer));
   return awaited.find((one) => one?.waitMs != null) ?? null;
 }
 
 /**
- * During a freeze, a service that is wholly down here has likely been moved by hand. True while the
- * other nodes look for it: until then its absence is no alarm.
+ * Returns true while the other nodes are checking whether they run a frozen service that is
+ * completely down here. Such a service has probably been moved by hand, so no alarm is raised until
+ * they have answered.
  */
 export function isSought(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   if (!isRunning(service) || !isHandsOff(engine, service)) return false;
@@ -122,15 +127,20 @@ export function isSought(engine: Engine, service: ServiceRuntime, probe: Service
   return true;
 }
 
-/** Call this when the service has stopped by itself. No start comes before the others' probes. */
+/**
+ * Asks all nodes to probe a service that has stopped unexpectedly, unless they were already asked.
+ * The service is not started again until they have answered.
+ */
 export function askWhereItIs(engine: Engine, service: ServiceRuntime): void {
   if (service.config.flex === undefined && !service.reprobe.isAskedSinceUp) ask(engine, service);
 }
 
-/** Stops the resources that a move by hand has left running here. True if there are any. */
+/**
+ * Stops the resources that a manual move has left running here. Returns true if a stop has begun.
+ */
 export function stopRemains(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   if (!probe.partial || isHandsOff(engine, service) || service.failed !== null) return false;
-  // Only an operator can choose between two copies of the data: see conflict.ts.
+  // If the service has data, only an operator can decide which node keeps it (see conflict.ts).
   if (service.config.serviceClass === 'data') return false;
   const runner = runnerOf(engine, service, ['STARTED', 'FROZEN_START']);
   if (runner === null || !wasStartedHere(engine, service)) return false;
@@ -139,8 +149,11 @@ export function stopRemains(engine: Engine, service: ServiceRuntime, probe: Serv
   return sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
 }
 
-/** Lets a service that was found down count as stopped, after the stop that it is owed. */
-function leaveStopped(
+/**
+ * Takes a service that was found down to a stopped state. If `mayStop` is true and the probe alone
+ * is not conclusive (`owesStop`), its stop commands are run first.
+ */
+function markStopped(
   engine: Engine,
   service: ServiceRuntime,
   {why, mayStop}: {readonly why: Cause; readonly mayStop: boolean},

@@ -1,7 +1,10 @@
 /**
- * Tracks the commands for which a client is waiting. Decides when each one has finished, and what
- * the reply is. If `ha switch` fails on the target node, this file may also restart the service
- * here.
+ * Tracks the operator commands for which a client is waiting, such as `ha start` or `ha switch`.
+ * This file decides when each command has finished, and what the reply is. If `ha switch` fails on
+ * the target node, it may also restart the service here.
+ *
+ * An `Order` in this file is such a command in progress. The stored cluster-wide directives, which
+ * are also called orders, are handled in engine/orders.
  */
 
 import {isDisasterNode} from '../../config/times/sites.ts';
@@ -23,7 +26,7 @@ import {leftByRestart} from '../inventory/differences.ts';
 /** A command's deadline is the sum of its actions' timeouts, plus this many ms. */
 const orderSlackMs = 30_000;
 
-/** The longest time for the actions of one move, ms. */
+/** Returns the sum of the timeouts of all actions in one move of the service, plus slack, in ms. */
 export function orderBudgetMs({config}: ServiceRuntime): number {
   return config.resources.reduce(
     (sum, {startMs, stopMs, probeMs}) => sum + startMs + 2 * stopMs + 2 * probeMs,
@@ -47,13 +50,17 @@ const waitingVerbs: ReadonlySet<Command['verb']> = new Set([
   'freeze-start',
 ]);
 
-/** True if the command would exceed `ordersMax`. Ask this before the command changes anything. */
+/**
+ * Returns true if the command would exceed `ordersMax`. Call this before the command changes
+ * anything.
+ */
 export function isOneTooMany({orders, standing, preparing}: Engine, command: Command): boolean {
   const waits = waitingVerbs.has(command.verb) || 'on' in command || 'ifReady' in command;
   const others = standing.awaited.length + standing.early.length + (preparing?.length ?? 0);
   return waits && orders.size + others >= ordersMax;
 }
 
+/** Registers a command whose client waits for the result. `settleOrders` sends the reply. */
 export function openOrder(
   engine: Engine,
   service: ServiceRuntime,
@@ -87,7 +94,10 @@ export function withdrawStart(service: ServiceRuntime): void {
   service.freezeAfterStart = null;
 }
 
-/** The obstacles that end by themselves soon, so that an operator's start waits for that. */
+/**
+ * The reasons for waiting that soon end by themselves. An operator's start waits for them to end
+ * instead of failing.
+ */
 const briefWaits: readonly ReasonCode[] = [
   'stalled',
   'waiting-for-probe',
@@ -125,6 +135,9 @@ export function settleOrders(engine: Engine, service: ServiceRuntime): void {
   }
 }
 
+/**
+ * Returns the reply to a command if it has finished or timed out, or null if it is still running.
+ */
 function outcomeOf(engine: Engine, service: ServiceRuntime, order: Order): Answer | null {
   if (engine.nowMs >= order.deadlineMs) {
     const what = order.verb === 'part' ? 'the command for the selected resources of' : order.verb;
@@ -190,13 +203,14 @@ function startOutcome(engine: Engine, service: ServiceRuntime, order: Order): An
 }
 
 function refusalExit(reason: ReasonCode): number {
-  // `journal-refused` means that the state directory can not be written. Report a plain failure.
-  // The default, `noProof`, would wrongly suggest that fencing a node could help.
+  // `journal-refused` means that the state directory cannot be written. Report a plain failure. The
+  // default, `noProof`, would wrongly suggest that fencing a node could help.
   if (reason === 'journal-refused' || reason === 'track-failed') return exitCodes.failed;
   if (reason === 'enough-instances' || reason === 'claimed-twice') return exitCodes.failed;
   return reason.includes('frozen') ? exitCodes.frozen : exitCodes.noProof;
 }
 
+/** Returns the reply to a stop command, or null while the stop is still in progress. */
 export function stopOutcome(
   service: ServiceRuntime,
   order: Pick<Order, 'service' | 'startedMs'>,
@@ -213,6 +227,7 @@ export function stopOutcome(
   return null;
 }
 
+/** Returns the reply to `ha switch`, or null while the switchover is still in progress. */
 function switchOutcome(engine: Engine, service: ServiceRuntime, order: Order): Answer | null {
   const name = order.service;
   if (service.state === 'STOP_FAILED') {
@@ -222,7 +237,8 @@ function switchOutcome(engine: Engine, service: ServiceRuntime, order: Order): A
   for (const peer of engine.peers.values()) {
     const claim = claimOf(service, peer);
     if (claim?.state === 'STARTED' && claim.epoch > order.epoch) {
-      // The status that follows the command already says whether the way back is open.
+      // Wait for this node's running readiness check, so that the status shown after the command
+      // already says whether the service could move back.
       return service.ready.asked === null ? withCompanions(engine, order, peer.name) : null;
     }
     if (claim?.state === 'FROZEN_START' && claim.epoch > order.epoch) {
@@ -254,12 +270,13 @@ function switchOutcome(engine: Engine, service: ServiceRuntime, order: Order): A
     const text = `${name} did not start on ${order.target ?? 'another node'}, and not here again`;
     return answer(exitCodes.failed, `${text}: ${service.cause.detail}`);
   }
-  if (service.state === 'STOPPED') return comeBack(engine, service, order);
+  if (service.state === 'STOPPED') return restartAfterFailedSwitch(engine, service, order);
   if (service.state !== 'FROZEN_STOP') return null;
   const why = `${name} was stopped or frozen during the switch, and is now FROZEN_STOP`;
   return answer(exitCodes.failed, `the switch did not finish: ${why}`);
 }
 
+/** Like `switchOutcome`, for the move of one instance of a clone to the node `successor`. */
 function instanceOutcome(
   engine: Engine,
   service: ServiceRuntime,
@@ -297,7 +314,11 @@ function withCompanions(engine: Engine, {service, along}: Order, node: NodeName)
  * - The service does not have `orchestrate = ha`.
  * - This node is at the disaster recovery site, and was the last one to run the service.
  */
-function comeBack(engine: Engine, service: ServiceRuntime, order: Order): Answer | null {
+function restartAfterFailedSwitch(
+  engine: Engine,
+  service: ServiceRuntime,
+  order: Order,
+): Answer | null {
   const {config, ordered, waiting} = service;
   const isBack = service.owner && isDisasterNode(config, engine.node);
   if (config.orchestrate === 'ha' && !isBack) return null;
@@ -314,9 +335,9 @@ function comeBack(engine: Engine, service: ServiceRuntime, order: Order): Answer
 }
 
 /**
- * Returns another node that is alive and reports that it runs the service, or null. The epoch of
- * the report is not checked, so this also finds an old instance that kept running while its node
- * was unreachable. Of a clone, only the node counts to which this instance is moving.
+ * Returns a reachable peer that reports the service in one of `states`, or null. The epoch of the
+ * report is not checked, so this also finds an old instance that kept running while its node was
+ * unreachable. For a clone, only the node to which this instance is moving is considered.
  */
 export function runnerOf(
   engine: Engine,

@@ -1,6 +1,7 @@
 /**
- * What this node has started or adopted gets its stop, whatever a probe says. A program that does
- * not answer has not necessarily ended.
+ * Decides when a service's stop commands must be run even though a probe reports it as down. A
+ * program that fails its check has not necessarily exited. So if this node has started or adopted
+ * such a program, the node *owes* it a real stop before it may report the service as stopped.
  */
 
 import {mayLiveUnseen} from '../../failover/plan.ts';
@@ -15,7 +16,10 @@ export function wasStartedHere({bootId}: Engine, service: ServiceRuntime): boole
   return service.lastAction === 'started' && service.bootId === bootId;
 }
 
-/** True if a probe that says "down" is not enough for the service to count as stopped. */
+/**
+ * Returns true if a probe result of "down" is not enough for the service to count as stopped. That
+ * is the case if it was started here and has a program that can outlive a failed check.
+ */
 export function owesStop(engine: Engine, service: ServiceRuntime): boolean {
   const mayLive = service.config.resources.some(
     (one) => !one.disabled && !one.standby && mayLiveUnseen(one),

@@ -1,4 +1,8 @@
-/** Asks the state machine of a service for a permit to start some of its resources. */
+/**
+ * Asks a service's state machine for a *permit*, the token without which no resource can be
+ * started. The engine sends the machine a proposal, and the machine grants a permit only if all
+ * conditions for that kind of start are met (ownership/permit.ts).
+ */
 
 import type {Grounds} from '../../failover/grounds.ts';
 import type {Proposal} from '../../fsm/types.ts';
@@ -9,19 +13,25 @@ import {StartRequest} from '../../ownership/start-request.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 
-/** Returns the permit that the state machine gives, or null. */
+/**
+ * Sends a proposal to the state machine. Returns the permit if it is granted, and otherwise null.
+ */
 export function propose(type: Proposal['type'], request: StartRequest): Permit | null {
   const {engine, service} = request;
   service.actor.send({type, request});
   const {status, error} = service.actor.getSnapshot();
-  // XState catches the exception of a guard. A defect in a rule must end the daemon like any other.
+  // XState catches an exception in a transition guard. Rethrow it, because a bug in a start rule
+  // must terminate the daemon like any other bug in the engine.
   if (status === 'error') throw error;
   if (request.refusal?.rule === 'entitled') service.lease.noteMissing(engine.nowMs);
   const [intent] = engine.intents.splice(0);
   return intent?.type === 'start' ? issuePermit(request, intent.scope) : null;
 }
 
-/** For the proposals that leave the state as it is. */
+/**
+ * Requests a permit for an action that does not change the service's state, such as the repair of a
+ * failed resource. Returns the permit or the reason for the refusal.
+ */
 export function askPermit(
   type: Exclude<Proposal['type'], 'propose' | 'resume'>,
   request: StartRequest,
@@ -31,7 +41,10 @@ export function askPermit(
   return request.refusal ?? no('part-failed', `the service is ${request.service.state} here`);
 }
 
-/** For a plan that may demote. Some agents can only stop a crashed primary after they start it. */
+/**
+ * Returns `mayRecover` for an action that may demote a primary, if this node is allowed to start
+ * that primary. Some promotable agents can stop a crashed primary only by starting it first.
+ */
 export function recoveryGrounds(
   engine: Engine,
   service: ServiceRuntime,

@@ -1,6 +1,7 @@
 /**
- * Starts the actions that the state machine requests. Each action is recorded in the journal BEFORE
- * it begins.
+ * Starts the actions that the state machine requests, and the probes of a service. An action is
+ * described by a *plan*, which lists the start or stop steps of the resources in order. Each plan
+ * is recorded in the journal BEFORE it begins.
  */
 
 import {failingOf} from './failing.ts';
@@ -29,10 +30,15 @@ type Action =
       readonly cause: Cause;
       readonly permit: Permit;
       readonly patient?: boolean;
-      /** For a repair: what is stopped before it, and what it leaves as it is. */
+      /**
+       * For a repair, `followers` are the resources that are stopped first, and `spared` are those
+       * that are left untouched.
+       */
       readonly followers?: readonly ResourceId[];
       readonly spared?: readonly ResourceId[];
-      /** True if a repair touches only optional resources, so that it is no outage. */
+      /**
+       * True if a repair affects only optional resources, so that it does not count as an outage.
+       */
       readonly isOptional?: boolean;
     }
   | {readonly type: 'stop'; readonly cause: Cause; readonly permit?: undefined};
@@ -97,8 +103,8 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
 }
 
 /**
- * True if this is a start that an operator ordered with `--force`. The option applies only to that
- * one start, not to a later repair or automatic start.
+ * Returns true if this is a start that an operator requested with `--force`. The option applies
+ * only to that one start, not to a later repair or automatic start.
  */
 function isForced(service: ServiceRuntime, {type}: Action, repair: boolean): boolean {
   return type === 'start' && !repair && service.ordered.isForced;
@@ -128,14 +134,20 @@ function extentOf(
   return held.size + spared.length === 0 ? {followers} : {followers, rids};
 }
 
-/** The resources that have failed but may still run, and those of them that do not answer. */
+/**
+ * Returns the resources that failed their checks but may still be running (`broken`), and those
+ * among them whose checks timed out (`hung`).
+ */
 export function failedIn({probe, checks}: ServiceRuntime): Pick<PlanIntent, 'broken' | 'hung'> {
   const failed = (probe?.resources ?? []).filter(({rid, broken}) => broken && checks.has(rid));
   const hung = failed.filter(({late}) => late);
   return {broken: failed.map(({rid}) => rid), hung: hung.map(({rid}) => rid)};
 }
 
-/** A restart includes the promotable instances, but no other standby resources. */
+/**
+ * Returns which resources a stop includes. `force` also stops the standby resources. The stop of a
+ * restart includes the instances of promotable resources, but no other standby resources.
+ */
 function extentOfStop(engine: Engine, service: ServiceRuntime): Pick<PlanIntent, 'rids' | 'force'> {
   const force = service.stopAll || engine.leaving === 'stopping';
   if (force || service.ordered.kind !== 'restart') return {force};
@@ -143,7 +155,12 @@ function extentOfStop(engine: Engine, service: ServiceRuntime): Pick<PlanIntent,
   return {force: true, rids: new Set(stopped.map(({rid}) => rid))};
 }
 
-const afterChecks = new Set(['restarting-resource', 'resource-failed', 'monitor-freezestop']);
+/** The reasons for an action that failed health checks have triggered. */
+const failedCheckReasons = new Set([
+  'restarting-resource',
+  'resource-failed',
+  'monitor-freezestop',
+]);
 
 interface Run {
   readonly plan: ActionPlan;
@@ -153,7 +170,10 @@ interface Run {
   readonly data: object;
 }
 
-/** Runs an action. Every plan leaves the engine here. Its record is on disk BEFORE it begins. */
+/**
+ * Records a plan in the journal and hands it to the daemon, which runs it after the record is on
+ * disk. Every plan leaves the engine through this function.
+ */
 export function runPlan(
   engine: Engine,
   service: ServiceRuntime,
@@ -177,7 +197,7 @@ export function runPlan(
         (step) => `${step.action} ${step.rid}`,
       ),
       budgetMs: plan.budgetMs,
-      ...(afterChecks.has(why.reason) && failingOf(engine, service)),
+      ...(failedCheckReasons.has(why.reason) && failingOf(engine, service)),
       ...data,
     },
   });
@@ -204,12 +224,15 @@ export function abortPlan(engine: Engine, service: ServiceRuntime): void {
   engine.out.push({type: 'abort-plan', plan: plan.id, service: service.config.name});
 }
 
-/** Starts a probe unless one is running. Without a round, it asks all resources. */
+/**
+ * Starts a probe unless one is running. `round` selects the resources to check, and by default all
+ * resources are checked.
+ */
 export function requestProbe(engine: Engine, service: ServiceRuntime, round?: Round): void {
   if (service.probes.follow('whole')) return;
   // No probe is useful while an action of the previous daemon may still run.
   if (service.leftover !== null) return;
-  // A frozen program answers no check.
+  // While the guard has suspended the service, its processes cannot answer a check.
   if (service.lease.suspension !== null) return;
   service.probes.begin();
   // The result of this probe determines the time of the next one.

@@ -1,11 +1,12 @@
 /**
- * Keeps a service from being started twice after a freeze. During the freeze, an operator may have
- * moved the service by hand, so the states that the nodes report may be wrong.
+ * Prevents a split brain after a freeze. During the freeze, an operator may have moved the service
+ * by hand, so the states that the nodes report may be wrong.
  *
- * When the freeze ends, the node asks all others to probe the service again. It does not start
- * the service until every living node has answered with a probe that began after the request. Each
- * node that learns of the end of the freeze sends such a request too. A request stays open until
- * all of the service's nodes have answered, even across a restart of the daemon.
+ * When the freeze ends (a `lift`), the node asks all others to probe the service again. It does not
+ * start the service until every reachable node has answered with a probe that began after the
+ * request. Each node that learns of the end of the freeze sends such a request too. A request stays
+ * open until all of the service's nodes have answered, even across a restart of the daemon.
+ * Requests and answers travel in the heartbeats, in the field `looks`.
  */
 
 import type {Frame, ProbeNumber} from '../../heartbeat/types.ts';
@@ -41,13 +42,15 @@ export function ask(
   persistChanged(engine, service);
 }
 
-/** A probe that is already running may have seen the service as it was before the request. */
+/**
+ * Discards the result of a running probe, which may show the service as it was before the request.
+ */
 function discardProbe(engine: Engine, service: ServiceRuntime): void {
   service.probes.follow('discard');
   markDirty(engine, service);
 }
 
-/** Starts the probe that is owed, if it is due. Called before each decision about the service. */
+/** Starts the requested probe if it is due. Called before each decision about the service. */
 export function tendReprobe(engine: Engine, service: ServiceRuntime): void {
   if (engine.nowMs < reprobeDueMs(service)) return;
   service.reprobe.postpone(engine.nowMs + againMs);
@@ -64,7 +67,10 @@ export function reprobeDueMs({reprobe: {owed}, probes, plan, leftover}: ServiceR
     : Infinity;
 }
 
-/** Call this when a probe has ended and the state of the service was updated. */
+/**
+ * Answers all pending probe requests. Call this after a probe has ended and the service's state has
+ * been updated.
+ */
 export function noteReprobed(engine: Engine, service: ServiceRuntime): void {
   if (service.reprobe.owed === null) return;
   service.reprobe.noteProbed();
@@ -110,6 +116,7 @@ export function confirmProbes(engine: Engine, service: ServiceRuntime): void {
   noteReprobed(engine, service);
 }
 
+/** Records that the nodes `answered` have probed, and closes our request once all nodes have. */
 function noteAnswers(engine: Engine, service: ServiceRuntime, answered: readonly NodeName[]): void {
   const others = service.config.nodes.filter((node) => engine.peers.has(node));
   if (!service.reprobe.noteAnswers(answered, others)) return;
@@ -117,10 +124,14 @@ function noteAnswers(engine: Engine, service: ServiceRuntime, answered: readonly
   persistChanged(engine, service);
 }
 
+/**
+ * Returns the request or answer number that `looks` holds for a node's hash, or 0 if it has none.
+ */
 function numberOf(looks: readonly ProbeNumber[], node: number): number {
   return looks.find((one) => one.node === node)?.number ?? 0;
 }
 
+/** Updates the probe requests and answers in our heartbeats, and announces them at once. */
 function send(engine: Engine, service: ServiceRuntime): void {
   service.reprobe.send();
   announceService(engine, service);

@@ -1,6 +1,8 @@
 /**
- * Proposes the start of a service to its state machine, with the conditions of placement and pace,
- * and words the reason if the machine agrees.
+ * Proposes the start of a service to its state machine. The safety rules for a start are in
+ * src/ownership. This file adds the *preferences*: conditions such as placement, damping and start
+ * ordering, which can delay a start but never permit one. If the machine agrees to the start, this
+ * file also composes the reason for the journal.
  */
 
 import {isByOrder} from '../../config/options/placement.ts';
@@ -31,8 +33,9 @@ import {beginWaitMs, startsMs, tiesToParents, withAncestors} from '../../config/
 import type {ServiceConfig} from '../../config/types.ts';
 import {isAlive, isShut} from '../../state/peer.ts';
 
+/** The start conditions that are not about safety, by their names in the state machine. */
 export const preferences: Preferences = {
-  wanted: ({engine, service}) => notOrchestrated(engine, service) ?? awaitFiles(engine),
+  wanted: ({engine, service}) => notOrchestrated(engine, service) ?? awaitNewConfig(engine),
   fits: ({engine, service}) => {
     const why = unmetHere(engine, service);
     if (why === null) return trackRefusal(service) ?? roleRefusal(service);
@@ -46,7 +49,10 @@ export const preferences: Preferences = {
   room: ({engine, service}) => awaitSoftParents(engine, service) ?? makeRoom(engine, service),
 };
 
-/** Takes a service that is STOPPED or START_READY one step further. Returns why not, or null. */
+/**
+ * Tries to advance a service from STOPPED to START_READY, or from START_READY to STARTING. Returns
+ * the reason if a condition is not met, and otherwise null.
+ */
 export function proposeStart(
   engine: Engine,
   service: ServiceRuntime,
@@ -59,14 +65,18 @@ export function proposeStart(
   sendProposal(request, (to) => {
     const {over} = request;
     const isAgreed = to === 'STARTING' && over.length === 0 && service.ordered.kind === null;
-    return isAgreed ? agreement(engine, service) : reasonToStart(engine, service, weakest(over));
+    return isAgreed
+      ? reasonForAgreedStart(engine, service)
+      : reasonToStart(engine, service, weakest(over));
   });
   if (comes && service.state === 'STARTING') noteArrival(engine, service, from);
   return request.refusal;
 }
 
-/** Words the reason for a start that needed no proof and no order. */
-function agreement(engine: Engine, service: ServiceRuntime): Cause {
+/**
+ * Returns the reason for a start that needed neither a takeover proof nor an operator's command.
+ */
+function reasonForAgreedStart(engine: Engine, service: ServiceRuntime): Cause {
   if (service.config.flex !== undefined) return reasonToStart(engine, service, null);
   const alive = livingPeers(engine, service);
   if (alive.length === 0) {
@@ -100,19 +110,30 @@ function notOrchestrated(engine: Engine, service: ServiceRuntime): Refusal | nul
   );
 }
 
-/** The files that a daemon has found at its start get a moment to come into force first. */
-function awaitFiles({change: {proposal}, config, nowMs}: Engine): Refusal | null {
+/**
+ * Delays a start for up to one dead time if this daemon found a changed configuration when it
+ * started. That gives the cluster time to activate the new configuration first.
+ */
+function awaitNewConfig({change: {proposal}, config, nowMs}: Engine): Refusal | null {
   const waitMs =
     proposal?.isFromStart === true ? proposal.newsMs + config.timing.deadMs - nowMs : 0;
   if (waitMs <= 0) return null;
   return {...no('listening', 'this daemon has started with new files, and proposes them'), waitMs};
 }
 
-/** If the service is proved to run nowhere, a wait only makes the outage longer. */
+/**
+ * Returns true if damping applies to a takeover with this proof. By default it does not apply from
+ * P2 (an expired lease) upwards, because the service is then known to run nowhere, and a delay
+ * would only prolong the outage. With `dampsLeases`, only P4 (the owner is powered off) is exempt.
+ */
 export function isDamped({config}: Engine, proof: ProofClass): boolean {
   return proofRank(proof) < proofRank(config.timing.dampsLeases ? 'P4' : 'P2');
 }
 
+/**
+ * Delays an automatic takeover if this node already took the service over within the `damping`
+ * time. `over` holds the verdicts on the unreachable peers that the start relies on.
+ */
 function damping(engine: Engine, service: ServiceRuntime, over: readonly Over[]): Refusal | null {
   const windowMs = engine.config.timing.dampingMs;
   if (service.ordered.kind !== null || service.takenOverAtMs === null || windowMs === 0)
@@ -135,6 +156,9 @@ function damping(engine: Engine, service: ServiceRuntime, over: readonly Over[])
   };
 }
 
+/**
+ * Returns the reason for a start. `verdict` is the proof for a takeover, or null if there is none.
+ */
 function reasonToStart(engine: Engine, service: ServiceRuntime, verdict: Verdict | null): Cause {
   if (service.ordered.kind === 'restart' && service.resumes === true) {
     return cause('last-owner', 'it was stopped here without an order, and comes back');
@@ -162,8 +186,9 @@ function reasonToStart(engine: Engine, service: ServiceRuntime, verdict: Verdict
 }
 
 /**
- * Holds a promotion back until the instances have been measured without a primary. Placement then
- * prefers the highest score (placement/ready-nodes.ts). This permits nothing.
+ * Delays the promotion of a promotable resource until its instances have been checked while no
+ * primary runs. Each node reports the resulting score as its `bid`, and placement then prefers the
+ * highest score (placement/ready-nodes.ts). This function can only delay a promotion.
  */
 function electionRefusal(engine: Engine, service: ServiceRuntime): Refusal | null {
   const {ready, ordered, state, handTo} = service;
@@ -175,17 +200,23 @@ function electionRefusal(engine: Engine, service: ServiceRuntime): Refusal | nul
   if (election.bar !== null) return ours(no('not-promotable', election.bar));
   const isChosen =
     ordered.kind !== null || state === 'START_READY' || handedBy(engine, service) !== null;
-  return isChosen ? null : awaitOthers(engine, service, election);
+  return isChosen ? null : awaitOtherScores(engine, service, election);
 }
 
-function awaitOthers(engine: Engine, service: ServiceRuntime, election: Election): Refusal | null {
+/** Delays a promotion for a limited time until the other candidates have reported final scores. */
+function awaitOtherScores(
+  engine: Engine,
+  service: ServiceRuntime,
+  election: Election,
+): Refusal | null {
   election.waitsSinceMs ??= engine.nowMs;
   for (const peer of livingPeers(engine, service)) {
     if (!isCandidate(engine, service, peer)) continue;
     if (claimOf(service, peer)?.state === 'START_READY') {
       return no('better-placed-peer', `${peer.name} is about to be promoted`);
     }
-    const waitMs = election.waitsSinceMs + patienceMs(engine, service, peer.name) - engine.nowMs;
+    const waitMs =
+      election.waitsSinceMs + scoreTimeoutMs(engine, service, peer.name) - engine.nowMs;
     if (election.bids.get(peer.name)?.isFinal === true || waitMs <= 0) continue;
     const detail = `the instance on ${peer.name} is being started or checked, and may be better`;
     return {...no('waiting-for-probe', detail), waitMs};
@@ -193,15 +224,21 @@ function awaitOthers(engine: Engine, service: ServiceRuntime, election: Election
   return null;
 }
 
-/** The last primary has the newest data, so its whole start is awaited. At first any node may. */
-function patienceMs(engine: Engine, service: ServiceRuntime, node: NodeName): number {
+/**
+ * Returns how many ms to wait for the score of `node`. The last primary has the newest data, so the
+ * wait includes its whole start timeout. Before the first promotion, this applies to every node.
+ */
+function scoreTimeoutMs(engine: Engine, service: ServiceRuntime, node: NodeName): number {
   const mayLead = service.epoch === 0 || lastOwner(engine, service) === node;
   return service.config.resources
     .filter(({part}) => part === 'instance')
     .reduce((sumMs, {startMs, probeMs}) => sumMs + probeMs + (mayLead ? startMs : 0), 0);
 }
 
-/** Holds a start back for a while, if a soft parent is coming up too. A dry run does not wait. */
+/**
+ * Delays a start for a limited time if a service in its `soft_parents` is about to start too. A dry
+ * run (`preparing === null`) does not wait.
+ */
 function awaitSoftParents(engine: Engine, service: ServiceRuntime): Refusal | null {
   if (engine.preparing === null) return null;
   const {nowMs, config} = engine;
@@ -215,7 +252,10 @@ function awaitSoftParents(engine: Engine, service: ServiceRuntime): Refusal | nu
   return null;
 }
 
-/** A parent that could start, but does not, may itself wait for a parent. */
+/**
+ * Returns until when it is worth waiting for `parent` to start. The parent's own ancestors are
+ * taken into account, because an idle parent may itself be waiting for one of them.
+ */
 function expectedUntilMs(engine: Engine, parent: ServiceConfig, sinceMs: number): number {
   const mayStart = ({state}: Instance): boolean =>
     parent.orchestrate === 'ha' && (state === 'STOPPED' || state === 'UNKNOWN');
@@ -233,7 +273,10 @@ function isBusy({state, handTo}: Instance): boolean {
   return handTo !== 0 || ['STOPPING', 'START_READY', 'STARTING'].includes(state);
 }
 
-/** Leaves out the nodes from which nothing is to be expected. */
+/**
+ * Returns a service's state on each of its nodes. Peers that will not start the service, such as
+ * unreachable or idle frozen ones, are left out.
+ */
 function instancesOf(engine: Engine, {name, nodes}: ServiceConfig): readonly Instance[] {
   return nodes.flatMap((node): readonly Instance[] => {
     const peer = engine.peers.get(node);

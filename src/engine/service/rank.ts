@@ -1,6 +1,6 @@
 /**
- * The condition `first` of a start (docs/reference/rules.md): which of the possible nodes starts
- * the service.
+ * Decides which of the eligible nodes starts a service. This is the start condition `first` in
+ * docs/reference/rules.md.
  */
 
 import {isByOrder} from '../../config/options/placement.ts';
@@ -20,12 +20,12 @@ import {lastOwner} from '../../ownership/epoch.ts';
 /**
  * Returns a refusal if another node should start the service. These rules are checked in this
  * order:
- * - After a planned move, the target of the move starts the service.
- * - If several nodes are ready to start it, the first of them in `nodes` does so. For a moment, the
- * nodes may have different data, but this order is the same on all of them.
- * - If an operator ordered the start here, no other rule applies.
+ * - During a switchover, the target of the switchover starts the service.
+ * - If several nodes have announced a start, the first of them in `nodes` proceeds. The nodes may
+ *   briefly disagree about other placement inputs, but this order is the same on all of them.
+ * - If an operator requested the start here, no other rule applies.
  * - Otherwise the placement policy decides. By default, the node that ran the service last comes
- * first, then the order of `nodes`.
+ *   first, then the order of `nodes`.
  */
 export function ranking(engine: Engine, service: ServiceRuntime): Refusal | null {
   if (service.handTo !== 0) {
@@ -52,7 +52,7 @@ export function ranking(engine: Engine, service: ServiceRuntime): Refusal | null
       `${outrun.name} has priority and is about to start the service`,
     );
   if (service.ordered.kind !== null) return null;
-  if (!isByOrder(service.config.placement)) return placed(engine, service);
+  if (!isByOrder(service.config.placement)) return placementRefusal(engine, service);
   const better = betterPlaced(engine, service);
   return better === null
     ? null
@@ -69,7 +69,7 @@ const placedWaits = 2;
  * Returns a refusal if the placement policy prefers another node. If that node does not start the
  * service within `placedWaits` dead times, the policy is ignored and the order of `nodes` decides.
  */
-function placed(engine: Engine, service: ServiceRuntime): Refusal | null {
+function placementRefusal(engine: Engine, service: ServiceRuntime): Refusal | null {
   if (service.state === 'START_READY') return null;
   const {placement} = service.config;
   const order = orderNow(engine, service);
@@ -92,7 +92,7 @@ function placed(engine: Engine, service: ServiceRuntime): Refusal | null {
   );
 }
 
-/** The nodes that could start the service now, including this one. The best one comes first. */
+/** Returns the nodes that could start the service now, including this one, the best one first. */
 export function orderNow(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
   const able = service.config.nodes.filter((node) => {
     const peer = engine.peers.get(node);

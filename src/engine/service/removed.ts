@@ -1,7 +1,8 @@
 /**
- * Handles a service that was removed from the configuration while it runs here. It is known by its
- * resources until they are stopped, or until another service has adopted them, also by the next
- * daemon. It is only ever stopped: never started, restarted or repaired.
+ * Handles a service that was removed from the configuration while it runs on this node. The daemon
+ * remembers such a service, even across a restart, until its resources are stopped or another
+ * service has adopted them. A removed service can only be stopped, and is never started or
+ * repaired.
  */
 
 import {fromText} from '../../config/as-text.ts';
@@ -12,8 +13,9 @@ import {ranHere} from './machine.ts';
 import {activeStates} from '../../base/common/words.ts';
 
 /**
- * The removed services that may still run when a daemon starts: those that the last daemon has
- * saved, and those that `before`, its configuration, still had.
+ * Returns the removed services that may still be running when a daemon starts. These are the ones
+ * that the previous daemon saved as removed, and the ones that were still in its configuration,
+ * `before`.
  */
 export function savedRemoved(engine: Engine, before: ClusterConfig): readonly ServiceConfig[] {
   return [...engine.storedFacts].flatMap(([name, {removed, renamedTo}]) => {
@@ -24,11 +26,12 @@ export function savedRemoved(engine: Engine, before: ClusterConfig): readonly Se
   });
 }
 
+/** Returns a service's configuration, changed so that the service is never started again. */
 export function asRemoved(config: ServiceConfig): ServiceConfig {
   return {...config, orchestrate: 'no', removed: true};
 }
 
-/** False if nothing suggests that a resource of the service runs here. */
+/** Returns true unless everything indicates that no resource of the service runs on this node. */
 export function mayStillRun(engine: Engine, service: ServiceRuntime): boolean {
   const {state, probe, leftover, interrupted} = service;
   if (state !== 'UNKNOWN') return activeStates.includes(state);

@@ -1,6 +1,7 @@
 /**
- * Gives a service its new name. It stays the same service, with its state, its epoch and the work
- * that is under way. On this host it keeps the old name until it is down: see `host-names.ts`.
+ * Renames a service. It remains the same service, and keeps its state, its epoch and any operation
+ * in progress. Scripts, containers and the like on this host still know it by its old name
+ * (`startedAs`), so that name is used for them until the service is down. See state/host-names.ts.
  */
 
 import {
@@ -22,7 +23,10 @@ import {noFacts} from '../../state/facts.ts';
 import {setInventory} from '../inventory/items.ts';
 import {followName} from '../inventory/new-files.ts';
 
-/** Makes `service` the service `next`, and saves that. Its orders need `renameOrders`. */
+/**
+ * Gives `service` the name and configuration `next`, and saves the change. The caller must also
+ * call `renameOrders`, which renames the service in the stored directives, such as freezes.
+ */
 export function renameService(engine: Engine, service: ServiceRuntime, next: ServiceConfig): void {
   const [from, to] = [service.config.name, next.name];
   const left = {...noFacts, epoch: service.epoch, renamedTo: to};
@@ -40,8 +44,8 @@ export function renameService(engine: Engine, service: ServiceRuntime, next: Ser
   engine.byName.set(to, service);
   engine.byHash.set(service.hash, service);
   for (const [peer, claim] of claims) if (claim !== undefined) keepClaim(peer, service, claim);
-  renameNotes(engine, {from, to});
-  renameWork(engine, {from, to});
+  renameInMaps(engine, {from, to});
+  renameInPendingWork(engine, {from, to});
   const why = cause('service-renamed', `${from} is now called ${to}`);
   record(engine, {kind: 'config', service: null, cause: why, data: {services: [from, to]}});
   notice(engine, 'info', service, why);
@@ -52,7 +56,10 @@ export function renameService(engine: Engine, service: ServiceRuntime, next: Ser
   announceService(engine, service);
 }
 
-/** Keeps the triggers that the new name changes. Only the folder of the service has moved. */
+/**
+ * Returns the name and triggers to use on this host until the service stops. The old triggers are
+ * kept if they differ from the new ones, with their paths adjusted to the service's new directory.
+ */
 function startedAs(old: ServiceConfig, next: ServiceConfig, from: ServiceName): StartedAs {
   const names = {from, to: next.name};
   const triggers = withFolderMoved(old.triggers ?? [], next.triggers ?? [], names);
@@ -62,7 +69,8 @@ function startedAs(old: ServiceConfig, next: ServiceConfig, from: ServiceName): 
 
 type Names = Pick<Rename, 'from' | 'to'>;
 
-function renameNotes({guard, peers, standing}: Engine, {from, to}: Names): void {
+/** Renames the service in the engine's maps and sets that are keyed by service name. */
+function renameInMaps({guard, peers, standing}: Engine, {from, to}: Names): void {
   const maps: readonly Map<ServiceName, unknown>[] = [
     guard.deadlines,
     guard.spent,
@@ -79,8 +87,11 @@ function renameNotes({guard, peers, standing}: Engine, {from, to}: Names): void 
   }
 }
 
-/** Commands that wait for the service, and results that wait for the end of a stall. */
-function renameWork(engine: Engine, {from, to}: Names): void {
+/**
+ * Renames the service in the commands and moves that are in progress, and in the action results
+ * that were deferred during a stall.
+ */
+function renameInPendingWork(engine: Engine, {from, to}: Names): void {
   const now = (name: ServiceName): ServiceName => (name === from ? to : name);
   const {orders, moves, drains, deferred} = engine;
   for (const [id, order] of orders) {
@@ -96,8 +107,9 @@ function renameWork(engine: Engine, {from, to}: Names): void {
 }
 
 /**
- * Call it when a configuration is proposed. If that renames a service, its folder has moved
- * already, so the old name must find its scripts there.
+ * Adjusts script paths when a proposed configuration renames a service. The service's directory has
+ * already been renamed at that point, so the service must look for its scripts in the new directory
+ * even though it still has its old name.
  */
 export function followFolders(engine: Engine, proposed: ClusterConfig): void {
   const renames = new Map(renamesBetween(engine.config, proposed).map((one) => [one.from, one]));
@@ -112,10 +124,10 @@ export function followFolders(engine: Engine, proposed: ClusterConfig): void {
   }
 }
 
-/** The types whose running instance is found by the name of its service. */
+/** The resource types whose running instance is identified by the name of its service. */
 const foundByName = /^(?:script|app|container)\b/;
 
-/** Lets the host use the present name of the service, once nothing runs under the old one. */
+/** Switches this host to the service's current name, once nothing runs under the old name. */
 export function settleName(engine: Engine, service: ServiceRuntime): void {
   if (service.startedAs === null) return;
   const {state, config, probe} = service;
@@ -130,7 +142,9 @@ export function settleName(engine: Engine, service: ServiceRuntime): void {
   persistChanged(engine, service);
 }
 
-/** The other service that still runs under the name of this one. */
+/**
+ * Returns the renamed service, if any, that still runs on this host under the name of `service`.
+ */
 function holderOf(engine: Engine, service: ServiceRuntime): ServiceRuntime | undefined {
   const {name} = service.config;
   const other = engine.byOldName.get(name);
@@ -138,9 +152,9 @@ function holderOf(engine: Engine, service: ServiceRuntime): ServiceRuntime | und
 }
 
 /**
- * Call it for a new service. If another one still runs under its name, it gets a spare name on this
- * host, so that neither probes or stops the other. `takenName` refuses such a reload, but a daemon
- * can also start with such files.
+ * Gives a new service a temporary name on this host if a renamed service still runs under its name,
+ * so that neither of them probes or stops the other. A reload with such a conflict is refused by
+ * `takenName`, but a daemon can still start with such a configuration.
  */
 export function avoidTakenName(engine: Engine, service: ServiceRuntime): void {
   if (service.startedAs !== null || holderOf(engine, service) === undefined) return;
@@ -153,7 +167,10 @@ export function avoidTakenName(engine: Engine, service: ServiceRuntime): void {
   persistChanged(engine, service);
 }
 
-/** Returns why a new name of `config` is not free on this node, and what to do. Null if all are. */
+/**
+ * Checks that the new service names in `config` are free on this node. Returns a description of the
+ * first conflict and advice for the operator, or null if there is no conflict.
+ */
 export function takenName(engine: Engine, config: ClusterConfig): readonly [string, string] | null {
   const renames = renamesBetween(engine.config, config);
   for (const {name} of config.services) {
@@ -169,7 +186,7 @@ export function takenName(engine: Engine, config: ClusterConfig): readonly [stri
     const holder = other.config.name;
     if (holder === from) continue;
     const line = `${holder} runs on ${engine.node} under its old name ${name} until it stops`;
-    // While the files of the nodes differ, a restart is refused.
+    // Suggest a stop if the nodes' configurations differ, because a restart would be refused.
     const differs = [...engine.peers.values()].some(
       (peer) => isAlive(peer) && peer.configDigest !== engine.config.digest,
     );

@@ -22,12 +22,13 @@ export interface Failure {
 }
 
 /**
- * A failed start is retried at once on this node only if it took at most this long, ms. After a
+ * A failed start is retried at once on this node only if it took at most this long, in ms. After a
  * slower failure, this node pauses, so that another node can try first.
  */
 const quickMs = 60_000;
 const none: Failures = {count: 0, pauses: 0, nextMs: null};
 
+/** Counts a failed start, and returns the new retry schedule. */
 export function afterFailure(
   known: Failures | null,
   {nowMs, sinceMs, mayStay}: Failure,
@@ -58,7 +59,7 @@ function nextAfter(pauses: number, nowMs: number, {retry, failureMemoryMs}: Pace
   return failureMemoryMs === 0 ? null : nowMs + failureMemoryMs;
 }
 
-/** The pause before the next try, ms. `pauses` is the number of earlier pauses. */
+/** Returns the pause before the next attempt, in ms. `pauses` is the number of earlier pauses. */
 export function pauseAfter(
   pauses: number,
   {

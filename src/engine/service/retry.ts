@@ -3,7 +3,7 @@
  *
  * If a known obstacle prevented the start, the retry waits until the obstacle is gone. The node
  * checks for the obstacle every few seconds, after each probe, and after another node has been
- * switched off. Such a check changes nothing and is not recorded.
+ * powered off. Such a check changes nothing and is not recorded.
  */
 
 import type {Check} from '../../base/common/readiness.ts';
@@ -19,7 +19,7 @@ import {countInstances} from '../../state/instances.ts';
 import {writable, type Engine} from '../../state/state.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
 
-/** The time between two checks of an obstacle, ms. */
+/** The time between two checks of an obstacle, in ms. */
 const checkMs = 5_000;
 
 /**
@@ -33,7 +33,8 @@ export function tendRetry(engine: Engine, service: ServiceRuntime): void {
   const hasNews = isAnotherOff(engine, service);
   const refused = forbidden(engine, service);
   if (refused !== null) wait(service, refused.cause, engine.nowMs + checkMs);
-  else if (!movesByItself(service) && !runsElsewhere(engine, service)) wait(service, null, null);
+  else if (!isClearedAutomatically(service) && !runsElsewhere(engine, service))
+    wait(service, null, null);
   else if (obstacle !== null) tendObstacle(engine, service, {obstacle, hasNews});
   else if (hasLostDisks(engine, service) && runnerOf(engine, service) !== null) {
     clear(
@@ -52,11 +53,12 @@ export function tendRetry(engine: Engine, service: ServiceRuntime): void {
   }
 }
 
-/** Takes the answers of the resources that have refused the last start. */
+/** Updates the obstacle from new readiness checks of the resources that refused the last start. */
 export function onObstacle(service: ServiceRuntime, checks: readonly Check[]): void {
   const {obstacle} = service.retry;
   if (obstacle?.isAsked !== true) return;
-  // Whether a start may use a copy that lacks data depends on its proof, so only a start can tell.
+  // Ignore a check that only reports an outdated replica. Whether such a replica may be used
+  // depends on the proof for the takeover, so only an actual start can tell.
   const found = checks.find(({word, copy}) => word === 'not-ready' && copy === undefined);
   const seen =
     found === undefined
@@ -65,6 +67,7 @@ export function onObstacle(service: ServiceRuntime, checks: readonly Check[]): v
   writable(service.retry).obstacle = {...obstacle, ...seen, isAsked: false};
 }
 
+/** Clears START_FAILED if the obstacle is gone, and otherwise schedules its next check. */
 function tendObstacle(
   engine: Engine,
   service: ServiceRuntime,
@@ -91,8 +94,8 @@ function tendObstacle(
   }
   const isDue = hasNews || nowMs >= obstacle.nextCheckMs || obstacle.probeAtMs !== probeAtMs;
   if (!isDue || isAsked) {
-    // If a check for the obstacle is still running (`isAsked`), do not begin a second one. This can
-    // not block for ever, because even a check that fails returns a result.
+    // If a check for the obstacle is still running (`isAsked`), do not begin a second one. This
+    // cannot block forever, because even a check that fails returns a result.
     return wait(service, waits, isAsked ? nowMs + checkMs : obstacle.nextCheckMs);
   }
   const nextCheckMs = nowMs + checkMs;
@@ -123,19 +126,22 @@ function clear(engine: Engine, service: ServiceRuntime, why: Cause): void {
  * older option `failure_memory`, in which case `retry` is undefined. Other services are cleared
  * only while they run on another node.
  */
-function movesByItself({config, autostarted}: ServiceRuntime): boolean {
+function isClearedAutomatically({config, autostarted}: ServiceRuntime): boolean {
   const {orchestrate, retry} = config;
   return orchestrate === 'ha' || retry === undefined || (orchestrate === 'start' && !autostarted);
 }
 
-/** Of a clone, the other nodes must have all instances. */
+/**
+ * Returns true if another node runs the service. For a clone, it is enough that the other nodes run
+ * the target number of instances.
+ */
 function runsElsewhere(engine: Engine, service: ServiceRuntime): boolean {
   const {flex} = service.config;
   const isMet = flex !== undefined && countInstances(engine, service).up.length >= flex.target;
   return isMet || runnerOf(engine, service) !== null;
 }
 
-/** True if another node was switched off since the last start or check. */
+/** Returns true if another node has been powered off since the last start or check. */
 function isAnotherOff(engine: Engine, service: ServiceRuntime): boolean {
   const {retry} = service;
   const known = retry.offCount;
@@ -147,12 +153,17 @@ function timesText(count: number): string {
   return count === 1 ? 'once' : `${count} times`;
 }
 
+/** Records why the service is waiting, and when it must be evaluated again. */
 export function wait(service: ServiceRuntime, why: Cause | null, untilMs: number | null): void {
   service.waiting = why;
   service.waitUntilMs = untilMs;
 }
 
-/** A new daemon finds only the latch. Unless the configuration asks for one, that is its cause. */
+/**
+ * Returns true if the service failed because another node took its disk reservation. `isLost` is
+ * not saved, so after a restart the daemon sees only that the failure waits for an operator. It
+ * then infers a lost reservation, unless the configuration explains that wait.
+ */
 function hasLostDisks({config: {stopFailed}}: Engine, {retry, config}: ServiceRuntime): boolean {
   const isLatched = retry.failures?.nextMs === null && !isUntilCleared(config);
   return retry.isLost || (isLatched && stopFailed !== 'latch');

@@ -1,7 +1,7 @@
 /**
- * Runs `on_passive`, `on_fault` or `on_shutdown` when the role of this node changes while the
- * service does not run here. One command runs at a time, and a start waits for it: a late "become a
- * replica" must not undo what the start has done.
+ * Runs the hooks `on_passive`, `on_fault` and `on_shutdown` when this node's role changes while the
+ * service does not run here. Only one hook runs at a time, and a start waits for it, because a late
+ * "become a replica" command must not undo what the start has done.
  */
 
 import type {Role} from '../../config/options/role-commands.ts';
@@ -16,15 +16,16 @@ import type {Input} from '../../state/types.ts';
 import {onCheckResult, runCommand} from './track-checks.ts';
 import {asDaemon} from '../../base/common/run-as.ts';
 
+/** Tracks this node's role for the service, and runs the hook for a new role. */
 export function tendRole(engine: Engine, service: ServiceRuntime): void {
   const {tracking, state, config} = service;
   if (tracking.roleRun !== null && engine.nowMs >= tracking.roleRun.untilMs) {
     endRole(engine, service, 'its result has not arrived');
   }
   if (state === 'STARTING' || state === 'STARTED') tracking.role = 'active';
-  // The last trigger of the stop is `on_passive`.
+  // A stop runs `on_passive` itself as its last trigger, so the hook must not run again.
   if (state === 'STOPPING') tracking.role = 'passive';
-  const role = tracking.roleRun === null ? owedRole(engine, service) : null;
+  const role = tracking.roleRun === null ? roleWithPendingHook(engine, service) : null;
   if (role === null) return;
   tracking.role = role;
   const {[role]: argv, timeoutMs} = config.on!;
@@ -36,8 +37,8 @@ export function tendRole(engine: Engine, service: ServiceRuntime): void {
   tracking.roleRun = {...runCommand(engine, service, command), name};
 }
 
-/** The role of this node, if its command has not run yet and may run now. */
-function owedRole(engine: Engine, service: ServiceRuntime): Role | null {
+/** Returns this node's role if its hook has not run yet and may run now, and otherwise null. */
+function roleWithPendingHook(engine: Engine, service: ServiceRuntime): Role | null {
   const {state, config, listed, tracking} = service;
   if (config.on === undefined || config.removed === true) return null;
   if (state !== 'STOPPED' && state !== 'START_FAILED') return null;
@@ -55,15 +56,17 @@ function roleOf({leaving}: Engine, service: ServiceRuntime): Role | null {
   return unansweredCheck(service, 'required') === null ? 'passive' : null;
 }
 
-/** True while a command runs or is about to. The daemon does not exit then. */
+/** Returns true while a hook is running or is about to run. The daemon does not exit until then. */
 export function runsRoleCommand(engine: Engine, service: ServiceRuntime): boolean {
-  return service.tracking.roleRun !== null || owedRole(engine, service) !== null;
+  return service.tracking.roleRun !== null || roleWithPendingHook(engine, service) !== null;
 }
 
+/** Returns the reason to delay a start while a hook is running, or null. */
 export function roleRefusal({tracking: {roleRun}}: ServiceRuntime): Refusal | null {
   return roleRun === null ? null : no('waiting-for-command', `${roleRun.name} is still running`);
 }
 
+/** Handles the result of a hook or of a `[track#N]` check. */
 export function onCommandResult(
   engine: Engine,
   input: Input & {readonly type: 'command-result'},

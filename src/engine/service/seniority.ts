@@ -1,7 +1,11 @@
 /**
- * Services of the classes `address` and `none` start without a proof, so in a split a node may take
- * one that runs well. Its start has the higher epoch. The node that has served all the time answers
- * with a still higher one, so nodes of every release come to the same winner.
+ * Lets the original owner keep a service of class `address` or `none` after a network partition.
+ *
+ * These classes start without proof that the owner is down, so during a partition a second node may
+ * start a service that is running well. When the partition heals, the later start has the higher
+ * epoch and would normally win. If the original owner has served clients all along, it is *senior*,
+ * and takes an even higher epoch. Deciding by epoch means that nodes of every release agree on the
+ * winner.
  */
 
 import {familyOf} from '../../base/common/families.ts';
@@ -14,21 +18,36 @@ import {isAlive, type PeerClaim, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 
-/** Notes whether clients may have lost this node. That stands until it hears all others again. */
+/**
+ * Sets `wasAway` if clients may have lost access to the service on this node, which forfeits this
+ * node's seniority. The flag stays set until `endAbsence` clears it.
+ */
 export function noteAbsence(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   if (service.state !== 'STARTED' || !needsNoProof(service)) service.wasAway = false;
-  else if (isAway(engine, service, reading)) service.wasAway = true;
+  else if (mayHaveLostClients(engine, service, reading)) service.wasAway = true;
 }
 
-/** Call this if no other node runs the service. */
+/**
+ * Clears `wasAway` once this node is healthy and has current reports from all peers. Call this only
+ * if no other node runs the service.
+ */
 export function endAbsence(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   const {peers, stall} = engine;
   const isCurrent = (peer: PeerRuntime): boolean =>
     isAlive(peer) && peer.complete && stall.isBefore(peer.ackSequence);
-  service.wasAway &&= isAway(engine, service, reading) || ![...peers.values()].every(isCurrent);
+  service.wasAway &&=
+    mayHaveLostClients(engine, service, reading) || ![...peers.values()].every(isCurrent);
 }
 
-function isAway(engine: Engine, service: ServiceRuntime, {own, nodeLease}: Reading): boolean {
+/**
+ * Returns true if clients may be unable to use this node now, because it was paused, is in a
+ * minority, has lost its lease or is cut off from the network.
+ */
+function mayHaveLostClients(
+  engine: Engine,
+  service: ServiceRuntime,
+  {own, nodeLease}: Reading,
+): boolean {
   const {config, nowMs, peers} = engine;
   const {sinceMs, lastMs} = engine.stall.history;
   const wasPaused = own.stalled && (lastMs ?? 0) - sinceMs >= config.timing.deadMs / 2;
@@ -40,8 +59,9 @@ function isAway(engine: Engine, service: ServiceRuntime, {own, nodeLease}: Readi
 }
 
 /**
- * A takeover that was given back must not keep this node from one that is needed. That holds once
- * within the damping time, so that a link that flaps is still damped.
+ * Exempts from damping a takeover that this node has given back, so that damping does not delay a
+ * later takeover that is really needed. The exemption is granted only once per damping time, so a
+ * flapping link is still damped.
  */
 export function forgiveTakeover({nowMs, config}: Engine, service: ServiceRuntime): void {
   const isRecent = nowMs - (service.forgivenMs ?? -Infinity) < config.timing.dampingMs;
@@ -54,18 +74,22 @@ function needsNoProof({config}: ServiceRuntime): boolean {
   return proofRank(proofNeeded[config.serviceClass]) < proofRank('P2');
 }
 
-/** True if the service ran here before the rival took it, and has served without a break. */
+/**
+ * Returns true if the service ran here before the peer started it, and has served clients without
+ * interruption. `claim` is the peer's report about the service.
+ */
 export function isSenior(
   engine: Engine,
   service: ServiceRuntime,
   {peer, claim}: {readonly peer: PeerRuntime; readonly claim: PeerClaim},
 ): boolean {
   const {state, wasAway, byHand, config, sinceMs} = service;
-  // One conflict has one answer, so two nodes that both think so do not outbid each other for ever.
+  // Raise the epoch only once per conflict (`hasOutbid`). Otherwise two nodes that both consider
+  // themselves senior would outbid each other forever.
   if (state !== 'STARTED' || wasAway === true || byHand || service.hasOutbid === true) return false;
-  // A frozen rival would not stop.
+  // A peer whose instance is frozen would not stop it, so outbidding that peer is pointless.
   if (!needsNoProof(service) || claim.state === 'FROZEN_START') return false;
-  // Storage and copies know the epoch of the start.
+  // Storage and replication resources record the epoch of their start, so it must not change.
   const hasData = config.resources.some(
     (one) =>
       ['sync', 'volume', 'disk', 'fs'].includes(familyOf(one.type)) ||
@@ -73,7 +97,8 @@ export function isSenior(
       traitsOf(one).keepsCopy?.(one) === true,
   );
   if (hasData || hasRoles(config) || claim.sinceMs <= sinceMs) return false;
-  // A daemon that is first heard with the service came later if it has sent clearly fewer frames.
+  // If the peer's daemon already ran the service when we first saw it, the time of its start is
+  // unknown. It then counts as the later one if it has sent clearly fewer heartbeats than we have.
   const {deadMs, beatMs} = engine.config.timing;
   const wasKnown = claim.sinceMs - peer.daemonSinceMs >= deadMs;
   return wasKnown || engine.sequence - peer.appliedSequence >= deadMs / beatMs;

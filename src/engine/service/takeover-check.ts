@@ -1,9 +1,11 @@
 /**
- * Before a takeover, the surviving nodes check whether they run the service. An operator may have
- * moved it by hand shortly before its owner failed, and a stopped service is rarely probed.
+ * Makes the surviving nodes check, before a takeover, whether they already run the service. An
+ * operator may have moved it by hand shortly before its owner failed, and a stopped service is
+ * rarely probed.
  *
- * The check begins while the dead time is still running. It uses the requests of
- * probe-freshness.ts, so no node starts the service until each living node has answered.
+ * The check begins while the dead time is still running, so it normally adds no delay. It uses the
+ * probe requests of probe-freshness.ts, so no node starts the service until each reachable node has
+ * answered.
  */
 
 import {hasRoles} from '../../base/common/roles.ts';
@@ -20,16 +22,19 @@ import {ask} from './probe-freshness.ts';
 
 /** For how many dead times a completed check is valid. */
 const validDeads = 2;
-/** The waits for a lease, whose end is known in advance. */
+/** The reason codes of a takeover that waits for a lease to expire, at a time known in advance. */
 const leaseWaits: readonly unknown[] = ['disk-wait', 'arbiter-wait', 'quorum-wait'];
 
-/** Begins the check when the owner is overdue. Call it at each heartbeat, and before a proposal. */
+/**
+ * Begins the check when the owner's heartbeats are overdue, and notes when the check is complete.
+ * Call this at each heartbeat, and before a start is proposed.
+ */
 export function tendTakeoverCheck(engine: Engine, service: ServiceRuntime): void {
   const {reprobe, config, waiting, waitUntilMs} = service;
   const owner = departingOwner(engine, service);
   if (owner === null) return reprobe.noteTakeoverCheck(null);
   if (reprobe.takeoverCheck === null) {
-    if (config.orchestrate === 'ha') check(engine, service, owner);
+    if (config.orchestrate === 'ha') beginTakeoverCheck(engine, service, owner);
     return;
   }
   const isAnswered = (peer: PeerRuntime): boolean => peer === owner || hasProbed(service, peer);
@@ -41,40 +46,43 @@ export function tendTakeoverCheck(engine: Engine, service: ServiceRuntime): void
   // A long lease outlasts the first check, so the check is repeated shortly before the lease ends.
   const endMs = leaseWaits.includes(waiting?.reason) ? (waitUntilMs ?? Infinity) : Infinity;
   const isNear = endMs - engine.nowMs < engine.config.timing.deadMs;
-  if (isNear && endMs > reprobe.takeoverCheck) check(engine, service, owner);
+  if (isNear && endMs > reprobe.takeoverCheck) beginTakeoverCheck(engine, service, owner);
 }
 
 /**
- * Call it when nothing else keeps this node from starting the service. If the start is a takeover
- * and no valid check exists, it begins one and returns the reason to wait.
+ * Begins a check and returns the reason to wait, if the start is a takeover and no valid check
+ * exists. Call this when nothing else keeps this node from starting the service.
  */
 export function awaitTakeoverCheck(engine: Engine, service: ServiceRuntime): Refusal | null {
   const owner = service.state === 'STOPPED' ? departingOwner(engine, service) : null;
   const untilMs = service.reprobe.takeoverCheck;
   if (owner === null || untilMs === 'open' || (untilMs ?? -Infinity) >= engine.nowMs) return null;
-  check(engine, service, owner);
+  beginTakeoverCheck(engine, service, owner);
   return owedProbe(service);
 }
 
-function check(engine: Engine, service: ServiceRuntime, owner: PeerRuntime): void {
+/** Asks the surviving nodes to probe the service. */
+function beginTakeoverCheck(engine: Engine, service: ServiceRuntime, owner: PeerRuntime): void {
   const others = livingPeers(engine, service).filter((peer) => peer !== owner);
   service.reprobe.noteTakeoverCheck('open');
   if (others.length > 0) {
-    // An earlier request may still need the answer of a node that is unreachable now.
+    // Unreachable nodes are excused from answering, unless an earlier request still needs their
+    // answer.
     const excused = [...engine.peers.values()]
       .filter((peer) => !others.includes(peer) && hasProbed(service, peer))
       .map(({name}) => name);
     ask(engine, service, {excused});
   } else if (isAlive(owner)) {
-    // The last node cannot cause a split brain, so its start does not wait for this probe. If the
+    // A sole survivor cannot cause a split brain, so its start does not wait for this probe. If the
     // result comes in time, a service that runs here is adopted instead of being started again.
     requestProbe(engine, service);
   }
 }
 
 /**
- * The peer that ran the service last, if it is overdue, unreachable or shutting down. A clone has
- * no takeover, and the election before a promotion already checks each instance.
+ * Returns the peer that last ran the service, if that peer is overdue, unreachable or shutting
+ * down. Returns null for a clone, which is never taken over, and for a promotable service, whose
+ * election already checks each instance.
  */
 function departingOwner(engine: Engine, service: ServiceRuntime): PeerRuntime | null {
   const {state, config, holders} = service;
@@ -88,11 +96,15 @@ function departingOwner(engine: Engine, service: ServiceRuntime): PeerRuntime | 
     : null;
 }
 
-/** True after half of the dead time, or sooner if a fence device can end the dead time early. */
+/**
+ * Returns true if no heartbeat has arrived from the peer for half of the dead time. It returns true
+ * sooner if a fence device could end the dead time early by reporting the peer as off.
+ */
 function isOverdue({peerView, nowMs}: Engine, {name, lease, fence}: PeerRuntime): boolean {
   return peerView.tracksOf(name).every((track) => {
     const {medium, lastMs} = track;
-    // The short lease ends the dead time of the disks.
+    // Ignore the disks if the peer has a short lease, because a takeover then does not wait for
+    // their longer dead time.
     if (lease === 'short' && medium.kind === 'disk') return true;
     const isEarly = fence.power.known !== null;
     return nowMs >= (isEarly ? track.freshUntilMs(lateBeats) : lastMs + medium.deadMs / 2);

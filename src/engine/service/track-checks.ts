@@ -1,7 +1,10 @@
 /**
- * Runs the `[track#N]` checks of a service on this node, and counts their results. A failed check
- * makes the node one that does not serve the clients (placement/reach.ts), so the service prefers
- * another. If the check is required, the service stops here and does not start.
+ * Runs a service's `[track#N]` checks on this node, which are like keepalived's `track_script`.
+ * While a check fails, this node counts as unreachable for clients (placement/reach.ts), so the
+ * service prefers another node. If the check has `required = yes`, the service is also stopped here
+ * and cannot start.
+ *
+ * A check's *verdict* (`fault`) changes only after several consecutive results contradict it.
  */
 
 import type {TrackCheck} from '../../config/options/track-checks.ts';
@@ -18,9 +21,10 @@ import type {RunCommand} from '../../state/types.ts';
 import {sendEvent} from './machine.ts';
 import {abortPlan} from './plans.ts';
 
-/** How long a result may be on its way after the command has ended, ms. */
+/** How long to wait for a command's result after its timeout has passed, in ms. */
 const resultMsMax = 10_000;
 
+/** Asks the daemon to run a check or a hook. Returns its id and the deadline for its result. */
 export function runCommand(
   engine: Engine,
   service: ServiceRuntime,
@@ -59,13 +63,17 @@ export function tendChecks(engine: Engine, service: ServiceRuntime): void {
 
 const dueMsOf = ({run, nextMs}: CheckRuntime): number => run?.untilMs ?? nextMs;
 
-/** When a check must begin, or the wait for a command ends. Infinity if never. */
+/**
+ * Returns when the next check is due or a running command times out, or Infinity if neither
+ * applies.
+ */
 export function trackingDueMs({tracking}: ServiceRuntime): number {
   let dueMs = tracking.roleRun?.untilMs ?? Infinity;
   for (const known of tracking.checks.values()) dueMs = Math.min(dueMs, dueMsOf(known));
   return dueMs;
 }
 
+/** Handles the result of a check, and announces and logs a changed verdict. */
 export function onCheckResult(
   engine: Engine,
   service: ServiceRuntime,
@@ -77,7 +85,7 @@ export function onCheckResult(
     known.run = null;
     markDirty(engine, service);
     if (typeof known.fault === 'string') known.fault = fault ?? known.fault;
-    if (!isTurned(service, {check, known, fault})) return;
+    if (!changesVerdict(service, {check, known, fault})) return;
     const isNews = known.fault !== undefined || fault !== null;
     Object.assign(known, {fault, against: 0, sinceMs: engine.nowMs});
     announceService(engine, service);
@@ -98,17 +106,21 @@ interface Result {
 }
 
 /**
- * Counts a result, and returns true if it changes the verdict. The first result is the verdict,
- * except for a failure where the service may run: a restart of the daemon must not be a risk.
+ * Counts a result, and returns true if it changes the verdict. The very first result becomes the
+ * verdict at once, unless it is a failure while the service may be running here. Otherwise a single
+ * failed check after a restart of the daemon could stop the service.
  */
-function isTurned({state}: ServiceRuntime, {check, known, fault}: Result): boolean {
+function changesVerdict({state}: ServiceRuntime, {check, known, fault}: Result): boolean {
   if (known.fault === undefined && (fault === null || state === 'STOPPED')) return true;
   const isAgainst = (typeof known.fault === 'string') === (fault === null);
   known.against = isAgainst ? known.against + 1 : 0;
   return known.against >= (fault === null ? check.successes : check.failures);
 }
 
-/** Why the checks forbid a start here. Each must have a result, for the choice of the node. */
+/**
+ * Returns why the checks forbid a start here, or null. The start also waits for the first verdict
+ * of every check, even an optional one, because the verdicts influence the choice of the node.
+ */
 export function trackRefusal(service: ServiceRuntime): Refusal | null {
   const fault = trackFault(service, 'required');
   if (fault !== null) return no('track-failed', fault);

@@ -1,7 +1,8 @@
 /**
- * Ends the state UNKNOWN of a service that runs nowhere, because a program on this node gives no
- * clear answer. It is stopped. That either shows it down, or fails like any stop, and this node may
- * then be fenced.
+ * Resolves a deadlock in which a service runs nowhere because its state on this node is UNKNOWN. If
+ * a program's check keeps giving no clear answer here, no other node may start the service. So
+ * after a while this node stops the service. The stop either confirms that the service is down, or
+ * fails like any other stop, in which case this node may be fenced.
  */
 
 import {formatDuration} from '../../base/common/duration.ts';
@@ -16,15 +17,21 @@ import {ranHere, sendEvent} from './machine.ts';
 import {isHandsOff} from './moved-by-hand.ts';
 import {runnerOf} from './orders.ts';
 
-/** A manager of programs has started by then, also on a node that boots. */
+/**
+ * How long a check may stay inconclusive, in ms. This is long enough for a service manager such as
+ * systemd to come up, even on a node that is booting.
+ */
 const unclearMsMax = 120_000;
 
-/** Call this with each probe in the state UNKNOWN. True if the stop has begun. */
+/**
+ * Stops a service whose checks have been inconclusive for too long. Call this with each probe
+ * result in the state UNKNOWN. Returns true if the stop has begun.
+ */
 export function stopUnclear(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   const {config, faults, failed} = service;
   const sinceMs = Math.min(...faults.map((one) => one.sinceMs));
   if (engine.nowMs - sinceMs < unclearMsMax || failed !== null) return false;
-  // What was started here may still serve.
+  // Do not stop a service that this node started, because it may still be serving clients.
   if (ranHere(engine, service) || isHandsOff(engine, service)) return false;
   const open = probe.resources.filter(
     (one) =>
@@ -37,7 +44,8 @@ export function stopUnclear(engine: Engine, service: ServiceRuntime, probe: Serv
     verifiable &&
     missing !== true &&
     config.resources.some((one) => one.rid === rid && mayLiveUnseen(one));
-  if (open.length === 0 || !open.every(isUnclear) || !isAwaited(engine, service)) return false;
+  if (open.length === 0 || !open.every(isUnclear) || !isPeerWaitingToStart(engine, service))
+    return false;
   const details = open.map(({rid, detail}) => `${rid}: ${detail}`).join('; ');
   const waited = `no other node could start the service for ${formatDuration(unclearMsMax)}`;
   const why = cause('resource-failed', `${details}; ${waited}, so it is stopped here`);
@@ -45,8 +53,8 @@ export function stopUnclear(engine: Engine, service: ServiceRuntime, probe: Serv
   return sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
 }
 
-/** True if another node has found the service down, and would start it. */
-function isAwaited(engine: Engine, service: ServiceRuntime): boolean {
+/** Returns true if a reachable peer reports the service as stopped and would start it. */
+function isPeerWaitingToStart(engine: Engine, service: ServiceRuntime): boolean {
   const {orchestrate, flex} = service.config;
   if (orchestrate !== 'ha' || flex !== undefined || engine.config.takeover === 'manual')
     return false;
