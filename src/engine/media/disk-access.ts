@@ -1,4 +1,8 @@
-/** Applies the checks of history.ts and receipts.ts to the accesses of a shared disk or bucket. */
+/**
+ * Verifies a heartbeat disk or bucket on each read and write. Two checks decide whether such a
+ * *medium* can be trusted to store leases: history.ts detects that it was replaced or restored, and
+ * receipts.ts detects that the nodes do not see the same data in it.
+ */
 
 import type {DiskId} from '../../base/common/ids.ts';
 import {isZero, peekHeader} from '../../heartbeat/decode-frame.ts';
@@ -12,7 +16,10 @@ import {acceptIfShared, noteIdentity, noteReplaced, noteVersion} from './history
 import {checkReceipt, noteConfirmed} from './receipts.ts';
 import {onMediumOf} from './saved-trust.ts';
 
-/** Call this for each slot that a read returns. `got` is the result of its verification. */
+/**
+ * Records the version of a peer's slot, which is the area to which that peer writes its heartbeats.
+ * Call this for each slot that a read returns. `got` is the result of the slot's verification.
+ */
 export function noteSlotVersion(
   engine: Engine,
   peer: PeerRuntime,
@@ -24,7 +31,10 @@ export function noteSlotVersion(
   if (version !== null) noteVersion(engine, trust, {writer: peer.name, version});
 }
 
-/** Returns null for a record without a valid signature, because its numbers could be anything. */
+/**
+ * Returns the incarnation and sequence number in a slot's first record. Returns null if the record
+ * has no valid signature, because its numbers could then be anything.
+ */
 function versionOf(record: Uint8Array, got: ReceivedSlot): Version | null {
   if (record.length === recordBytes && isZero(record, 0)) return noVersion;
   if (got.kind === 'dropped' && got.reason !== 'replayed' && got.reason !== 'older-life')
@@ -35,8 +45,8 @@ function versionOf(record: Uint8Array, got: ReceivedSlot): Version | null {
 }
 
 /**
- * Checks the result of a read or write, and returns the fault that counts for it. A write to a
- * disqualified or replaced medium counts as failed, so that it renews no lease.
+ * Checks the result of a read or write, and returns its fault, or null if it counts as successful.
+ * A write to a disqualified or replaced medium counts as failed, so that it renews no lease.
  */
 export function checkDiskAccess(engine: Engine, access: DiskAccess): string | null {
   const {disk, action, identity, issuedMs} = access;

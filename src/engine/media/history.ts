@@ -1,8 +1,11 @@
 /**
- * Detects that a shared disk, a bucket or the witness was replaced or restored. Such a medium may
- * have lost a takeover claim or the record of the newest replica, so it says nothing about the time
- * before this node noticed the change (ownership/medium-trust.ts). The other nodes may also still
- * use the original, so the medium grants no lease until it has been verified with them.
+ * Detects that a *medium* that stores leases (a heartbeat disk, a bucket or the witness) was
+ * replaced or restored from a backup.
+ *
+ * Such a medium may have lost a takeover claim, or the record of which replica is the newest. Its
+ * history is then *broken*, which means that it proves nothing about the time before this node
+ * noticed the change (ownership/medium-trust.ts). The other nodes may also still be using the
+ * original, so the medium grants no lease until they are known to use it too.
  */
 
 import {cause, notice, record} from '../../state/emit.ts';
@@ -11,18 +14,24 @@ import {isOff, type PeerRuntime} from '../../state/peer.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
 import {saveTrust} from './saved-trust.ts';
 
-/** Call this with the identifier that the medium reports, before anything else of that access. */
+/**
+ * Compares the identifier that the medium reports with the known one. Call this before any other
+ * result of the same access is used.
+ */
 export function noteIdentity(engine: Engine, trust: MediumTrust, identity: string): void {
   const before = trust.identity;
   if (before === identity) return;
   trust.identity = identity;
   if (before === null) return saveTrust(engine);
-  // The disqualification was about the medium that has been replaced.
+  // Lift any disqualification, because it applied to the medium that has been replaced.
   trust.disqualified = null;
   noteReplaced(engine, trust, `its identifier has changed from ${before} to ${identity}`);
 }
 
-/** Call this with the version of each entry that a read has returned. */
+/**
+ * Checks that an entry has not gone back to an older version. Call this for each entry that a read
+ * has returned.
+ */
 export function noteVersion(
   engine: Engine,
   trust: MediumTrust,
@@ -34,7 +43,8 @@ export function noteVersion(
       seen.incarnation === 0
         ? `an etcd revision has gone back from ${seen.sequence} to ${version.sequence}`
         : `the slot of ${writer} is older than one that this node had already read`;
-    // A reinstalled or cloned node also writes a lower incarnation, which must not cost the lease.
+    // A lower incarnation can also come from a reinstalled or cloned node. That breaks the history,
+    // but must not cost this node its lease.
     const isOtherDaemon = version.incarnation > 0 && version.incarnation < seen.incarnation;
     if (isOtherDaemon) breakHistory(engine, trust, why);
     else noteReplaced(engine, trust, why);
@@ -42,7 +52,7 @@ export function noteVersion(
   trust.seen.set(writer, version);
 }
 
-/** Call this when the medium has turned out to be another one, or to have lost data. */
+/** Marks a medium as replaced, because it has turned out to be a different one or has lost data. */
 export function noteReplaced(engine: Engine, trust: MediumTrust, why: string): void {
   trust.replaced = why;
   engine.guard.isStale = true;
@@ -63,7 +73,10 @@ export function acceptIfShared(engine: Engine, trust: MediumTrust): void {
   if (others.every(isExcused)) accept(engine, trust);
 }
 
-/** Without a working link, a slot that changes is the only evidence that can be had. */
+/**
+ * Returns true if the peer is known to use this medium. Normally a receipt test shows that
+ * (receipts.ts). Without a working network link, the only evidence is that the peer's slot changes.
+ */
 function isSharedWith(engine: Engine, trust: MediumTrust, {name}: PeerRuntime): boolean {
   const slot = engine.peerView.tracksOf(name).find(({medium}) => medium.id === trust.id);
   return trust.verified.has(name) || (slot !== undefined && slot.lastMs > trust.brokenMs);
@@ -79,8 +92,8 @@ export function accept(engine: Engine, trust: MediumTrust): void {
 }
 
 /**
- * Makes this node treat the medium as a new one. The medium must pass the test with each peer
- * again, and supports no conclusion about earlier times.
+ * Makes this node treat the medium as a new one. The medium must pass the receipt test with each
+ * peer again, and supports no conclusion about earlier times.
  */
 export function breakHistory(engine: Engine, trust: MediumTrust, why: string): void {
   const isNews = trust.verified.size > 0 || trust.seen.size > 0;

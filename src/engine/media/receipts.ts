@@ -1,10 +1,12 @@
 /**
- * Verifies that all nodes see the same data in a shared disk, a bucket or the witness.
+ * Verifies that all nodes see the same data in a *medium* that stores leases, that is, in a
+ * heartbeat disk, a bucket or the witness.
  *
- * Heartbeats on the network links carry a receipt for the sender's last confirmed write. A read
- * that starts after the receipt has arrived must return that write or a newer one. To catch even a
- * short replication lag, a node regularly runs a test: it sends the receipt as soon as the write is
- * confirmed, and its peers read at once.
+ * Heartbeats on the network links carry a *receipt*, which gives the position (a sequence number or
+ * etcd revision) of the sender's last confirmed write. A read that starts after the receipt has
+ * arrived must return that write or a newer one. To catch even a short replication lag, a node
+ * regularly runs a *test*: it sends the receipt as soon as the write is confirmed, and its peers
+ * read at once. A medium that fails can be *disqualified*, and then grants no leases.
  */
 
 import type {DiskId} from '../../base/common/ids.ts';
@@ -19,7 +21,9 @@ import {onMediumOf, saveTrust} from './saved-trust.ts';
 /** A test costs a heartbeat and a read, so a verified medium is tested at most this often. */
 const testEveryMs = 9_000;
 
-/** Call this when the medium has confirmed an access at this position. */
+/**
+ * Records that the medium has confirmed our access at `position`, and starts a test if one is due.
+ */
 export function noteConfirmed(engine: Engine, trust: MediumTrust, position: number): void {
   const {peers, config, nowMs} = engine;
   const isDue = position !== trust.position && nowMs >= trust.nextTestMs;
@@ -44,7 +48,10 @@ export function takeReceipts(engine: Engine): readonly Receipt[] {
   });
 }
 
-/** Any other heartbeat carries no receipt, but must still say which media are disqualified. */
+/**
+ * Returns entries that only say which media are disqualified, for heartbeats that carry no
+ * receipts.
+ */
 export function disqualifiedMedia({trust}: Engine): readonly Receipt[] {
   const bare = {position: 0, isTest: false, wantsTest: false, isDisqualified: true};
   const media = [...trust.values()].filter(({disqualified}) => disqualified !== null);
@@ -52,8 +59,8 @@ export function disqualifiedMedia({trust}: Engine): readonly Receipt[] {
 }
 
 /**
- * Call this for the newest heartbeat of a peer. Only a current one from a link (`isOnLink`) has
- * receipts that can be checked.
+ * Processes the receipts in a peer's newest heartbeat. They can be checked only if `isOnLink` is
+ * true, which means that the heartbeat is recent and arrived on a network link.
  */
 export function hearReceipts(
   engine: Engine,
@@ -74,6 +81,7 @@ export function hearReceipts(
   }
 }
 
+/** Remembers a peer's receipt, so that the next read of the medium is checked against it. */
 function awaitReceipt(
   engine: Engine,
   trust: MediumTrust,
@@ -81,13 +89,15 @@ function awaitReceipt(
 ): void {
   const {peer, frame, receipt} = heard;
   const onMedium = onMediumOf(trust, peer.name);
-  // Under another configuration, the same section may name another medium.
+  // Ignore the receipt if the peer has a different configuration, in which the same section name
+  // may refer to a different medium.
   const isComparable = frame.configDigest === engine.config.digest && trust.disqualified === null;
   if (receipt === null || receipt.position === 0 || !isComparable) {
     onMedium.awaited = null;
     return;
   }
-  // The earlier receipt stays until a read has checked it. A test arrives once on each link.
+  // Keep an earlier receipt until a read has checked it. Only a new test replaces it, and the same
+  // test arrives once on each link.
   const earlier = onMedium.awaited?.receipt;
   const isRepeated = earlier?.isTest === true && earlier.position === receipt.position;
   if (earlier !== undefined && (!receipt.isTest || isRepeated)) return;
@@ -96,6 +106,7 @@ function awaitReceipt(
   if (receipt.isTest) readNow(engine, trust);
 }
 
+/** Writes to a disk, or accesses the witness, at once, because a peer has asked for a test. */
 function accessNow(engine: Engine, trust: MediumTrust): void {
   const disk = engine.media.find(({id}) => id === trust.id);
   if (disk === undefined) readNow(engine, trust);
@@ -110,18 +121,21 @@ function readNow({config, arbiter, out, nowMs}: Engine, {id}: MediumTrust): void
 interface Read {
   readonly peer: PeerRuntime;
   readonly issuedMs: number;
-  /** What the read has shown of the peer's writes. */
+  /** The version of the peer's writes that the read has returned. */
   readonly shown: Version;
 }
 
-/** Compares the result of a read with the peer's receipt, if that had arrived before the read. */
+/**
+ * Checks the result of a read against the peer's receipt, if the receipt arrived before the read.
+ */
 export function checkReceipt(engine: Engine, trust: MediumTrust, read: Read): void {
   const {peer, issuedMs, shown} = read;
   const onMedium = onMediumOf(trust, peer.name);
   const {awaited} = onMedium;
   if (awaited === null || issuedMs < awaited.heardMs) return;
   onMedium.awaited = null;
-  // Two machines with one name overwrite each other's entries, which is no fault of the medium.
+  // Skip the check while two machines use the peer's name. They overwrite each other's entries,
+  // which is not the medium's fault.
   if (engine.peerView.twinMs(peer.name, engine.nowMs) > 0) return;
   const {receipt, incarnation} = awaited;
   if (shown.incarnation > incarnation) return;
@@ -134,10 +148,12 @@ export function checkReceipt(engine: Engine, trust: MediumTrust, read: Read): vo
 }
 
 /**
- * Handles a read that lacks a confirmed write. If the medium has worked for both running daemons,
- * it is disqualified at once. Otherwise one node may just have been attached to a copy of the disk,
- * which an operator can undo, so the medium only loses its verification. It is disqualified if it
- * advances and still fails the next test, because only a replica or a cache follows with a delay.
+ * Handles a read that lacks a confirmed write. If the medium has already passed a test between the
+ * two running daemons, it is disqualified at once.
+ *
+ * Otherwise one node may just have been attached to a copy of the disk, which an operator can undo,
+ * so the medium only loses its verification. It is disqualified if it then advances and still fails
+ * the next test, because only a replica or a cache lags behind like that.
  */
 function noteMiss(
   engine: Engine,
@@ -169,7 +185,10 @@ function setVerified(
   markAllDirty(engine);
 }
 
-/** From now on the medium gives this node neither a lease nor a proof, also after a restart. */
+/**
+ * Disqualifies a medium, so that it gives this node neither a lease nor a proof for a takeover. The
+ * disqualification is saved, and survives a restart.
+ */
 export function disqualify(engine: Engine, trust: MediumTrust, why: string): void {
   if (trust.disqualified !== null) return;
   trust.disqualified = why;

@@ -1,4 +1,8 @@
-/** Creates `MediumTrust` from the configuration and the saved state, and saves it again. */
+/**
+ * Loads and saves `MediumTrust`, which is what this node has verified about each *medium* that
+ * stores leases (a heartbeat disk, a bucket or the witness). The saved data lets the next daemon
+ * detect a medium that was replaced or restored in the meantime (history.ts).
+ */
 
 import {hashName} from '../../base/common/hash.ts';
 import type {NodeName} from '../../base/common/ids.ts';
@@ -9,14 +13,16 @@ import {isAlive} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
 
 /**
- * The slots of running nodes change at every renewal, so their versions are saved only this often.
- * After a power loss, this node therefore cannot detect a restore from a younger backup.
+ * How often the versions of running nodes' slots are saved. They change at every lease renewal, so
+ * saving each change would be too expensive. As a result, after a power loss this node cannot
+ * detect a restore from a backup that is more recent than the last save.
  */
 const saveEveryMs = 300_000;
 
 /**
- * Call this at the start and after each reload. A medium that is new, or is configured at another
- * location, begins without a history.
+ * Creates or drops the trust data to match the configured media. Call this at the start and after
+ * each reload. A medium that is new, or is configured at another location, begins without a
+ * history.
  */
 export function adoptMedia(engine: Engine): void {
   const {config, node, trust, facts, nowMs} = engine;
@@ -28,7 +34,8 @@ export function adoptMedia(engine: Engine): void {
   }
   for (const [id, known] of trust) {
     if (wanted.get(id) !== known.location) trust.delete(id);
-    // A receipt from before a reload may be about another disk or another etcd.
+    // Discard the peers' pending receipts, because they may refer to a disk or an etcd that was
+    // used before the reload.
     for (const onMedium of known.peers.values()) onMedium.awaited = null;
     forgetRemovedNodes(engine, known);
   }
@@ -39,7 +46,10 @@ export function adoptMedia(engine: Engine): void {
   }
 }
 
-/** A node that is added later under the same name may be another machine with another disk. */
+/**
+ * Forgets the data about removed nodes, because a node that is added later under the same name may
+ * be another machine with another disk.
+ */
 function forgetRemovedNodes({config}: Engine, {peers, verified, seen}: MediumTrust): void {
   for (const node of [...peers.keys(), ...verified]) {
     if (config.nodes.includes(node)) continue;
@@ -68,6 +78,9 @@ function trustFrom(facts: MediumFacts, isFirstUse: boolean, nowMs: number): Medi
   };
 }
 
+/**
+ * Returns what is known about one peer's use of the medium, and creates that entry if necessary.
+ */
 export function onMediumOf({peers}: MediumTrust, node: NodeName): PeerOnMedium {
   const known = peers.get(node);
   if (known !== undefined) return known;
@@ -95,14 +108,17 @@ export function saveTrust(engine: Engine): void {
   remember(engine, {media});
 }
 
-/** Called at each heartbeat. Saves what the next daemon needs to detect a restored medium. */
+/** Saves the trust data if a save is due. Called at each heartbeat. */
 export function tendSavedTrust(engine: Engine): void {
   for (const trust of engine.trust.values()) {
     if (isSaveDue(engine, trust)) return saveTrust(engine);
   }
 }
 
-/** A version is saved at once when it stops advancing, because it is then the last one seen. */
+/**
+ * Returns true if the medium's trust data must be saved now. Apart from the regular interval, a
+ * version is saved as soon as its writer or the medium fails, because it is then the last one seen.
+ */
 function isSaveDue(engine: Engine, trust: MediumTrust): boolean {
   const {facts, peers, media, arbiter, nowMs} = engine;
   const saved = facts.media?.find(({id}) => id === trust.id);
@@ -119,8 +135,9 @@ function isSaveDue(engine: Engine, trust: MediumTrust): boolean {
 }
 
 /**
- * True if the next daemon must know that the medium's history was broken. That is unnecessary once
- * every peer has been heard since, and no service is still suspended from before the break.
+ * Returns true if the next daemon must know that the medium was replaced or lost data. That is
+ * unnecessary once every peer has acknowledged a later heartbeat, and no service is still suspended
+ * from before that event.
  */
 function doesBreakMatter({peers, peerView, services}: Engine, {brokenMs}: MediumTrust): boolean {
   if (brokenMs === -Infinity) return false;

@@ -1,4 +1,9 @@
-/** Applies the checks of history.ts and receipts.ts to the responses of the witness. */
+/**
+ * Verifies each response of the witness, the etcd that the code calls the arbiter. Two checks
+ * decide whether it can be trusted to store leases: history.ts detects that it was replaced or
+ * restored, and receipts.ts detects that the nodes do not see the same data in it. A *receipt* is a
+ * peer's report, sent in its heartbeats, of the etcd revision that it has last seen.
+ */
 
 import type {ArbiterOutcome, ArbiterRow} from '../../arbitration/arbiter.ts';
 import {isHeld} from '../../ownership/arbiter.ts';
@@ -8,14 +13,16 @@ import {accept, acceptIfShared, breakHistory, noteIdentity, noteVersion} from '.
 import {checkReceipt, disqualify, noteConfirmed} from './receipts.ts';
 import {onMediumOf} from './saved-trust.ts';
 
-/** The name under which the revision of the whole etcd is kept. No node can have this name. */
+/** The key under which the revision of the whole etcd is tracked. No node can have this name. */
 const wholeStore = '*';
 
 function trustOf({trust, config}: Engine): MediumTrust {
   return trust.get(config.arbiter!.id)!;
 }
 
-/** Call this for each valid response, before any conclusion is drawn from it. */
+/**
+ * Runs all checks on a response. Call this for each valid response, before it is used for anything.
+ */
 export function checkWitnessAnswer(
   engine: Engine,
   {clusterId, revision, rows}: ArbiterOutcome & {readonly ok: true},
@@ -26,10 +33,12 @@ export function checkWitnessAnswer(
   const see = (writer: string, sequence: number): void =>
     noteVersion(engine, trust, {writer, version: {incarnation: 0, sequence}});
   see(wholeStore, revision);
-  // After a restore the revision soon catches up, but the nodes' entries stay old or missing.
+  // Check each node's entry as well. After a restore, the global revision soon catches up, but the
+  // nodes' entries stay old or missing.
   for (const {node, member} of rows) {
     if (member !== null) see(node, member.revision);
-    // An entry also disappears if it was signed with a former key, so this costs no lease.
+    // An entry also disappears if it was signed with a former cluster key. So a missing entry only
+    // breaks the history, and does not cost this node its lease.
     else if (trust.seen.has(node)) breakHistory(engine, trust, `it has lost the entry of ${node}`);
   }
   for (const row of rows) {
@@ -37,22 +46,26 @@ export function checkWitnessAnswer(
     if (peer === undefined) continue;
     checkLease(engine, row, issuedMs);
     checkEntries(engine, row, {revision, issuedMs});
-    // Revisions belong to the whole etcd, so they are valid for every daemon of the peer.
+    // An etcd revision is global, so it is comparable whichever incarnation of the peer sent it.
     const shown = {incarnation: peer.incarnation, sequence: revision};
     checkReceipt(engine, trust, {peer, issuedMs, shown});
   }
   acceptIfShared(engine, trust);
 }
 
-/** An operator who has rebuilt or restored the witness accepts it with `ha daemon reload`. */
+/**
+ * Accepts a witness that was rebuilt or restored. An operator does this with `ha daemon reload`.
+ */
 export function acceptWitness(engine: Engine): void {
   if (engine.config.arbiter !== null) accept(engine, trustOf(engine));
 }
 
 /**
- * Two clones of one idle etcd can stay at the same revision. But a peer sends receipts only while
- * it holds a lease, and that lease expires in the clone that the peer does not use. A peer that has
- * really lost its lease knows that one TTL later at the latest.
+ * Disqualifies the witness if it shows no lease for a peer that evidently holds one.
+ *
+ * This detects two clones of one idle etcd, which can stay at the same revision. A peer sends
+ * receipts only while it holds a lease, and that lease expires in the clone that the peer does not
+ * use. A peer that had really lost its lease would stop sending receipts within one TTL.
  */
 function checkLease(engine: Engine, {node, present, member}: ArbiterRow, issuedMs: number): void {
   const {config, peerView, nowMs} = engine;
@@ -70,10 +83,12 @@ function checkLease(engine: Engine, {node, present, member}: ArbiterRow, issuedM
 }
 
 /**
- * An idle witness is not written again, so a mirror that has missed a peer's write would pass every
- * later test. One miss therefore disqualifies it, unless it has lost its data in the meantime. Two
- * mirrors can be at the same revision, because each counts the writes of its own node, so the read
- * must also show the entries with which the peer has joined.
+ * Disqualifies the witness if a read lacks what a peer's receipt says that the peer has written.
+ *
+ * A single miss is enough, unless the witness has lost its data in the meantime. The reason is that
+ * an idle witness is not written again, so a lagging mirror would pass every later test. Comparing
+ * revisions is not sufficient, because two separate mirrors can reach the same revision from their
+ * own nodes' writes. So the read must also show the entries that the peer wrote when it joined.
  */
 function checkEntries(
   engine: Engine,
@@ -94,7 +109,10 @@ function checkEntries(
     );
 }
 
-/** Call this after each response that counts, and before a heartbeat is sent. */
+/**
+ * Updates the receipt for the witness in our heartbeats, or withdraws it if this node has no lease.
+ * Call this after each accepted response, and before a heartbeat is sent.
+ */
 export function refreshWitnessReceipt(engine: Engine, {isAnswered = false} = {}): void {
   const {config, arbiter} = engine;
   if (config.arbiter === null) return;

@@ -1,7 +1,7 @@
 /**
- * Builds `member`, the record that this node keeps about itself in the arbiter. Other nodes read it
- * before they take over from this node. It is available even to nodes that have never received a
- * heartbeat from this node.
+ * Builds `member`, the record that this node keeps about itself in the witness (the etcd that the
+ * code calls the arbiter). Other nodes read this record before they take over from this node, so it
+ * reaches even nodes that have never received one of our heartbeats.
  */
 
 import type {MemberEntry} from '../../arbitration/arbiter.ts';
@@ -19,6 +19,7 @@ import {storedCopies} from './copy-reports.ts';
  */
 const heldMax = 64;
 
+/** Returns this node's current `member` record. Its field `life` is the daemon's incarnation. */
 export function memberOf(engine: Engine, {ttlMs}: ArbiterConfig): MemberEntry {
   const held = engine.services
     .filter(({state, config}) => {
@@ -30,7 +31,8 @@ export function memberOf(engine: Engine, {ttlMs}: ArbiterConfig): MemberEntry {
     .map(({config}) => config.name)
     .sort();
   const extraMs = arbiterExtraMs(engine);
-  // A full etcd renews the lease, but not together with a new entry.
+  // An etcd that is out of space still renews a lease, but refuses a renewal that also writes a
+  // changed record. In that case, keep the replication records that it already has.
   const {write, rows} = engine.arbiter;
   const isFull = write.fault?.isRefused === true;
   const copies = isFull ? (rows.get(engine.node)?.member?.copies ?? {}) : storedCopies(engine);

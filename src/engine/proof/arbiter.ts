@@ -1,12 +1,15 @@
 /**
- * Decides which requests this node sends to the arbiter (docs/reference/rules.md). The main ones
- * are:
- * - Renewing this node's lease, at regular intervals.
- * - Marking a silent peer as dead, before taking over from it. The manual calls such a mark a
- *   "takeover claim". The marked peer can not get a new lease while it runs a service (see
- *   `mayAcquire`).
+ * Decides which requests this node sends to the witness, the etcd that the code calls the *arbiter*
+ * (docs/reference/rules.md). A request is called a *question*, and the main ones are:
+ * - Acquiring this node's lease, and renewing it at regular intervals.
+ * - Writing a takeover claim against an unreachable peer, before taking over from it. The code
+ *   calls such a claim a *mark*. The marked peer cannot get a new lease while it runs a service
+ *   (see `mayAcquire`).
+ * - Writing the entry `term`, which says whether this node has the short lease or the long one
+ *   (own-lease.ts).
  *
- * Only one request is pending at a time. A timeout is never taken as proof of anything.
+ * Only one request is pending at a time. A timeout is never taken as proof of anything. In the
+ * stored entries, `life` is the incarnation of the daemon that wrote them.
  */
 
 import type {
@@ -62,7 +65,7 @@ export function createArbiter(nowMs: number): ArbiterRuntime {
   };
 }
 
-/** The time when `tendArbiter` has something to do. */
+/** Returns the next time at which `tendArbiter` has something to do. */
 export function arbiterDueMs(engine: Engine): number {
   const {arbiter, config, leaving, ownLease} = engine;
   if (config.arbiter === null || leaving === 'gone') return Infinity;
@@ -74,8 +77,7 @@ export function arbiterDueMs(engine: Engine): number {
 }
 
 /**
- * Call this when a peer shows a sign of life. If this node had marked the peer as dead in the
- * arbiter, the mark is discarded.
+ * Records a sign of life from a peer, and discards any takeover claim of ours against that peer.
  */
 export function noteArbiterSign({arbiter, nowMs}: Engine, peer: NodeName): void {
   arbiter.lastSignMs.set(peer, nowMs);
@@ -83,7 +85,7 @@ export function noteArbiterSign({arbiter, nowMs}: Engine, peer: NodeName): void 
   arbiter.wanted.delete(peer);
 }
 
-/** Sends a request to the arbiter if one is due. Called once per turn. */
+/** Sends a request to the witness if one is due. The engine calls this once per step. */
 export function tendArbiter(engine: Engine, beat: boolean): void {
   const {arbiter, config, nowMs} = engine;
   if (config.arbiter === null || engine.leaving === 'gone') return;
@@ -96,32 +98,33 @@ export function tendArbiter(engine: Engine, beat: boolean): void {
   if (arbiter.releasing !== 'no') return release(engine, config.arbiter);
   const term = nowMs < engine.ownLease.nextWriteMs ? null : termQuestion(engine);
   if (term !== null) {
-    // A write that fails again and again must leave time for the renewals.
+    // Pause between attempts, so that a write that keeps failing leaves time for lease renewals.
     engine.ownLease.nextWriteMs = nowMs + 2 * config.arbiter.timeoutMs;
-    return ask(engine, config.arbiter, term);
+    return sendRequest(engine, config.arbiter, term);
   }
-  const hasNews = beat && arbiter.lease.id !== null && memberNews(engine) !== null;
+  const hasNews = beat && arbiter.lease.id !== null && changedMember(engine) !== null;
   if (nowMs >= arbiter.nextMs || hasNews) {
     arbiter.nextMs = nowMs + config.arbiter.renewMs;
-    ask(engine, config.arbiter, dueQuestion(engine, config.arbiter));
+    sendRequest(engine, config.arbiter, dueQuestion(engine, config.arbiter));
     return;
   }
   if (nowMs >= arbiter.nextMarkMs) markNext(engine, config.arbiter);
 }
 
+/** Sends a takeover claim against the next peer in `wanted`, if there is one. */
 function markNext(engine: Engine, config: ArbiterConfig): void {
   const {arbiter, nowMs} = engine;
   const [peer] = arbiter.wanted;
   const leaseId = arbiter.lease.id;
   if (peer === undefined || leaseId === null) return;
   arbiter.wanted.delete(peer);
-  // Each call asks the arbiter to mark one peer as dead. Start the pause between such requests only
-  // when no peer is left in `wanted`. Otherwise the remaining peers would be marked late.
+  // Each call sends the claim against one peer. Start the pause between claims only when no peer is
+  // left in `wanted`, because the remaining claims would otherwise be delayed.
   if (arbiter.wanted.size === 0) arbiter.nextMarkMs = nowMs + markEveryMs(config.ttlMs);
   const entry = {by: engine.node, life: engine.incarnation};
   const known = engine.peers.get(peer);
   const short = known && shortInArbiter(engine, known);
-  ask(engine, config, {kind: 'mark', peer, leaseId, entry, ...(short && {short})});
+  sendRequest(engine, config, {kind: 'mark', peer, leaseId, entry, ...(short && {short})});
 }
 
 /**
@@ -137,25 +140,27 @@ export function isLeaseGiven({arbiter, config}: Engine): boolean {
 }
 
 /**
- * Asks the arbiter to end our lease. This is sent only once. If it fails, the lease expires by
- * itself.
+ * Asks the witness to end our lease. The request is sent only once, because if it fails, the lease
+ * expires by itself.
  */
 function release(engine: Engine, config: ArbiterConfig): void {
   const {arbiter} = engine;
   const leaseId = arbiter.lease.id;
   if (leaseId === null) arbiter.releasing = 'over';
   if (arbiter.releasing === 'over' || leaseId === null) return;
-  ask(engine, config, {
+  sendRequest(engine, config, {
     kind: 'release',
     leaseId,
     member: {...memberOf(engine, config), left: true},
   });
-  lose(engine);
+  dropLease(engine);
 }
 
-function ask(engine: Engine, config: ArbiterConfig, question: ArbiterQuestion): void {
+/** Sends a request to the witness, and remembers it as the pending one. */
+function sendRequest(engine: Engine, config: ArbiterConfig, question: ArbiterQuestion): void {
   const {arbiter, nowMs} = engine;
-  // The entry may be written although no answer comes.
+  // The stored `member` record is unknown from now on, because the write may succeed even if no
+  // response arrives.
   if (question.kind === 'renew' && question.member !== null) arbiter.written = null;
   arbiter.questions += 1;
   const id = arbiter.questions;
@@ -163,11 +168,15 @@ function ask(engine: Engine, config: ArbiterConfig, question: ArbiterQuestion): 
   engine.out.push({type: 'ask-arbiter', id, question});
 }
 
+/**
+ * Returns the regular request: a renewal if this node holds a lease, an acquisition if it may
+ * acquire one, and otherwise a plain read.
+ */
 function dueQuestion(engine: Engine, config: ArbiterConfig): ArbiterQuestion {
   const {arbiter, node, incarnation: life, nonce} = engine;
   if (arbiter.lease.id !== null) {
     const test = isWriteDue(engine, config) && {testsWrite: true as const};
-    return {kind: 'renew', leaseId: arbiter.lease.id, member: memberNews(engine), ...test};
+    return {kind: 'renew', leaseId: arbiter.lease.id, member: changedMember(engine), ...test};
   }
   const own = arbiter.rows.get(node);
   if (own === undefined || !mayAcquire(engine)) return {kind: 'read'};
@@ -184,11 +193,12 @@ function dueQuestion(engine: Engine, config: ArbiterConfig): ArbiterQuestion {
 }
 
 /**
- * True if this node may request a lease. If a peer has marked this node as dead in the arbiter,
- * that peer may be about to start our services. A new lease is then safe in only two cases:
+ * Returns true if this node may request a lease. If a peer has written a takeover claim against
+ * this node, that peer may be about to start our services. A new lease is then safe in only two
+ * cases:
  * - No service that could fail over may be running here.
- * - Every peer has acknowledged a heartbeat that we sent after seeing the mark. Receiving that
- *   heartbeat has made the peer discard its mark.
+ * - Every peer has acknowledged a heartbeat that we sent after seeing the claim. Receiving that
+ *   heartbeat has made the peer discard its claim.
  */
 function mayAcquire(engine: Engine): boolean {
   const {arbiter, peers, peerView, services} = engine;
@@ -217,20 +227,20 @@ function isDuplicate({arbiter, node, incarnation, nonce}: Engine): boolean {
 }
 
 /**
- * Returns this node's record for the arbiter if it has changed since the last write. Otherwise
- * null.
+ * Returns this node's `member` record if it has changed since the last write, and otherwise null.
  */
-function memberNews(engine: Engine): ReturnType<typeof memberOf> | null {
+function changedMember(engine: Engine): ReturnType<typeof memberOf> | null {
   const member = memberOf(engine, engine.config.arbiter!);
   const {written} = engine.arbiter;
   return written !== null && isSameMember(member, written) ? null : member;
 }
 
-/** True if the arbiter has everything that other nodes must know about this node. */
+/** Returns true if the witness has everything that other nodes must know about this node. */
 export function isMemberWritten(engine: Engine): boolean {
-  return engine.config.arbiter === null || memberNews(engine) === null;
+  return engine.config.arbiter === null || changedMember(engine) === null;
 }
 
+/** Handles the response to the pending request. A response to any other request is ignored. */
 export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
   const {arbiter, config} = engine;
   const {asked} = arbiter;
@@ -241,10 +251,11 @@ export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
     arbiter.releasing = 'over';
     return;
   }
-  if (!outcome.ok) return failed(engine, outcome);
+  if (!outcome.ok) return onRequestFailed(engine, outcome);
   checkWitnessAnswer(engine, outcome, issuedMs);
   const distrust = whyNoLease(engine, config.arbiter.id);
-  if (distrust !== null) return failed(engine, {ok: false, fault: 'foreign', detail: distrust});
+  if (distrust !== null)
+    return onRequestFailed(engine, {ok: false, fault: 'foreign', detail: distrust});
   arbiter.revision = outcome.revision;
   arbiter.warnings = outcome.warnings ?? {};
   const gapMs = issuedMs - (arbiter.answeredMs ?? -Infinity);
@@ -255,19 +266,20 @@ export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
   hearStoredCopies(engine);
   if (isDuplicate(engine)) {
     const detail = `another machine holds a lease under this node's name (${engine.node})`;
-    return failed(engine, {ok: false, fault: 'foreign', detail});
+    return onRequestFailed(engine, {ok: false, fault: 'foreign', detail});
   }
-  // What has cut this node off may have cut off the others too. Let them come back first.
+  // The witness has just become reachable again. The same outage may have cut off the other nodes,
+  // so give them two heartbeat intervals to reconnect before writing a takeover claim.
   if (arbiter.fault?.kind === 'unreachable') {
     arbiter.nextMarkMs = Math.max(arbiter.nextMarkMs, engine.nowMs + 2 * config.timing.beatMs);
     if (arbiter.write.fault === null) engine.ownLease.nextWriteMs = engine.nowMs;
   }
   arbiter.fault = null;
   const wasHeld = isHeld(engine);
-  apply(engine, config.arbiter, {question: asked.question, issuedMs, outcome});
+  applyResponse(engine, config.arbiter, {question: asked.question, issuedMs, outcome});
   refreshWitnessReceipt(engine, {isAnswered: true});
   reportChange(engine, wasHeld);
-  wakeWhoWaits(engine);
+  wakeWaitingServices(engine);
 }
 
 interface Answered {
@@ -276,28 +288,29 @@ interface Answered {
   readonly outcome: ArbiterOutcome & {readonly ok: true};
 }
 
-function apply(engine: Engine, config: ArbiterConfig, answered: Answered): void {
+/** Applies a valid response, according to the kind of request that it answers. */
+function applyResponse(engine: Engine, config: ArbiterConfig, answered: Answered): void {
   const {arbiter, nowMs} = engine;
   const {question, issuedMs, outcome} = answered;
   switch (question.kind) {
     case 'release':
       return;
     case 'read':
-      // The response has updated our copy of the arbiter's entries. If this node is now allowed to
+      // The response has updated our copy of the witness's entries. If this node is now allowed to
       // acquire a lease, request it at once. Otherwise try again later.
       arbiter.nextMs = mayAcquire(engine) ? nowMs : nowMs + config.timeoutMs;
       return;
     case 'acquire':
-      if (outcome.done) hold(engine, config, answered);
+      if (outcome.done) noteLeaseGranted(engine, config, answered);
       else arbiter.nextMs = nowMs + config.timeoutMs;
       return;
     case 'renew':
-      if (outcome.done) hold(engine, config, answered);
-      else lose(engine);
+      if (outcome.done) noteLeaseGranted(engine, config, answered);
+      else dropLease(engine);
       return;
     case 'term':
       if (question.entry.isShort) return;
-      return outcome.done ? noteRequestStored(engine, config.id) : lose(engine);
+      return outcome.done ? noteRequestStored(engine, config.id) : dropLease(engine);
     case 'mark': {
       const {peer, leaseId} = question;
       const isLate =
@@ -310,13 +323,18 @@ function apply(engine: Engine, config: ArbiterConfig, answered: Answered): void 
         `the witness confirms that the lease of ${peer} has ended (revision ${revision})`,
       );
       record(engine, {kind: 'peer', service: null, cause: why, data: {peer, revision}});
-      // The claim is a proof also for a service that is waiting for fencing.
+      // Re-evaluate all services, because the accepted claim is also a valid proof for those that
+      // are waiting for fencing.
       markAllDirty(engine);
     }
   }
 }
 
-function hold(
+/**
+ * Records a lease that the witness has granted or renewed. It counts from when the request was
+ * sent.
+ */
+function noteLeaseGranted(
   engine: Engine,
   config: ArbiterConfig,
   {question, issuedMs, outcome}: Answered,
@@ -336,15 +354,16 @@ function hold(
 }
 
 /**
- * Drops our lease, because the arbiter has revoked it or this node is giving it up. Services that
+ * Drops our lease, because the witness has revoked it or this node is giving it up. Services that
  * need the lease must stop now, even if it has not yet expired by our own clock.
  */
-function lose(engine: Engine): void {
+function dropLease(engine: Engine): void {
   const {arbiter} = engine;
   arbiter.lease.lose();
   arbiter.nextMs = engine.nowMs;
 }
 
+/** Notes whether the witness holds a takeover claim against this node. */
 function noteMarkAgainstUs(engine: Engine): void {
   const {arbiter, node, nowMs} = engine;
   const revision = arbiter.rows.get(node)?.mark?.revision;
@@ -352,26 +371,26 @@ function noteMarkAgainstUs(engine: Engine): void {
   else if (arbiter.markedUs?.revision !== revision) {
     arbiter.markedUs = {revision, seenMs: nowMs};
     lapseCopies(engine, new NodeLease(engine));
-    // A peer has newly marked this node as dead. If services run here, we can request a new lease
-    // only after every peer has acknowledged a heartbeat that was sent from now on (see
+    // A peer has written a new claim against this node. If services run here, we can request a new
+    // lease only after every peer has acknowledged a heartbeat that was sent from now on (see
     // `mayAcquire`). So send a heartbeat at once.
     engine.announce = true;
   }
 }
 
 /**
- * Handles a failed request to the arbiter, and schedules a retry. Normally our lease stays valid
- * until it expires by our own clock. But the fault `foreign` means that we can not rely on this
- * arbiter, for example because a different etcd cluster has answered. Then we drop the lease at
- * once.
+ * Handles a failed request to the witness, and schedules a retry. Normally our lease stays valid
+ * until it expires by our own clock. But the fault `foreign` means that we cannot rely on this
+ * witness, for example because a different etcd cluster has answered. In that case we drop the
+ * lease at once.
  */
-function failed(engine: Engine, {fault: kind, detail}: Fault): void {
+function onRequestFailed(engine: Engine, {fault: kind, detail}: Fault): void {
   const {arbiter, config, nowMs} = engine;
   const isNews = arbiter.fault?.kind !== kind;
   const wasHeld = isHeld(engine);
   arbiter.fault = {kind, detail};
   if (kind === 'foreign') {
-    lose(engine);
+    dropLease(engine);
     arbiter.lease.distrust();
     if (engine.lastLease !== null) engine.lastLease.arbiterMs = -Infinity;
   }
@@ -379,7 +398,7 @@ function failed(engine: Engine, {fault: kind, detail}: Fault): void {
   const pauseMs = kind === 'unreachable' ? timeoutMs / 4 : timeoutMs;
   arbiter.nextMs = nowMs + pauseMs;
   reportChange(engine, wasHeld);
-  if (isNews) wakeWhoWaits(engine);
+  if (isNews) wakeWaitingServices(engine);
 }
 
 type Fault = ArbiterOutcome & {readonly ok: false};
@@ -407,7 +426,8 @@ function reportChange(engine: Engine, wasHeld: boolean): void {
   markAllDirty(engine);
 }
 
-function wakeWhoWaits(engine: Engine): void {
+/** Queues for re-evaluation the services whose start is waiting for a lease or a proof. */
+function wakeWaitingServices(engine: Engine): void {
   for (const service of engine.services) {
     const reason = service.waiting?.reason ?? '';
     const waits = reason.startsWith('arbiter-') || reason === 'no-right' || reason === 'disk-wait';
@@ -415,18 +435,24 @@ function wakeWhoWaits(engine: Engine): void {
   }
 }
 
-/** A test write gets only the time that the renewal leaves, so this many in a row must be late. */
+/**
+ * How many consecutive test writes must time out before that counts as a fault. One timeout is not
+ * enough, because a test write gets only the time that is left after the renewal.
+ */
 const lostMin = 3;
 
 /**
- * A full etcd still renews leases, but refuses the claim that a takeover needs. So a write is
- * tested once in each `ttl`, and with each renewal after a failure. The test rides on a renewal,
- * and its failure never costs the lease.
+ * Returns true if the next renewal should include a test write. An etcd that is out of space still
+ * renews leases, but refuses the claim that a takeover needs. So writing is tested once per `ttl`,
+ * and with each renewal after a failed test. A failed test never causes the loss of the lease.
  */
 function isWriteDue({arbiter, nowMs}: Engine, {ttlMs, renewMs}: ArbiterConfig): boolean {
   return arbiter.write.fault !== null || nowMs - arbiter.write.atMs > ttlMs - renewMs / 2;
 }
 
+/**
+ * Records the result of a write. A refusal counts at once, but a timeout only if it is repeated.
+ */
 function noteWrite(arbiter: ArbiterRuntime, fault: WriteFault | null, atMs: number): void {
   const lostCount = fault?.isRefused === false ? arbiter.write.lostCount + 1 : 0;
   const counts = lostCount === 0 || lostCount >= lostMin;

@@ -1,7 +1,11 @@
 /**
- * Times the fence devices, for the delay of a cluster without a lease. The other node would call
- * the device of this node, so that is the one to ask. Only what was measured since that node was
- * last heard shortens a delay, because a device may have become slow.
+ * Measures the response times of the fence devices, so that the fencing delay can be short in a
+ * cluster without leases. A *call* is one `status` request to a device.
+ *
+ * When two nodes lose contact, one of them waits until the other would have powered it off
+ * (service/fence-turn.ts). The other node would use this node's fence device for that, so this node
+ * also times its own device. Only measurements made since the peer's last heartbeat can shorten the
+ * delay, because a device may have become slow.
  */
 
 import {powerDeviceOf} from '../../config/times/fence-time.ts';
@@ -11,16 +15,19 @@ import type {PowerReport} from '../../failover/types.ts';
 import type {Call, PeerRuntime} from '../../state/peer.ts';
 import {heardAgeMs, type Engine} from '../../state/state.ts';
 
-/** So many calls of a device are kept, and so many recent ones are needed. */
+/** `callsMax` measurements are kept for each device, and `callsMin` recent ones are needed. */
 const callsMax = 32;
 const callsMin = 2;
 
 /**
- * A device that once took `bestMs` has become slow, or is erratic, if it takes longer than this.
+ * Returns the response time above which a device counts as slow or erratic, given its best time.
  */
 const slowMs = (bestMs: number): number => 3 * bestMs + 500;
 
-/** Asks the device of this node for its power state, unless it is being asked. */
+/**
+ * Starts a measurement by asking this node's own fence device for its power state. Does nothing if
+ * a request is pending, or if the fencing delay does not depend on measurements.
+ */
 export function timeOwnDevice(engine: Engine): void {
   const {config, node, ownDevice, nowMs} = engine;
   const device = powerDeviceOf(config, node);
@@ -31,6 +38,7 @@ export function timeOwnDevice(engine: Engine): void {
   engine.out.push({type: 'look-power', node, attempt: ownDevice.attempt, level: device.level});
 }
 
+/** Handles the response of this node's own fence device. */
 export function onOwnPower(engine: Engine, answer: PowerReport & {readonly attempt: number}): void {
   const {ownDevice} = engine;
   if (answer.attempt !== ownDevice.attempt || ownDevice.askedMs === null) return;
@@ -38,6 +46,7 @@ export function onOwnPower(engine: Engine, answer: PowerReport & {readonly attem
   ownDevice.askedMs = null;
 }
 
+/** Adds a measurement to `calls`. A failed call is recorded as having taken infinitely long. */
 export function noteCall(
   {nowMs}: Engine,
   calls: Call[],
@@ -48,8 +57,8 @@ export function noteCall(
 }
 
 /**
- * The longest call since the peer was last heard, of this node's device and of the peer's. Infinity
- * if there were too few, or one has failed or was slow.
+ * Returns the longest response time since the peer's last heartbeat, both for this node's device
+ * and for the peer's. A value is Infinity if there were too few calls, or one failed or was slow.
  */
 export function callsSince(engine: Engine, peer: PeerRuntime): {ownMs: number; peerMs: number} {
   const {ownDevice, nowMs} = engine;
@@ -63,20 +72,23 @@ export function callsSince(engine: Engine, peer: PeerRuntime): {ownMs: number; p
   return {ownMs, peerMs: longestMs(peer.fence.power.calls)};
 }
 
-/** Infinity if the last call has failed. One slow call must not change a forecast. */
+/**
+ * Returns the median response time, or Infinity if the last call failed. The median is used so that
+ * one slow call does not change the forecast of the failover time.
+ */
 function usualMs(calls: readonly Call[]): number {
   const timesMs = calls.map(({tookMs}) => tookMs).filter((ms) => ms < Infinity);
   if (calls.at(-1)?.tookMs === Infinity) return Infinity;
   return timesMs.toSorted((left, right) => left - right)[(timesMs.length - 1) >> 1] ?? Infinity;
 }
 
-/** The usual call of the two devices, for forecasts. */
+/** Returns the typical response time of the two devices, for forecasts of the failover time. */
 export function lastCalls(
   engine: Engine,
   {fence, storesClaims, incarnation}: PeerRuntime,
 ): FenceTimes & {readonly isTimed: boolean} {
   const [ownMs, peerMs] = [usualMs(engine.ownDevice.calls), usualMs(fence.power.calls)];
-  // Forecasts are kept for each value, so there must be few.
+  // Round up to 50 ms, because forecasts are cached for each distinct value.
   const callMs = Math.ceil((peerMs < Infinity ? peerMs : ownMs) / 50) * 50;
   const isTimed = storesClaims && ownMs < Infinity;
   return {...(callMs < Infinity && {callMs}), isTimed, isOld: incarnation > 0 && !storesClaims};

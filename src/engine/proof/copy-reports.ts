@@ -1,6 +1,11 @@
 /**
- * Sends the record of a service's copies, and takes newer ones from heartbeats, slots and the
- * arbiter. Whoever passes a record on, the newer one wins, because only a writer makes one.
+ * Exchanges the replication records of replicated services with the other nodes. A record names a
+ * service's primary (the `writer`) and the replicas (the `copies`) that have its confirmed writes,
+ * and it decides which replica may be promoted (base/common/copy-record.ts).
+ *
+ * This file sends our record, and adopts newer ones from heartbeats, from the heartbeat disks and
+ * from the witness (`arbiter`). The newer record always wins, no matter which node relayed it,
+ * because only a primary can create one. A peer's `claim` is its heartbeat's report on one service.
  */
 
 import type {StoredCopies} from '../../arbitration/arbiter.ts';
@@ -27,9 +32,14 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 
-/** A request to a witness may have 32 KB, in base64. */
+/**
+ * The size limit for all records in our witness entry. A request to the witness is limited to 32 KB
+ * after base64 encoding.
+ */
 const entryCharsMax = 12_000;
-/** Stands for a node that a record names, and the files of this node do not. */
+/**
+ * The prefix of a placeholder name for a node that a record lists but our configuration does not.
+ */
 const strangerPrefix = 'removed-';
 
 export const runs = (state: ServiceState): boolean =>
@@ -39,7 +49,9 @@ export function otherNodes({node}: Engine, {config}: ServiceRuntime): readonly N
   return config.nodes.filter((name) => name !== node);
 }
 
-/** Brings what this node sends up to date. Returns true if it has changed. */
+/**
+ * Updates the report that this node sends about the service's replicas. Returns true if it changed.
+ */
 export function sendCopies(engine: Engine, service: ServiceRuntime): boolean {
   const {replica, copies, state, config} = service;
   const copying = replica.copyingOf(config);
@@ -58,7 +70,8 @@ export function sendCopies(engine: Engine, service: ServiceRuntime): boolean {
   };
   copies.hasPromised ||= word.readsStore === true;
   const starts = state === 'START_READY' || state === 'STARTING';
-  // peer 0.4: it may be 0.3, which only knows whether all other copies are complete.
+  // peer 0.4: Such a peer may really run release 0.3, which ignores records. It understands only
+  // one flag, `isAhead`, which says that some replica is not up to date.
   const isMisled = (node: NodeName): boolean =>
     !copies.heard.has(node) && (record === null || !isComplete(record, node));
   const isAhead = copying.isWhole && otherNodes(engine, service).some(isMisled);
@@ -70,12 +83,14 @@ export function sendCopies(engine: Engine, service: ServiceRuntime): boolean {
   return true;
 }
 
+/** Converts a record to its heartbeat form, in which node names are replaced by their hashes. */
 function toWire(record: CopyRecord): CopyReport['record'] {
   const hashOf = (node: NodeName): number =>
     /^removed-[\da-f]{8}$/.test(node) ? Number.parseInt(node.slice(-8), 16) : hashName(node);
   return {...record, writer: hashOf(record.writer), copies: record.copies.map(hashOf)};
 }
 
+/** Converts a received report back, by resolving the hashes to node names. */
 function fromWire(engine: Engine, service: ServiceRuntime, word: CopyReport): HeardCopies {
   const {record: own} = service.replica;
   const known = [engine.node, ...(own === null ? [] : [own.writer, ...own.copies])];
@@ -92,7 +107,10 @@ function fromWire(engine: Engine, service: ServiceRuntime, word: CopyReport): He
   return {...word, record: readOrNull(copyRecordField, named)};
 }
 
-/** Call this for each claim of a peer, BEFORE its epoch is taken. */
+/**
+ * Processes the replication part of a peer's report on a service. Call this for each report, BEFORE
+ * the service's epoch is updated from it.
+ */
 export function hearCopies(
   engine: Engine,
   service: ServiceRuntime,
@@ -101,10 +119,12 @@ export function hearCopies(
   const {peer, claim, isCurrent} = arrived;
   const {replica, copies, config} = service;
   const before = {isInDoubt: replica.mayHaveMissed(), report: copies.heard.get(peer.name)};
-  // A slot that stands still is read again and again.
+  // Only a heartbeat with a new sequence number is news, because an unchanged disk slot is read
+  // repeatedly.
   const isNews = isCurrent && peer.signMs === engine.nowMs;
   const reported = claim.copy && fromWire(engine, service, claim.copy);
-  // An earlier daemon may have been sent the end of that promise.
+  // Ignore the peer's promise to read the stored record (`readsStore`) if the report may be old,
+  // because the peer may have withdrawn it in a heartbeat to our previous daemon.
   const report = reported && (isCurrent ? reported : {...reported, readsStore: undefined});
   const mayWrite = report !== undefined && config.nodes.includes(peer.name);
   const isLeased = mayWrite && mayGoOnUnheard(engine, service, peer);
@@ -113,7 +133,8 @@ export function hearCopies(
     return isNews ? replica.hear(peer.name, heard) : undefined;
   if (report === undefined) copies.heard.delete(peer.name);
   else copies.heard.set(peer.name, report);
-  const record = report === undefined ? recordOfOld(engine, service, arrived) : report.record;
+  const record =
+    report === undefined ? deriveLegacyRecord(engine, service, arrived) : report.record;
   const isWriter = isCurrent && record?.writer === peer.name;
   const isLive = isWriter && (runs(claim.state) || claim.state === 'STARTING');
   if (record !== null) take(engine, service, record, {isLive, isDerived: report === undefined});
@@ -128,8 +149,13 @@ export function hearCopies(
     markDirty(engine, service);
 }
 
-/** peer 0.4: it may be 0.3, where `unable` of a running service says that the copies are behind. */
-function recordOfOld(
+/**
+ * Derives a record from the report of a peer that sends none.
+ *
+ * peer 0.4: Such a peer may really run release 0.3, in which the flag `unable` on a running service
+ * means that the replicas are behind.
+ */
+function deriveLegacyRecord(
   engine: Engine,
   service: ServiceRuntime,
   {peer, claim}: {readonly peer: PeerRuntime; readonly claim: ServiceClaim},
@@ -139,13 +165,18 @@ function recordOfOld(
   const run = {epoch: claim.epoch, version: 0, writer: peer.name};
   const others = config.nodes.filter((node) => node !== peer.name);
   if (runs(claim.state)) return {...run, ...allOf(claim.unable ? [] : others)};
-  // A start on a scheduled copy is often refused, and takes an epoch all the same.
+  // A newer epoch on a peer where the service is down means that we missed a run there. Scheduled
+  // replication is exempt, because its starts are often refused and still consume an epoch.
   const isMissed = claim.owner && claim.epoch > service.epoch && isDown(claim.state);
   return isMissed && replica.copyingOf(config)?.kind !== 'scheduled'
     ? {...run, ...allOf([])}
     : null;
 }
 
+/**
+ * Adopts `record` if it is newer than ours. `isLive` means that it came directly from the running
+ * primary, and `isDerived` that `deriveLegacyRecord` made it up.
+ */
 function take(
   engine: Engine,
   service: ServiceRuntime,
@@ -158,30 +189,37 @@ function take(
     isDerived && own?.epoch === record.epoch && !(own.version === 0 && isSameQuorum(own, record));
   if (!isRevised && (!isNewer(record, own) || isRival(record, own))) return;
   const isNamed = record.writer === engine.node || record.copies.includes(engine.node);
-  // A power cut can cost the last record. If more is missing, it may have been a restore.
+  // Detect a gap in our records. A power failure can lose the last record, but if more are missing,
+  // this node's state, and perhaps its data, may have been restored from a backup.
   const isGap =
     !isLive &&
-    !isNext(engine, own, record) &&
+    !isDirectSuccessor(engine, own, record) &&
     record.isBlank !== true &&
     [...replica.doubts.values()].some(({cause}) => cause === 'unheard');
-  // A node that knows no record may have lost one that it held for a majority.
+  // If records are stored by a majority of the nodes, a node without any record may have lost one
+  // for which it was part of that majority.
   const isVoter = own === null && isLeasedByMajority(engine.config) && awaitsCopies(service);
   replica.believe({record, isUnsure: replica.isUnsure || ((isNamed || isVoter) && isGap)});
   copies.open = record.writer === engine.node ? eachAlone(otherNodes(engine, service)) : [];
-  // The drivers judge their copies by the last writer.
+  // Repeat the readiness check, because the drivers assess their replicas against the last primary.
   if (!isLive && own?.epoch !== record.epoch) service.ready.dueMs = 0;
   persistChanged(engine, service);
-  // The writer waits until this node sends the record too.
+  // Announce the record at once, because the primary waits until this node sends it too.
   if (sendCopies(engine, service)) announceService(engine, service);
   markDirty(engine, service);
 }
 
-/** True if no record lies between the two. A node that lacks its own start may have written. */
-function isNext({node}: Engine, own: CopyRecord | null, record: CopyRecord): boolean {
+/**
+ * Returns true if `record` directly follows `own`, so that this node has missed nothing. The result
+ * is false if the record is of a start on this very node, because the node has then forgotten a run
+ * in which it may have written data.
+ */
+function isDirectSuccessor({node}: Engine, own: CopyRecord | null, record: CopyRecord): boolean {
   if (own === null) return false;
   if (record.version === 0 && record.writer === own.writer) return true;
   if (record.epoch === own.epoch) return record.version <= own.version + 1;
-  // peer 0.4: it counts from 1 in each epoch, so one of its later records may pass for the next.
+  // peer 0.4: Such a peer restarts its versions at 1 in each epoch, so one of its later records can
+  // be mistaken for the next one.
   const isNextStart = record.epoch === own.epoch + 1 && record.version === own.version + 1;
   return isNextStart && record.writer !== node;
 }
@@ -190,12 +228,18 @@ function awaitsCopies({replica, config}: ServiceRuntime): boolean {
   return replica.copyingOf(config)?.kind === 'awaited';
 }
 
-/** Stands for earlier records that are not known: any node may take itself for complete. */
+/**
+ * Returns one quorum for each node, containing only that node. This is the worst case for earlier
+ * records that are unknown, in which any node might consider its replica up to date.
+ */
 export function eachAlone(nodes: readonly NodeName[]): ReturnType<typeof allOf>[] {
   return nodes.map((node) => allOf([node]));
 }
 
-/** Call this after each answer of the arbiter. */
+/**
+ * Adopts newer records from the nodes' entries in the witness. Call this after each of its
+ * responses.
+ */
 export function hearStoredCopies(engine: Engine): void {
   for (const {node, member} of engine.arbiter.rows.values()) {
     for (const [name, {record}] of Object.entries(member?.copies ?? {})) {
@@ -210,7 +254,10 @@ export function hearStoredCopies(engine: Engine): void {
   wakeCopies(engine);
 }
 
-/** Call this when a disk or the arbiter was written or read. */
+/**
+ * Re-evaluates the services that are waiting for a record to be stored or read. Call this after
+ * each access to a heartbeat disk or the witness.
+ */
 export function wakeCopies(engine: Engine): void {
   for (const service of engine.services) {
     const {copies, waiting} = service;
@@ -220,14 +267,14 @@ export function wakeCopies(engine: Engine): void {
   }
 }
 
-/** Has the disks and the arbiter written and read now. */
+/** Triggers an immediate write and read of the heartbeat disks and the witness. */
 export function readStore(engine: Engine): void {
   const {arbiter} = engine;
   engine.readsAgain = true;
   if (arbiter.lease.id !== null && arbiter.fault === null) arbiter.nextMs = engine.nowMs;
 }
 
-/** What the entry of this node in the arbiter says. */
+/** Returns the records for this node's entry in the witness. Those that do not fit are left out. */
 export function storedCopies(engine: Engine): Readonly<Record<string, StoredCopies>> {
   const stored: Record<string, StoredCopies> = {};
   let chars = 0;
@@ -241,7 +288,10 @@ export function storedCopies(engine: Engine): Readonly<Record<string, StoredCopi
   return stored;
 }
 
-/** Finds out whether what this node sends is on a majority of its disks, and in the arbiter. */
+/**
+ * Updates `sent.stored`, which says whether the record that this node sends has reached a majority
+ * of the heartbeat disks as well as the witness.
+ */
 export function noteStored(engine: Engine, {copies: {sent}, config}: ServiceRuntime): void {
   if (sent?.stored !== 'no') return;
   const {disks, arbiter} = engine.config;
@@ -261,7 +311,10 @@ export function noteStored(engine: Engine, {copies: {sent}, config}: ServiceRunt
   if (isOnDisks && isInArbiter) sent.stored = 'yes';
 }
 
-/** Without a lease, another node may take a service over and tell this one nothing. */
+/**
+ * Marks our records as possibly outdated if this node has lost its lease. Without a lease, another
+ * node may take a service over without this node learning of it.
+ */
 export function lapseCopies(engine: Engine, nodeLease: NodeLease): void {
   const isMarked = engine.arbiter.markedUs !== null;
   for (const service of engine.services) {

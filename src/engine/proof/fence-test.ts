@@ -1,7 +1,10 @@
 /**
- * Tests the fence devices of each living peer, by asking them for its power state: when the daemon
- * starts, and then on a schedule. A failed test changes what the status says. Only "off" for a node
- * that lives takes back the trust. A test that is running gives way to a real fencing.
+ * Tests the fence devices of each reachable peer, by asking them for the peer's power state. The
+ * tests run when the daemon starts, and then on a schedule.
+ *
+ * A device becomes trusted when it reports "on" for a node that is alive. A failed test normally
+ * only changes what `ha status` shows. The trust is revoked only if the device reports "off" for a
+ * node that is alive. A running test is abandoned if a real fencing begins.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -16,20 +19,26 @@ import {answered} from '../../state/readiness.ts';
 import {heardAgeMs, type Engine} from '../../state/state.ts';
 import {noteCall, timeOwnDevice} from './call-times.ts';
 
-/** The pause between two tests of a device without the key `test_interval`. */
+/** The interval between two tests of a device that has no `test_interval` setting. */
 const usualMs = 300_000;
-/** Without that key, the first pause after a failure. It doubles with each further one. */
-const againMs = 60_000;
+/**
+ * The first retry delay after a failed test, unless `test_interval` is set. It doubles each time.
+ */
+const firstRetryMs = 60_000;
 
+/** Returns the name of the section in cluster.conf that defines the device. */
 export function sectionOf({node, level}: FenceConfig): string {
   return level === 1 ? `fence#${node}` : `fence#${node}.${level}`;
 }
 
-/** Called once per turn. Only one device is tested at a time. */
+/**
+ * Starts the next due test of the peer's devices. Only one device in the cluster is tested by this
+ * node at a time. The engine calls this once per step.
+ */
 export function testDevices(engine: Engine, peer: PeerRuntime): void {
   const {fence} = peer;
   const {power} = fence;
-  for (const test of power.tests) confirm(engine, peer, test);
+  for (const test of power.tests) confirmFailure(engine, peer, test);
   if (!isAlive(peer) || fence.state === 'pending' || fence.dueMs !== Infinity) return;
   const test = power.tests.find(({dueMs}) => dueMs <= engine.nowMs);
   if (test === undefined || power.asked !== null) return;
@@ -41,7 +50,10 @@ export function testDevices(engine: Engine, peer: PeerRuntime): void {
   engine.out.push({type: 'look-power', node: peer.name, attempt: power.attempt, level});
 }
 
-/** Makes a test for each device, which is due at once: a reload may bring another password file. */
+/**
+ * Creates a test for each of the peer's devices. The tests are due at once, because a reload may
+ * have changed something that the settings do not show, such as a password file.
+ */
 export function planTests(engine: Engine, {name, fence: {power}}: PeerRuntime): void {
   const before = power.tests;
   power.testing = null;
@@ -55,7 +67,7 @@ export function planTests(engine: Engine, {name, fence: {power}}: PeerRuntime): 
 }
 
 function pauseMs({device, failures}: Pick<FenceTest, 'device' | 'failures'>): number {
-  const defaultMs = failures === 0 ? usualMs : backoff(againMs, failures - 1, usualMs);
+  const defaultMs = failures === 0 ? usualMs : backoff(firstRetryMs, failures - 1, usualMs);
   return device.testIntervalMs ?? defaultMs;
 }
 
@@ -63,6 +75,7 @@ export function errorOf({state, detail = 'no answer'}: PowerReport): string | nu
   return state === 'unknown' ? detail : null;
 }
 
+/** Handles the result of a test. */
 export function onTested(engine: Engine, peer: PeerRuntime, report: PowerReport): void {
   const {power} = peer.fence;
   const {test, atMs: askedMs} = power.testing!;
@@ -81,17 +94,18 @@ export function onTested(engine: Engine, peer: PeerRuntime, report: PowerReport)
   if (report.state !== 'on') return;
   test.last = answered(test.last, check, engine.nowMs);
   test.wasSeenOn = true;
-  // The node lives and its device answers, so a fencing that has failed is over.
+  // The node is alive and its device answers, so an earlier failed fencing no longer matters.
   if (peer.fence.state === 'failed' && !peer.fence.lied) peer.fence.state = 'none';
   if (test.device === powerDeviceOf(engine.config, peer.name))
     power.known = deviceMark(test.device);
 }
 
 /**
- * A node still counts as alive for a while after its power is cut. So a failure only counts when
- * the node is heard after it. The device of a node that has died may well be right.
+ * Counts a failed test once a later heartbeat has shown that the peer was alive during the test.
+ * This wait is needed because a node still counts as alive for a while after it has lost power, and
+ * its device is then right to report "off".
  */
-function confirm(engine: Engine, peer: PeerRuntime, test: FenceTest): void {
+function confirmFailure(engine: Engine, peer: PeerRuntime, test: FenceTest): void {
   if (test.doubted === null) return;
   const {check, atMs, reportedOff} = test.doubted;
   const heardMs = engine.nowMs - (heardAgeMs(engine, peer) ?? Infinity);
@@ -104,6 +118,7 @@ function confirm(engine: Engine, peer: PeerRuntime, test: FenceTest): void {
   if (isHeard || !isAlive(peer)) test.doubted = null;
 }
 
+/** Converts a device's response into a readiness check result for `ha status`. */
 function checkOf(device: FenceConfig, {state, detail = '', isLate}: PowerReport): Check {
   const about = sectionOf(device);
   const own = `the fence device of ${device.node}`;

@@ -1,12 +1,16 @@
 /**
- * Fences other nodes, and decides what the result proves (docs/reference/rules.md). For each node
- * there is only one attempt at a time. An attempt against a silent node checks again before each
- * `off`, and a sign of life ends it. Only a verified `off` is a proof. If the node is heard after
- * that, there are two cases:
- * - A new daemon sends the heartbeat. The node has started again, so the proof is not valid any
- * more.
+ * Fences other nodes, and decides what the result proves (docs/reference/rules.md). There is only
+ * one attempt at a time for each node.
+ *
+ * An automatic attempt against an unreachable (`silent`) node has two phases. The fence agent first
+ * queries the device, and sends `off` only after the engine has rechecked that the node is still
+ * unreachable. Any sign of life cancels (*recalls*) the attempt.
+ *
+ * Only a verified "off" is a proof. If a heartbeat arrives from the node after that, there are two
+ * cases:
+ * - A new daemon sends the heartbeat. The node has booted again, so the proof is no longer valid.
  * - The same daemon as before sends it. The node was never off, and the fence device has given a
- * false answer. The device is not trusted until an operator has checked it.
+ *   false answer (`lied`). The device is not trusted until an operator has checked it.
  */
 
 import {powerDeviceOf, promptMs, secondLookMs} from '../../config/times/fence-time.ts';
@@ -87,6 +91,7 @@ function isSameFences(left: readonly FenceFact[], right: readonly FenceFact[]): 
   });
 }
 
+/** Handles `ha fence NODE`. The reply is sent when the attempt has finished. */
 export function orderFence(engine: Engine, node: NodeName, asked: Asked): void {
   const peer = engine.peers.get(node);
   if (peer === undefined) {
@@ -122,7 +127,9 @@ export function orderFence(engine: Engine, node: NodeName, asked: Asked): void {
   beginFence(engine, peer, cause('fencing', `fencing ${node} at the request of ${asked.actor}`));
 }
 
-/** Begins to fence a node. This is recorded BEFORE the fence agent is called. */
+/**
+ * Begins to fence a node. The attempt is recorded in the journal BEFORE the fence agent is called.
+ */
 export function beginFence(engine: Engine, peer: PeerRuntime, why: Cause): void {
   const {fence} = peer;
   fence.dueMs = Infinity;
@@ -151,6 +158,7 @@ export function beginFence(engine: Engine, peer: PeerRuntime, why: Cause): void 
   markAllDirty(engine);
 }
 
+/** Dispatches a progress report or the result of a fencing attempt. */
 export function onFenceNews(
   engine: Engine,
   news: Input & {readonly type: 'fence-ready' | 'fence-tried' | 'fence-result'},
@@ -160,6 +168,7 @@ export function onFenceNews(
   else onFenceResult(engine, news);
 }
 
+/** Stores or clears the last error of one of the node's fence devices, for `ha status`. */
 function noteError(
   {peers}: Engine,
   {node, level}: {readonly node: NodeName; readonly level: number | null},
@@ -170,8 +179,10 @@ function noteError(
 }
 
 /**
- * If the device was hard to reach, the network may have come back just now. The heartbeats then get
- * the time to arrive, but at most a third of the try.
+ * Handles the agent's report that the device has answered, and sets when the agent may send `off`.
+ *
+ * If the device was slow to answer, the network may have come back just now. The `off` is then
+ * delayed so that the peer's heartbeats can arrive, but by at most a third of the device's timeout.
  */
 function onFenceReady(engine: Engine, ready: Input & {readonly type: 'fence-ready'}): void {
   const {node, attempt, level} = ready;
@@ -187,17 +198,22 @@ function onFenceReady(engine: Engine, ready: Input & {readonly type: 'fence-read
   fence.recheck.goMs = engine.nowMs + (isLate ? Math.min(recheckMs, tryMs / 3) : 0);
 }
 
-/** Called once per turn. Ends an attempt at a sign of life, or lets its agent send `off`. */
+/**
+ * Cancels a pending attempt if the peer shows a sign of life, and otherwise lets the agent send
+ * `off` when that is due. The engine calls this once per step.
+ */
 export function recheckPeer(engine: Engine, peer: PeerRuntime): void {
   const {name: node, fence} = peer;
   const {recheck, attempt} = fence;
   if (fence.state !== 'pending' || recheck === null) return;
   const sign = fence.asked.length > 0 ? null : whyNotSilent(engine, peer);
   if (sign !== null) return recall(engine, peer, sign);
-  // After a stall the heartbeats of the peer may still be missing.
+  // Wait for the grace time after a stall of this daemon, because the peer's heartbeats may not
+  // have arrived yet.
   recheck.goMs = Math.max(recheck.goMs, engine.stall.graceEndsMs);
   if (engine.nowMs < recheck.goMs) return;
-  // A node that has lost its lease meanwhile may be the one that is cut off.
+  // Hold back the `off` while this node cannot reach its heartbeat disk or witness, because this
+  // node may be the one that is cut off.
   if (peer.heardThisLife && lacksMedium(judgeLeases(peerEvidence(engine, peer)))) {
     recheck.goMs = engine.nowMs + engine.config.timing.beatMs;
     return;
@@ -207,12 +223,15 @@ export function recheckPeer(engine: Engine, peer: PeerRuntime): void {
   engine.out.push({type: 'fence-word', node, attempt, word: 'go'});
 }
 
-/** The sign of life of a node that was silent, or null. */
+/**
+ * Returns a description of the sign of life that an unreachable peer has shown, or null if none.
+ */
 export function whyNotSilent(engine: Engine, peer: PeerRuntime): string | null {
   if (peer.left) return `${peer.name} has shut down cleanly`;
   return signOfLife(peerEvidence(engine, peer))?.detail ?? null;
 }
 
+/** Cancels the pending attempt to fence a peer. `sign` is the reason, for the log. */
 export function recall(engine: Engine, {name: node, fence}: PeerRuntime, sign: string): void {
   const {attempt} = fence;
   const recheck = Object.assign(fence.recheck!, {isRecalled: true, goMs: Infinity});
@@ -230,6 +249,7 @@ export function recall(engine: Engine, {name: node, fence}: PeerRuntime, sign: s
   markAllDirty(engine);
 }
 
+/** Handles the result of an attempt, and replies to the commands that are waiting for it. */
 function onFenceResult(
   engine: Engine,
   result: {readonly node: NodeName; readonly attempt: number; readonly report: FenceReport},
@@ -274,7 +294,8 @@ function onFenceResult(
   rememberFences(engine);
   notice(engine, off ? 'warning' : 'alarm', null, why);
   const device = off ? fencesOf(engine, peer.name).find((one) => one.level === level) : undefined;
-  // An `off` that has hit a node which was heard again is always taken back.
+  // If the `off` took effect although the attempt had been cancelled, the node is always powered on
+  // again, whatever the device's `action`.
   if (device !== undefined && (device.action === 'reboot' || isRecalled)) {
     switchOn(engine, peer, {device, hasFailed: fence.automatic && !isRecalled});
   }
@@ -285,8 +306,9 @@ function onFenceResult(
 }
 
 /**
- * True if a daemon of the peer may have started after the moment at which it was off. One that was
- * heard before has ended with the power, even if it is not the one at which the fencing was aimed.
+ * Returns true if a daemon on the peer may have started after `offMs`, when the peer was powered
+ * off. Any daemon that was seen before that time ended with the power, even if it is newer than the
+ * one that was running when the attempt began.
  */
 function hasStartedSince(peer: PeerRuntime, offMs: number): boolean {
   const {fence, incarnation, latestIncarnation, daemonSinceMs} = peer;
@@ -295,9 +317,10 @@ function hasStartedSince(peer: PeerRuntime, offMs: number): boolean {
 }
 
 /**
- * Forgets the result of fencing a node. Call this when a new daemon of that node is heard, because
- * the result was only valid for the old daemon. A fence device that has given a false answer stays
- * untrusted, unless only stray heartbeats of the old daemon have spoken against it.
+ * Forgets the result of fencing a node. Call this when a new daemon of that node sends a heartbeat,
+ * because the result was valid only for the old daemon. A fence device that has given a false
+ * answer stays untrusted, unless the only evidence against it was possibly delayed heartbeats of
+ * the old daemon (`strayMs`).
  */
 export function forgetFence({fence, incarnation}: PeerRuntime): void {
   fence.failures = 0;
@@ -322,9 +345,10 @@ export function doubtFence(engine: Engine, peer: PeerRuntime, pathMs: number): v
   if (fence.boot !== null && engine.nowMs > fence.boot.sinceMs + pathMs) fence.boot = null;
   // The node is sending heartbeats again, so the failed attempts to fence it are forgotten.
   if (fence.state === 'failed' && fence.automatic && !fence.lied) forgetFence(peer);
-  // Whether the device has lied is for the node that asked it to say.
+  // If another node reported the fencing, simply drop the proof. Only the node that used the device
+  // can decide whether the device gave a false answer.
   if (fence.state === 'confirmed' && fence.reportedBy !== null) forgetFence(peer);
-  weighStrays(engine, peer);
+  confirmFalseOff(engine, peer);
   const isSame = fence.state === 'confirmed' && fence.incarnation === peer.incarnation;
   if (!isSame || engine.nowMs <= fence.sinceMs + pathMs) return;
   fence.state = 'failed';
@@ -347,10 +371,11 @@ export function doubtFence(engine: Engine, peer: PeerRuntime, pathMs: number): v
 }
 
 /**
- * A heartbeat that was delayed or replayed looks like one of a node that does not hear us. The lie
- * is certain, and is kept for good, once the node answers or is heard for a whole dead time.
+ * Decides whether heartbeats that arrived after an "off" really disprove the fence device. They
+ * could be delayed or replayed packets. The false answer is certain, and is saved permanently, once
+ * the node acknowledges a new heartbeat of ours or keeps sending for a whole dead time.
  */
-function weighStrays(engine: Engine, peer: PeerRuntime): void {
+function confirmFalseOff(engine: Engine, peer: PeerRuntime): void {
   const {fence} = peer;
   if (fence.strayMs === null) return;
   if (!isAlive(peer)) fence.strayMs = engine.nowMs;
@@ -365,6 +390,7 @@ function hasAnswered({peerView}: Engine, {name, fence}: PeerRuntime): boolean {
   return (peerView.echoSentMs(name) ?? -Infinity) > fence.sinceMs;
 }
 
+/** Returns the peer's fencing state for `ha status`, or null if there is nothing to show. */
 export function fenceView(engine: Engine, peer: PeerRuntime): FenceView | null {
   const {state, sinceMs, detail, lied, dueMs, power} = peer.fence;
   const levels = fencesOf(engine, peer.name).length;

@@ -1,6 +1,12 @@
 /**
- * Decides which services the guard holds, and until when (docs/safety.md). A service is held from
- * its start until it has stopped, or until no other node can take it over by a lease.
+ * Decides which services the guard watches, and with which deadlines (docs/safety.md). The guard is
+ * a separate process that suspends or kills a service when this node's lease expires, even if the
+ * daemon hangs.
+ *
+ * The guard *holds* a service while it has a deadline for it. That is the case from the service's
+ * start until it has stopped, or until no other node could take it over on an expired lease. The
+ * engine sends the guard an *order*, which contains a *term* for each held service: its deadline,
+ * and what to do when the deadline passes. This file also handles the guard's reports.
  */
 
 import {
@@ -29,24 +35,31 @@ import {onRecovered, recoveredEndMs} from './recovered.ts';
 import {allHeedFreeze, isKnown, isOnMedium, noteSent} from './spared.ts';
 import {isKeepKnown, mayRun} from './watchdog.ts';
 
-/** Why the guard would not reset this node, or null if it would. */
+/** Returns why the guard would not reset this node, or null if it would. */
 export function noResetWhy({config, node, guard}: Engine): string | null {
   return resetBarrier(config, node) ?? guard.resetFault;
 }
 
-/** What our heartbeats say about the guard. */
+/** Returns the heartbeat field that tells the peers whether the guard can end all our services. */
 export function guardFlags({guard, config}: Engine): Pick<Frame, 'guard'> {
   if (guard.state === 'off' || sharesMachine(config)) return {};
   return {guard: guard.unguarded.size === 0 ? 'whole' : 'partial'};
 }
 
-/** The resources that only their own stop or a reset ends. Until measured, all that may be such. */
+/**
+ * Returns the resources that the guard cannot kill, so that only their own stop command or a reset
+ * of the node ends them. Until the running service has been examined, every resource that might be
+ * of that kind is included.
+ */
 export function looseOf({guard}: Engine, {config}: ServiceRuntime): readonly string[] {
   const doubtful = () => leasedResources(config).filter((one) => reachOf(one) !== 'always');
   return guard.measured.get(config.name)?.loose ?? doubtful().map(({rid}) => rid);
 }
 
-/** For how long the guard may suspend the service at its deadline. 0 if it is to be stopped. */
+/**
+ * Returns for how many ms the guard may keep the service suspended after its deadline. Returns 0 if
+ * the service must be stopped instead.
+ */
 export function suspendMsOf(engine: Engine, service: ServiceRuntime): number {
   const {state, plan, owner, failed, interrupted, config} = service;
   const runs = state === 'STARTED' || state === 'FROZEN_START' || state === 'UNKNOWN';
@@ -56,7 +69,9 @@ export function suspendMsOf(engine: Engine, service: ServiceRuntime): number {
   return suspendLimitMs(engine.config, config, mayAttestP3(engine));
 }
 
-/** True if the guard suspends the service when its lease ends. */
+/**
+ * Returns true if the guard will suspend the service, rather than stop it, when the lease expires.
+ */
 export function willSuspend(engine: Engine, service: ServiceRuntime): boolean {
   const {state, measured, deadlines} = engine.guard;
   const {name} = service.config;
@@ -66,8 +81,9 @@ export function willSuspend(engine: Engine, service: ServiceRuntime): boolean {
 }
 
 /**
- * Gives the guard its order: about all services at each beat and when a lease that counts was
- * renewed, else about those that have changed. Called once per turn, before heartbeats are sent.
+ * Sends the guard its updated deadlines. The order covers all services at each regular heartbeat
+ * and after a relevant lease renewal, and otherwise only the services that have changed. The engine
+ * calls this once per step, before heartbeats are sent.
  */
 export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void {
   const {guard, nowMs} = engine;
@@ -83,14 +99,14 @@ export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void
   if (!isAll && guard.changed.size === 0) return;
   proven ??= new NodeLease(engine, 'proven');
   const nodeLease = {presumed: reading.nodeLease, proven};
-  const ask = askOf(engine);
+  const ask = longLeaseRequestOf(engine);
   if (isAll) guard.followsLeases = ask !== null;
   noteSent(engine);
   const changed = () => [...guard.changed].flatMap((name) => engine.byName.get(name) ?? []);
   const terms: (Term & {readonly services: ServiceName[]})[] = [];
   const released: ServiceName[] = [];
   for (const service of isAll ? engine.services : changed()) {
-    const term = tend(engine, service, nodeLease);
+    const term = updateTerm(engine, service, nodeLease);
     if (term === null) released.push(service.config.name);
     else {
       const same = terms.findLast((one) => termFields.every((key) => one[key] === term[key]));
@@ -120,8 +136,12 @@ export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void
   });
 }
 
-/** What the guard needs to ask for the long lease. Null if the disks and etcd have a request. */
-function askOf(engine: Engine): Ask | null {
+/**
+ * Returns what the guard needs to request the long lease in place of a hung daemon (own-lease.ts).
+ * Returns null if no such request can be needed, for example because the heartbeat disks and the
+ * witness already have one.
+ */
+function longLeaseRequestOf(engine: Engine): Ask | null {
   const {ownLease, guard, config, leaving, services} = engine;
   if (!hasUnawareMedium(engine)) return null;
   if (leaving !== 'no' && services.every(({state}) => isDown(state))) return null;
@@ -146,8 +166,10 @@ const termFields = Object.keys({
 } satisfies Record<TermField, true>) as readonly TermField[];
 type TermField = Exclude<keyof Term, 'services'>;
 
-/** Updates what the engine knows of one service. Returns its term, or null if it is not held. */
-function tend(
+/**
+ * Updates the guard state of one service. Returns its term, or null if the guard does not hold it.
+ */
+function updateTerm(
   engine: Engine,
   service: ServiceRuntime,
   nodeLease: BothLeases,
@@ -164,13 +186,14 @@ function tend(
     service.lease.noteLost(true);
     markDirty(engine, service);
   }
-  // The term of running addresses follows from our beats alone, unless a freeze is on its way.
+  // Note whether lease renewals can change any term. They cannot for a running service without a
+  // lease, whose deadline depends only on our heartbeats, unless a freeze is being announced.
   const isPlain = !isBound && service.state === 'STARTED' && guard.sent === null;
   guard.followsLeases ||= !isPlain && !isDown(service.state);
   noteUnguarded(engine, service, isBound);
   if (service.lease.suspension?.endedBy === null) return suspendedTerm(engine, service);
-  const term = isNeeded(engine, service) ? termOf(engine, service, {nodeLease, isBound}) : null;
-  if (term === null || isSpent(engine, name, term)) {
+  const term = needsGuard(engine, service) ? termOf(engine, service, {nodeLease, isBound}) : null;
+  if (term === null || isAlreadyEnforced(engine, name, term)) {
     guard.deadlines.delete(name);
     guard.recovered.delete(name);
     return null;
@@ -180,7 +203,10 @@ function tend(
   return term;
 }
 
-/** Its deadline has passed, so that a new guard suspends it as well. */
+/**
+ * Returns the term of a suspended service. The term keeps the deadline that has already passed, so
+ * that a replacement guard also suspends the service.
+ */
 function suspendedTerm(engine: Engine, service: ServiceRuntime): Omit<Term, 'services'> {
   const {endMs, givenUpBy} = service.lease.suspension!;
   const isStopping =
@@ -192,11 +218,18 @@ function suspendedTerm(engine: Engine, service: ServiceRuntime): Omit<Term, 'ser
     stopMs: endMs,
     endMs,
     isSuspended: true,
-    ...fateOf(engine, service),
+    ...actionAtDeadline(engine, service),
   };
 }
 
-function fateOf(engine: Engine, service: ServiceRuntime): Pick<Term, 'suspendMs' | 'isTaken'> {
+/**
+ * Returns what happens at the deadline: whether the service may be suspended, or must be killed
+ * because another node has taken it over.
+ */
+function actionAtDeadline(
+  engine: Engine,
+  service: ServiceRuntime,
+): Pick<Term, 'suspendMs' | 'isTaken'> {
   const suspendMs = suspendMsOf(engine, service);
   const {reason} = service.lease.suspension?.givenUpBy ?? service.cause;
   if (reason === 'higher-epoch' && service.state !== 'STARTED') return {isTaken: true};
@@ -204,14 +237,23 @@ function fateOf(engine: Engine, service: ServiceRuntime): Pick<Term, 'suspendMs'
 }
 
 /**
- * True if the guard has acted on the service, and no new lease has come since. A write that ended
- * while the daemon hung moves the deadline a little, but that time has passed as well.
+ * Returns true if the guard has already enforced the service's deadline, and no new lease has been
+ * obtained since. A slightly later deadline does not count if it has passed too, which happens when
+ * a disk write completed while the daemon hung.
  */
-function isSpent({guard, nowMs}: Engine, name: ServiceName, term: Omit<Term, 'services'>): boolean {
+function isAlreadyEnforced(
+  {guard, nowMs}: Engine,
+  name: ServiceName,
+  term: Omit<Term, 'services'>,
+): boolean {
   const spentMs = guard.spent.get(name);
   return spentMs !== undefined && (term.endMs <= spentMs || term.stopMs <= nowMs);
 }
 
+/**
+ * Computes the term of a service, or null if it needs none. `isBound` is true if the service needs
+ * a lease. Otherwise only a service of class `address` gets a term, for removing its addresses.
+ */
 function termOf(
   engine: Engine,
   service: ServiceRuntime,
@@ -228,7 +270,7 @@ function termOf(
     const times = deadlineOf(engine, service, {nodeLease, lastMs});
     return times.endMs === Infinity
       ? null
-      : {scope: 'service', isStopping, ...times, ...fateOf(engine, service)};
+      : {scope: 'service', isStopping, ...times, ...actionAtDeadline(engine, service)};
   }
   const endMs = config.serviceClass === 'address' ? addressesEndMs(engine, service) : null;
   return endMs === null ? null : {scope: 'addresses', isStopping, stopMs: endMs, endMs};
@@ -238,6 +280,10 @@ function isUp({state, plan}: ServiceRuntime): boolean {
   return state === 'STARTED' || (state === 'STARTING' && plan?.aborted !== true);
 }
 
+/**
+ * Tracks whether the service could outlive its lease because the guard can neither end it nor reset
+ * the node. The peers are told, so that they do not take over on an expired lease.
+ */
 function noteUnguarded(engine: Engine, service: ServiceRuntime, isBound: boolean): void {
   const {guard} = engine;
   const {name} = service.config;
@@ -259,11 +305,12 @@ function forgetRemoved({guard, byName}: Engine): void {
 }
 
 /**
- * True if the service may run here, and another node could take it over. A freeze, a failed stop
- * and `--keep` forbid that, but only to nodes that know of them. Once they do, the service is not
- * held again, also not by the next daemon.
+ * Returns true if the guard must hold the service, because it may be running here and another node
+ * could take it over. A freeze, a failed stop and a shutdown with `--keep` all forbid a takeover,
+ * but only for nodes that know of them. Once the other nodes know, the service is released and is
+ * not held again, even by the next daemon.
  */
-function isNeeded(engine: Engine, service: ServiceRuntime): boolean {
+function needsGuard(engine: Engine, service: ServiceRuntime): boolean {
   const {guard} = engine;
   const {state, freeze, failed, interrupted} = service;
   const wasHeld = guard.deadlines.has(service.config.name);
@@ -284,8 +331,9 @@ function isNeeded(engine: Engine, service: ServiceRuntime): boolean {
 }
 
 /**
- * True if the daemon should not exit yet, because the guard would then end a service that is meant
- * to stay. The others learn of it within two renewals of the lease, or not at all.
+ * Returns true if the daemon should delay its exit, because the guard would otherwise end a service
+ * that is meant to keep running. The delay is limited, because the other nodes either learn of the
+ * shutdown within two lease renewals or not at all.
  */
 export function guardHoldsLeave(engine: Engine): boolean {
   const {guard, config, nowMs} = engine;
@@ -295,14 +343,16 @@ export function guardHoldsLeave(engine: Engine): boolean {
   return nowMs < guard.leavesMs + Math.max(config.timing.deadMs, ...renewalsMs);
 }
 
-/** A suffix for the message of a shutdown, if the guard will end services after it. */
+/** Returns a suffix for the shutdown message, which names the services that the guard will end. */
 export function sayLeftGuarded({guard}: Engine): string {
   if (guard.deadlines.size === 0) return '';
   const names = [...guard.deadlines.keys()].join(', ');
   return `; the guard will end ${names}, because another node could take over`;
 }
 
-/** Why the guard would end services after `ha daemon stop --keep`, or null if it would not. */
+/**
+ * Returns why the guard would end services after `ha daemon stop --keep`, or null if it would not.
+ */
 export function guardKeepRisk(engine: Engine): string | null {
   const {guard} = engine;
   const deaf = [...engine.peers.values()].filter(
@@ -312,9 +362,10 @@ export function guardKeepRisk(engine: Engine): string | null {
   return `this node has no contact with ${deaf.map(({name}) => name).join(', ')}`;
 }
 
+/** Handles a report about the guard, such as its start, its failure or an action that it took. */
 export function onGuard(engine: Engine, report: GuardReport): void {
   const {guard} = engine;
-  if (report.kind === 'news') return onNews(engine, report);
+  if (report.kind === 'news') return onGuardAction(engine, report);
   if (report.kind === 'recovered') return onRecovered(engine, report.saved);
   if (report.kind === 'kill-targets') {
     const service = engine.byName.get(report.service);
@@ -345,23 +396,29 @@ export function onGuard(engine: Engine, report: GuardReport): void {
   warn(engine, null, 'warning', cause('guard-replaced', detail));
 }
 
-function onNews(engine: Engine, report: GuardReport & {readonly kind: 'news'}): void {
+/**
+ * Handles a report that the guard has suspended, resumed or ended a service, or reset the node. The
+ * report has a `date` if that happened before this daemon started.
+ */
+function onGuardAction(engine: Engine, report: GuardReport & {readonly kind: 'news'}): void {
   const {news, date, ageMs = 0} = report;
   const {guard} = engine;
   const {service: name, kind} = news;
   const service = engine.byName.get(name) ?? null;
-  // The daemon takes the last steps too if the guard is late, so the same news can come twice.
+  // The same report can arrive twice, because the daemon also enforces a deadline if the guard is
+  // late.
   if (date === undefined && guard.spent.has(name)) return;
   const isNoted =
     date === undefined && (service?.lease.suspension != null || guard.doomed.has(name));
   if (kind === 'suspended' && isNoted) return;
   if (kind === 'resumed') {
     guard.last = {news, atMs: engine.nowMs - ageMs};
-    return service === null ? undefined : noteThawed(engine, service);
+    return service === null ? undefined : noteResumed(engine, service);
   }
   const atMs = date === undefined ? engine.nowMs - ageMs : Date.parse(date) - engine.wallOffsetMs;
   const isNow = date === undefined && ageMs === 0;
-  // A reset is reported after the boot, whether a daemon ran or not.
+  // A reset is always reported after the reboot, so a late report does not show that the daemon was
+  // absent at the time.
   const alone = kind === 'reset' ? '' : ', while no daemon answered';
   const when = isNow ? '' : ` (at ${date ?? dateOf(engine, atMs)}${alone})`;
   const {reason, detail} = causeOf(news);
@@ -376,7 +433,7 @@ function onNews(engine: Engine, report: GuardReport & {readonly kind: 'news'}): 
     return;
   }
   service.lease.noteKilled(why);
-  // What the guard has ended while no daemon listened is started again too.
+  // A service that the guard ended while no daemon was running is also started again later.
   if (date !== undefined && kind !== 'unplugged') service.resumes = true;
   if (date !== undefined || endMs === undefined) return;
   markDirty(engine, service);
@@ -390,14 +447,17 @@ function onNews(engine: Engine, report: GuardReport & {readonly kind: 'news'}): 
 
 function noteSuspended(engine: Engine, service: ServiceRuntime, endMs: number): void {
   service.lease.suspend(endMs);
-  // A check that is under way may have found the service half suspended.
+  // Discard a running check, because it may have seen the service half suspended.
   service.probes.follow('discard');
   engine.guard.changed.add(service.config.name);
   markDirty(engine, service);
 }
 
-/** A check that began before the thaw has found the service frozen. */
-function noteThawed(engine: Engine, service: ServiceRuntime): void {
+/**
+ * Probes a service again after the guard has resumed it, because a check that began earlier saw its
+ * processes suspended.
+ */
+function noteResumed(engine: Engine, service: ServiceRuntime): void {
   service.probes.follow('discard');
   service.probes.planAt(engine.nowMs);
   markDirty(engine, service);

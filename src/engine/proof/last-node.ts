@@ -1,9 +1,12 @@
 /**
- * The last node takes a long lease, and so rides out an outage of the disk or of etcd, or a pause
- * (docs/reference/rules.md). It says so in its slot and in its entry in etcd, which a node must
- * read before it takes over. So safety does not depend on whether the other nodes are really off.
+ * Gives the last running node an extended lease after all other nodes have shut down cleanly
+ * (docs/reference/rules.md). The extended lease lets that node's services survive an outage of the
+ * heartbeat disk or of the witness (`arbiter`), or a pause of the machine.
  *
- * The long lease counts only from a write that has said so, and ends before anything else is said.
+ * The node announces the extended lease in its slot on the disk and in its entry in the witness,
+ * both of which another node must read before it takes over. So safety does not depend on whether
+ * the other nodes are really off. This node relies on the extension only after a write has
+ * announced it, and stops relying on it before it announces the ordinary lease again.
  */
 
 import {formatDuration} from '../../base/common/duration.ts';
@@ -16,12 +19,16 @@ import {cause, notice, record} from '../../state/emit.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
 
-/** Begins or ends the long lease. Called in each turn, before anything reads this node's lease. */
+/**
+ * Begins or ends the extended lease. The engine calls this in each step, before anything reads this
+ * node's lease.
+ */
 export function tendLastLease(engine: Engine): void {
   const {config, services} = engine;
-  if (!isWanted(engine)) {
+  if (!needsExtendedLease(engine)) {
     if (engine.lastLease === null) return;
-    // A node that comes back during an outage must first acknowledge our heartbeats.
+    // Keep the extension while a running service has no ordinary lease. This happens if a peer
+    // returns during an outage of the disk or witness, and has not acknowledged our heartbeats yet.
     const ordinary = new NodeLease({...engine, lastLease: null}, 'proven');
     if (!services.some((one) => !isDown(one.state) && ordinary.isOver(one))) endLastLease(engine);
     return;
@@ -33,6 +40,7 @@ export function tendLastLease(engine: Engine): void {
   notify(engine, `all other nodes have shut down, so ${detail}`);
 }
 
+/** Returns to the ordinary lease, and has all deadlines recomputed. */
 export function endLastLease(engine: Engine): void {
   if (engine.lastLease === null) return;
   engine.lastLease = null;
@@ -49,7 +57,8 @@ function notify(engine: Engine, detail: string): void {
   engine.announce = true;
 }
 
-function isWanted(engine: Engine): boolean {
+/** Returns true if all peers have shut down and a service that needs a lease runs here. */
+function needsExtendedLease(engine: Engine): boolean {
   for (const peer of engine.peers.values()) if (!hasShutDown(engine, peer)) return false;
   if (engine.leaving === 'stopping' || engine.leaving === 'gone') return false;
   return engine.services.some(
@@ -57,7 +66,10 @@ function isWanted(engine: Engine): boolean {
   );
 }
 
-/** Unlike the proof P4, this may rest on an old goodbye in a slot or in etcd. */
+/**
+ * Returns true if the peer's last known action was a clean shutdown. Unlike the proof for a
+ * takeover, this may rest on an old shutdown message in a disk slot or in the witness.
+ */
 function hasShutDown(engine: Engine, peer: PeerRuntime): boolean {
   if (isAlive(peer)) return false;
   const isLastReport = peer.incarnation >= peer.latestIncarnation && peer.keepingUntilMs === null;
@@ -69,18 +81,26 @@ function hasLeftArbiter({arbiter}: Engine, {name, latestIncarnation}: PeerRuntim
   return member?.left === true && member.life >= latestIncarnation;
 }
 
-/** The disk lease that our heartbeats announce. Every release waits for that time (rule I5). */
+/**
+ * Returns the duration of the disk lease that our heartbeats announce. Peers of every release wait
+ * for the announced duration before they take over (rule I5).
+ */
 export function announcedLeaseMs({config, lastLease}: Engine): number {
   const leaseMs = config.disks.reduce((most, disk) => Math.max(most, disk.leaseMs), 0);
   return lastLease === null ? leaseMs : leaseMs + extraLeaseMs(leaseMs);
 }
 
-/** How long our entry in etcd asks other nodes to wait after their takeover claim. */
+/**
+ * Returns how many additional ms our witness entry asks a peer to wait after its takeover claim.
+ */
 export function arbiterExtraMs({config, lastLease}: Engine): number {
   return lastLease === null ? 0 : extraLeaseMs(config.arbiter?.ttlMs ?? 0);
 }
 
-/** Call this after a successful write of our slot, with the number of the heartbeat in it. */
+/**
+ * Extends the lease on a disk after a successful write of our slot. `sequence` is the number of the
+ * heartbeat that was written.
+ */
 export function noteSlotWritten(
   engine: Engine,
   write: {readonly disk: DiskId; readonly issuedMs: number; readonly sequence?: number},
@@ -89,12 +109,16 @@ export function noteSlotWritten(
   const {disk, issuedMs, sequence = 0} = write;
   if (lastLease === null || sequence < lastLease.sequence) return;
   const {leaseMs = 0} = config.disks.find(({id}) => id === disk) ?? {};
-  // A write that has hung may have reached the disk after another node's wait had ended.
+  // Ignore a write that took too long, because it may have reached the disk after another node had
+  // finished waiting for our lease.
   if (nowMs >= Math.max(issuedMs + leaseMs / 2, lastLease.disksMs.get(disk) ?? 0)) return;
   lastLease.disksMs.set(disk, issuedMs + announcedLeaseMs(engine));
 }
 
-/** Call this when etcd has granted or renewed our lease. No claim is written before that ends. */
+/**
+ * Extends the lease after the witness has granted or renewed it. The extension counts from the end
+ * of the ordinary lease, because no peer can write a takeover claim before that.
+ */
 export function noteLeaseHeld(engine: Engine): void {
   const {lastLease, arbiter, config, node} = engine;
   if (lastLease === null) return;
@@ -103,8 +127,9 @@ export function noteLeaseHeld(engine: Engine): void {
 }
 
 /**
- * Call this with our goodbye. The last node may now take a long lease, and an older image of the
- * disk would hide that from our next daemon. So save how far each slot has come.
+ * Saves the sequence number of each peer's disk slot. Call this when this node announces its clean
+ * shutdown. The remaining node may then take an extended lease, and the saved numbers let our next
+ * daemon detect an older disk image that would hide that lease.
  */
 export function rememberSlots(engine: Engine): void {
   const {facts, config, peerView} = engine;

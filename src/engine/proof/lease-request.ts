@@ -1,17 +1,28 @@
-/** Tells etcd which lease this node has, and finds out who has its request for the long one. */
+/**
+ * Tracks the delivery of this node's request for the long lease (see own-lease.ts), and tells the
+ * witness (`arbiter`) whether this node has the short or the long lease.
+ *
+ * The set `ownLease.unaware` lists the peers, disks and witness that may still take our lease to be
+ * the short one. Each of them grants the long lease only once it has received the request.
+ */
 
 import type {ArbiterQuestion} from '../../arbitration/arbiter.ts';
 import {isCountedOut} from '../../ownership/quorum.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
 
-/** Finds out who has our request. Called in each turn, before anything reads this node's lease. */
+/**
+ * Removes from `unaware` the peers and disks that have received our request. The engine calls this
+ * in each step, before anything reads this node's lease.
+ */
 export function noteAware(engine: Engine): void {
   const {ownLease, peers, peerView, media, config} = engine;
   if (ownLease.isShort) return;
   for (const id of ownLease.unaware) {
     const peer = peers.get(id as never);
     const disk = media.find((medium) => medium.id === id);
-    // A later turn, so that the other nodes can tell by the number: see `witnessesOf`.
+    // A peer must have acknowledged a heartbeat from a later step than the one that first carried
+    // the request. Third nodes rely on that when they compare sequence numbers (see `witnessesOf`
+    // in ownership/short-lease.ts).
     const isAware = peer
       ? (peerView.echoSentMs(peer.name) ?? 0) > ownLease.askedMs || isCountedOut(engine, peer)
       : disk
@@ -21,13 +32,17 @@ export function noteAware(engine: Engine): void {
   }
 }
 
+/** Notes that the peer, disk or witness `id` has our request, and so grants the long lease. */
 export function noteRequestStored(engine: Engine, id: string): void {
   if (engine.ownLease.isShort || !engine.ownLease.unaware.delete(id)) return;
   engine.guard.isStale = true;
   markAllDirty(engine);
 }
 
-/** What etcd has to be told of our lease, or null. */
+/**
+ * Returns the request that updates our entry `term` in the witness, which says whether our lease is
+ * short. Returns null if no update is needed. The field `life` is this daemon's incarnation.
+ */
 export function termQuestion(engine: Engine): ArbiterQuestion | null {
   const {ownLease, arbiter, config, incarnation: life} = engine;
   const {isShort, revision, unaware} = ownLease;
@@ -37,10 +52,12 @@ export function termQuestion(engine: Engine): ArbiterQuestion | null {
   return {kind: 'term', leaseId, entry: {life, isShort}, ...(isShort && {revision})};
 }
 
+/** Returns the etcd revision of our entry `term`, or 0 if there is none. */
 export function revisionOf({arbiter, node}: Engine): number {
   return arbiter.rows.get(node)?.term?.revision ?? 0;
 }
 
+/** Returns true if the witness says that this daemon has the short lease. */
 export function isStoredShort({arbiter, node, incarnation}: Engine): boolean {
   const term = arbiter.rows.get(node)?.term;
   return term?.isShort === true && term.life === incarnation;

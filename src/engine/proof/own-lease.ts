@@ -1,10 +1,14 @@
 /**
- * Chooses between the short lease and the long one (docs/reference/rules.md). A node has the long
- * one unless all is well. It asks in its heartbeats, in its slots and in etcd, and each of them
- * gives the long lease once it has the request. A request that ends late needs no rule here: the
- * guard has acted by then, and a lease that has ended stays ended.
+ * Chooses between the short lease and the long lease for this node (docs/reference/rules.md).
  *
- * The way back is the reverse: the guard gets the short deadline before anybody is told.
+ * With `lease = short`, a healthy node's lease expires within the dead time, so a crash is followed
+ * by a fast takeover. At any sign of trouble, the node requests the long lease instead. It sends
+ * that request in its heartbeats, its disk slots and the witness (`arbiter`), and each of these
+ * grants the long lease once it has the request. A request that arrives too late needs no handling
+ * here, because the guard (the process that enforces the lease) has already suspended the services.
+ *
+ * The return to the short lease takes the reverse order: the guard is given the short deadline
+ * before any peer is told.
  */
 
 import {guardAsksMs, hasShortLease, overdueMs} from '../../config/times/short-lease.ts';
@@ -25,12 +29,15 @@ export function createOwnLease(): OwnLease {
   return {isShort: false, why: '', unaware: new Set(), ...never, ...unwritten};
 }
 
-/** Called in each turn after the services were decided, and before the guard gets its order. */
+/**
+ * Switches between the short and the long lease as needed. The engine calls this in each step,
+ * after the services have been evaluated and before the guard is given its deadlines.
+ */
 export function tendOwnLease(engine: Engine, beat: boolean): void {
   const {ownLease, config, guard, nowMs} = engine;
   if (!hasShortLease(config)) {
     ownLease.why = '';
-    return ownLease.isShort ? ask(engine) : undefined;
+    return ownLease.isShort ? requestLongLease(engine) : undefined;
   }
   const acknowledgedMs = lastAcknowledgedMs(engine);
   if (nowMs >= acknowledgedMs + overdueMs(config)) ownLease.overdueMs = nowMs;
@@ -38,19 +45,23 @@ export function tendOwnLease(engine: Engine, beat: boolean): void {
   const isAll = beat || guard.isStale;
   if (!isAll && !ownLease.isShort) return;
   const changed = () => [...guard.changed].flatMap((name) => engine.byName.get(name) ?? []);
-  const why = whyLong(engine) ?? unsuspendable(engine, isAll ? engine.services : changed());
-  if (why !== null && ownLease.isShort) ask(engine);
-  else if (why === null && !ownLease.isShort && isSettled(engine)) shorten(engine);
+  const why = whyLong(engine) ?? whyUnsuspendable(engine, isAll ? engine.services : changed());
+  if (why !== null && ownLease.isShort) requestLongLease(engine);
+  else if (why === null && !ownLease.isShort && mayShorten(engine)) switchToShortLease(engine);
   ownLease.why = ownLease.isShort ? '' : (why ?? ownLease.why);
 }
 
-/** When an acknowledgement will be overdue. */
+/**
+ * Returns when a peer's acknowledgement will be overdue, so that the long lease must be requested.
+ */
 export function ownLeaseDueMs(engine: Engine): number {
   return engine.ownLease.isShort ? lastAcknowledgedMs(engine) + overdueMs(engine.config) : Infinity;
 }
 
 /**
- * All nodes count, also with a majority: once one is away, the next hiccup must not end the lease.
+ * Returns the send time of our newest heartbeat that every peer has acknowledged. All peers count,
+ * even if a quorum would be enough for the lease. With one node already unreachable, this node
+ * needs the long lease so that the next transient fault does not end it.
  */
 function lastAcknowledgedMs({peers, peerView, nowMs}: Engine): number {
   let sentMs = nowMs;
@@ -59,6 +70,7 @@ function lastAcknowledgedMs({peers, peerView, nowMs}: Engine): number {
   return sentMs;
 }
 
+/** Returns why this node needs the long lease, or null if nothing about the node requires it. */
 function whyLong(engine: Engine): string | null {
   const {ownLease, peers, config, nowMs, guard} = engine;
   for (const {name, incarnation, lease} of peers.values()) {
@@ -73,7 +85,10 @@ function whyLong(engine: Engine): string | null {
   return attestedMs(engine) > 0 ? 'its watchdog is armed' : mediumTrouble(engine);
 }
 
-/** Without its disks and etcd a node could not ask when it needs to. */
+/**
+ * Returns a problem with a heartbeat disk or the witness that requires the long lease, or null. If
+ * they do not work, this node could not request the long lease later, when it needs it.
+ */
 function mediumTrouble(engine: Engine): string | null {
   const {media, config, arbiter, ownLease} = engine;
   for (const {id, kind, fault, writeMs, isAsked} of media) {
@@ -88,8 +103,11 @@ function mediumTrouble(engine: Engine): string | null {
   return isAsked ? 'its guard has asked' : null;
 }
 
-/** A stop needs more time than the short lease leaves. */
-function unsuspendable(engine: Engine, services: readonly ServiceRuntime[]): string | null {
+/**
+ * Returns a reason for the long lease if one of `services` cannot be suspended, or null. Such a
+ * service has to be stopped instead, which takes longer than the short lease allows.
+ */
+function whyUnsuspendable(engine: Engine, services: readonly ServiceRuntime[]): string | null {
   const found = services.find(
     (one) =>
       !isDown(one.state) &&
@@ -99,15 +117,19 @@ function unsuspendable(engine: Engine, services: readonly ServiceRuntime[]): str
   return found === undefined ? null : `${found.config.name} can not be suspended now`;
 }
 
-/** True if nothing is left of the long lease that could outlast it, or undo the next request. */
-function isSettled({ownLease, media, peers, leasesLeft, lastLease, nowMs}: Engine): boolean {
+/**
+ * Returns true if it is safe to return to the short lease. That requires that no earlier, longer
+ * lease is still in effect, and that no pending disk write could overwrite a future request.
+ */
+function mayShorten({ownLease, media, peers, leasesLeft, lastLease, nowMs}: Engine): boolean {
   const sparedMs = [...peers.values()].map(({spared}) => spared?.quorumMs ?? -Infinity);
   if (lastLease !== null || nowMs < Math.max(leasesLeft?.quorumMs ?? 0, ...sparedMs)) return false;
   const sequence = Math.max(ownLease.clearedSequence, ownLease.askedSequence);
   return media.every(({kind, writeSequence = 0}) => kind === 'link' || writeSequence >= sequence);
 }
 
-function shorten(engine: Engine): void {
+/** Switches to the short lease. */
+function switchToShortLease(engine: Engine): void {
   const {ownLease, config, peers, nowMs} = engine;
   const {disks, arbiter} = config;
   const media = [...disks, ...(arbiter === null ? [] : [arbiter])].map(({id}) => id);
@@ -118,17 +140,22 @@ function shorten(engine: Engine): void {
   engine.guard.isStale = engine.announce = true;
 }
 
-function ask(engine: Engine): void {
+/** Requests the long lease. */
+function requestLongLease(engine: Engine): void {
   const {ownLease, nowMs} = engine;
   ownLease.isShort = false;
   ownLease.askedMs = ownLease.nextWriteMs = nowMs;
   ownLease.askedSequence = engine.sequence + 1;
-  // News may be put off, but the first heartbeats that ask must be those of this turn.
+  // Force a heartbeat in this step. Ordinary changes may be batched and sent later, but `askedMs`
+  // and `askedSequence` must describe the first heartbeat that carries the request.
   engine.burst.unshift(nowMs);
   engine.guard.isStale = engine.announce = engine.readsAgain = true;
 }
 
-/** What our heartbeats say. A node that has left with nothing running relies on no lease. */
+/**
+ * Returns the heartbeat field that says which lease this node has. A node that has shut down with
+ * nothing running reports the short lease, because it no longer relies on any.
+ */
 export function leaseFlags(engine: Engine): Pick<Frame, 'lease'> {
   const {config, ownLease, leaving, services} = engine;
   if (!hasShortLease(config)) return {};

@@ -1,4 +1,7 @@
-/** Stores the replies of the ping targets, and describes them for the status. */
+/**
+ * Stores the replies of the ping targets, and describes them for the status. Ping targets are
+ * addresses outside the cluster, such as gateways, that show whether this node's own network works.
+ */
 
 import type {PingConfig} from '../../config/types.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';

@@ -1,13 +1,17 @@
 /**
- * Reads the power state of a node, from its first missed heartbeat on each link and disk, for as
- * long as it is silent. That harms nobody, so it needs no delay, no majority and no damping. The
- * answer "off" is a proof, and ends the dead time, unless the node was heard since the question.
+ * Detects that an unreachable peer is already powered off, by reading its power state from its
+ * fence devices.
  *
- * Only a device that has reported "on" while the node was alive is asked, because another one might
- * control a different machine. fence-test.ts asks the devices of living nodes.
+ * The readings begin when the peer has missed one heartbeat on every link and disk, and continue
+ * for as long as it is unreachable. A reading is harmless, so it needs no delay, quorum or damping.
+ * The answer "off" is as good a proof as fencing, and it ends the dead time early, unless a
+ * heartbeat has arrived since the request.
  *
- * A node that is switched on right afterwards gets no such proof against this one, whose power has
- * been on since before its own start.
+ * Only a device that has reported "on" while the peer was alive is asked, because any other might
+ * control a different machine. fence-test.ts establishes that trust.
+ *
+ * If the peer is powered on right after the reading, it cannot obtain the same proof against this
+ * node, because this node has had power since before the peer booted.
  */
 
 import {lateBeats, powerDeviceOf} from '../../config/times/fence-time.ts';
@@ -22,7 +26,10 @@ import {noteCall, onOwnPower, timeOwnDevice} from './call-times.ts';
 import {errorOf, onTested} from './fence-test.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
 
-/** The pause between two readings, ms: within the dead time, for the next ten, and later. */
+/**
+ * The intervals between two readings, in ms. `earlyMs` applies within the dead time, `eagerMs` to
+ * the next `eagerMax` readings, and `patientMs` after that.
+ */
 const earlyMs = 1_000;
 const eagerMs = 3_000;
 const eagerMax = 10;
@@ -44,10 +51,15 @@ export function createPowerCheck(known: string | null): PowerCheck {
   };
 }
 
-/** Called once per turn. Asks the trusted devices in turn. That ends a test which still runs. */
+/**
+ * Starts a reading of the peer's power state if one is due. The trusted devices are asked in
+ * rotation, and a running device test is abandoned. The engine calls this once per step.
+ */
 export function checkPower(engine: Engine, peer: PeerRuntime): void {
   const {power} = peer.fence;
-  // A slot is only seen to change at a read. The sooner that is, the sooner it is missed.
+  // Read the heartbeat disks as soon as a network heartbeat is missed. A change of the peer's slot
+  // is noticed only by a read, so an early read also shows sooner that the slot has stopped
+  // changing.
   const rereadMs = Math.max(
     ...[missedMs(engine, peer, 'link'), missedMs(engine, peer)].filter((ms) => ms <= engine.nowMs),
   );
@@ -78,7 +90,10 @@ function nextReadingMs(peer: PeerRuntime): number {
   return vain === 0 ? 0 : endedMs + (vain < eagerMax ? eagerMs : patientMs);
 }
 
-/** When the next heartbeat of the peer counts as missed on all links and disks, or on all links. */
+/**
+ * Returns when the peer's next heartbeat counts as missed on all links and disks. With `only`, the
+ * disks are ignored.
+ */
 function missedMs({peerView}: Engine, {name}: PeerRuntime, only?: 'link'): number {
   const tracks = peerView
     .tracksOf(name)
@@ -86,14 +101,16 @@ function missedMs({peerView}: Engine, {name}: PeerRuntime, only?: 'link'): numbe
   return Math.max(...tracks.map(({lastMs, medium}) => lastMs + lateBeats * medium.beatMs));
 }
 
-/** When a node that still counts as alive is next checked, unless it is heard before. */
+/** Returns when to check a peer that still counts as alive, unless a heartbeat arrives first. */
 export function powerDueMs(engine: Engine, peer: PeerRuntime): number {
   if (!isAlive(peer) || peer.fence.power.tests.length === 0) return Infinity;
   const readingMs = Math.max(missedMs(engine, peer), nextReadingMs(peer));
   return Math.min(...[missedMs(engine, peer, 'link'), readingMs].filter((ms) => ms > engine.nowMs));
 }
 
-/** True from the first missed heartbeat until the dead time of the links has passed. */
+/**
+ * Returns true from the peer's first missed heartbeat until the dead time of the links has passed.
+ */
 function isMissedOn(engine: Engine, peer: PeerRuntime, only?: 'link'): boolean {
   const {peerView, nowMs} = engine;
   if (!isAlive(peer) || !peer.heardThisLife || peer.leaving) return false;
@@ -103,6 +120,7 @@ function isMissedOn(engine: Engine, peer: PeerRuntime, only?: 'link'): boolean {
     .some((one) => one.medium.kind === 'link' && one.isFresh(nowMs));
 }
 
+/** Handles a fence device's response, and records the proof if it shows that a peer is off. */
 export function onPower(
   engine: Engine,
   answer: PowerReport & {readonly node: NodeName; readonly attempt: number},
@@ -126,7 +144,7 @@ export function onPower(
   }
   const isAwaited = isAlive(peer) || fence.dueMs !== Infinity;
   if (isAwaited && fence.state === 'none' && answer.state === 'on') timeOwnDevice(engine);
-  // Within the dead time the next device is only asked if this one does not know.
+  // `vain` selects the next device. Within the dead time, move on only if this one gave no answer.
   if (!isAlive(peer) || answer.state === 'unknown') power.vain += 1;
   if (mayLackNodes(engine, peer)) return;
   if (answer.state !== 'off') return;
@@ -144,8 +162,10 @@ export function onPower(
 }
 
 /**
- * A node that has been off may have missed a change of `nodes`. If it hears a daemon of its cluster
- * that it does not know, that one may run the services, although all known nodes are off.
+ * Returns true if this node's configuration may be missing some nodes, so that "off" is not enough
+ * for a takeover. A node that was off may have missed a change of `nodes`. If it receives
+ * heartbeats from an unknown member of its cluster, that member may be running the services even
+ * though all known nodes are off.
  */
 function mayLackNodes({peerView}: Engine, {fence: {power}, heardThisLife}: PeerRuntime): boolean {
   const before = power.unknownCount;
@@ -153,7 +173,7 @@ function mayLackNodes({peerView}: Engine, {fence: {power}, heardThisLife}: PeerR
   return !heardThisLife && power.unknownCount > before;
 }
 
-/** Keeps a proof that needed no fencing by this node. */
+/** Records that a peer is powered off, as shown by a reading or by another node's report. */
 export function noteOff(
   engine: Engine,
   {fence, incarnation, latestIncarnation}: PeerRuntime,
@@ -167,12 +187,18 @@ export function noteOff(
   markAllDirty(engine);
 }
 
-/** True if the node seems to be away, and nothing shows yet that it is off. */
+/**
+ * Returns true if the peer has stopped sending heartbeats, and nothing proves yet that it is off.
+ */
 export function lacksProof(engine: Engine, peer: PeerRuntime): boolean {
   return isUnproved(engine, peer) && (!isAlive(peer) || isMissedOn(engine, peer));
 }
 
-/** An operator's confirmation from before a reboot may be outdated, so it is not enough. */
+/**
+ * Returns true if there is no proof yet that the peer is off, and a reading could provide one. An
+ * operator's `ha confirm-dead` from before this node's reboot does not count, because it may be
+ * outdated.
+ */
 function isUnproved(engine: Engine, peer: PeerRuntime): boolean {
   const {state, fence} = peer;
   const isOpen =
@@ -180,7 +206,7 @@ function isUnproved(engine: Engine, peer: PeerRuntime): boolean {
   return isOpen && !fence.lied && (fence.state === 'none' || fence.state === 'failed');
 }
 
-/** The devices whose "off" is a proof by itself. */
+/** Returns the devices whose answer "off" is a proof by itself, without an `off` command. */
 export function trustedDevices(engine: Engine, peer: PeerRuntime): readonly FenceTest[] {
   return peer.fence.power.tests.filter(
     (test, index) => test.wasSeenOn || (index === 0 && wasSeenOn(engine, peer)),
@@ -188,8 +214,9 @@ export function trustedDevices(engine: Engine, peer: PeerRuntime): readonly Fenc
 }
 
 /**
- * True if the peer's first fence device has reported "on" while the peer was alive, also to an
- * earlier daemon. A report from before the device's configuration changed does not count.
+ * Returns true if the peer's first fence device has reported "on" while the peer was alive, to this
+ * daemon or to an earlier one. A report from before the device's configuration changed does not
+ * count.
  */
 export function wasSeenOn({config}: Engine, {name, fence}: PeerRuntime): boolean {
   const device = powerDeviceOf(config, name);

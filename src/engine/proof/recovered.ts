@@ -1,7 +1,10 @@
 /**
- * Limits the deadline of a service whose daemon and guard have both died. The other nodes count the
- * lease from the last renewal of the previous daemon, so the new one must not presume a fresh
- * lease. It keeps to the saved deadline until it has obtained a lease of its own.
+ * Limits the guard's deadline for a service after both the daemon and the guard have died. (The
+ * guard is the process that suspends or kills a service when this node's lease expires.)
+ *
+ * The other nodes count the lease from the previous daemon's last renewal, so a new daemon must not
+ * assume that it has a fresh lease. It keeps to the saved deadline until it has obtained a lease of
+ * its own.
  */
 
 import type {SavedDeadlines} from '../../guard/types.ts';
@@ -11,9 +14,12 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {mayRun} from './watchdog.ts';
 
-/** A daemon without a usable deadline gets this long after its start to obtain a lease, ms. */
+/**
+ * The time after its start in which a daemon without a usable deadline must obtain a lease, in ms.
+ */
 const firstLeaseMs = 1_500;
 
+/** Takes over the deadlines that the previous guard saved. `saved` is null if none were found. */
 export function onRecovered(engine: Engine, saved: SavedDeadlines | null): void {
   const {guard, services, startedMs} = engine;
   if (saved === null) {
@@ -23,15 +29,19 @@ export function onRecovered(engine: Engine, saved: SavedDeadlines | null): void 
     return;
   }
   for (const {service, endMs} of saved.deadlines) {
-    // While all other nodes are off, a deadline that passes does not end the lease.
+    // If all other nodes were off, an expired deadline does not mean that the lease was lost.
     const isVoid = saved.isAlone && endMs < startedMs + firstLeaseMs;
     guard.recovered.set(service, isVoid ? null : endMs);
-    // The service counts as held, because the other nodes may not know of a freeze.
+    // Keep the service under the guard even if it is frozen, because the other nodes may not know
+    // of the freeze.
     guard.deadlines.set(service, Infinity);
   }
 }
 
-/** True if the previous daemon left with `--keep`, so that its services needed no deadline. */
+/**
+ * Returns true if the previous daemon exited with `--keep`, so that its services needed no
+ * deadline.
+ */
 function wasKept({facts, node}: Engine): boolean {
   return (facts.orders ?? []).some(
     (row) => stands(row) && row.kind === 'keep' && row.node === node,
@@ -39,8 +49,8 @@ function wasKept({facts, node}: Engine): boolean {
 }
 
 /**
- * Returns the latest deadline that the service may have, or Infinity if it was not recovered. The
- * first lease that this daemon obtains lifts the limit for good.
+ * Returns the latest deadline that the service may have, or Infinity if no limit applies. The first
+ * lease that this daemon obtains removes the limit permanently.
  *
  * A saved deadline that has passed, or is about to, is enforced only once the guard is known to be
  * able to end the service. Otherwise the guard would reset the node, perhaps for a service that no

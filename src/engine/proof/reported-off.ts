@@ -1,9 +1,10 @@
 /**
- * Tells the other nodes which nodes a fence device has shown to be off, and learns that from them.
- * A node only sends its own proofs, so none goes round after its end.
+ * Shares fencing results between the nodes. Each node's heartbeats list the peers that a fence
+ * device has shown to be powered off. A node reports only what it has verified itself, so a proof
+ * cannot keep circulating after it has become invalid.
  *
- * A proof is only learned if it was made while this daemon was running. An older one may be about a
- * node that has come back since, has found this node off, and has taken its services.
+ * A reported proof is accepted only if it was obtained while this daemon was running. With an older
+ * proof, the fenced node might have come back since, found this node off, and taken its services.
  */
 
 import type {Frame, OffReport} from '../../heartbeat/types.ts';
@@ -15,6 +16,7 @@ import type {Engine} from '../../state/state.ts';
 import {whyNotSilent} from './fencing.ts';
 import {lacksProof, noteOff} from './power-check.ts';
 
+/** Returns the heartbeat field that lists the peers that this node has verified to be off. */
 export function offReports(engine: Engine): Pick<Frame, 'off'> {
   if (engine.peers.size < 2) return {};
   const off: OffReport[] = [];
@@ -30,16 +32,22 @@ export function offReports(engine: Engine): Pick<Frame, 'off'> {
   return off.length === 0 ? {} : {off};
 }
 
-/** Call this with the newest heartbeat of `teller`, if it acknowledges one of this daemon. */
+/**
+ * Accepts the fencing results in a heartbeat from the peer `teller`. Call this with that peer's
+ * newest heartbeat, and only if it acknowledges a heartbeat of this daemon.
+ */
 export function hearOff(engine: Engine, teller: PeerRuntime, {off = []}: Frame): void {
   for (const {node, incarnation, ageMs} of engine.stall.isDraining ? [] : off) {
     const peer = engine.peersByHash.get(node);
     if (peer === undefined || !lacksProof(engine, peer)) continue;
     if (incarnation < lastIncarnation(engine, peer)) continue;
-    // The heartbeat was made after the one that it acknowledges was sent.
+    // Compute the earliest possible time of the proof. The peer's heartbeat cannot be older than
+    // our heartbeat that it acknowledges.
     const madeMs = engine.peerView.echoSentMs(teller.name) ?? -Infinity;
     const begunMs = madeMs - ageMs * (1 + 2 * engine.config.timing.clockErrorRatio);
-    // The proof counts after the dead time, and any sign of life before that ends it.
+    // Reject the proof if an unreachable peer shows another sign of life. If the peer still counts
+    // as alive, the proof takes effect only after the dead time, and any heartbeat before then
+    // cancels it.
     const isHeard = !isAlive(peer) && whyNotSilent(engine, peer) !== null;
     if (begunMs < engine.startedMs || isHeard) continue;
     const detail = `${teller.name} has verified it`;

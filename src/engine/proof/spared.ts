@@ -1,6 +1,7 @@
 /**
- * A freeze of this node or of the cluster spares a running service when the lease ends, but only
- * once the other nodes know of it. Until then one of them may take over.
+ * Decides when a running service is *spared*, which means that it keeps running even if this node's
+ * lease expires. A freeze of this node or of the cluster has that effect, but only once the other
+ * nodes know of the freeze. Until then one of them could take over, so the lease still applies.
  */
 
 import {isWritten} from '../../ownership/deadline.ts';
@@ -12,7 +13,10 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {isMemberWritten} from './arbiter.ts';
 
-/** Notes when our heartbeats began to say that this node is frozen, or leaves with `--keep`. */
+/**
+ * Notes when our heartbeats began to say that this node is frozen or is shutting down with
+ * `--keep`.
+ */
 export function noteSent(engine: Engine): void {
   const {guard, facts} = engine;
   const isKeep = engine.leaving === 'keeping';
@@ -22,7 +26,10 @@ export function noteSent(engine: Engine): void {
   }
 }
 
-/** Updates `isSpared`. It is saved, because the next daemon may be unable to ask the others. */
+/**
+ * Updates the service's flag `isSpared`. The flag is saved, because the next daemon may be unable
+ * to ask the other nodes what they know.
+ */
 export function noteSpared(engine: Engine, service: ServiceRuntime): void {
   const {sent, doomed} = engine.guard;
   const {state, lease, config} = service;
@@ -35,12 +42,19 @@ export function noteSpared(engine: Engine, service: ServiceRuntime): void {
   if (service.lease.isSpared !== isSpared) persistChanged(engine, service);
 }
 
-/** A node that is too old takes services over from a frozen node. */
+/**
+ * Returns true if all peers respect a node's freeze. A peer with a release that is too old does
+ * not, and would take services over from a frozen node.
+ */
 export function allHeedFreeze({peers}: Engine): boolean {
   return ![...peers.values()].some(isTooOld);
 }
 
-/** True if every other node has heard what we began to say then, or must read it to take over. */
+/**
+ * Returns true if the service's other nodes know what we first announced in heartbeat number
+ * `sequence`, at the time `atMs`. It is also enough that the announcement is on the heartbeat disks
+ * or in the witness, because a node must read those before it takes over.
+ */
 export function isKnown(
   engine: Engine,
   {config}: ServiceRuntime,
@@ -52,6 +66,9 @@ export function isKnown(
   return others.every(knows) || (!engine.isPartial && isOnMedium(engine, atMs));
 }
 
+/**
+ * Returns true if the heartbeat disks or the witness hold what we have announced since `sinceMs`.
+ */
 export function isOnMedium(engine: Engine, sinceMs: number): boolean {
   return isWritten(engine, sinceMs) || (engine.config.arbiter !== null && isMemberWritten(engine));
 }

@@ -1,6 +1,6 @@
 /**
- * Switches a fenced node on again, and watches whether it comes back. A node that fails again and
- * again stays off, because each return may cost its services another takeover.
+ * Powers a fenced node on again, and watches whether it comes back. A node that keeps failing is
+ * left off, because each time it returns, its services may suffer another failover.
  */
 
 import {formatDuration} from '../../base/common/duration.ts';
@@ -10,13 +10,14 @@ import {cause, notice, record} from '../../state/emit.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
 
-/** Failures are in a row if each comes within this time of the one before. */
-const rowMs = 1_800_000;
-/** At this failure in a row the node stays off. */
-const rowMax = 3;
+/** Failures count as consecutive if each occurs within this time of the previous one. */
+const streakWindowMs = 1_800_000;
+/** The node is left off when it reaches this number of consecutive failures. */
+const streakMax = 3;
 
 /**
- * Call this when `device` has shown the peer to be off. `hasFailed`: no operator has ordered it.
+ * Powers the peer on after `device` has shown it to be off, unless it has failed too often.
+ * `hasFailed` is true if the peer is off because of a failure, and not at an operator's request.
  */
 export function switchOn(
   engine: Engine,
@@ -25,8 +26,8 @@ export function switchOn(
 ): void {
   if (device.method.kind !== 'agent') return;
   const {nowMs} = engine;
-  const before = nowMs - fence.row.lastMs < rowMs ? fence.row.count : 0;
-  const staysOff = hasFailed && before + 1 >= rowMax;
+  const before = nowMs - fence.row.lastMs < streakWindowMs ? fence.row.count : 0;
+  const staysOff = hasFailed && before + 1 >= streakMax;
   if (hasFailed) fence.row = {count: staysOff ? 0 : before + 1, lastMs: nowMs};
   fence.boot = {sinceMs: nowMs, staysOff, level: device.level};
   const why = cause('fenced', staysOff ? staysOffText(node) : `switching ${node} on again`);
@@ -36,20 +37,23 @@ export function switchOn(
 }
 
 function staysOffText(node: string): string {
-  const pace = `each within ${formatDuration(rowMs)} of the one before`;
-  return `${node} stays off: it has failed ${rowMax} times, ${pace}`;
+  const pace = `each within ${formatDuration(streakWindowMs)} of the one before`;
+  return `${node} stays off: it has failed ${streakMax} times, ${pace}`;
 }
 
 function bootMs({config}: Engine): number {
   return config.timing.startupFencingMs || clusterKeys.startup_fencing.default;
 }
 
-/** True from the `on` until a new daemon is heard, or the time to boot has passed. */
+/**
+ * Returns true from the power-on until the peer's new daemon sends a heartbeat or the boot times
+ * out.
+ */
 export function isBooting(engine: Engine, peer: PeerRuntime): boolean {
   return peer.fence.boot !== null && whyStaysOff(engine, peer) === null;
 }
 
-/** Why a node that was to be rebooted needs an operator, or null. */
+/** Returns why a node that should have been rebooted needs an operator's attention, or null. */
 export function whyStaysOff(engine: Engine, {name, fence}: PeerRuntime): string | null {
   const {boot, power} = fence;
   if (boot === null) return null;

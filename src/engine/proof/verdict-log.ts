@@ -1,8 +1,10 @@
 /**
- * Writes takeover verdicts to the journal, even those that cause no action. So the journal also
- * shows why a node did not act. A verdict is recorded only when it changes. The records are written
- * at the end of the engine turn, so that they delay no decision. They are rate-limited, and skipped
- * records are counted.
+ * Writes takeover verdicts to the journal. A verdict is the decision whether services may be taken
+ * over from an unreachable peer. Even verdicts that cause no action are written, so the journal
+ * also shows why a node did not act.
+ *
+ * A verdict is recorded only when it changes. The records are written at the end of the engine's
+ * step, so that they delay no decision. They are rate-limited, and skipped records are counted.
  */
 
 import {keepQuestion} from '../../arbitration/kept-question.ts';
@@ -13,15 +15,15 @@ import {record} from '../../state/emit.ts';
 import type {Judged, JudgedRuntime, PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
 
-/** Call this when a node becomes silent, so that the next verdict about it is always recorded. */
+/**
+ * Makes sure that the next verdict about the peer is recorded. Call this when it becomes
+ * unreachable.
+ */
 export function forgetJudged(peer: PeerRuntime): void {
   for (const known of peer.judged.values()) known.written = '';
 }
 
-/**
- * Records the new verdicts of a turn in the journal. Called at the end of the turn, so that no
- * decision waits for these records.
- */
+/** Records the new verdicts of this step in the journal. Called at the end of the step. */
 export function recordJudged(engine: Engine): void {
   if (!engine.judgedAny) return;
   engine.judgedAny = false;

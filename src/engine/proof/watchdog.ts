@@ -1,8 +1,10 @@
 /**
- * Decides when the watchdog is armed, fed and disarmed (docs/reference/rules.md). It is armed
- * before the first start of a service whose takeover needs proof P3. It is only fed while this node
- * may run such services. It is only disarmed when all of them have stopped. If a service misses its
- * deadline for stopping, this node resets itself.
+ * Decides when the hardware watchdog is armed, fed and disarmed (docs/reference/rules.md).
+ *
+ * A service of class `data` may be taken over without fencing only if the old owner's watchdog must
+ * have reset it, which is the proof P3. So the watchdog is armed before the first start of such a
+ * service, is fed only while this node may run these services, and is disarmed only when all of
+ * them have stopped. If a service misses its deadline for stopping, this node resets itself.
  */
 
 import type {WatchdogReport} from '../../arbitration/watchdog.ts';
@@ -54,13 +56,17 @@ export function attestedMs({watchdog, leaving}: Engine): number {
  * check that a service has stopped in time.
  */
 export function watchdogDueMs({watchdog, nowMs}: Engine): number {
-  // A feed that is overdue waits for a lease. Only an input can bring that back.
+  // An overdue feed is waiting for the lease. It needs no timer, because only a new input can
+  // restore the lease.
   const feedMs = watchdog.nextFeedMs > nowMs ? watchdog.nextFeedMs : Infinity;
   const dueMs = Math.min(feedMs, watchdog.leaseEndsMs);
   return watchdog.state === 'failed' ? Math.min(dueMs, watchdog.retryMs) : dueMs;
 }
 
-/** Arms, feeds or disarms the watchdog. Called once per turn, before the heartbeats are sent. */
+/**
+ * Arms, feeds or disarms the watchdog. The engine calls this once per step, before the heartbeats
+ * are sent.
+ */
 export function tendWatchdog(
   engine: Engine,
   reading: {readonly nodeLease: NodeLease},
@@ -70,11 +76,11 @@ export function tendWatchdog(
   const config = watchdogOf(engine);
   const mayForfeit = engine.config.quorum?.policy === 'self-fence';
   if (config === null && watchdog.state === 'off' && !mayForfeit) {
-    // After a reload a former deadline would stay due for ever.
+    // Clear any deadline that is left from before a reload, because it would stay due forever.
     watchdog.leaseEndsMs = Infinity;
     return;
   }
-  const isWanted = watchdog.isLeft || isNeeded(engine);
+  const isWanted = watchdog.isLeft || isWatchdogNeeded(engine);
   if (watchdog.state === 'off' || (watchdog.state === 'failed' && nowMs >= watchdog.retryMs)) {
     // Do not arm the watchdog during a shutdown: nothing would feed it after the daemon has exited.
     const mayArm = isWanted && engine.leaving === 'no' && mayProlong(engine);
@@ -129,6 +135,7 @@ function isWithdrawn(engine: Engine): boolean {
   return runs.every((service) => isKnown(engine, service, watchdog.withdrawnSequence));
 }
 
+/** Handles a report from the daemon about the watchdog device. */
 export function onWatchdog(engine: Engine, report: WatchdogReport): void {
   const {watchdog, nowMs} = engine;
   switch (report.state) {
@@ -154,7 +161,7 @@ export function onWatchdog(engine: Engine, report: WatchdogReport): void {
       // the watchdog armed. If no service here needs the watchdog, that was our only reason to open
       // the device. The failure is then ignored: we take it to mean that another program has the
       // device open and feeds the watchdog.
-      const isMissed = !watchdog.isLeft || isNeeded(engine);
+      const isMissed = !watchdog.isLeft || isWatchdogNeeded(engine);
       watchdog.isLeft = false;
       if (!isMissed) {
         watchdog.state = 'off';
@@ -172,6 +179,7 @@ export function onWatchdog(engine: Engine, report: WatchdogReport): void {
   markAllDirty(engine);
 }
 
+/** Accepts a newly armed watchdog, or disarms it again if its timeout is dangerously short. */
 function onArmed(engine: Engine, report: WatchdogReport & {readonly state: 'armed'}): void {
   const {watchdog, nowMs} = engine;
   const {stallMs} = engine.config.timing;
@@ -228,10 +236,10 @@ function feedOrFence(engine: Engine, nodeLease: NodeLease): void {
   for (const service of engine.services) {
     if (!nodeLease.bind(service) || isSpared(service)) continue;
     const isGuarded = needsP3(service) && mayRun(engine, service);
-    if (!isGuarded && !isBusy(service.state)) continue;
+    if (!isGuarded && !isActiveState(service.state)) continue;
     const endMs = nodeLease.untilMs(service);
-    if (isForfeit(engine, service, nodeLease)) return fence(engine, service, nowMs);
-    const mayOverrun = isBusy(service.state) && !isLeftToGuard(engine, service);
+    if (mustSelfFence(engine, service, nodeLease)) return fence(engine, service, nowMs);
+    const mayOverrun = isActiveState(service.state) && !isLeftToGuard(engine, service);
     if (nowMs >= endMs && mayOverrun) return fence(engine, service, endMs);
     if (mayOverrun) watchdog.leaseEndsMs = Math.min(watchdog.leaseEndsMs, endMs);
     if (isGuarded) untilMs = Math.min(untilMs, proven.untilMs(service));
@@ -241,7 +249,10 @@ function feedOrFence(engine: Engine, nodeLease: NodeLease): void {
   engine.out.push({type: 'feed-watchdog', untilMs});
 }
 
-/** True if the guard ends the service in time, which is enough unless the service needs P3. */
+/**
+ * Returns true if the guard, the process that enforces the lease, will end the service in time, so
+ * that no reset is needed. That is never enough for a service that needs the proof P3.
+ */
 function isLeftToGuard({guard, config}: Engine, service: ServiceRuntime): boolean {
   const {name} = service.config;
   const isHeld = guard.deadlines.has(name) || guard.spent.has(name);
@@ -252,15 +263,16 @@ function isLeftToGuard({guard, config}: Engine, service: ServiceRuntime): boolea
  * True if this node must now reset itself instead of stopping the service. This is the policy
  * `no_quorum = self-fence`: the reset happens at the time when the stop would otherwise begin.
  */
-function isForfeit(
+function mustSelfFence(
   {config, nowMs}: Engine,
   service: ServiceRuntime,
   nodeLease: NodeLease,
 ): boolean {
-  if (config.quorum?.policy !== 'self-fence' || !isBusy(service.state)) return false;
+  if (config.quorum?.policy !== 'self-fence' || !isActiveState(service.state)) return false;
   return nowMs >= nodeLease.stopBeginsMs(service);
 }
 
+/** Resets this node because `service` should have stopped at `endMs`. */
 function fence(engine: Engine, service: ServiceRuntime, endMs: number): void {
   const overMs = Math.round(engine.nowMs - endMs);
   const why = cause(
@@ -285,7 +297,7 @@ export function endNode(
   const {why, method, data} = end;
   engine.fenced = why;
   engine.watchdog.nextFeedMs = Infinity;
-  // Reset first and write the journal record afterwards, so that a failing disk can not prevent the
+  // Reset first and write the journal record afterwards, so that a failing disk cannot prevent the
   // reset.
   engine.out.push({type: 'self-fence', cause: why, method});
   record(engine, {
@@ -297,7 +309,7 @@ export function endNode(
 }
 
 /** True if a service that needs the watchdog runs, may run, or is about to start. */
-function isNeeded(engine: Engine): boolean {
+function isWatchdogNeeded(engine: Engine): boolean {
   if (engine.leaving === 'keeping' && isKeepKnown(engine)) return false;
   return engine.services.some(
     (service) => needsP3(service) && (service.state === 'START_READY' || mayRun(engine, service)),
@@ -305,8 +317,8 @@ function isNeeded(engine: Engine): boolean {
 }
 
 /**
- * True if the daemon must delay its exit because the watchdog can not be disarmed yet. The caller
- * limits the delay with a timeout.
+ * Returns true if the daemon must delay its exit because the watchdog cannot be disarmed yet. The
+ * caller limits the delay with a timeout.
  */
 export function holdsLeave(engine: Engine): boolean {
   const {state, mayRelease} = engine.watchdog;
@@ -325,7 +337,7 @@ export function holdsLeave(engine: Engine): boolean {
  */
 export function sayLeftArmed(engine: Engine): string {
   const {state, mayRelease, timeoutMs} = engine.watchdog;
-  if (state !== 'armed' || (mayRelease && !isNeeded(engine))) return '';
+  if (state !== 'armed' || (mayRelease && !isWatchdogNeeded(engine))) return '';
   const why = mayRelease
     ? engine.leaving === 'keeping'
       ? 'stays armed and will reset this node, because not all other nodes have acknowledged ' +
@@ -344,7 +356,7 @@ export function keepRisk(engine: Engine): string | null {
   const {state, mayRelease} = engine.watchdog;
   if (state !== 'armed' && state !== 'arming') return null;
   if (!mayRelease) return 'the watchdog can not be disarmed (nowayout)';
-  if (!isNeeded(engine)) return null;
+  if (!isWatchdogNeeded(engine)) return null;
   const deaf = [...engine.peers.values()].filter(
     (peer) => !isExcused(engine, peer) && !(isAlive(peer) && peer.proven),
   );
@@ -354,20 +366,24 @@ export function keepRisk(engine: Engine): string | null {
 }
 
 function isLeftRunning({state}: ServiceRuntime): boolean {
-  return state === 'FROZEN_START' || isBusy(state);
+  return state === 'FROZEN_START' || isActiveState(state);
 }
 
-/** True if the service runs under a freeze of this node that the other nodes know of. */
+/** Returns true if the service runs under a freeze of this node that the other nodes know of. */
 function isSpared(service: ServiceRuntime): boolean {
   return service.lease.isSpared && (service.state === 'STARTED' || service.state === 'UNKNOWN');
 }
 
-function isBusy(state: ServiceState): boolean {
+function isActiveState(state: ServiceState): boolean {
   return (
     state === 'STARTING' || state === 'STARTED' || state === 'STOPPING' || state === 'STOP_FAILED'
   );
 }
 
+/**
+ * Returns true if the service may be running here while other nodes could still take it over. A
+ * frozen service no longer counts once they know of the freeze.
+ */
 export function mayRun(engine: Engine, service: ServiceRuntime): boolean {
   const {state} = service;
   if (state === 'FROZEN_START') return !isFreezeKnown(engine, service);
@@ -377,7 +393,7 @@ export function mayRun(engine: Engine, service: ServiceRuntime): boolean {
   if (state === 'UNKNOWN') {
     return service.lastAction === 'started' && service.bootId === engine.bootId;
   }
-  return isBusy(state);
+  return isActiveState(state);
 }
 
 /**
@@ -408,7 +424,7 @@ export function isKeepKnown(engine: Engine): boolean {
   );
 }
 
-/** True if the peer need not hear that our services keep running without a daemon. */
+/** Returns true if the peer need not be told that our services keep running without a daemon. */
 function isExcused(engine: Engine, peer: PeerRuntime): boolean {
   return peer.left || isCountedOut(engine, peer);
 }

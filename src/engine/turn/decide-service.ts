@@ -1,7 +1,7 @@
 /**
- * Evaluates one service: decides what must be done in its current state. A service is only
- * evaluated if something about it has changed. The evaluation is repeated until it causes no
- * further change.
+ * Evaluates one service, that is, decides what must be done in its current state. A service is
+ * evaluated only if something about it has changed or one of its timers has expired. The evaluation
+ * is repeated until it causes no further change.
  */
 
 import {isAcross} from '../../config/times/sites.ts';
@@ -54,6 +54,7 @@ import {nextCheckMs} from '../service/check-times.ts';
 import {readStore} from '../proof/copy-reports.ts';
 import {tendRecord} from '../service/copy-record.ts';
 
+/** Evaluates the service once. `reading` caches this step's view of the leases and the peers. */
 export function reviewService(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   const leaseLost = service.lease.isLost;
   service.lease.noteLost(false);
@@ -92,12 +93,12 @@ export function reviewService(engine: Engine, service: ServiceRuntime, reading: 
       // already aborted needs nothing more.
       if (service.plan?.aborted === true) break;
       if (leaseLost || reading.nodeLease.isOver(service))
-        giveUp(engine, service, {leaseLost, reading});
+        stopForLostLease(engine, service, {leaseLost, reading});
       followParents(engine, service, reading);
       break;
     case 'STARTED':
       if (mustStop(engine, service, {leaseLost, reading}))
-        giveUp(engine, service, {leaseLost, reading});
+        stopForLostLease(engine, service, {leaseLost, reading});
       else freezeOnceStarted(engine, service);
       stopIfUnfit(engine, service);
       followParents(engine, service, reading);
@@ -126,16 +127,18 @@ export function reviewService(engine: Engine, service: ServiceRuntime, reading: 
 }
 
 function reviewSuspended(engine: Engine, service: ServiceRuntime): void {
-  // This ends the timer of a failback, which would wake the engine again and again.
+  // Update the failback state, because an expired failback timer would keep waking the engine.
   tendFailback(engine, service);
   settleOrders(engine, service);
 }
 
+/** Clears the timers of the previous evaluation. Those that still apply are set again. */
 function dropOldWaits(engine: Engine, service: ServiceRuntime): void {
-  // A wait that has run out must not wake the engine again. A stopped service renews its own.
+  // An expired timer must not wake the engine again. For a stopped service, `reviewStopped`
+  // replaces the timer itself.
   const isPast = (service.waitUntilMs ?? Infinity) <= engine.nowMs;
   if (isPast && service.state !== 'STOPPED') service.waitUntilMs = null;
-  // The wait for clients only exists while `followClients` renews it.
+  // `followClients` sets this wait again if clients still cannot reach the service.
   awaitClients(service, null);
   service.relativesDueMs = Infinity;
 }
@@ -145,6 +148,7 @@ function isAtRest({state}: ServiceRuntime): boolean {
   return state === 'STOPPED' || state === 'START_FAILED';
 }
 
+/** Probes a service whose state is UNKNOWN, and records what it is waiting for. */
 function reviewUnknown(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   if (service.probe === null) requestProbe(engine, service);
   probeDue(engine, service);
@@ -162,12 +166,13 @@ function reviewUnknown(engine: Engine, service: ServiceRuntime, reading: Reading
   wait(service, cause('waiting-for-probe', detail), null);
 }
 
+/** Proposes the start of a stopped service, and records the reason if it has to wait. */
 function reviewStopped(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   // With `orchestrate = start`, a service is started automatically only once. That one start is
   // used up if another node already runs the service.
   if (!service.autostarted) service.autostarted = runnerOf(engine, service) !== null;
-  // The guard has acted on the last instance. It lets go at the end of this turn, and would end one
-  // that began before that.
+  // Do not start while the guard (the process that enforces the lease) is still ending the previous
+  // instance. It releases the service at the end of this step, and would kill an earlier start.
   if (engine.guard.doomed.has(service.config.name)) return;
   const refusal = proposeHere(engine, service, reading);
   if (refusal?.isOurs === true) service.unableSinceMs ??= engine.nowMs;
@@ -184,7 +189,10 @@ function reviewStopped(engine: Engine, service: ServiceRuntime, reading: Reading
   wait(service, refusal.cause, untilMs);
 }
 
-/** In START_READY this node announces that it is about to start the service. */
+/**
+ * Tries to advance a service from START_READY, the state in which this node has announced a start
+ * and waits for the peers to acknowledge it.
+ */
 function reviewReady(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   const refusal = proposeHere(engine, service, reading);
   if (refusal !== null && service.state === 'START_READY') wait(service, refusal.cause, null);
@@ -204,7 +212,10 @@ function freezeOnceStarted(engine: Engine, service: ServiceRuntime): void {
   sendEvent(engine, service, {type: 'freeze', cause: why});
 }
 
-/** A service that the guard will suspend needs no time for a stop, and uses its whole lease. */
+/**
+ * Returns true if the service must be stopped now because the lease is running out. A service that
+ * the guard will suspend needs no time for a stop, so it runs until the very end of the lease.
+ */
 function mustStop(engine: Engine, service: ServiceRuntime, {leaseLost, reading}: Review): boolean {
   if (service.lease.isSpared || willSuspend(engine, service)) return false;
   return leaseLost || reading.nodeLease.isOver(service);
@@ -212,10 +223,14 @@ function mustStop(engine: Engine, service: ServiceRuntime, {leaseLost, reading}:
 
 /**
  * Stops a service because this node has lost both its lease and its contact with the peers. If that
- * repeats itself, the lease or the contact must be stable for some time before the next start here.
- * There is no such wait if the cause was a stall of this daemon (`leaseLost`).
+ * happens repeatedly, the lease or the contact must be stable for some time before the next start
+ * here. There is no such wait if the cause was a stall of this daemon (`leaseLost`).
  */
-function giveUp(engine: Engine, service: ServiceRuntime, {leaseLost, reading}: Review): void {
+function stopForLostLease(
+  engine: Engine,
+  service: ServiceRuntime,
+  {leaseLost, reading}: Review,
+): void {
   const leftMs = Math.round(reading.nodeLease.untilMs(service) - engine.nowMs);
   const why = cause(
     'lease-lost',
@@ -233,9 +248,9 @@ function giveUp(engine: Engine, service: ServiceRuntime, {leaseLost, reading}: R
 }
 
 /**
- * Ends a planned move of the service to another node. The move is over once the target node runs
- * the service, turns out to be unable to run it, or has not started it in time. It is also over if
- * the stop on this node has failed.
+ * Ends a switchover from this node when it is over. That is the case once the target node runs the
+ * service, turns out to be unable to run it, or has not started it in time. It is also over if the
+ * stop on this node has failed.
  */
 function expireHandOver(engine: Engine, service: ServiceRuntime): void {
   if (service.handTo === 0 || service.state === 'STOPPING' || service.state === 'STARTED') return;
@@ -249,9 +264,10 @@ function expireHandOver(engine: Engine, service: ServiceRuntime): void {
   const failed = service.state === 'STOP_FAILED';
   const isBarred = claim?.unable === true && isBarredOn(service, node!);
   if (!isBarred && !arrived && !gone && !late && !failed) return;
-  // The move may have failed because the service did not start on a target node at the other site.
+  // The switchover may have failed because the service did not start on a target at the other site.
   // This node would not take the service back from there automatically, so `withdrawHandOver`
-  // requests a local start. The same holds for the instance of a clone that only starts by order.
+  // requests a local start. The same applies to an instance of a clone that only an operator
+  // starts.
   const {config} = service;
   const isByOrder =
     config.flex !== undefined && config.orchestrate !== 'ha' && service.state === 'STOPPED';

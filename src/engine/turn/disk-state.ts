@@ -1,4 +1,7 @@
-/** Handles the result of a read or write of a shared disk or bucket. */
+/**
+ * Handles the result of a read or write of a heartbeat disk or bucket. A successful write renews
+ * this node's lease, and a successful read may show that a peer's lease has expired.
+ */
 
 import {noteSlotsRead} from '../../ownership/slot-trust.ts';
 import {cause, notice, record} from '../../state/emit.ts';
@@ -28,7 +31,7 @@ export function onDiskState(engine: Engine, input: DiskAccess): void {
       if (input.issuedMs >= (medium.writeMs ?? Infinity))
         medium.readSequence = medium.writeSequence!;
       noteSlotsRead(engine, input.disk, input.issuedMs);
-      wakeWhoWaitsForDisk(engine);
+      wakeServicesAwaitingDisk(engine);
     }
     wakeCopies(engine);
   }
@@ -48,7 +51,7 @@ export function onDiskState(engine: Engine, input: DiskAccess): void {
  * Called after a shared disk was read. Queues the services that wait for a takeover, because the
  * new data may show that the peer's lease has expired.
  */
-function wakeWhoWaitsForDisk(engine: Engine): void {
+function wakeServicesAwaitingDisk(engine: Engine): void {
   for (const peer of engine.peers.values()) {
     if (giveUpSlots(engine, peer) || peer.fence.isUnheard) refreshPeer(engine, peer);
   }

@@ -1,7 +1,10 @@
 /**
- * Decides which heartbeats this node sends, and when: one per interval on every link, and three
- * copies after a change. Also decides when this node writes its slot on each shared disk, to renew
- * its lease. If a heartbeat has no room for all services, those that have changed come first.
+ * Decides which heartbeats (*frames*) this node sends, and when. It sends one per interval on every
+ * link, and three in quick succession after a change. It also decides when this node writes its
+ * *slot*, its own area on each heartbeat disk, which renews its lease.
+ *
+ * A heartbeat carries this node's report on each service, called a *claim*. If there is no room for
+ * all services, those that have changed come first.
  */
 
 import {encodeFrame} from '../../heartbeat/encode-frame.ts';
@@ -36,9 +39,9 @@ import {heldReport} from '../inventory/holds.ts';
  */
 const burstOffsetsMs = [5, 20];
 /**
- * The shortest time between two full reports of our service states, ms. A node that is missing some
- * of our states asks for a full report. Without this pause, two nodes could keep triggering each
- * other's reports.
+ * The shortest time between two full reports of our service states, in ms. A node that is missing
+ * some of our states asks for a full report. Without this pause, two nodes could keep triggering
+ * each other's reports.
  */
 const answerGapMs = 50;
 /**
@@ -49,7 +52,10 @@ const fullFramesMax = 16;
 
 /** This many changes are sent without a delay. Further changes are collected first. */
 const newsAtOnceMax = 16;
-/** The time for which changes are collected, ms. A frame costs more with each service. */
+/**
+ * Returns for how many ms changes are batched. The time grows with the number of services, because
+ * each of them makes a heartbeat more expensive to build.
+ */
 const newsGapMs = ({services}: Engine): number => Math.max(5, services.length / 25);
 
 /**
@@ -72,10 +78,11 @@ export function sendDue(engine: Engine): boolean {
   // `readsAgain` means that the shared disks must be read again. We trigger a write for that,
   // because the disk process has no separate read request: it reads all slots after every write.
   const isUrgent = news || wanted || engine.readsAgain || (beat && awaitsAnswer(engine));
-  // A routine slot goes before a heartbeat, so that its late reading is no later sign of life.
+  // Write a routine slot update before the network heartbeat, so that it has the lower sequence
+  // number. A peer that reads the slot late then does not take it for a more recent sign of life.
   if (beat && !isUrgent && hasShortLease(engine.config)) writeSlots(engine, nextBeat(engine));
   if (sends) {
-    sendBeside(engine);
+    sendOnProposedLinks(engine);
     sendOnLinks(engine, wanted);
   }
   writeSlots(engine, isUrgent ? Infinity : nowMs);
@@ -88,7 +95,7 @@ export function createNews(nowMs: number): NewsRuntime {
   return {credit: newsAtOnceMax, creditMs: nowMs};
 }
 
-/** When the collected changes are sent. Infinity if there are none. */
+/** Returns when the batched changes will be sent, or Infinity if there are none. */
 export function newsDueMs(engine: Engine): number {
   const {announce, news} = engine;
   return announce ? news.creditMs + (1 - news.credit) * newsGapMs(engine) : Infinity;
@@ -119,10 +126,13 @@ function nextBeat(engine: Engine): number {
   return next > engine.nowMs ? next : engine.nowMs + beatMs;
 }
 
-/** A node that has other links in force takes these frames as ordinary ones. */
-function sendBeside(engine: Engine): void {
+/**
+ * Sends heartbeats on the links that only a proposed configuration has. A peer that has already
+ * activated that configuration receives them as ordinary heartbeats.
+ */
+function sendOnProposedLinks(engine: Engine): void {
   for (const link of engine.change.beside) {
-    const services = nextToSay(engine, claimsMax(frameBytesMax));
+    const services = selectServices(engine, claimsMax(frameBytesMax));
     const claims = services.map((service) => ownClaim(engine, service));
     const frame = frameOf(engine, {hash: hashName(link.id)}, claims);
     const {bytes} = encodeFrame(frame, {budgetBytes: frameBytesMax, auth: engine.auth});
@@ -130,6 +140,11 @@ function sendBeside(engine: Engine): void {
   }
 }
 
+/**
+ * Sends a heartbeat on every network link. With `all`, it sends as many as are needed for all
+ * service states. Heartbeats also carry pieces of a `parcel`, which is a set of changed directives
+ * (`orders`) such as freezes.
+ */
 function sendOnLinks(engine: Engine, all: boolean): void {
   const count = all ? Math.min(fullFramesMax, Math.ceil(engine.services.length / 70) + 1) : 1;
   const due = engine.config.links.length === 0 ? null : parcelDue(engine);
@@ -139,9 +154,10 @@ function sendOnLinks(engine: Engine, all: boolean): void {
   for (let round = 1; round <= count + fullFramesMax; round += 1) {
     const orders = ordersReport(engine, parcel === null ? null : nextPiece(parcel, 'links'));
     let pieceSent = 0;
-    // Once a heartbeat has left services out, the peers know that one may lack them.
+    // Extra heartbeats that are sent only for the parcel can omit the services. This is safe once
+    // our heartbeats are partial anyway, because the peers then expect services to be missing.
     const isBare = round > count && engine.isPartial;
-    const services = isBare ? [] : nextToSay(engine, claimsMax(frameBytesMax));
+    const services = isBare ? [] : selectServices(engine, claimsMax(frameBytesMax));
     const claims = services.map((service) => ownClaim(engine, service));
     let written = 0;
     for (const medium of engine.media) {
@@ -180,7 +196,7 @@ function writeSlots(engine: Engine, untilMs: number): void {
     if (disk === undefined) continue;
     medium.nextWriteMs = engine.nowMs + disk.renewMs;
     const slotBlocks = disk.slotBlocks - (hasShortLease(engine.config) ? requestBlocks : 0);
-    const services = nextToSay(engine, slotBlocks * claimsMax(recordBytes));
+    const services = selectServices(engine, slotBlocks * claimsMax(recordBytes));
     const claims = services.map((service) => ownClaim(engine, service));
     const frame = frameOf(engine, medium, claims);
     const due = parcelDue(engine);
@@ -197,7 +213,11 @@ function writeSlots(engine: Engine, untilMs: number): void {
   }
 }
 
-/** The guard's request is written over once the slot itself asks for the long lease. */
+/**
+ * Returns the bytes to write to our slot. If the guard process has left a request for the long
+ * lease at the end of the slot, the bytes are padded with zeros to erase it. That is done only once
+ * the slot itself carries the daemon's own request.
+ */
 function clearingRequest(engine: Engine, medium: MediumRuntime, bytes: Uint8Array): Uint8Array {
   const {ownLease, config} = engine;
   if (medium.isAsked !== true || ownLease.unaware.has(medium.id) || !hasShortLease(config))
@@ -269,7 +289,10 @@ function lacksClaims(engine: Engine): boolean {
   return false;
 }
 
-/** For a suspended service the other nodes and the disks are asked at once, and at each beat. */
+/**
+ * Returns true if the peers and the disks should be asked for their state now, because a suspended
+ * service may be able to resume. They are asked right after the suspension and at each heartbeat.
+ */
 function awaitsAnswer({services, nowMs, config, nextBeatMs}: Engine): boolean {
   const isAsked = ({lease, sinceMs}: ServiceRuntime): boolean =>
     lease.suspension !== null && (nowMs >= nextBeatMs || nowMs - sinceMs < config.timing.beatMs);
@@ -281,7 +304,7 @@ function awaitsAnswer({services, nowMs, config, nextBeatMs}: Engine): boolean {
  * first, beginning with the changes that were sent least often. The remaining room is filled with
  * unchanged services, round-robin.
  */
-function nextToSay(engine: Engine, count: number): readonly ServiceRuntime[] {
+function selectServices(engine: Engine, count: number): readonly ServiceRuntime[] {
   const {services, rotation} = engine;
   const changed = services.filter((service) => service.announceLeft > 0);
   changed.sort((left, right) => right.announceLeft - left.announceLeft);
@@ -293,6 +316,10 @@ function nextToSay(engine: Engine, count: number): readonly ServiceRuntime[] {
   return next;
 }
 
+/**
+ * Records that the first `written` of `services` were sent, and schedules further heartbeats if
+ * some changes still have to be repeated.
+ */
 function noteClaimsSent(
   engine: Engine,
   services: readonly ServiceRuntime[],

@@ -48,11 +48,12 @@ export function rememberPeer(
   const {frame, isCurrent} = heard;
   const known = peerFactsOf(engine.facts, peer.name);
   const {incarnation, sequence, flags, nonce} = frame;
-  // A node whose state directory was restored can use an incarnation for a second time.
+  // Compare the random nonce too, because a node whose state directory was restored can reuse an
+  // incarnation number.
   const sameIncarnation = known?.incarnation === incarnation && (known.nonce ?? nonce) === nonce;
-  // Ignore a heartbeat whose incarnation is lower than the saved one: it is normally just delayed.
-  // Exception: if the sender has heard our current daemon (`isCurrent`), the heartbeat is recent.
-  // The incarnation is then lower because the sender has lost its state directory.
+  // Ignore a heartbeat whose incarnation is lower than the saved one, because it is normally just
+  // delayed. The exception is a heartbeat that acknowledges our current daemon (`isCurrent`), and
+  // so is recent. Its incarnation is lower because the sender has lost its state directory.
   if (known !== null && incarnation < known.incarnation && !isCurrent) return;
   if (sameIncarnation && (sequence <= known.sequence || !isNews(peer, known, frame))) return;
   const kept = sameIncarnation ? known.keepingUntil : null;

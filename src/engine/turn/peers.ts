@@ -1,7 +1,11 @@
 /**
- * Updates the data about the other nodes from their heartbeats. Only heartbeats that have passed
- * all checks get here. When the daemon of a node restarts, everything that it reported before is
- * forgotten.
+ * Updates what this node knows about its peers from their heartbeats (*frames*), which arrive as
+ * network packets or in the peers' *slots* on a heartbeat disk. Only heartbeats that pass all
+ * checks are used. When a peer's daemon restarts, and so begins a new incarnation, everything that
+ * it reported before is forgotten.
+ *
+ * A *claim* in this file is a peer's report on one service. The peer state `silent` means
+ * unreachable.
  */
 
 import type {Frame, Heard} from '../../heartbeat/types.ts';
@@ -45,6 +49,7 @@ import {noteSlotVersion} from '../media/disk-access.ts';
 import {hearReceipts} from '../media/receipts.ts';
 import {hearHolds} from '../inventory/holds.ts';
 
+/** Handles a packet that has arrived on a network link. */
 export function onPacket(
   engine: Engine,
   packet: {readonly link: LinkId; readonly bytes: Uint8Array; readonly from: string},
@@ -64,16 +69,17 @@ export function onPacket(
   if (got.isFirstFrame) beginIncarnation(engine, peer, got.frame.incarnation);
   const {delayMs, stallMs} = engine.config.timing;
   if (got.fresh) noteSignOfLife(engine, peer, {frame: got.frame, pathMs: delayMs + stallMs});
-  const word = {frame: got.frame, heard: heardOf(engine, got.frame)};
-  if (got.fresh && isNow(word)) expectSlots(engine, peer, got.frame.flags.diskless);
+  const word = {frame: got.frame, heard: acknowledgedSequence(engine, got.frame)};
+  if (got.fresh && isCurrentFrame(word)) expectSlots(engine, peer, got.frame.flags.diskless);
   applyFrame(engine, peer, word);
   if (isNewest(peer, got.frame))
-    hearReceipts(engine, peer, {frame: got.frame, isOnLink: got.fresh && isNow(word)});
+    hearReceipts(engine, peer, {frame: got.frame, isOnLink: got.fresh && isCurrentFrame(word)});
   if (got.fresh && got.frame.sequence === peer.appliedSequence)
     peer.reportedMs = engine.peerView.echoSentMs(peer.name) ?? -Infinity;
   refreshPeer(engine, peer);
 }
 
+/** Handles a peer's slot that was just read from a heartbeat disk. */
 export function onSlot(
   engine: Engine,
   slot: {readonly disk: DiskId; readonly node: NodeName; readonly bytes: Uint8Array},
@@ -94,7 +100,7 @@ export function onSlot(
     noteSignOfLife(engine, peer, {frame: liveness, pathMs: slotPathMs(engine, slot.disk)});
   // A slot holds several records, but only the first one says which of our heartbeats the peer has
   // received. Use that value for all records of the slot.
-  const heard = heardOf(engine, liveness);
+  const heard = acknowledgedSequence(engine, liveness);
   if (got.fresh || heard > 0) noteCarried(engine, peer, slot.disk);
   for (const frame of got.frames) applyFrame(engine, peer, {frame, heard});
   if (isNewest(peer, liveness)) hearReceipts(engine, peer, {frame: liveness, isOnLink: false});
@@ -106,7 +112,7 @@ function isNewest({incarnation, appliedSequence}: PeerRuntime, frame: Frame): bo
   return frame.incarnation === incarnation && frame.sequence >= appliedSequence;
 }
 
-/** Notes whether another machine uses this node's name. A change concerns every service. */
+/** Notes whether another machine uses this node's name. A change re-evaluates every service. */
 export function refreshDuplicate(engine: Engine): void {
   const isDuplicate = engine.peerView.isDuplicate(engine.nowMs);
   if (isDuplicate !== engine.duplicateNode) markAllDirty(engine);
@@ -130,12 +136,12 @@ function noteSignOfLife(
   noteHeartbeat(engine, peer);
   noteArbiterSign(engine, peer.name);
   doubtFence(engine, peer, sign.pathMs);
-  noteHeard(engine, peer, sign.frame);
-  noteWitness(engine, peer, sign.frame.heard);
+  noteAcknowledgement(engine, peer, sign.frame);
+  noteThirdNodes(engine, peer, sign.frame.heard);
 }
 
 /**
- * Returns the maximum delay until this node sees what a peer has written to the shared disk, ms.
+ * Returns the maximum delay until this node sees what a peer has written to the shared disk, in ms.
  */
 function slotPathMs(engine: Engine, disk: DiskId): number {
   const found = engine.config.disks.find((one) => one.id === disk);
@@ -144,14 +150,14 @@ function slotPathMs(engine: Engine, disk: DiskId): number {
 }
 
 /** Uses a heartbeat, unless a newer one has already arrived over another link. */
-function applyFrame(engine: Engine, peer: PeerRuntime, word: Word): void {
+function applyFrame(engine: Engine, peer: PeerRuntime, word: ReceivedFrame): void {
   const {frame} = word;
   if (!isNewest(peer, frame)) return;
   if (frame.sequence > peer.appliedSequence) peer.signMs = engine.nowMs;
   peer.appliedSequence = frame.sequence;
-  rememberPeer(engine, peer, {frame, isCurrent: isNow(word)});
-  hearOrders(engine, peer, {frame, isCurrent: isNow(word)});
-  if (frame.off !== undefined && isNow(word)) hearOff(engine, peer, frame);
+  rememberPeer(engine, peer, {frame, isCurrent: isCurrentFrame(word)});
+  hearOrders(engine, peer, {frame, isCurrent: isCurrentFrame(word)});
+  if (frame.off !== undefined && isCurrentFrame(word)) hearOff(engine, peer, frame);
   applyFlags(engine, peer, word);
   applyClaims(engine, peer, word);
   hearHolds(engine, peer, word);
@@ -161,7 +167,7 @@ function applyFrame(engine: Engine, peer: PeerRuntime, word: Word): void {
  * A heartbeat from a peer. `heard` is the sequence number of the last heartbeat that the peer had
  * received from us, or 0 if it had received none.
  */
-interface Word {
+interface ReceivedFrame {
   readonly frame: Frame;
   readonly heard: number;
 }
@@ -171,10 +177,11 @@ interface Word {
  * of this daemon's heartbeats. Any other heartbeat may be stale. For example, it may announce the
  * shutdown of a node that has been started again since.
  */
-function isNow({heard}: Word): boolean {
+function isCurrentFrame({heard}: ReceivedFrame): boolean {
   return heard > 0;
 }
 
+/** Resets the data about a peer when the first heartbeat of a new daemon arrives from it. */
 function beginIncarnation(engine: Engine, peer: PeerRuntime, incarnation: number): void {
   peer.incarnation = incarnation;
   peer.appliedSequence = 0;
@@ -212,8 +219,11 @@ function beginIncarnation(engine: Engine, peer: PeerRuntime, incarnation: number
   });
 }
 
-/** Stores which third nodes `peer` has heard, as its heartbeat reports. */
-function noteWitness(engine: Engine, peer: PeerRuntime, heard: readonly Heard[]): void {
+/**
+ * Stores the newest heartbeats that `peer` reports to have received from third nodes. This makes
+ * the peer a `witness` for those nodes, which has nothing to do with the etcd witness.
+ */
+function noteThirdNodes(engine: Engine, peer: PeerRuntime, heard: readonly Heard[]): void {
   const {nowMs} = engine;
   for (const {peer: hash, incarnation, sequence} of heard) {
     const of = engine.peersByHash.get(hash);
@@ -221,7 +231,9 @@ function noteWitness(engine: Engine, peer: PeerRuntime, heard: readonly Heard[])
     const known = peer.witness.get(of.name);
     const isFirst = known === undefined || incarnation > known.incarnation;
     if (!isFirst && (incarnation < known.incarnation || sequence <= known.sequence)) continue;
-    // One heartbeat has an entry for each link and disk. All of them belong to the first report.
+    // The first report about a daemon may be of any age, so it is no sign of life. A heartbeat has
+    // one entry for each link and disk, and entries that arrive together all count as that first
+    // report.
     const isHeard = !isFirst && (known.heardMs !== null || known.advancedMs < nowMs);
     const heardMs = isHeard ? nowMs : null;
     peer.witness.set(of.name, {incarnation, sequence, advancedMs: nowMs, heardMs});
@@ -231,7 +243,7 @@ function noteWitness(engine: Engine, peer: PeerRuntime, heard: readonly Heard[])
 }
 
 /** Stores the sequence number of the last heartbeat that the peer has received from us. */
-function noteHeard(engine: Engine, peer: PeerRuntime, frame: Frame): void {
+function noteAcknowledgement(engine: Engine, peer: PeerRuntime, frame: Frame): void {
   for (const heard of frame.heard) {
     if (heard.peer !== engine.hash || heard.incarnation !== engine.incarnation) continue;
     if (heard.sequence <= peer.ackSequence) continue;
@@ -245,7 +257,8 @@ function noteHeard(engine: Engine, peer: PeerRuntime, frame: Frame): void {
   }
 }
 
-function applyFlags(engine: Engine, peer: PeerRuntime, word: Word): void {
+/** Stores what a heartbeat says about the peer as a whole, such as a freeze or a shutdown. */
+function applyFlags(engine: Engine, peer: PeerRuntime, word: ReceivedFrame): void {
   const {frame} = word;
   const {flags} = frame;
   const leaving = flags.leaving || flags.keeping;
@@ -273,15 +286,15 @@ function applyFlags(engine: Engine, peer: PeerRuntime, word: Word): void {
   peer.storesClaims = frame.storesClaims === true;
   peer.lease = frame.lease ?? null;
   if (peer.guard !== 'partial') peer.guarded.clear();
-  // The heartbeat may not have room for all services.
+  // Apply a changed freeze to all services now, because this heartbeat may not list them all.
   for (const service of isFreezeNews ? engine.services : []) {
     const outlives = unguardedOn(peer, service.config.name);
-    if (service.holders.hearOutlives(peer.name, outlives, isNow(word)))
+    if (service.holders.hearOutlives(peer.name, outlives, isCurrentFrame(word)))
       persistChanged(engine, service);
   }
   peer.peerPort = frame.peerPort;
   peer.load = frame.load;
-  if (flags.leaving && isNow(word)) noteGoodbye(engine, peer);
+  if (flags.leaving && isCurrentFrame(word)) noteGoodbye(engine, peer);
   if (flags.keeping && peer.keepingUntilMs === null) {
     peer.keepingUntilMs = engine.nowMs + Math.min(frame.leaseMs, keepingMsMax);
     markAllDirty(engine);
@@ -292,7 +305,7 @@ function applyFlags(engine: Engine, peer: PeerRuntime, word: Word): void {
  * Returns the highest sequence number of our own heartbeats that the sender of `frame` reports to
  * have received. 0 if it reports none from this daemon.
  */
-function heardOf(engine: Engine, frame: Frame): number {
+function acknowledgedSequence(engine: Engine, frame: Frame): number {
   let most = 0;
   for (const {peer, incarnation, sequence} of frame.heard) {
     const isOurs = peer === engine.hash && incarnation === engine.incarnation;
@@ -301,10 +314,11 @@ function heardOf(engine: Engine, frame: Frame): number {
   return most;
 }
 
-function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
+/** Stores the peer's reports on its services, and queues those that changed for re-evaluation. */
+function applyClaims(engine: Engine, peer: PeerRuntime, word: ReceivedFrame): void {
   const {frame, heard} = word;
   const node = peer.name;
-  const isCurrent = isNow(word);
+  const isCurrent = isCurrentFrame(word);
   for (const claim of frame.claims) {
     const service = engine.byHash.get(claim.service);
     if (service === undefined) continue;
@@ -364,8 +378,9 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
 }
 
 /**
- * A node says nothing of a removed service once it has stopped it. If we have missed that stop, its
- * last report would stand for ever. The checksum shows that the node has no such service.
+ * Forgets a peer's reports on removed services that it no longer has. A node stops reporting a
+ * removed service once it has stopped it, so if we missed that stop, its last report would remain
+ * forever. The reports are dropped only if the peer's checksum confirms that they are gone.
  */
 function forgetDropped(engine: Engine, peer: PeerRuntime, frame: Frame): void {
   if (peer.configDigest !== engine.config.digest) return;
@@ -403,11 +418,13 @@ export function refreshPeer(engine: Engine, peer: PeerRuntime): void {
   // the acknowledgement at once.
   if (peer.isYoung && !isYoung) engine.announce = true;
   peer.isYoung = isYoung;
-  // Readers of the journal date a failure by the silence, which a fence device may have cut short.
+  // Always pass through `silent`, because readers of the journal date a failure by that record. A
+  // fence device can report a peer as off before its dead time has passed.
   if (next === 'dead' && isAlive(peer)) enterState(engine, peer, 'silent');
   if (next !== peer.state) enterState(engine, peer, next);
 }
 
+/** Changes a peer's state, and records and logs the change. */
 function enterState(engine: Engine, peer: PeerRuntime, next: NodeState): void {
   const from = peer.state;
   peer.state = next;
@@ -428,6 +445,10 @@ function enterState(engine: Engine, peer: PeerRuntime, next: NodeState): void {
   notice(engine, bad ? 'warning' : 'info', null, why);
 }
 
+/**
+ * Computes a peer's state. It also sets `peer.proven`, which means that heartbeats travel in both
+ * directions on at least one link or disk.
+ */
 function nodeStateOf(engine: Engine, peer: PeerRuntime): NodeState {
   let anyFresh = false;
   let allUp = true;
@@ -449,7 +470,7 @@ function nodeStateOf(engine: Engine, peer: PeerRuntime): NodeState {
   if (anyFresh) return peer.proven && allUp ? 'alive' : 'degraded';
   if (peer.confirmedDead !== null || peer.fence.state === 'confirmed') return 'dead';
   if (peer.incarnation === 0 && !allSilent) return 'joining';
-  // A peer only becomes silent after we have listened on every link and disk for a full dead time
+  // A peer only becomes `silent` after we have listened on every link and disk for a full dead time
   // (`allSilent`). Until then, for example just after a stall, the peer keeps its state.
   return allSilent || peer.state === 'silent' ? 'silent' : peer.state;
 }
@@ -470,10 +491,13 @@ function stateReason(state: NodeState, {proven, confirmedDead}: PeerRuntime): Re
   }
 }
 
-/** More names might not fit into a line of the journal. */
+/** The maximum number of service names in one journal record, so that it fits the line limit. */
 const ranNamesMax = 300;
 
-/** The journal of a silent node can not be read, so ours must say what it ran, and for how long. */
+/**
+ * Returns journal fields that say which services an unreachable peer was running, and for how long.
+ * They go into our journal because the peer's own journal cannot be read.
+ */
 function lastKnown(engine: Engine, peer: PeerRuntime): Record<string, unknown> {
   if (peer.state !== 'silent' && peer.state !== 'dead') return {};
   const ageMs = heardAgeMs(engine, peer);

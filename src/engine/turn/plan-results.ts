@@ -1,4 +1,7 @@
-/** Handles the results of actions, and passes them to the state machine. */
+/**
+ * Handles the progress and the results of actions (*plans*), which start or stop a service's
+ * resources, and passes the results to the service's state machine.
+ */
 
 import {mergeProbes} from '../../failover/merge-probes.ts';
 import type {PlanOutcome, PlanProgress, ResourceProbe} from '../../failover/types.ts';
@@ -22,6 +25,7 @@ import {noteEnded} from '../service/failed-start.ts';
 import {notePlanEnd} from '../inventory/items.ts';
 import {endStart, noteCopyStep} from '../service/copy-record.ts';
 
+/** Handles the progress of one step, by recording it and showing it to the waiting clients. */
 export function onPlanProgress(engine: Engine, {seen, ...progress}: PlanProgress): void {
   const service = engine.byName.get(progress.service);
   if (service === undefined) return;
@@ -34,7 +38,8 @@ export function onPlanProgress(engine: Engine, {seen, ...progress}: PlanProgress
   for (const order of engine.orders.values()) {
     if (order.service !== progress.service) continue;
     const {action, rid, step, steps, phase, detail} = progress;
-    // A switch acts on two nodes, and may start the service on the old one again.
+    // For a switchover, name the node, because it involves two nodes and may end by starting the
+    // service on the old one again.
     const again = action === 'start' && order.epoch < service.epoch ? ' again' : '';
     const where = order.verb === 'switch' ? ` on ${engine.node}${again}` : '';
     const how = phase === 'settling' ? detail : phase;
@@ -116,6 +121,7 @@ export function onPlanResult(
   markDirty(engine, service);
 }
 
+/** Handles the result of an action that restarted failed resources in place. */
 function onRepaired(
   engine: Engine,
   service: ServiceRuntime,
@@ -128,7 +134,8 @@ function onRepaired(
     notice(engine, 'info', service, cause('restarting-resource', text));
     return;
   }
-  // This reason keeps a probe from ending STOP_FAILED: see `isStopUnconfirmed`.
+  // The reason `outcome-unknown` keeps a mere probe from ending STOP_FAILED (see
+  // `isStopUnconfirmed`).
   const reason = event.type === 'plan.unknown' ? 'outcome-unknown' : 'resource-failed';
   const why = cause(reason, `the restart on this node failed: ${outcome.detail}`);
   sendEvent(engine, service, {...event, cause: why});
@@ -147,6 +154,7 @@ function refusedIn(
   return untouched === true || config.retry !== undefined ? refusedBy : [];
 }
 
+/** Converts the outcome of an action into the event for the state machine. */
 function eventOf(kind: 'start' | 'stop', outcome: PlanOutcome, isRefused: boolean): ServiceEvent {
   const start = kind === 'start';
   const {detail} = outcome;

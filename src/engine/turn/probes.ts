@@ -1,11 +1,11 @@
 /**
- * Handles the results of probes. If a result contradicts the recorded state of the service, the
- * result wins. But a result that arrives during a start or stop is outdated, and does not change
- * the state.
+ * Handles the results of probes, which check whether a service's resources are up on this node. If
+ * a result contradicts the recorded state of the service, the result wins. But a result that
+ * arrives during a start or stop is outdated, and does not change the state.
  *
- * A service that is found running here, and on no other node, is adopted: it counts as started
- * here. If a resource is down, either the resource is restarted or the service is stopped here. A
- * probe that fails to find out the state never starts anything.
+ * A service that is found running here, and on no other node, is *adopted*, which means that it
+ * counts as started here. If a resource is down, either the resource is restarted or the service is
+ * stopped here. An inconclusive probe never starts anything.
  */
 
 import {isDisasterNode} from '../../config/times/sites.ts';
@@ -52,16 +52,17 @@ import {hasRoles} from '../../base/common/roles.ts';
 import {activeStates, type Cause, type ProbeState} from '../../base/common/words.ts';
 
 /**
- * A stopped service is probed less often than a running one. These probes only find services that
- * somebody has started by hand.
+ * A stopped service is probed this many times less often than a running one, because its probes
+ * only serve to find an instance that somebody has started by hand.
  */
 const restingProbeFactor = 6;
 /**
- * The probe interval while the replicas on other nodes are out of date, ms. It applies even if the
- * service is not monitored.
+ * The probe interval while the replicas on other nodes are out of date, in ms. It applies even if
+ * the service is not monitored.
  */
 const lackingProbeMs = 5_000;
 
+/** Stores a probe result, acts on it, and schedules the next probe. */
 export function onProbeResult(
   engine: Engine,
   input: {readonly service: ServiceName; readonly probe: ServiceProbe},
@@ -70,7 +71,8 @@ export function onProbeResult(
   if (service === undefined) return;
   const isWhole = input.probe.pending === undefined;
   const {isOld, isVoid} = service.probes.end(isWhole);
-  // The next probe must not be sent a record that this one has outdated.
+  // Update the replication record first, so that the next probe is not given a record that this
+  // result has made obsolete.
   if (!isVoid && service.lease.suspension === null) noteReports(engine, service, input.probe);
   const mayRelax = !isReviewing(engine) && tendRecord(engine, service);
   if (isOld || isVoid || (mayRelax && service.plan === null)) requestProbe(engine, service);
@@ -95,7 +97,7 @@ export function onProbeResult(
   const resting = !isRunning(service);
   if (isWhole || !service.probes.isPlanned) service.probes.planAt(nextProbe(engine, service));
   if (isWhole && !isOld) endCut(service, probe);
-  // While the replicas on other nodes may be out of date, those nodes can not start the service.
+  // While the replicas on other nodes may be out of date, those nodes cannot start the service.
   // Probe again soon, so that we can tell them quickly when their replicas have caught up.
   if (service.copies.isCut || awaitsCopy(engine, service)) {
     service.probes.planBy(engine.nowMs + lackingProbeMs);
@@ -108,7 +110,8 @@ export function onProbeResult(
     if (service.state === 'STARTED') onResourceLost(engine, service, probe);
     return;
   }
-  // Some servers come up as a primary, and their start then demotes them.
+  // Ignore the result while a standby instance is being started. Some servers come up as a primary
+  // and are demoted later in the start, so they would look like a second primary.
   if (service.side !== null && resting && hasRoles(config)) return;
   if (isWhole || !resting) judgeProbe(engine, service, probe);
   noteHealth(engine, service, probe);
@@ -129,6 +132,7 @@ function showsState(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
   return activeStates.includes(service.state) || believe(engine, service, probe).state === 'down';
 }
 
+/** Acts on a probe result, according to the service's current state. */
 function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
   const believed = believe(engine, service, probe);
   switch (service.state) {
@@ -139,8 +143,8 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
       if (finishInterrupted(engine, service, probe)) return;
       if (takeStray(engine, service)) return;
       if (stopForgotten(engine, service, probe)) return;
-      if (takeBroken(engine, service, probe)) return;
-      if (stopUnseen(engine, service, probe)) return;
+      if (resolveBrokenResources(engine, service, probe)) return;
+      if (stopIfStopIsOwed(engine, service, probe)) return;
       if (stopRemains(engine, service, probe)) return;
       if (stopUnclear(engine, service, probe)) return;
       sendEvent(engine, service, {
@@ -191,8 +195,8 @@ function isKnownToAll(engine: Engine, service: ServiceRuntime): boolean {
 }
 
 /**
- * True if the probe shows a failure that needs a repair. A service that can not be probed is never
- * repaired, because it may be working.
+ * Returns true if the probe shows a failure that needs a repair. A service that cannot be probed is
+ * never repaired, because it may be working.
  */
 function needsRepair(service: ServiceRuntime, probe: ServiceProbe, believed: ProbeState): boolean {
   const dead = deadIn(service, probe);
@@ -239,11 +243,17 @@ function finishInterrupted(engine: Engine, service: ServiceRuntime, probe: Servi
  * Returns false and does nothing if, for example, the service is frozen or the state of another
  * resource is unknown.
  */
-function takeBroken(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
+function resolveBrokenResources(
+  engine: Engine,
+  service: ServiceRuntime,
+  probe: ServiceProbe,
+): boolean {
   const asked = probe.resources.filter(countsAtAll);
-  // A resource has died while there was no daemon, or the guard has removed the addresses.
+  // A service can be partly up because a resource died while no daemon was running, or because the
+  // guard removed its addresses.
   const isAdopted = probe.partial && isAdoptedAlone(engine, service);
-  // In epoch 0 no daemon has ever started it, so no other node can have run it in between.
+  // Epoch 0 means that no daemon has ever started the service, so no other node can have run it in
+  // the meantime.
   const isOwn = ranHere(engine, service) || (isAdopted && service.epoch === 0);
   const isDue = isOwn || (isAdopted && deadIn(service, probe).length > 0);
   const hasLost = probe.partial && isDue && !mayBeMoved(engine, service);
@@ -271,7 +281,10 @@ function takeBroken(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
   return true;
 }
 
-/** True if the service has counted as running here without being owned, and no other runs it. */
+/**
+ * Returns true if this node adopted the service earlier without becoming its owner, and no other
+ * node can be running it.
+ */
 function isAdoptedAlone(engine: Engine, service: ServiceRuntime): boolean {
   if (service.owner || !wasStartedHere(engine, service) || isHandsOff(engine, service))
     return false;
@@ -279,8 +292,9 @@ function isAdoptedAlone(engine: Engine, service: ServiceRuntime): boolean {
 }
 
 /**
- * During a freeze the operator may have moved a part of the service by hand. That is ruled out when
- * each other node has probed it again and found it down, or is out.
+ * Returns true if an operator may have moved part of the service by hand during a freeze. That is
+ * ruled out once each other node has probed the service again and found it down, or is proven to be
+ * out of action.
  */
 function mayBeMoved(engine: Engine, service: ServiceRuntime): boolean {
   if (runnerOf(engine, service) !== null) return true;
@@ -290,11 +304,14 @@ function mayBeMoved(engine: Engine, service: ServiceRuntime): boolean {
 }
 
 /**
- * Handles a service that was started here and never stopped, and whose probe now says "down". It is
- * stopped before it counts as stopped. During a freeze it counts as running instead, unless the
- * guard has ended it, and gets its stop by order or when the freeze ends. Returns true if handled.
+ * Handles a service that was started here and never stopped, but that a probe now reports as down.
+ * Its stop commands must run before it counts as stopped, because its program may still be alive.
+ *
+ * During a freeze nothing may be stopped, so the service counts as running instead, unless the
+ * guard has killed it. It is then stopped by an operator or when the freeze ends. Returns true if
+ * the case was handled.
  */
-function stopUnseen(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
+function stopIfStopIsOwed(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   if (probe.state !== 'down' || !owesStop(engine, service)) return false;
   if (frozenOf(service) === 'stop') return false;
   const detail = 'the service was started here and not stopped since, but its check says down';
@@ -314,8 +331,8 @@ function stopUnseen(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
 }
 
 /**
- * True if the probe result can not be trusted yet, because a start or stop script of the previous
- * daemon may still be running and may change the state of the service.
+ * Returns true if the probe result cannot be trusted yet, because a start or stop script of the
+ * previous daemon may still be running and may change the state of the service.
  */
 function mayStillChange(engine: Engine, service: ServiceRuntime, found: ServiceProbe): boolean {
   const {interrupted} = service;
@@ -336,7 +353,7 @@ export function unclearDetail({resources}: ServiceProbe): string {
 }
 
 /**
- * Determines a service's state from a probe of its resources. If the resources can not be probed,
+ * Determines a service's state from a probe of its resources. If the resources cannot be probed,
  * the state follows from the last action completed since the boot. Without such an action, the
  * service is down. If the probe gives no clear result, for example because some resources are up
  * and some are down, the state is unknown.
@@ -439,14 +456,17 @@ function lostCause({resources}: ServiceProbe): Cause | null {
   return cause('reservation-lost', detail);
 }
 
-/** Requests the next regular probe or round of checks if it is time for it. */
+/** Requests the next regular probe or round of checks if it is due. */
 export function probeDue(engine: Engine, service: ServiceRuntime): void {
   if (engine.nowMs < service.probes.dueMs) return checkDue(engine, service);
   service.probes.planAt(nextProbe(engine, service));
   if (service.plan === null) requestProbe(engine, service);
 }
 
-/** Null for a service that runs here: each of its resources has its own interval. */
+/**
+ * Returns when to probe the whole service next. Returns null for a service that runs here, because
+ * each of its resources is then checked at its own interval.
+ */
 function nextProbe({nowMs}: Engine, service: ServiceRuntime): number | null {
   const {config} = service;
   if (config.monitorMs === 0 || isRunning(service)) return null;

@@ -1,10 +1,10 @@
 /**
- * Raises this daemon's incarnation number if the peers remember a higher one for this node.
- * Otherwise the peers would discard our heartbeats as old.
+ * Raises this daemon's incarnation number if the peers remember a higher one for this node. The
+ * incarnation identifies one run of a daemon and must grow with each start, or the peers discard
+ * our heartbeats as old.
  *
- * This can happen after the state directory was lost. The incarnation is then derived from the
- * date, and is too low if the clock is behind. The number is only raised once the daemon that used
- * the higher number has exited.
+ * It can be too low after the state directory was lost, because it is then derived from the date,
+ * and the clock may be behind.
  */
 
 import {cause, notice, record} from '../../state/emit.ts';

@@ -1,9 +1,13 @@
 /**
- * Handles a stall: a period in which the daemon could not run (docs/reference/rules.md). After a
- * stall, timers fire before the queued packets are read, so healthy peers would look silent. To
- * avoid this, the daemon first reads all packets, and then gives each peer a full dead time again.
- * This node's own leases are not extended like that, because the peers' clocks kept running. But
- * the guard enforces them, so the daemon tries a renewal before it stops anything.
+ * Handles a stall, which is a period in which the daemon could not run (docs/reference/rules.md).
+ *
+ * After a stall, timers fire before the queued packets are read, so healthy peers would look
+ * unreachable. To avoid this, the daemon first reads (*drains*) all packets, and then gives each
+ * peer a full dead time again.
+ *
+ * This node's own leases are not extended in that way, because the peers' clocks kept running.
+ * However, the separate guard process enforces the leases in any case, so the daemon can afford to
+ * attempt a renewal before it stops any service.
  */
 
 import {leasesOf} from '../../config/times/inequalities.ts';
@@ -12,7 +16,10 @@ import {NodeLease} from '../../ownership/node-lease.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
 import {isAlive} from '../../state/peer.ts';
 
-/** Returns true if this turn or its input is so late that the daemon must have been blocked. */
+/**
+ * Detects a stall, and begins the recovery from it. Returns true if this step or its input is so
+ * late that the daemon must have been blocked.
+ */
 export function detectStall(engine: Engine, nowMs: number, waitedMs = 0): boolean {
   const lateMs = Math.max(nowMs - engine.dueMs, waitedMs);
   if (lateMs <= engine.config.timing.stallMs || engine.stall.isDraining) return false;
@@ -33,7 +40,7 @@ export function onDrained(engine: Engine): void {
   if (!engine.stall.isDraining) return;
   const graceEndsMs = engine.nowMs + engine.config.timing.graceMs;
   engine.stall.noteDrained({graceEndsMs, sequence: engine.sequence});
-  // A further stall while draining is not detected.
+  // Allow time for a renewal again, because a second stall during the draining goes undetected.
   trustGuard(engine, engine.nowMs);
   const {sinceMs} = engine.stall.history;
   engine.peerView.restartTimers({sinceMs, nowMs: engine.nowMs});
@@ -45,7 +52,8 @@ export function onDrained(engine: Engine): void {
   const nodeLease = new NodeLease(engine);
   const {deadlines, isAlone} = engine.guard;
   for (const service of engine.services) {
-    // A start must not go on for even a moment after its deadline.
+    // Abort a running action whose deadline has passed, without waiting for a renewal, because a
+    // start must never continue past its deadline.
     const hasLapsed = !isAlone && engine.nowMs >= (deadlines.get(service.config.name) ?? Infinity);
     const isLate = service.plan !== null && hasLapsed && nodeLease.bind(service);
     service.lease.noteLost(isLate || nodeLease.isOver(service));
@@ -54,10 +62,14 @@ export function onDrained(engine: Engine): void {
   engine.reviewLeft = engine.dirty.length;
 }
 
-/** The time for that renewal, ms. */
+/** The time that the daemon has after a stall to renew its lease, in ms. */
 const renewalMs = 500;
 
-/** If the peers were off, the guard has watched for them meanwhile, so there is no hurry. */
+/**
+ * Leaves the enforcement of the lease to the guard for a short time, so that the daemon can renew
+ * it. If all peers were off, the guard has kept watching for their return, so the daemon gets a
+ * whole lease period.
+ */
 function trustGuard({guard, config}: Engine, nowMs: number): void {
   const leasesMs = guard.isAlone ? leasesOf(config).map(({leaseMs}) => leaseMs) : [];
   guard.trustedMs = Math.max(guard.trustedMs, nowMs + Math.max(renewalMs, ...leasesMs));
@@ -89,7 +101,10 @@ export function isReviewing(engine: Engine): boolean {
   return engine.stall.isDraining || engine.reviewLeft > 0;
 }
 
-/** True from the moment at which a stalled daemon wakes until it knows what has happened. */
+/**
+ * Returns true from the moment a stalled daemon wakes until its view of the cluster is current
+ * again.
+ */
 export function hasStalled(engine: Engine, nowMs = engine.nowMs): boolean {
   const isUnnoticed = nowMs - engine.dueMs > engine.config.timing.stallMs;
   return isUnnoticed || isReviewing(engine) || isInGrace(engine);
