@@ -60,7 +60,8 @@ function copyOf(value: unknown, known: Map<object, unknown>): unknown {
   }
   if (value instanceof Set) return new Set(value);
   if (Object.getPrototypeOf(value) !== Object.prototype) {
-    // Private fields are out of reach here, so a class whose state changes copies itself.
+    // Private fields cannot be read from here, so a class with mutable state provides its own
+    // `copy` method. An instance without that method is shared with the original.
     return (value as {copy?(): unknown}).copy?.() ?? value;
   }
   const copy: Record<string, unknown> = {};

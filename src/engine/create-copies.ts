@@ -1,4 +1,9 @@
-/** Which copies a service has, and what a new daemon knows about them. */
+/**
+ * Determines how a service replicates its data, and restores what a new daemon knows about the
+ * service's replicas, which the code calls *copies*. A *feed* is a resource that replicates data to
+ * other nodes. service/copy-record.ts describes the kinds of replication, and the record that says
+ * which replicas are up to date.
+ */
 
 import {allOf} from '../base/common/copy-record.ts';
 import {leavesByStore} from '../config/times/inequalities.ts';
@@ -14,10 +19,14 @@ import type {Engine} from '../state/state.ts';
 import {eachAlone} from './proof/copy-reports.ts';
 
 const strictestFirst = ['awaited', 'mirror', 'agent', 'scheduled'] as const;
-const known = new WeakMap<ServiceConfig, Copying | null>();
+const copyingCache = new WeakMap<ServiceConfig, Copying | null>();
 
+/**
+ * Returns how a service replicates, or null if it does not. If its resources use several kinds of
+ * replication, the strictest kind counts. The result is cached for each configuration.
+ */
 function copyingOf(config: ServiceConfig): Copying | null {
-  let copying = known.get(config);
+  let copying = copyingCache.get(config);
   if (copying === undefined) {
     const feeds = config.resources.flatMap((one) =>
       one.disabled ? [] : (feedOf(config, one) ?? []),
@@ -25,11 +34,12 @@ function copyingOf(config: ServiceConfig): Copying | null {
     const kind = strictestFirst.find((one) => feeds.some((feed) => feed.kind === one));
     const isWhole = kind === 'awaited' || kind === 'mirror';
     copying = kind === undefined || config.flex !== undefined ? null : {kind, isWhole, feeds};
-    known.set(config, copying);
+    copyingCache.set(config, copying);
   }
   return copying;
 }
 
+/** Describes a resource as a feed, or returns null if the resource replicates nothing. */
 function feedOf(config: ServiceConfig, resource: ResourceConfig): Feed | null {
   const traits = traitsOf(resource);
   const toAll = {rid: resource.rid, reaches: () => true};
@@ -56,6 +66,7 @@ function feedOf(config: ServiceConfig, resource: ResourceConfig): Feed | null {
   return {kind: 'scheduled', rid: copy.rid, reaches};
 }
 
+/** Builds a service's initial replication state from the data that the previous daemon saved. */
 export function savedCopies(
   {node, peers, bootId, config: cluster}: Engine,
   config: ServiceConfig,
@@ -63,11 +74,13 @@ export function savedCopies(
 ): Pick<ServiceRuntime, 'replica' | 'copies'> {
   const {copies: saved, ahead, epoch} = facts;
   const hasCrashed = facts.lastAction === 'started' && facts.bootId !== bootId;
-  // Release 0.3 has saved only that another node is ahead.
+  // Release 0.3 saved no record, but only the name of a node whose data was newer than ours.
   const old = ahead === undefined ? null : {epoch, version: 0, writer: ahead, ...allOf([])};
   const record = saved?.record ?? old;
   const named = record === null ? [] : [record.writer, ...record.copies];
-  // A service that a reload adds has not run on a node that is heard.
+  // Until a node reports otherwise, assume that it may have created a newer record. The exception
+  // is a brand-new service (epoch 0), which cannot have run on a node that we have had contact
+  // with.
   const unheard = [...peers.keys(), ...named].filter(
     (name) => name !== node && !(epoch === 0 && peers.get(name)?.heardThisLife === true),
   );

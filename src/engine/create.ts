@@ -1,5 +1,7 @@
 /**
- * Creates a new engine. At first it knows nothing about the other nodes, and probes all services.
+ * Creates a new engine, with the initial state of its peers and services. At first the engine knows
+ * only what the previous daemon saved (the `facts`), and it probes all services. reload.ts uses the
+ * same functions to add peers and services later.
  */
 
 import {contestsIn} from '../config/service/claims.ts';
@@ -128,14 +130,18 @@ function emptyEngine(options: EngineOptions): Engine {
     alarms: new Map(),
     contests: contestsIn(config),
     out: [],
-    // Spreads come last: V8 adds each field after a spread one by one, and reads it more slowly.
+    // The spreads come last for speed. V8 adds every field that follows a spread one by one, and
+    // then reads it more slowly.
     ...nothingReported,
     ...notLeaving,
     ...noTrouble,
   };
 }
 
-/** Also adds the removed services that may still run, and catches up on renames. */
+/**
+ * Adds the configured services to a new engine. It also adds removed services that may still be
+ * running, and applies the renames that were made while no daemon was running.
+ */
 function addFirstServices(engine: Engine, options: EngineOptions): void {
   const {config, before = config, proposed, guard = []} = options;
   const former = new Map(before.services.map((one) => [one.name, one]));
@@ -173,7 +179,10 @@ function addFirstServices(engine: Engine, options: EngineOptions): void {
   for (const report of guard) onGuard(engine, reportWithNames(report, names));
 }
 
-/** Undefined if the service is new here. What a rename has left behind is not its state. */
+/**
+ * Returns a service's saved state, or undefined if the service is new on this node. The entry that
+ * a rename leaves under the old name does not count.
+ */
 export function savedFacts({storedFacts}: Engine, name: ServiceName): ServiceFacts | undefined {
   const facts = storedFacts.get(name);
   return facts?.renamedTo === undefined ? facts : undefined;
@@ -209,6 +218,9 @@ const notLeaving = {
   isPatching: false,
 } as const;
 
+/**
+ * Returns the initial state of the protocol for configuration changes, with no change in progress.
+ */
 function noChange({config, node, facts, bootId}: EngineOptions): Engine['change'] {
   const inStep = config.nodes.filter((one) => one !== node && !facts.node.skewed?.includes(one));
   const hasBooted = [...facts.services.values()].every((one) => one.bootId !== bootId);
@@ -216,6 +228,7 @@ function noChange({config, node, facts, bootId}: EngineOptions): Engine['change'
   return {...none, inStep, hasBooted, beside: []};
 }
 
+/** Creates the object that verifies heartbeats and tracks when each peer last sent one. */
 export function createPeerView(
   options: Pick<EngineOptions, 'config' | 'node' | 'incarnation' | 'nonce' | 'auth' | 'nowMs'> &
     Pick<PeerViewOptions, 'known'>,
@@ -247,6 +260,7 @@ export function createPeerView(
   });
 }
 
+/** Creates the initial state of each network link and heartbeat disk. */
 export function createMedia(config: EngineOptions['config'], nowMs: number): MediumRuntime[] {
   const medium = (id: MediumRuntime['id'], kind: 'link' | 'disk'): MediumRuntime => ({
     id,
@@ -267,6 +281,7 @@ export function createMedia(config: EngineOptions['config'], nowMs: number): Med
   ];
 }
 
+/** Adds another node to the engine, with whatever the previous daemon saved about it. */
 export function addPeer(engine: Engine, name: NodeName): void {
   const peer: PeerRuntime = {
     name,
@@ -328,7 +343,7 @@ export function addPeer(engine: Engine, name: NodeName): void {
   engine.peersByHash.set(peer.hash, peer);
 }
 
-/** Initial values for the fields of a service that track a planned move or a wait in progress. */
+/** Initial values for the fields of a service that track a switchover or a wait in progress. */
 const nothingPending = {
   takenOverAtMs: null,
   handTo: 0,
@@ -354,6 +369,9 @@ const nothingAdrift = {
   dirty: false,
 } as const;
 
+/**
+ * Adds a service to the engine, in the state UNKNOWN. `facts` is its saved state, if it has one.
+ */
 export function addService(
   engine: Engine,
   entry: {
@@ -420,13 +438,15 @@ export function addService(
     ...nothingSeen,
     ...nothingPending,
   };
-  enter(engine, service);
+  registerService(engine, service);
   sendCopies(engine, service);
   return service;
 }
 
-function enter(engine: Engine, service: ServiceRuntime): void {
-  // The settings of a removed service are saved anew, because the last daemon may not have.
+/** Registers a new service in the engine's list and indexes. */
+function registerService(engine: Engine, service: ServiceRuntime): void {
+  // Treat the initial state as already saved, except for a removed service. Its settings must be
+  // saved again, because the previous daemon may not have saved them.
   if (service.config.removed !== true)
     service.persisted = JSON.stringify(factsOf(service, engine.bootId));
   engine.services.push(service);
@@ -483,7 +503,7 @@ function recordStart(engine: Engine): void {
   });
 }
 
-/** A suspension outlasts the daemon, but not the boot. */
+/** Restores a service's lease state. A suspension survives a daemon restart, but not a reboot. */
 function savedLease({bootId, nowMs}: Engine, facts: ServiceFacts): LeaseHold {
   const isSuspended = facts.suspended === true && facts.bootId === bootId;
   const suspension = isSuspended ? {endMs: nowMs, endedBy: null} : null;

@@ -1,6 +1,6 @@
 /**
- * Carries out the engine's decisions in order, with write-ahead logging: a decision's journal
- * record must be on disk BEFORE the decision is carried out. Pending records are written in
+ * Carries out the engine's decisions (*effects*) in order, with write-ahead logging: a decision's
+ * journal record must be on disk BEFORE the decision is carried out. Pending records are written in
  * batches.
  *
  * Heartbeats have no record and never wait for the disk, so a hung disk does not make the node look
@@ -36,7 +36,7 @@ export interface CommitOutcome {
 
 export type OutwardEffect = Exclude<Effect, DurableEffect>;
 
-/** The state directory. Each write calls its `done` once. */
+/** The interface to the state directory. Each write calls its `done` callback exactly once. */
 export interface ExecutorStorage {
   commit(effects: readonly DurableEffect[], done: (outcome: CommitOutcome) => void): void;
   /** Keeps a change of the saved state for the next write, because its own write was dropped. */
@@ -61,7 +61,7 @@ export interface ExecutorPorts {
 export interface ExecutorLimits {
   /** A disk write counts as failed if it takes longer than this many ms. Default 5,000. */
   readonly commitMsMax: number;
-  /** The pause before the next attempt to write, ms. Default 2,000. */
+  /** The pause before the next attempt to write, in ms. Default 2,000. */
   readonly retryMs: number;
   /**
    * Maximum number of batches that may wait for the disk. A batch holds the decisions from one
@@ -176,7 +176,8 @@ export class WriteAheadExecutor {
   #mayPass(effect: Effect): boolean {
     if (keptInOrder.has(effect.type)) return false;
     if (effect.type === 'probe' && effect.record !== undefined) {
-      // A record of copies is on disk BEFORE a driver confirms by it.
+      // A replication record must be on disk BEFORE a probe passes it to the driver, which may then
+      // confirm commits without waiting for a replica.
       const saves = (one: Effect): boolean =>
         one.type === 'persist-service' && one.service === effect.service;
       return !this.#waiting.some((batch) => batch.effects.some(saves));
@@ -259,7 +260,7 @@ export class WriteAheadExecutor {
       return;
     }
     const {commitMsMax} = this.#limits;
-    const cancelLate = afterAwake(this.#ports.timers, commitMsMax, () => {
+    const cancelLate = laterInParts(this.#ports.timers, commitMsMax, () => {
       this.#fail({
         code: 'HA_STORAGE_LATE',
         message: `a write to the state directory timed out after ${commitMsMax} ms`,
@@ -332,10 +333,11 @@ export class WriteAheadExecutor {
 }
 
 /**
- * Like `later`, but in parts, so that a pause of the daemon uses up only one of them. After a pause
- * the timers run before the end of a write is read.
+ * Like `timers.later`, but splits the timeout into several parts, so that a pause of the daemon
+ * uses up only one of them. A single timer could report a false timeout, because after a pause
+ * timers fire before the completion of a write is noticed.
  */
-function afterAwake(timers: Timers, ms: number, then: () => void): () => void {
+function laterInParts(timers: Timers, ms: number, then: () => void): () => void {
   const parts = 5;
   let cancel: () => void;
   const wait = (left: number): void => {
@@ -346,8 +348,9 @@ function afterAwake(timers: Timers, ms: number, then: () => void): () => void {
 }
 
 /**
- * The guard must hold a service before its start. A slow disk must neither end a lease, nor let a
- * fence agent go on against a node that is heard again.
+ * Returns true for the effects that never wait for the disk. The guard, the process that enforces
+ * the lease, must get its deadlines before a service starts, and a slow disk must not let them
+ * expire. Likewise, a fence agent must be stopped at once if its target turns out to be alive.
  */
 function isUrgent({type}: Effect): boolean {
   return type === 'guard' || type === 'fence-word';

@@ -1,6 +1,6 @@
 /**
- * The engine: the function `step`, which makes all decisions, and functions that create and read an
- * engine.
+ * The public interface of the engine. The function `step` makes all of the daemon's decisions, and
+ * the other functions create an engine or read its state.
  */
 
 import {buildEngine} from './create.ts';
@@ -57,7 +57,10 @@ export function step(engine: Engine, input: Input, nowMs: number): readonly Effe
   return toHost(engine, takeStep(engine, fromHost(engine, input), nowMs));
 }
 
-/** The service that the runner or the guard calls by this name, as they must see it. */
+/**
+ * Returns a service's configuration and epoch for the code that runs its actions. `name` is the
+ * name that the service has on this host, which is its old name if it was renamed while running.
+ */
 export function onHost(
   engine: Engine,
   name: ServiceName,
@@ -66,19 +69,26 @@ export function onHost(
   return service && {config: hostConfigOf(service), epoch: service.epoch};
 }
 
-/** Like `onHost`, but without the resources that the guard must leave to another service. */
+/**
+ * Like `onHost`, but for the guard process, which must not end resources that another service
+ * shares.
+ */
 export function forGuard(engine: Engine, name: ServiceName): ReturnType<typeof onHost> {
   const service = serviceOnHost(engine, name);
   return service && {config: guardConfigOf(engine, service), epoch: service.epoch};
 }
 
-/** The service as its drivers must see it: under its old name, if it still runs under that. */
+/**
+ * Returns a service's configuration for its drivers, with its old name if it still runs under that.
+ */
 export function asStarted(engine: Engine, config: ServiceConfig): ServiceConfig {
   const service = engine.byName.get(config.name) ?? engine.byOldName.get(config.name);
   return service === undefined ? config : hostConfigOf(service);
 }
 
-/** The new name of each service that was renamed, by its old name, unless that is in use again. */
+/**
+ * Maps the old name of each renamed service to its new name, unless the old name is in use again.
+ */
 export function newNames({storedFacts, byName}: Engine): ReadonlyMap<ServiceName, ServiceName> {
   const names = new Map<ServiceName, ServiceName>();
   for (const [name, {renamedTo}] of storedFacts) {
@@ -103,7 +113,10 @@ export function runningEpoch(engine: Engine, name: ServiceName): number | null {
   return runs ? service.epoch : null;
 }
 
-/** Where a service has written last, by the record of its copies. Null if that is not known. */
+/**
+ * Returns the node and epoch of a replicated service's last primary, according to the service's
+ * replication record. Returns null if they are not known.
+ */
 export function runOf(engine: Engine, name: ServiceName): LastRun | null {
   const service = engine.byName.get(name);
   if (service === undefined) return null;
@@ -119,7 +132,7 @@ export function runOf(engine: Engine, name: ServiceName): LastRun | null {
   return {node, epoch, upMs, isAhead: upMs !== null && !isHere && lacksCopy(service)};
 }
 
-/** True if this node tells the others that it could take the service over. */
+/** Returns true if this node reports to its peers that it could take the service over. */
 export function saysReady(engine: Engine, name: ServiceName): boolean {
   const sent = engine.byName.get(name)?.ready.sent;
   return sent?.word === 'ready' && !sent.isUnproved;
@@ -134,7 +147,10 @@ export function runningNode(engine: Engine, name: ServiceName): NodeName | null 
   return service === undefined ? null : serviceView(engine, service).owner;
 }
 
-/** True if a node that is said to be off could have come back and taken the service, unseen. */
+/**
+ * Returns true if a node that was known to be off could have come back and taken the service over
+ * without this node noticing.
+ */
 export function mayHaveReturned(engine: Engine, node: NodeName, name: ServiceName): boolean {
   const peer = engine.peers.get(node);
   const service = engine.byName.get(name);
@@ -157,7 +173,7 @@ export function mayRunHere(engine: Engine, name: ServiceName): boolean {
   return !['STOPPED', 'START_READY', 'START_FAILED', 'FROZEN_STOP'].includes(state);
 }
 
-/** The peers that have loaded other files than this node, according to their last heartbeat. */
+/** Returns the peers whose last heartbeat shows that they have loaded a different configuration. */
 export function skewedPeers({config, change, peers}: Engine): readonly NodeName[] {
   const {digest} = change.proposal?.config ?? config;
   const skewed = [...peers.values()]
@@ -166,7 +182,10 @@ export function skewedPeers({config, change, peers}: Engine): readonly NodeName[
   return skewed.map(({name}) => name);
 }
 
-/** The role of this node in a service, and its readiness checks unless it runs the service. */
+/**
+ * Returns the checks that describe this node's role in a service and, unless the service runs here,
+ * its readiness to take it over.
+ */
 export function ownChecks(engine: Engine, nowMs: number, name: ServiceName): readonly AgedCheck[] {
   engine.nowMs = Math.max(engine.nowMs, nowMs);
   const service = engine.byName.get(name);

@@ -1,6 +1,6 @@
 /**
- * `--dry-run`: runs the command on a copy of this engine, and reports what it would do. In this
- * simulation every action succeeds, and the other nodes answer at once.
+ * Implements `--dry-run`, by running the command on a copy of this engine and reporting what it
+ * would do. In this simulation every action succeeds, and the other nodes answer at once.
  */
 
 import type {ResourceConfig} from '../config/types.ts';
@@ -52,13 +52,17 @@ export interface RehearsedOrder {
   readonly handedBy: NodeName | null;
 }
 
-/** The id of the simulated command. It is negative, so it can not collide with a real command. */
+/**
+ * The ids of the simulated command and of the auxiliary commands that prepare for it. They are
+ * negative, so they cannot collide with a real command.
+ */
 const id = -1;
 const others = -2;
 const actor = 'a dry run';
 /** The maximum number of simulation rounds. No command needs that many. */
 const roundsMax = 3_000;
 
+/** Simulates a command, and returns what it would do. The real engine is not changed. */
 export function rehearse(engine: Engine, order: RehearsedOrder): Rehearsal {
   const copy = copyEngine(engine);
   copy.preparing = null;
@@ -66,17 +70,17 @@ export function rehearse(engine: Engine, order: RehearsedOrder): Rehearsal {
   // First finish the probes that were running before the dry run. Their effects must not be
   // reported as effects of the command.
   for (const {probes, config} of copy.services) {
-    if (probes.isRunning) goWell(copy, {type: 'probe', service: config.name}, seen);
+    if (probes.isRunning) simulateSuccess(copy, {type: 'probe', service: config.name}, seen);
   }
-  play(copy, seen);
+  runUntilIdle(copy, seen);
   takeFrom(copy, order);
   for (const service of order.handed.slice(0, -1)) {
     onCommand(copy, {verb: 'start', service}, {id: others, actor});
-    play(copy, seen);
+    runUntilIdle(copy, seen);
   }
-  const lifted = liftFreeze(copy, order.command) ? play(copy, seen) : [];
+  const lifted = liftFreeze(copy, order.command) ? runUntilIdle(copy, seen) : [];
   onCommand(copy, forThisNode(order.command), {id, actor});
-  const effects = [...lifted, ...play(copy, seen)];
+  const effects = [...lifted, ...runUntilIdle(copy, seen)];
   const plans = effects.flatMap((effect) => (effect.type === 'run-plan' ? [effect.plan] : []));
   const isLeaving = order.command.verb === 'shutdown';
   const reply = effects.find((effect) => effect.type === 'reply' && effect.id === id);
@@ -104,7 +108,10 @@ function successorOf(engine: Engine, name: ServiceName): NodeName | {readonly re
   return typeof target === 'number' ? service.config.nodes[target]! : {refusal: target.text};
 }
 
-/** A stop on all nodes does here what a stop on this node does, once the others know. */
+/**
+ * Turns a stop on all nodes into a local stop. The effect on this node is the same, and a local
+ * stop does not have to wait for the other nodes.
+ */
 function forThisNode(command: Command): Command {
   if (command.verb !== 'freeze-stop') return command;
   const {on: _, ...here} = command;
@@ -143,8 +150,8 @@ function lastSeen(service: ServiceRuntime): readonly ResourceProbe[] {
   if (state === 'UNKNOWN') return probe?.resources ?? [];
   const found = probe?.resources ?? config.resources.map(unseen);
   if ((probeAtMs ?? 0) >= sinceMs) return found;
-  if (isUpState(state)) return found.map((one) => nowIn(one, 'up'));
-  return activeStates.includes(state) ? found : found.map((one) => nowIn(one, 'down'));
+  if (isUpState(state)) return found.map((one) => withState(one, 'up'));
+  return activeStates.includes(state) ? found : found.map((one) => withState(one, 'down'));
 }
 
 /** The result that is assumed for a resource that was never probed. */
@@ -155,14 +162,18 @@ function unseen({rid, neutral}: ResourceConfig): ResourceProbe {
 
 /**
  * Returns a resource's probe result with its state replaced by `state`. If the resource has no up
- * or down state, or can not be probed, the result is returned unchanged.
+ * or down state, or cannot be probed, the result is returned unchanged.
  */
-function nowIn(probe: ResourceProbe, state: 'up' | 'down'): ResourceProbe {
+function withState(probe: ResourceProbe, state: 'up' | 'down'): ResourceProbe {
   const isAsked = probe.verifiable && probe.neutral !== true && probe.state !== 'n/a';
   return isAsked ? {rid: probe.rid, state, verifiable: true, detail: ''} : probe;
 }
 
-function play(copy: Engine, seen: Map<ServiceName, readonly ResourceProbe[]>): readonly Effect[] {
+/** Runs the copied engine until it has nothing left to do, and returns all its effects. */
+function runUntilIdle(
+  copy: Engine,
+  seen: Map<ServiceName, readonly ResourceProbe[]>,
+): readonly Effect[] {
   const effects: Effect[] = copy.out.splice(0);
   let next = 0;
   for (let round = 0; round < roundsMax; round += 1) {
@@ -172,7 +183,7 @@ function play(copy: Engine, seen: Map<ServiceName, readonly ResourceProbe[]>): r
     const waiting = effects.slice(next);
     next = effects.length;
     if (waiting.length === 0) break;
-    for (const effect of waiting) goWell(copy, effect, seen);
+    for (const effect of waiting) simulateSuccess(copy, effect, seen);
   }
   return effects;
 }
@@ -194,8 +205,8 @@ function settle(copy: Engine): void {
 }
 
 /**
- * Simulates that every living node has received our heartbeats, and has probed its services if it
- * was asked to.
+ * Simulates that every reachable node has received our heartbeats, and has probed its services if
+ * it was asked to.
  */
 function assumeHeard(copy: Engine): void {
   if (copy.watchdog.state === 'off' || copy.watchdog.state === 'arming') {
@@ -213,7 +224,11 @@ function assumeHeard(copy: Engine): void {
   }
 }
 
-function goWell(
+/**
+ * Simulates the successful completion of an action or a probe. `seen` holds the simulated states of
+ * each service's resources.
+ */
+function simulateSuccess(
   copy: Engine,
   effect: Effect,
   seen: Map<ServiceName, readonly ResourceProbe[]>,
@@ -225,7 +240,7 @@ function goWell(
     const found = seen.get(plan.service) ?? [];
     seen.set(
       plan.service,
-      found.map((one) => (done.has(one.rid) ? nowIn(one, state) : one)),
+      found.map((one) => (done.has(one.rid) ? withState(one, state) : one)),
     );
     const outcome = {kind: 'done', clean: true, detail: '', durationMs: 0} as const;
     onPlanResult(copy, {plan: plan.id, service: plan.service, outcome});

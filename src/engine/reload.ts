@@ -1,7 +1,7 @@
 /**
  * Applies a new configuration that was already checked. Services that have not changed continue to
- * run undisturbed. A removed service is only forgotten when it has stopped. Links and disks are
- * only opened again if they have changed.
+ * run undisturbed. A removed service is forgotten only when it has stopped. Links and disks are
+ * reopened only if they have changed.
  */
 
 import {contestsIn} from '../config/service/claims.ts';
@@ -81,7 +81,11 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
   markAllDirty(engine);
 }
 
-/** The slot of a living node may lag behind its last frame for a moment, and is not outdated. */
+/**
+ * Returns the saved heartbeat numbers, which are used to detect outdated slots on a heartbeat disk.
+ * The sequence number of a reachable peer is left out, because its slot may briefly lag behind its
+ * last network heartbeat without being outdated.
+ */
 function knownOfAbsent({facts, peers}: Engine): ReturnType<typeof knownIncarnations> {
   const known = facts.peers.map((one) => {
     const peer = peers.get(one.node);
@@ -90,10 +94,14 @@ function knownOfAbsent({facts, peers}: Engine): ReturnType<typeof knownIncarnati
   return knownIncarnations({...facts, peers: known});
 }
 
+/** Returns a text that changes whenever the state of the witness (`arbiter`) must be reset. */
 function arbiterKey({arbiter, nodes}: ClusterConfig): string {
   return JSON.stringify([nodes, arbiter?.endpoints, arbiter?.prefix, arbiter?.ttlMs]);
 }
 
+/**
+ * Returns a text that changes whenever the state of the links and heartbeat disks must be reset.
+ */
 function mediaKey(config: ClusterConfig): string {
   const links = config.links.map((link) => `${link.id} ${link.deadMs}`);
   const disks = config.disks.map((disk) => `${disk.id} ${disk.deadMs} ${disk.slotBlocks}`);
@@ -144,13 +152,14 @@ function reloadServices(engine: Engine, old: ClusterConfig): void {
       service.config = {...next, nodes};
       service.listed = next.nodes;
       followFile(engine, service, {written: next.resources, before: old});
-      // Of a former clone, only the node that still runs it is the owner.
+      // If the service used to be a clone, several nodes may consider themselves its owner. Only a
+      // node that still runs it keeps the ownership.
       if (before.flex !== undefined && isDown(service.state)) cedeOwnership(service, service.epoch);
       if (before.removed === true) persistChanged(engine, service);
       // If the service failed to start, the new configuration may have fixed the cause, so consider
-      // a retry. `isOther` is slow, so it is only called for failed services. Calling it for a
-      // thousand services would block the event loop.
-      if (service.state === 'START_FAILED' && isOther(before, service.config)) {
+      // a retry. `hasConfigChanged` is slow, so it is only called for failed services. Calling it
+      // for a thousand services would block the event loop.
+      if (service.state === 'START_FAILED' && hasConfigChanged(before, service.config)) {
         reconsider(engine, service, before);
       }
       warnIfUnlisted(engine, service);
@@ -161,7 +170,8 @@ function reloadServices(engine: Engine, old: ClusterConfig): void {
       followFile(engine, service, {written: service.inventory.written, before: old});
       persistChanged(engine, service);
       if (!activeStates.includes(service.state)) {
-        // A start that still waits would keep it, and with it whatever its probe finds of others.
+        // Cancel any pending start. It would keep the removed service in the engine, whose probes
+        // could then claim resources that belong to other services.
         withdrawStart(service);
         continue;
       }
@@ -187,7 +197,7 @@ function reloadServices(engine: Engine, old: ClusterConfig): void {
  * True if a service's configuration has changed. Unchanged values are usually the same object, so
  * the slow JSON comparison is rarely needed.
  */
-function isOther(before: ServiceConfig, now: ServiceConfig): boolean {
+function hasConfigChanged(before: ServiceConfig, now: ServiceConfig): boolean {
   const keys = new Set([...Object.keys(before), ...Object.keys(now)]) as Set<keyof ServiceConfig>;
   return [...keys].some(
     (key) => before[key] !== now[key] && JSON.stringify(before[key]) !== JSON.stringify(now[key]),
@@ -195,7 +205,7 @@ function isOther(before: ServiceConfig, now: ServiceConfig): boolean {
 }
 
 /**
- * Records a newly added service as STOPPED on each peer that has shut down. Such a peer can not be
+ * Records a newly added service as STOPPED on each peer that has shut down. Such a peer cannot be
  * running the service, because the service did not exist when the peer shut down.
  */
 function noteNewToLeft(engine: Engine, service: ServiceRuntime): void {
@@ -253,7 +263,7 @@ export function letGo(engine: Engine): void {
   engine.announce = true;
 }
 
-/** Keeps the next daemon from looking for a service that this one has let go. */
+/** Deletes a removed service's saved settings, so that the next daemon does not look for it. */
 function forgetSettings(engine: Engine, service: ServiceName): void {
   const saved = engine.storedFacts.get(service);
   if (saved === undefined || (saved.removed ?? saved.startedAs ?? saved.inventory) === undefined)
@@ -263,6 +273,7 @@ function forgetSettings(engine: Engine, service: ServiceName): void {
   engine.out.push({type: 'persist-service', service, facts});
 }
 
+/** Returns true if nothing of the service runs here, and no action or command for it is pending. */
 function isAtRest(engine: Engine, one: ServiceRuntime): boolean {
   const {config, ordered, side} = one;
   const isAwaited = [...engine.orders.values()].some(({service}) => service === config.name);

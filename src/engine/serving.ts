@@ -1,6 +1,7 @@
 /**
- * Says until when the HTTP port may report each service as healthy if the daemon says no more.
- * Each of these times ends before another node may start the service.
+ * Computes until when the HTTP health endpoint may report each service as healthy to load
+ * balancers. The endpoint runs in its own process and outlives the daemon, so each report needs an
+ * expiry time. A report always expires before another node is allowed to start the service.
  */
 
 import type {ClusterConfig} from '../config/types.ts';
@@ -15,12 +16,17 @@ import type {Engine} from '../state/state.ts';
 import {keepingMsMax} from './turn/peer-memory.ts';
 import {hasStalled} from './turn/stall.ts';
 
-/** No node counts this one as silent sooner than this after its last heartbeat. */
+/**
+ * Returns the shortest time after our last heartbeat at which a peer can consider us unreachable.
+ */
 export function shortestDeadMs({timing, links}: ClusterConfig): number {
   return Math.min(timing.deadMs, ...links.map(({deadMs}) => deadMs));
 }
 
-/** The end of `ha daemon stop --keep`. Null unless this daemon leaves that way. */
+/**
+ * Returns when the maintenance period of `ha daemon stop --keep` ends, or null if this daemon is
+ * not shutting down in that way.
+ */
 export function keepEndMs({leaving, standing, node, keepMs}: Engine): number | null {
   if (leaving !== 'keeping') return null;
   const orders = ordersAbout(standing.record, null);
@@ -29,8 +35,11 @@ export function keepEndMs({leaving, standing, node, keepMs}: Engine): number | n
 }
 
 /**
- * `before` is the last result, also that of the previous daemon. A daemon that has just started or
- * has stalled only extends an entry that has not ended, because then no node can have taken over.
+ * Returns the services that may be reported as healthy, each with its expiry time. `before` is the
+ * previous result, which may come from the previous daemon.
+ *
+ * A daemon that has just started or has stalled cannot be sure of its state. It therefore only
+ * extends entries that have not expired, since no node can have taken those services over.
  */
 export function servingNow(
   engine: Engine,
@@ -56,6 +65,7 @@ export function servingNow(
   });
 }
 
+/** Returns true if the service appears to be running here without a serious fault. */
 function seemsWell(engine: Engine, service: ServiceRuntime): boolean {
   const {state, probe, faults, config} = service;
   if (state === 'UNKNOWN') {
@@ -68,7 +78,10 @@ function seemsWell(engine: Engine, service: ServiceRuntime): boolean {
   return !isDown && faults.every(({severity}) => severity !== 'critical');
 }
 
-/** When the guard begins to stop the service, or removes its addresses. Null if it does neither. */
+/**
+ * Returns when the guard, the process that enforces the lease, would begin to stop or suspend the
+ * service or remove its addresses. Returns null if the guard has no deadline for it.
+ */
 function guardActsMs(
   engine: Engine,
   service: ServiceRuntime,

@@ -1,7 +1,11 @@
 /**
- * One turn of the engine: it gets an input and returns decisions. The order is always the same:
- * check whether the daemon has stalled, handle the input, handle the timers, review the services
- * that have changed, and send the heartbeats.
+ * Runs one step of the engine, also called a *turn*, which takes an input and returns decisions
+ * (*effects*) for the daemon to carry out. The order is always the same: check whether the daemon
+ * has stalled, handle the input, handle the timers, evaluate the services that have changed (the
+ * `dirty` ones), and send the heartbeats.
+ *
+ * By convention, a function named `tendX` does the periodic work of the subsystem X. The flag
+ * `beat` is true in a step in which a regular heartbeat is due.
  */
 
 import {exitCodes} from '../base/common/exit-codes.ts';
@@ -76,7 +80,8 @@ export function takeStep(engine: Engine, input: Input, nowMs: number): readonly 
   const isLast = input.hasMore !== true || engine.stall.isDraining;
   const mayAct = isLast && !engine.stall.isDraining && !stalled && engine.fenced === null;
   const touched = mayAct ? act(engine) : [];
-  // No failed check may keep this node from resetting itself.
+  // Skip the invariant checks if this node is resetting itself, because a failed assertion must not
+  // prevent the reset.
   if (engine.fenced === null) checkInvariants(engine, touched);
   if (isLast) engine.dueMs = nextDue(engine);
   const effects = engine.out;
@@ -84,6 +89,7 @@ export function takeStep(engine: Engine, input: Input, nowMs: number): readonly 
   return effects;
 }
 
+/** Passes an input to the function that handles its type. */
 function handle(engine: Engine, input: Input): void {
   switch (input.type) {
     case 'packet':
@@ -156,15 +162,18 @@ function handle(engine: Engine, input: Input): void {
 }
 
 /**
- * During the recovery from a stall, the result is queued. The queue needs no limit here, because
- * each running action has only one result.
+ * Handles the result of an action, or queues it during the recovery from a stall. The queue needs
+ * no limit here, because each running action has only one result.
  */
 function takeResult(engine: Engine, input: Input & {readonly type: 'plan-result'}): void {
   if (isReviewing(engine)) engine.deferred.push(input);
   else onPlanResult(engine, input);
 }
 
-/** It counts from the next heartbeat of that peer. */
+/**
+ * Notes that a peer's daemon, identified by its incarnation (`life`), runs a release that is too
+ * old. This takes effect with the peer's next heartbeat.
+ */
 function onTooOld({peers}: Engine, {node, life}: Input & {readonly type: 'too-old'}): void {
   const peer = peers.get(node);
   if (peer !== undefined) peer.tooOldLife = life;
@@ -180,8 +189,8 @@ function onHostNews(
 }
 
 /**
- * After a stall, a command waits until all services have been checked, because the known state may
- * be outdated.
+ * Queues a command during the recovery from a stall, until all services have been checked, because
+ * the known state may be outdated.
  */
 function deferCommand(engine: Engine, input: Input & {readonly type: 'command'}): void {
   const waiting = engine.deferred.filter(({type}) => type === 'command').length;
@@ -195,9 +204,10 @@ function deferCommand(engine: Engine, input: Input & {readonly type: 'command'})
 }
 
 /**
- * The part of an engine step that can start actions. After the daemon has stalled, this part is
- * skipped until all waiting packets have been read, so that no action is based on outdated news of
- * the peers. Returns the services that it has touched: at a heartbeat all.
+ * Runs the part of a step that can start actions. After the daemon has stalled, this part is
+ * skipped until all waiting packets have been read, so that no action is based on outdated
+ * information about the peers. Returns the services whose invariants must be checked, which are all
+ * services at a regular heartbeat, and otherwise those that were evaluated.
  */
 function act(engine: Engine): readonly ServiceRuntime[] {
   const {nowMs} = engine;
@@ -279,7 +289,7 @@ function markDueServices(
 }
 
 /**
- * Evaluates the dirty services, up to a limit per turn. The rest are evaluated in the next turn,
+ * Evaluates the dirty services, up to a limit per step. The rest are evaluated in the next step,
  * which follows at once.
  */
 function reviewDirty(engine: Engine, reading: Reading): readonly ServiceRuntime[] {
@@ -290,7 +300,7 @@ function reviewDirty(engine: Engine, reading: Reading): readonly ServiceRuntime[
   const reviewed = engine.dirty.splice(0, servicesPerTurnMax);
   engine.reviewLeft = Math.max(0, engine.reviewLeft - reviewed.length);
   for (const service of reviewed) service.dirty = false;
-  for (const service of reviewed) reviewUntilCalm(engine, service, reading);
+  for (const service of reviewed) reviewUntilStable(engine, service, reading);
   for (const service of reviewed) tendReadiness(engine, service);
   // Move the engine's next wake-up earlier if one of these services is due before it. The wake-up
   // is never moved later here, so the engine can wake when no service is due. That is harmless:
@@ -302,9 +312,7 @@ function reviewDirty(engine: Engine, reading: Reading): readonly ServiceRuntime[
   return reviewed;
 }
 
-/**
- * Services are started in the order in which they are handled. The lowest `priority` comes first.
- */
+/** Sorts services by `priority`, the lowest value first. They are started in this order. */
 function byPriority(one: ServiceRuntime, other: ServiceRuntime): number {
   return (one.config.priority ?? priorityDefault) - (other.config.priority ?? priorityDefault);
 }
@@ -313,7 +321,7 @@ function byPriority(one: ServiceRuntime, other: ServiceRuntime): number {
  * Evaluates a service repeatedly until its state stops changing. A few rounds are enough, because
  * the state machine has no cycles without new input.
  */
-function reviewUntilCalm(engine: Engine, service: ServiceRuntime, reading: Reading): void {
+function reviewUntilStable(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   const passesMax = 6;
   for (let pass = 0; pass < passesMax; pass += 1) {
     const before = service.state;
@@ -331,7 +339,7 @@ function onLinkState(engine: Engine, input: Input & {readonly type: 'link-state'
   const medium = engine.media.find((entry) => entry.id === input.link);
   if (medium === undefined || medium.fault === input.fault) return;
   medium.fault = input.fault;
-  // If the link works again, measure the silence of the peers from now on. No heartbeat could
+  // If the link works again, measure the peers' dead time from now on, because no heartbeat could
   // arrive while our end of the link was down.
   if (input.fault === null) medium.watchedSinceMs = engine.nowMs;
   const why = cause('isolated', `${input.link}: ${input.fault ?? 'working again'}`);
@@ -358,6 +366,7 @@ function onStorageState(engine: Engine, input: Input & {readonly type: 'storage-
   markAllDirty(engine);
 }
 
+/** Returns when the engine must run its next step, even if no input arrives. */
 function nextDue(engine: Engine): number {
   if (engine.stall.isDraining || engine.fenced !== null)
     return engine.nowMs + engine.config.timing.beatMs;

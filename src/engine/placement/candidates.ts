@@ -13,8 +13,8 @@ import {withClients} from './with-clients.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
 
 /**
- * True if the other node could start the service automatically. Nodes at the disaster site never
- * do.
+ * Returns true if the peer could start the service automatically. A node at the disaster recovery
+ * site counts only once it has announced a start, because it never starts a service on its own.
  */
 export function isCandidate(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const isReady = claimOf(service, peer)?.state === 'START_READY';
@@ -29,9 +29,9 @@ export function isAble(engine: Engine, service: ServiceRuntime, peer: PeerRuntim
   if (!isAlive(peer) || !peer.proven) return false;
   if (isShut(peer) || peer.unfit) return false;
   const claim = claimOf(service, peer);
-  // A peer can start the service if it reports the state STOPPED and has not set the flag `unable`
-  // ("I can not start this service"). It also can if it reports START_READY. In that state the flag
-  // is ignored, because the peer has just verified that it can start the service.
+  // A peer can start the service if it reports the state STOPPED and has not set the flag `unable`.
+  // It also can if it reports START_READY. In that state the flag is ignored, because the peer has
+  // just verified that it can start the service.
   const able = claim?.state === 'START_READY' || (claim?.state === 'STOPPED' && !claim.unable);
   return able && claim.handTo === 0;
 }
@@ -54,9 +54,9 @@ export function firstByOrder(
 }
 
 /**
- * The other node that should start the service instead of this one. The node that last started the
- * service has priority, then the order of `nodes` decides. Null if this node itself comes first, or
- * if no node can start the service.
+ * Returns the peer that should start the service instead of this node. The node that last started
+ * the service has priority, then the order of `nodes` decides. Returns null if this node itself
+ * comes first, or if no node can start the service.
  */
 export function betterPlaced(engine: Engine, service: ServiceRuntime): PeerRuntime | null {
   const owner = lastOwner(engine, service);

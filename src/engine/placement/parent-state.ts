@@ -1,4 +1,8 @@
-/** Whether a child has its parent. The nodes of both ask this, and so expect the same stops. */
+/**
+ * Determines whether a service's *parent*, a service that it depends on, is up. A `Tie` describes
+ * one such dependency. The parent's node and the dependent service's node both use this code, so
+ * they agree on which services must stop.
+ */
 
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Tie} from '../../config/service/order.ts';
@@ -10,7 +14,10 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {isUpState, presentState, stateOn} from './relations.ts';
 
-/** The state of the parent for a child on the node `on`. One that starts or stops is down. */
+/**
+ * Returns the state of the parent as it matters to a dependent service on the node `on`. A parent
+ * that is starting or stopping counts as down.
+ */
 export function parentState(
   engine: Engine,
   tie: Tie,
@@ -22,7 +29,8 @@ export function parentState(
   const only = tie.kind === 'beside' ? on : tie.node;
   const nodes = only === null ? parent.config.nodes : [only];
   if (nodes.some((node) => isUpState(presentState(engine, name, node)))) return 'up';
-  // With one owner, its word settles what other nodes leave open.
+  // A service that is not a clone has a single owner. If that owner is starting or stopping it, the
+  // service is down, even if its state on other nodes is unknown.
   const isChanging = (node: NodeName): boolean =>
     ['STARTING', 'STOPPING'].includes(presentState(engine, name, node)) &&
     lastOwner(engine, parent) === node;
@@ -30,6 +38,7 @@ export function parentState(
   return nodes.some((node) => mayBeUp(engine, parent, node, reading)) ? 'unknown' : 'down';
 }
 
+/** Returns true if the parent may be running on `node` although it is not reported as up there. */
 function mayBeUp(
   engine: Engine,
   parent: ServiceRuntime,

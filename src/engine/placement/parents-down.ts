@@ -1,8 +1,12 @@
 /**
- * Whether a child stops without its parent. If its file does not say so, a service that release 0.3
- * has had stops, and any other one keeps running. All nodes must know which it is. So a node tells
- * with `keeps` that it knows of no such past, and a claim without that word marks the service for
- * good. A node of 0.3 never says the word.
+ * Decides whether a service stops when a *parent*, a service that it depends on, goes down.
+ *
+ * The key `parents_down` decides this if it is set. Its default depends on the service's history: a
+ * service that has ever been managed by release 0.3 stops, and any other keeps running.
+ *
+ * All nodes must agree on that history. So a node that knows of no such past sets the flag `keeps`
+ * in its heartbeat's report on the service (its `claim`). Release 0.3 never sends the flag, and any
+ * report without it marks the service permanently (`isOf03`).
  */
 
 import {unwrittenParentsDown, type ParentsDown} from '../../config/options/placement.ts';
@@ -18,14 +22,17 @@ export function parentsDownOf({config, isOf03}: ServiceRuntime): ParentsDown {
   return config.parentsDown ?? unwrittenParentsDown(isOf03);
 }
 
-/** True if the child must stop when this parent does. */
+/** Returns true if the dependent service (`child`) must stop when this parent does. */
 export function stopsChild({byName}: Engine, {kind, child}: Tie): boolean {
   if (kind !== 'hard') return kind === 'beside';
   const service = byName.get(child.name);
   return service !== undefined && parentsDownOf(service) === 'stop';
 }
 
-/** Call it for a claim that is not older than this daemon. */
+/**
+ * Marks the service as `isOf03` if a peer's report lacks the flag `keeps`. Call this only for a
+ * report that was sent after this daemon started.
+ */
 export function hearKeeps(
   engine: Engine,
   service: ServiceRuntime,
@@ -33,7 +40,8 @@ export function hearKeeps(
 ): void {
   const {placement, removed} = service.config;
   if (placement.parents.length === 0 || service.isOf03 || claim.keeps === true) return;
-  // In other files the service may have no parents, and then the word is missing too.
+  // Ignore a peer with a different configuration. The service may have no parents there, in which
+  // case the flag is missing too.
   if (removed === true || peer.configDigest !== engine.config.digest) return;
   service.isOf03 = true;
   persistChanged(engine, service);

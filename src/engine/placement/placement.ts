@@ -28,8 +28,8 @@ export interface PlacementQuestion {
 }
 
 /**
- * The nodes that could start the service. The best one comes first. The same input always gives the
- * same order.
+ * Returns the nodes that could start the service, the best one first. The same input always gives
+ * the same order.
  */
 export function placementOrder(question: PlacementQuestion): readonly NodeName[] {
   const {nodes, able} = question;

@@ -1,6 +1,7 @@
 /**
- * The nodes that a service prefers to the one where it runs. Their order follows from the files
- * alone, and is the same on all nodes. So no failback can undo another one.
+ * Finds the nodes that a service prefers to the one where it runs, which are the targets for a
+ * failback. The order of preference depends only on the configuration, and is the same on all
+ * nodes, so one failback can never undo another.
  */
 
 import {isAcross, isDisasterNode} from '../../config/times/sites.ts';
@@ -15,7 +16,10 @@ import {reachOn} from './reach.ts';
 import {lossOn, unreadyText} from './ready-nodes.ts';
 import {unfulfilledOn} from './relations.ts';
 
-/** The best one comes first. Only an operator moves a service away from the disaster site. */
+/**
+ * Returns the nodes that the service prefers to `node`, the best one first. The result is empty at
+ * the disaster recovery site, because only an operator moves a service away from there.
+ */
 export function preferredTo({config, listed}: ServiceRuntime, node: NodeName): readonly NodeName[] {
   const {failback, removed} = config;
   if (failback === undefined || removed === true || isDisasterNode(config, node)) return [];
@@ -31,11 +35,12 @@ export function preferredTo({config, listed}: ServiceRuntime, node: NodeName): r
   return before.filter((one) => !isAcross(config, node, one));
 }
 
+/** Returns the peers that the service prefers to this node, the best one first. */
 export function preferredPeers(engine: Engine, service: ServiceRuntime): readonly PeerRuntime[] {
   return preferredTo(service, engine.node).flatMap((node) => engine.peers.get(node) ?? []);
 }
 
-/** Why the peer is not up and ready for the service. Null if it is. */
+/** Returns why the peer is not a suitable failback target now, or null if it is. */
 export function whyUnfit(
   engine: Engine,
   service: ServiceRuntime,
@@ -62,7 +67,10 @@ export function whyUnfit(
     : null;
 }
 
-/** Unlike an operator's move, a failback takes no chance: the node must say that it is ready. */
+/**
+ * Returns why `node` is not ready enough for a failback, or null if it is. Unlike a switchover that
+ * an operator requests, a failback requires the node to report explicitly that it is ready.
+ */
 export function whyUnready(engine: Engine, service: ServiceRuntime, node: NodeName): string | null {
   const claim = service.ready.heard.get(node)?.claim;
   if (claim === undefined) return `${node} has not reported whether it is ready`;

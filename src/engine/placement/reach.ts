@@ -1,6 +1,8 @@
 /**
- * Finds out whether clients can reach a service on this node, or could if it ran here. Each node
- * reports the result to the others. The result `unknown` never causes a move.
+ * Finds out whether clients can reach a service on this node, or could if it ran here. The result
+ * is based on the network interfaces, the ping targets and the service's `[track#N]` checks. Each
+ * node reports its result, called its `word`, to the others in its heartbeats. The result `unknown`
+ * never causes a move.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -49,8 +51,9 @@ const beatsToRise = 3;
  */
 const lossesMax = 16;
 /** A node's report on whether clients can reach it expires after this many dead times. */
-const wordDeads = 2;
+const reportValidDeads = 2;
 
+/** Stores the daemon's report on the network interfaces that clients use. */
 export function onInterfaces(engine: Engine, input: Input & {readonly type: 'interfaces'}): void {
   engine.interfaces = new Map(input.words.map(({device, fault}) => [device, fault]));
   tendReach(engine);
@@ -64,6 +67,7 @@ export function tendReach(engine: Engine): void {
   for (const service of engine.services) tendReachOf(engine, service);
 }
 
+/** Updates whether clients can reach one service here, and announces a change. */
 export function tendReachOf(engine: Engine, service: ServiceRuntime): void {
   const {reach, config} = service;
   if ((config.track ?? config.trackChecks) === undefined && reach.word === 'unknown') return;
@@ -74,7 +78,9 @@ export function tendReachOf(engine: Engine, service: ServiceRuntime): void {
   if (!isSame) markDirty(engine, service);
 }
 
-/** A node on which a `[track#N]` check fails does not serve the clients either. */
+/**
+ * Combines the network's state with the `[track#N]` checks. A failed check counts as unreachable.
+ */
 function withChecks(service: ServiceRuntime, network: Seen): Seen {
   const {track, trackChecks} = service.config;
   if (trackChecks === undefined || network.word === 'unreachable') return network;
@@ -90,6 +96,7 @@ interface Seen {
   readonly isCut?: true;
 }
 
+/** Returns whether clients can reach this node now, judged by its interfaces and ping targets. */
 function seenNow(engine: Engine, track: TrackConfig | undefined): Seen {
   if (track === undefined) return {word: 'unknown', detail: ''};
   const faults = track.devices.map((device) => engine.interfaces.get(device));
@@ -100,13 +107,16 @@ function seenNow(engine: Engine, track: TrackConfig | undefined): Seen {
   return {word: faults.includes(undefined) ? 'unknown' : 'reachable', detail: ''};
 }
 
-/** Whether clients can reach this node, judged by the ping targets. Null if this node has none. */
+/**
+ * Returns whether clients can reach this node according to the ping targets, or null if it has
+ * none.
+ */
 function seenByPing(engine: Engine): Seen | null {
   const config = engine.config.pings.get(engine.node);
   const isReached = pingReachable(engine);
   if (config === undefined || isReached === null) return null;
   if (isReached) return {word: 'reachable', detail: ''};
-  // Missing replies mean nothing if the daemon has just started, or if pings can not be sent.
+  // Missing replies mean nothing if the daemon has just started, or if pings cannot be sent.
   const isEarly = engine.nowMs - engine.startedMs < pingIntervalsKept * config.intervalMs;
   if (isEarly || engine.ping.fault !== null) return {word: 'unknown', detail: ''};
   return {word: 'unreachable', detail: pingText(engine, config)};
@@ -134,6 +144,9 @@ function checkReach(engine: Engine, reach: ReachRuntime, seen: Seen): void {
   else reach.sinceMs = null;
 }
 
+/**
+ * Counts a failure of an interface. One earlier failure is forgotten for each quiet `hold_down`.
+ */
 function noteLoss({nowMs, config}: Engine, reach: ReachRuntime): void {
   const calmMs = nowMs - reach.lostMs;
   const forgiven = Math.floor(calmMs / Math.max(1, config.timing.holdDownMsMax));
@@ -141,6 +154,7 @@ function noteLoss({nowMs, config}: Engine, reach: ReachRuntime): void {
   reach.lostMs = nowMs;
 }
 
+/** Returns how long a recovered interface must stay up before it is trusted again. */
 function holdMs({config}: Engine, {losses}: ReachRuntime): number {
   if (losses === 0) return 0;
   const shortestMs = beatsToRise * config.timing.beatMs;
@@ -177,7 +191,7 @@ export function forgetReach(engine: Engine, node: NodeName): void {
   for (const {reach} of engine.services) reach.heard.delete(node);
 }
 
-/** Why the service stays although clients can not reach it, and when to check again. */
+/** Records why the service stays here although clients cannot reach it, and when to check again. */
 export function awaitClients(
   service: ServiceRuntime,
   waiting: Cause | null,
@@ -188,10 +202,12 @@ export function awaitClients(
   reach.dueMs = dueMs;
 }
 
+/** Records whether the service is being moved away because clients cannot reach it here. */
 export function noteLeaving({reach}: ServiceRuntime, isLeft: boolean): void {
   writable(reach).isLeft = isLeft;
 }
 
+/** Counts a move that was made because clients could not reach the service. */
 export function noteMove({nowMs}: Engine, service: ServiceRuntime): void {
   const reach = writable(service.reach);
   reach.moves = movesKept(nowMs, reach) + 1;
@@ -199,11 +215,12 @@ export function noteMove({nowMs}: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Each time a service is moved because clients can not reach it, the next move for this reason is
+ * Each time a service is moved because clients cannot reach it, the next move for this reason is
  * delayed longer (backoff). The backoff is reset after this many ms without such a move.
  */
 const movesKeptMs = 24 * 3_600_000;
 
+/** Returns the number of recent moves that count for the backoff. */
 export function movesKept(nowMs: number, {moves, movedMs}: ReachRuntime): number {
   return nowMs - movedMs < movesKeptMs ? moves : 0;
 }
@@ -216,17 +233,17 @@ export function reachOn(engine: Engine, service: ServiceRuntime, node: NodeName)
   if (node === engine.node) return service.reach.word;
   const heard = service.reach.heard.get(node);
   if (heard === undefined) return 'unknown';
-  return engine.nowMs - heard.atMs < wordMs(engine) ? heard.word : 'unknown';
+  return engine.nowMs - heard.atMs < reportValidMs(engine) ? heard.word : 'unknown';
 }
 
 /**
- * Peers report whether clients can reach a service. Returns how long such a report stays valid, ms.
- * The result includes the interval between two reports on the same service. That interval grows
- * with the number of services, because a heartbeat has room for only `claimsPerFrame` of them.
+ * Returns for how many ms a peer's report on whether clients can reach a service stays valid. The
+ * result includes the interval between two reports on the same service. That interval grows with
+ * the number of services, because a heartbeat has room for only `claimsPerFrame` of them.
  */
-function wordMs({config, services}: Engine): number {
+function reportValidMs({config, services}: Engine): number {
   const {deadMs, beatMs} = config.timing;
-  return wordDeads * deadMs + Math.ceil(services.length / claimsPerFrame) * beatMs;
+  return reportValidDeads * deadMs + Math.ceil(services.length / claimsPerFrame) * beatMs;
 }
 
 const claimsPerFrame = 70;

@@ -1,4 +1,9 @@
-/** What each node has announced about its readiness, for placement and planned moves. */
+/**
+ * Reads the nodes' readiness reports, for placement and for switchovers. Each passive node
+ * regularly checks whether it could start a service, and announces the result (its `word`) in its
+ * heartbeats: `ready`, `unknown`, `behind` or `not-ready`. For a promotable resource it also
+ * announces a `bid`, which holds its promotion score.
+ */
 
 import type {NodeName} from '../../base/common/ids.ts';
 import {
@@ -13,7 +18,9 @@ import {heardChecks} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 
-/** Null if the node does not check, or was not heard yet. */
+/**
+ * Returns a node's readiness report, or null if the node runs no checks or has not reported yet.
+ */
 export function readyOn(
   engine: Engine,
   {ready}: ServiceRuntime,
@@ -22,24 +29,30 @@ export function readyOn(
   return node === engine.node ? ready.sent : (ready.heard.get(node)?.claim ?? null);
 }
 
-/** The score of the node's promotable instances. Null if it has reported none. */
+/** Returns the promotion score of the node's instances, or null if it has reported none. */
 function scoreOn({ready}: ServiceRuntime, node: NodeName): number | null {
   return ready.election?.bids.get(node)?.score ?? null;
 }
 
+/** Returns true if the node has reported that its instance must not be promoted. */
 export function isBarredOn({ready}: ServiceRuntime, node: NodeName): boolean {
   const bid = ready.election?.bids.get(node);
   return bid?.isFinal === true && bid.isBarred;
 }
 
-/** The highest score comes first. Equal nodes keep their order. */
+/**
+ * Sorts the nodes by promotion score, the highest first. Nodes with equal scores keep their order.
+ */
 export function byScore(service: ServiceRuntime, nodes: readonly NodeName[]): readonly NodeName[] {
   return nodes.toSorted(
     (one, other) => (scoreOn(service, other) ?? 0) - (scoreOn(service, one) ?? 0),
   );
 }
 
-/** Those of the nodes that are best prepared for a start. For a promotion: with the top score. */
+/**
+ * Returns those of the nodes `able` that are best prepared for a start. For a promotion, these are
+ * the ones that share the highest score.
+ */
 export function withReady(
   engine: Engine,
   service: ServiceRuntime,
@@ -53,9 +66,9 @@ export function withReady(
 }
 
 /**
- * Leaves out the nodes that are behind or not ready, if another one is ready. The last owner
- * stays, because it has the newest data. The very first start does not wait for the checks, so
- * they do not count for it.
+ * Filters out the nodes that are behind or not ready, provided that some node is ready. The last
+ * owner is always kept, because it has the newest data. Nothing is filtered for a service's very
+ * first start, because that start does not wait for the checks.
  */
 function readiest(
   engine: Engine,
@@ -71,15 +84,17 @@ function readiest(
   return able.filter((node) => node === owner || ['ready', 'unknown'].includes(wordOn(node)));
 }
 
-/** What keeps a peer from taking a service. `detail` is null until the peer has told its checks. */
+/**
+ * The reason why a peer is not ready. `detail` is null until the peer's check results are known.
+ */
 export interface Unready {
   readonly word: ReadyWord;
   readonly detail: string | null;
 }
 
 /**
- * Null if the peer is ready, or does not check. While this node asks for a new check, an older
- * "ready" does not count.
+ * Returns why a peer is not ready, or null if it is ready or runs no checks. While this node is
+ * asking for a fresh check, an older "ready" does not count.
  */
 export function unreadyOn(
   {nowMs}: Engine,
@@ -103,8 +118,9 @@ export function unreadyOn(
 }
 
 /**
- * Returns why the peer is worse than `worst`, as a sentence. Null if it is not. A node where the
- * service has failed may try again only if this node would take the service back.
+ * Returns a sentence that says why the peer's readiness is worse than `worst`, or null if it is
+ * not. A peer on which the service has failed before is acceptable only if this node would take the
+ * service back after another failure, that is, unless `isLeaving` is true.
  */
 export function unreadyText(
   engine: Engine,
@@ -128,7 +144,8 @@ export function unreadyText(
 }
 
 /**
- * What a move of the service to the peer would lose, although that is ready: one sentence or none.
+ * Returns a warning if a move to `node` would lose something even though that node is ready. The
+ * result is a list with one sentence or none.
  */
 export function lossOn({ready, config: {name}}: ServiceRuntime, node: NodeName): readonly string[] {
   const heard = ready.heard.get(node);

@@ -1,6 +1,7 @@
 /**
- * Handles the relations between services: parents that must be up first, and hard and soft affinity
- * and anti-affinity. A condition about a service whose state is unknown counts as not met.
+ * Evaluates the constraints between services. A service's *parents* must be up before it starts,
+ * like an order constraint in Pacemaker. Hard and soft affinity and anti-affinity correspond to
+ * colocation constraints. A condition about a service whose state is unknown counts as not met.
  */
 
 import {tiesToChildren, tiesToParents} from '../../config/service/order.ts';
@@ -31,7 +32,7 @@ export function isUpState(state: ServiceState): boolean {
   return state === 'STARTED' || state === 'FROZEN_START';
 }
 
-/** The state of a service on a node, as far as this node knows. `UNKNOWN` if nobody reports it. */
+/** Returns the state of a service on a node, or `UNKNOWN` if that node has not reported it. */
 export function stateOn(engine: Engine, name: ServiceName, node: NodeName): ServiceState {
   const service = engine.byName.get(name);
   if (service === undefined) return 'UNKNOWN';
@@ -43,7 +44,7 @@ export function stateOn(engine: Engine, name: ServiceName, node: NodeName): Serv
   return claim?.state ?? 'UNKNOWN';
 }
 
-/** The node on which the service is up. Null if there is none. Silent nodes are not considered. */
+/** Returns a reachable node on which the service is up, or null if there is none. */
 export function upNode(engine: Engine, name: ServiceName): NodeName | null {
   return upNodes(engine, name)[0] ?? null;
 }
@@ -53,7 +54,7 @@ function upNodes(engine: Engine, name: ServiceName): readonly NodeName[] {
   return nodes.filter((node) => isUpState(presentState(engine, name, node)));
 }
 
-/** Like `stateOn`, but what a silent node reported last does not count. */
+/** Like `stateOn`, but returns `UNKNOWN` for an unreachable node instead of its last report. */
 export function presentState(engine: Engine, name: ServiceName, node: NodeName): ServiceState {
   const peer = engine.peers.get(node);
   return peer === undefined || isAlive(peer) ? stateOn(engine, name, node) : 'UNKNOWN';
@@ -125,14 +126,17 @@ export function unfitFor(
   const beside = placement.hardAntiAffinity.find(
     (name) => !downStates.includes(stateOn(engine, name, node)),
   );
-  if (beside === undefined) return pushesOut(engine, config, node);
+  if (beside === undefined) return evictionCycle(engine, config, node);
   return (
     `hard_anti_affinity forbids ${beside} on the same node, ` +
     `but ${beside} is ${stateOn(engine, beside, node)} on ${node}`
   );
 }
 
-/** Returns why another service that claims the same thing would hold a start on `node` back. */
+/**
+ * Returns why a start on `node` would be blocked by a *rival*, which is another service that is
+ * configured with the same resource, such as the same IP address. Returns null if none blocks it.
+ */
 export function rivalFor(engine: Engine, name: ServiceName, node: NodeName): string | null {
   for (const rivalry of rivalriesOf(engine.contests, name)) {
     const {own, theirs} = rivalry;
@@ -148,11 +152,13 @@ export function rivalFor(engine: Engine, name: ServiceName, node: NodeName): str
 }
 
 /**
- * A start pushes out the services whose `hard_anti_affinity` names the starting one. Returns an
- * error message if its own hard rules lead to such a service, directly or through others. The
- * services of such a circle would push each other out for ever, so the one that runs stays.
+ * Prevents an endless cycle of evictions. Starting a service evicts the services whose
+ * `hard_anti_affinity` names it. If the starting service's own hard constraints lead to such a
+ * service, directly or through others, they would keep evicting each other. In that case this
+ * function returns an error message, so the service that is already running stays. Otherwise it
+ * returns null.
  */
-function pushesOut(engine: Engine, config: ServiceConfig, node: NodeName): string | null {
+function evictionCycle(engine: Engine, config: ServiceConfig, node: NodeName): string | null {
   const reached = new Set([config]);
   for (const {name, placement} of reached) {
     const {hardAffinity, hardAntiAffinity} = placement;
@@ -170,8 +176,8 @@ function pushesOut(engine: Engine, config: ServiceConfig, node: NodeName): strin
 }
 
 /**
- * The services running on this node that have a `hard_affinity` to `service`, directly or through
- * another service. The instances of a clone neither move along nor take others along.
+ * Returns the services running on this node that have a `hard_affinity` to `service`, directly or
+ * through another service, and so must move with it. Clones are never part of such a group.
  */
 export function companionsOf(engine: Engine, service: ServiceRuntime): readonly ServiceRuntime[] {
   if (service.config.flex !== undefined) return [];
@@ -186,7 +192,7 @@ export function companionsOf(engine: Engine, service: ServiceRuntime): readonly 
   return group.slice(1);
 }
 
-/** How many `soft_affinity` and `soft_anti_affinity` conditions `node` violates. */
+/** Returns how many `soft_affinity` and `soft_anti_affinity` conditions `node` violates. */
 export function unfulfilledOn(engine: Engine, placement: Placement, node: NodeName): number {
   const missing = placement.softAffinity.filter((name) => !isUpState(stateOn(engine, name, node)));
   const beside = placement.softAntiAffinity.filter(
@@ -223,7 +229,7 @@ export function neededBy(
   return null;
 }
 
-/** The nodes that can run the service. The best one comes first. */
+/** Sorts the nodes `able` by the service's placement policy, the best one first. */
 export function placedAmong(
   engine: Engine,
   service: ServiceRuntime,
@@ -240,7 +246,9 @@ export function placedAmong(
   });
 }
 
-/** All of the service's nodes in placement order, including those that can not run it now. */
+/**
+ * Returns all of the service's nodes in placement order, including those that cannot run it now.
+ */
 export function placedNodes(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
   const {nodes, placement} = service.config;
   if (isByOrder(placement)) return nodes;
@@ -295,7 +303,10 @@ export function wakeRelated(engine: Engine, name: ServiceName): void {
 
 const related = new WeakMap<readonly ServiceConfig[], readonly ServiceConfig[]>();
 
-/** Kept, or each change of a state would pass over all services. */
+/**
+ * Returns the services that have constraints or a special placement. The result is cached, because
+ * otherwise every state change would scan all services.
+ */
 function withRelations(services: readonly ServiceConfig[]): readonly ServiceConfig[] {
   const found = related.get(services) ?? services.filter((one) => !isPlain(one.placement));
   related.set(services, found);
@@ -317,8 +328,8 @@ export function isReadyThere(service: ServiceRuntime, peer: PeerRuntime): boolea
 }
 
 /**
- * Tracks the load that each node reports. A placement policy can use it to choose which node starts
- * a service that is down. A running service is never moved because of load.
+ * Returns the load that each node reports. A placement policy can use it to choose which node
+ * starts a service that is down. A running service is never moved because of load.
  */
 function loadsOf(engine: Engine): ReadonlyMap<NodeName, NodeLoad> {
   const loads = new Map<NodeName, NodeLoad>();
@@ -335,7 +346,7 @@ function rankedName(engine: Engine, policy: PlacementPolicy, node: NodeName): st
   return `${node} (${policy === 'score' ? load.score : averageOf(load)})`;
 }
 
-/** The services without which this one does not start. */
+/** Returns the services that must be up before this one can start. */
 export function needsOf({placement}: ServiceConfig): readonly ServiceName[] {
   return [...placement.parents.map((one) => parentOf(one).service), ...placement.hardAffinity];
 }

@@ -25,7 +25,9 @@ export function withClients(
   return able.filter((node) => words.get(node) === 'reachable' || words.get(node) === 'unknown');
 }
 
-/** Sorts the nodes: those that clients can not reach come last. The others keep their order. */
+/**
+ * Sorts the nodes so that those that clients cannot reach come last. The others keep their order.
+ */
 export function clientsFirst(
   engine: Engine,
   service: ServiceRuntime,

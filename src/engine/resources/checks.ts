@@ -1,7 +1,10 @@
 /**
- * The regular checks of resources: when each is due, and what its answers add up to. A round asks
- * only the resources that are due, and the last answers of the others stand. Whatever decides a
- * start, a stop or an adoption asks all of them (`requestProbe`).
+ * Runs the regular health checks of a service's resources, like Pacemaker's monitor operations, and
+ * counts their results.
+ *
+ * Each resource has its own interval. A *round* checks only the resources that are due, and the
+ * others keep their last results. A probe that decides a start, a stop or an adoption always checks
+ * all resources (`requestProbe`).
  */
 
 import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
@@ -22,10 +25,13 @@ import {ranHere} from '../service/machine.ts';
 import {requestProbe} from '../service/plans.ts';
 import {isDead, isUnfit} from './dead-resources.ts';
 
-/** The pause between two checks of a program whose time to answer is running. */
+/** The interval between two checks of a program that does not respond but has not timed out yet. */
 const silentPauseMs = 1_000;
 
-/** A process of the resource has ended. Its check says what that means, unless it has none. */
+/**
+ * Checks a resource at once, because one of its processes has exited. Only the check can tell
+ * whether that is a failure, so nothing happens for a resource without regular checks.
+ */
 export function onProcessEnded(
   engine: Engine,
   news: {readonly service: ServiceName; readonly rid: ResourceId},
@@ -44,17 +50,21 @@ export function onProcessEnded(
 export function checkDue(engine: Engine, service: ServiceRuntime): void {
   const enabled = service.config.resources.filter(({disabled}) => !disabled);
   const hasCome = (one: ResourceConfig): boolean => dueMsOf(service, one) <= engine.nowMs;
-  // A primary fails with its instance. Found alone, that would be restarted as a standby is.
+  // Check the primary role whenever its instance is due, because the two fail together. If only the
+  // instance were found down, it would be restarted as if it were a standby.
   const isDue = (one: ResourceConfig): boolean =>
     hasCome(one) || (isRunning(service) && hasCome(instanceOf(service.config, one) ?? one));
   if (!enabled.some(isDue)) return;
-  // Whether a service that was only found running may be repaired depends on all of it.
+  // Probe everything if the service was merely found running. Whether such a service may be
+  // repaired depends on the state of all its resources.
   if (enabled.length === 1 || (isRunning(service) && service.announcement.isFound)) {
     return requestProbe(engine, service);
   }
-  // No repair may begin on a disk that another node has taken.
+  // Always include disk reservations, because no repair may begin on a disk that another node has
+  // taken.
   const asked = enabled.filter((one) => isDue(one) || traitsOf(one).reserves === true);
-  // What a writer says about the copies must arrive before it is sent the next record.
+  // The round must wait for the results of the replication resources, because their report on the
+  // replicas has to arrive before their driver is given the next replication record.
   const feeds = service.replica.copyingOf(service.config)?.feeds ?? [];
   const isAwaited = (one: ResourceConfig): boolean =>
     !mayLiveUnseen(one) || one.part !== undefined || feeds.some(({rid}) => rid === one.rid);
@@ -62,7 +72,10 @@ export function checkDue(engine: Engine, service: ServiceRuntime): void {
   requestProbe(engine, service, {rids: ridsOf(asked), awaited: ridsOf(asked.filter(isAwaited))});
 }
 
-/** Counts the answers of a probe. Returns what is known of the whole service with them. */
+/**
+ * Counts the results of a probe or round. Returns the state of the whole service, in which the new
+ * results are merged with the last ones of the other resources.
+ */
 export function noteChecks(
   engine: Engine,
   service: ServiceRuntime,
@@ -80,7 +93,7 @@ export function noteChecks(
       checks.set(rid, {...known, isPending: pending.includes(rid)});
       continue;
     }
-    const counted = seen && count(engine, service, {resource, seen, before: known.failures});
+    const counted = seen && countResult(engine, service, {resource, seen, before: known.failures});
     const wasUp = known.wasUp || seen?.state === 'up';
     const again = seen?.silent === true && {againMs: engine.nowMs + silentPauseMs};
     const ails = seen?.ailing === true && ({isAiling: true} as const);
@@ -101,12 +114,15 @@ export function noteChecks(
 interface Answer {
   readonly resource: ResourceConfig;
   readonly seen: ResourceProbe;
-  /** The failed checks in a row before it. */
+  /** The number of consecutive failed checks before this one. */
   readonly before: number;
 }
 
-/** An unclear answer neither adds to the failures in a row, nor ends them. */
-function count(
+/**
+ * Returns the resource's new number of consecutive failed checks, and whether it now counts as
+ * hung. An inconclusive result neither increases that number nor resets it.
+ */
+function countResult(
   engine: Engine,
   service: ServiceRuntime,
   {resource, seen, before}: Answer,
@@ -123,13 +139,18 @@ function count(
   const isLate = seen.late === true && policy.timeoutFails && !resource.neutral;
   if (!isLate && !isDead(seen) && !isUnfit(seen)) return {failures: before, hangs: false};
   const hasFailed = before + 1 >= policy.failures;
-  // Without checks, it counts as well until something finds it failed.
+  // A resource without regular checks is assumed to have been healthy until this failure, so its
+  // earlier restarts may have expired.
   if (intervalOf(service.config, resource) === 0) forgetRestarts(engine, service, resource);
-  if (hasFailed) endWell(service, seen.rid);
+  if (hasFailed) endHealthyPeriod(service, seen.rid);
   return {failures: before + 1, hangs: isLate && hasFailed};
 }
 
-/** A standby resource shows by itself that the failure which it has caused is over. */
+/**
+ * Clears a resource's *ailing* state (running, but failing its check) once it is up or has exited.
+ * If it is a standby resource that has recovered, the service's failure mark on this node is
+ * cleared too, because the recovery shows that the cause is gone.
+ */
 function endAiling(
   engine: Engine,
   service: ServiceRuntime,
@@ -143,7 +164,10 @@ function endAiling(
   persistChanged(engine, service);
 }
 
-/** A daemon that does not know the state yet only goes by what this node has started. */
+/**
+ * Returns true if the resource is expected to be up. While the service's state is UNKNOWN, that
+ * applies only to what this node has started.
+ */
 function shouldRun(engine: Engine, service: ServiceRuntime, resource: ResourceConfig): boolean {
   if (service.state !== 'UNKNOWN') return resource.standby || isRunning(service);
   const {rid} = instanceOf(service.config, resource) ?? resource;
@@ -151,7 +175,10 @@ function shouldRun(engine: Engine, service: ServiceRuntime, resource: ResourceCo
   return isOwnInstance || ranHere(engine, service);
 }
 
-/** The time counts from the first good check, so a slow start or a long interval is no merit. */
+/**
+ * Forgets a resource's restarts once it has been healthy for long enough. The time counts from its
+ * first successful check, so that a slow start or a long check interval does not count as healthy.
+ */
 function forgetRestarts({nowMs}: Engine, service: ServiceRuntime, resource: ResourceConfig): void {
   const known = service.restarts.get(resource.rid);
   if (known === undefined) return;
@@ -161,7 +188,8 @@ function forgetRestarts({nowMs}: Engine, service: ServiceRuntime, resource: Reso
   else service.restarts.set(resource.rid, {...known, wellSinceMs});
 }
 
-function endWell({restarts}: ServiceRuntime, rid: ResourceId): void {
+/** Notes that a resource's healthy period has ended. */
+function endHealthyPeriod({restarts}: ServiceRuntime, rid: ResourceId): void {
   const known = restarts.get(rid);
   if (known !== undefined) restarts.set(rid, {...known, wellSinceMs: undefined});
 }

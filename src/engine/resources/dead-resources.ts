@@ -18,14 +18,17 @@ export function isDead(probe: ResourceProbe): boolean {
 }
 
 /**
- * True if the resource is up but does not work, and can not be restarted alone because other
+ * Returns true if the resource is up but does not work, and cannot be restarted alone because other
  * resources depend on it.
  */
 export function isUnfit(probe: ResourceProbe): boolean {
   return countsAtAll(probe) && probe.unfit === true;
 }
 
-/** The failed resources, without those that an operator has stopped or taken out of the file. */
+/**
+ * Returns the failed resources. It leaves out those that an operator has stopped or removed from
+ * the configuration, and those that have not yet reached their `check_failures` threshold.
+ */
 export function deadIn(service: ServiceRuntime, probe: ServiceProbe): readonly ResourceProbe[] {
   return probe.resources.filter(
     (one) =>
@@ -40,20 +43,27 @@ export function policyFor({config}: ServiceRuntime, rid: ResourceId): RepairPoli
   );
 }
 
-/** True if too few checks in a row have failed. What has never run does not wait for more. */
+/**
+ * Returns true if a failure is still tolerated, because fewer consecutive checks have failed than
+ * `check_failures` requires. A resource that has never been up gets no such tolerance.
+ */
 export function isExcused(service: ServiceRuntime, rid: ResourceId): boolean {
   const {failures = 0, wasUp = false} = service.checks.get(rid) ?? {};
   const hasRun = wasUp || (isRunning(service) && !isNew(service, rid));
   return hasRun && Math.max(1, failures) < policyFor(service, rid).failures;
 }
 
-/** True for a section that was added to the running service. Its first start is no restart. */
+/**
+ * Returns true for a resource that was added while the service was running, and has not been
+ * started yet. Its first start does not count as a restart.
+ */
 export function isNew(service: ServiceRuntime, rid: ResourceId): boolean {
   const resource = service.config.resources.find((one) => one.rid === rid);
   const holds = resource?.starts === true && !resource.standby && !resource.neutral;
   return holds && itemOf(service, rid) === undefined && thingsOf(resource, {}).length > 0;
 }
 
+/** Returns true unless an operator has stopped the resource, or removed or disabled it. */
 export function isWanted({held, config}: ServiceRuntime, rid: ResourceProbe['rid']): boolean {
   return !held.has(rid) && !config.resources.some((one) => one.rid === rid && isRetired(one));
 }

@@ -1,6 +1,8 @@
 /**
- * Finishes the adoption of a service whose address was only elected: a CARP master with the advskew
- * of rc.conf. The start of that resource sets the advskew of an active node.
+ * Completes the adoption of a service whose CARP address is master on this node only because it won
+ * the CARP election, and not because the daemon started it. Such an address still has the `advskew`
+ * (the CARP priority) from rc.conf. Running the resource's start action gives it the `advskew` of
+ * an active node.
  */
 
 import type {PlanOutcome} from '../../failover/types.ts';
@@ -14,14 +16,17 @@ import type {Engine} from '../../state/state.ts';
 import {takeTurn, those} from './passive-copies.ts';
 import {beginSide, endSide} from './resource-plans.ts';
 
-/** Called for a service that runs here. */
+/**
+ * Runs the start action of any address that is merely elected. Called for a service that runs here.
+ */
 export function claimElected(engine: Engine, service: ServiceRuntime): void {
   const {state, plan, side, probes, held, sinceMs} = service;
   if (state !== 'STARTED' || probes.isRunning || plan !== null || side !== null) return;
   const elected = those(service, (one) => one.elected === true && one.state === 'up');
   const rids = elected.filter((rid) => !held.has(rid));
   if (rids.length === 0 || isHandsOff(engine, service)) return;
-  // The advskew may rise here. The other nodes raise theirs first, or one of them could preempt.
+  // Wait one dead time, because the start may raise our `advskew`. The other nodes must raise
+  // theirs first, or one of them could preempt the address.
   const {deadMs} = engine.config.timing;
   if (engine.nowMs < sinceMs + deadMs) return service.probes.planBy(sinceMs + deadMs);
   const answered = askPermit('start.part', new StartRequest(engine, service, new Reading(engine)));
@@ -34,6 +39,7 @@ export function claimElected(engine: Engine, service: ServiceRuntime): void {
   if (error !== null) notice(engine, 'warning', service, cause('part-failed', error.message));
 }
 
+/** Handles the result of that start action. */
 export function claimEnded(
   engine: Engine,
   service: ServiceRuntime,

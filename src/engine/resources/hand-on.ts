@@ -1,6 +1,11 @@
 /**
- * Passes a thing on to the service that has its section now. A service that runs on this node
- * adopts it. Otherwise this node stops the resource, unless others may stand on it.
+ * Transfers a resource from one service to another after a configuration change has moved it, for
+ * example when an IP address is moved to another service's file.
+ *
+ * A `Hold` says that this node still has the resource (the `thing`) up for the old service (the
+ * `holder`), while the new service (the `successor`) is waiting for it. If the new service runs on
+ * this node, it adopts the resource. Otherwise this node stops the resource, unless other resources
+ * may depend on it.
  */
 
 import {isRetired, meet, stopsAlone} from '../../config/service/as-started.ts';
@@ -17,6 +22,7 @@ import {isHandsOff} from '../service/moved-by-hand.ts';
 import {beginSide} from './resource-plans.ts';
 import {pauseAfter} from '../service/retry-pace.ts';
 
+/** Lets each held resource be adopted or stopped, if that is possible now. */
 export function handOn(engine: Engine): void {
   refreshHolds(engine);
   if (engine.holds.length === 0) return;
@@ -33,12 +39,15 @@ export function handOn(engine: Engine): void {
       successor.probes.isRunning ||
       successor.probe === null ||
       successor.probes.dueMs <= engine.nowMs;
-    if (!mayAdopt || !isProbing) stopFor(engine, holder, hold);
+    if (!mayAdopt || !isProbing) stopForSuccessor(engine, holder, hold);
   }
   refreshHolds(engine);
 }
 
-/** A removed service that keeps nothing counts as stopped, without a stop. */
+/**
+ * Passes the resource to the new service without stopping it, and returns true on success. A
+ * removed service that has nothing left afterwards counts as stopped, without running its stop.
+ */
 function adopt(
   engine: Engine,
   {rid, thing}: Hold,
@@ -59,7 +68,11 @@ function adopt(
   return true;
 }
 
-function stopFor(engine: Engine, holder: ServiceRuntime, hold: Hold): void {
+/**
+ * Stops a held resource so that the new service can start it. Failed stops are retried with
+ * backoff.
+ */
+function stopForSuccessor(engine: Engine, holder: ServiceRuntime, hold: Hold): void {
   const {rid, successor, thing, stops} = hold;
   const {resource} = itemOf(holder, rid)!;
   if (

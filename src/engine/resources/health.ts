@@ -1,7 +1,7 @@
 /**
  * Collects the faults that probes find. In a running service these are resources that are broken,
  * do not answer or do not work. In a stopped service they are resources that are still up. Each
- * fault becomes an alarm. This file does not start or stop anything. repair.ts does.
+ * fault becomes an alarm. This file does not start or stop anything, which is the job of repair.ts.
  */
 
 import {countsAtAll} from '../../failover/merge-probes.ts';
@@ -15,8 +15,8 @@ import {isSought} from '../service/moved-by-hand.ts';
 import type {Engine} from '../../state/state.ts';
 
 /**
- * An alarm is raised after this many consecutive probes without a clear result, over at least two
- * of its intervals. So a single late result causes no alarm.
+ * An alarm is raised after this many consecutive inconclusive probes, provided that they span at
+ * least two of the resource's check intervals. So a single late result causes no alarm.
  */
 export const unansweredProbes = 3;
 
@@ -25,7 +25,7 @@ export const unansweredProbes = 3;
  * action is running.
  */
 export function noteHealth(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
-  // The service is being repaired or stopped. The next probe shows the result.
+  // Do nothing while the service is being repaired or stopped. The next probe shows the result.
   if (service.plan !== null || service.side?.purpose === 'address') return;
   const mayBeMoved = isSought(engine, service, probe);
   service.faults = probe.resources.flatMap((seen) => {
@@ -81,6 +81,7 @@ function runsElsewhere({peers}: Engine, service: ServiceRuntime): boolean {
   return [...peers.values()].some((peer) => isAlive(peer) && claimsToRun(service, peer));
 }
 
+/** Returns how serious a fault is. A `note` may go away by itself, and raises no alarm. */
 function severityOf(
   engine: Engine,
   service: ServiceRuntime,
@@ -96,7 +97,8 @@ function severityOf(
   const isLost = seen?.lost === true;
   const isMended = isExcused(service, rid) || service.waiting?.reason === 'waiting-for-probe';
   if (kind === 'broken' && !isLost && isMended) return 'note';
-  // The operator who froze the service looks after it. But a freeze is no order to be down.
+  // Most faults of a frozen service are only warnings, because an operator is looking after it. A
+  // broken resource stays critical, because a freeze does not mean that the service should be down.
   const isFrozen = (freeze ?? engine.facts.frozen ?? engine.facts.clusterFrozen) !== null;
   const isMild = kind === 'impaired' || (isFrozen && kind !== 'broken');
   return isMild || idleBy === 'optional' ? 'warning' : 'critical';

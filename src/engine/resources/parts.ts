@@ -38,6 +38,7 @@ export type PartOutcome =
   | {readonly kind: 'refused'; readonly answer: Answer}
   | {readonly kind: 'first'; readonly rids: ReadonlySet<ResourceId>};
 
+/** Handles an operator's start, stop or restart of selected resources, as with `--rid`. */
 export function orderPart(
   engine: Engine,
   service: ServiceRuntime,
@@ -51,7 +52,7 @@ export function orderPart(
   const intent = {kind, epoch, count: 0, ...part} as const;
   const named = buildPlan(service.config, {
     ...intent,
-    force: force === true || leavesNoGap(service, command),
+    force: force === true || needsNoForce(service, command),
   });
   if (!named.ok) return refused(exitCodes.failed, textOf(named.error));
   const rids = named.value.steps.flatMap(({rid}) => withPrimary(service, rid, named.value));
@@ -68,32 +69,39 @@ export function orderPart(
         `${service.state} on this node`,
     );
   }
-  // A restart asks now too, so that it stops nothing that it could not start again.
+  // A restart checks the permit for its start now, so that it does not stop anything that it could
+  // not start again.
   const answered = verb === 'stop' ? null : permitFor(engine, service, rids);
   if (answered?.ok === false) {
     return refused(answered.exit, `${service.config.name}: ${answered.cause.detail}`);
   }
   const permit = kind === 'start' ? answered?.permit : undefined;
-  begin(engine, service, {kind, rids, verb, asked, permit});
+  beginPartAction(engine, service, {kind, rids, verb, asked, permit});
   return {kind: 'taken'};
 }
 
-/** An instance that is the primary is demoted before its stop, and promoted after its start. */
+/**
+ * Returns `rid`, plus the resource for its primary role if it is a promoted instance. Such an
+ * instance must be demoted before its stop, and promoted again after its start.
+ */
 function withPrimary(service: ServiceRuntime, rid: ResourceId, {steps}: ActionPlan): ResourceId[] {
   const primary = primaryRid(rid);
   const isPromoted = runsHere(service) && instanceOf(service.config, {rid: primary}) !== undefined;
   return isPromoted && steps.every((step) => step.rid !== primary) ? [rid, primary] : [rid];
 }
 
-/** True if the command selects only standby resources. Each node has its own of these. */
+/** Returns true if the command selects only standby resources, of which each node runs its own. */
 export function isOfStandby({config}: ServiceRuntime, {select}: PartCommand): boolean {
   if (select === undefined) return false;
   const plan = buildPlan(config, {kind: 'start', epoch: 0, count: 0, selection: select});
   return plan.ok && plan.value.steps.every(({standby}) => standby);
 }
 
-/** Standby resources need no `--force` if they come back, or if the file wants them gone. */
-function leavesNoGap(service: ServiceRuntime, {verb, select}: PartCommand): boolean {
+/**
+ * Returns true if the selected standby resources may be stopped without `--force`. That is the case
+ * if they are being restarted, or if the configuration no longer wants them to run.
+ */
+function needsNoForce(service: ServiceRuntime, {verb, select}: PartCommand): boolean {
   if (verb === 'start' || select === undefined) return false;
   const {config, inventory} = service;
   const plan = buildPlan(config, {
@@ -110,6 +118,7 @@ function leavesNoGap(service: ServiceRuntime, {verb, select}: PartCommand): bool
   return named.every((one) => one.standby && (verb === 'restart' || isUnwanted(one, wish)));
 }
 
+/** Asks the state machine for permission to start the resources `rids`. */
 function permitFor(
   engine: Engine,
   service: ServiceRuntime,
@@ -120,7 +129,7 @@ function permitFor(
   return askPermit(type, new StartRequest(engine, service, new Reading(engine)));
 }
 
-function begin(
+function beginPartAction(
   engine: Engine,
   service: ServiceRuntime,
   order: {
@@ -136,9 +145,10 @@ function begin(
   openOrder(engine, service, {...asked, verb: 'part', typed: verb, target: engine.node});
   if (!engine.orders.has(asked.id)) return;
   abortSide(engine, service);
-  // Nobody wants a standby to stay down because its restart has ended half way.
+  // The restart of a standby instance does not mark it as stopped by the operator, because it
+  // should come back automatically even if the restart is interrupted.
   const returns = verb === 'restart' && hasRoles(service.config) && !runsHere(service);
-  if (kind === 'stop' && !returns) hold(service, rids);
+  if (kind === 'stop' && !returns) markStoppedByOperator(service, rids);
   const why = cause('part-ordered', `${verb} of ${rids.join(', ')} by ${asked.actor}`);
   notice(engine, 'info', service, why);
   const next = verb === 'restart' ? 'start' : null;
@@ -149,7 +159,7 @@ function begin(
 /**
  * Marks the resources as stopped by an operator. This is saved before the first of them is stopped.
  */
-function hold(service: ServiceRuntime, rids: readonly ResourceId[]): void {
+function markStoppedByOperator(service: ServiceRuntime, rids: readonly ResourceId[]): void {
   const counts = runsHere(service) || service.state === 'UNKNOWN';
   for (const {rid, standby, neutral} of service.config.resources) {
     if (rids.includes(rid) && !neutral && (counts || standby)) service.held.add(rid);
@@ -172,6 +182,7 @@ function firstStart(service: ServiceRuntime, rids: readonly ResourceId[]): PartO
   return {kind: 'first', rids: new Set(rids)};
 }
 
+/** Handles the result of the action. For a restart, the end of the stop begins the start. */
 export function partEnded(
   engine: Engine,
   service: ServiceRuntime,
@@ -179,7 +190,8 @@ export function partEnded(
 ): void {
   const {rids, kind, order} = side;
   const isDone = outcome.kind === 'done';
-  // Nobody wants what a restart could not start to stay down, so the repairs take it from here.
+  // Clear the operator's stop after a restart even if the start failed. The operator wanted the
+  // resources to run, so the automatic repair takes over.
   const isRestart = order !== null && engine.orders.get(order.id)?.typed === 'restart';
   if ((isDone || isRestart) && kind === 'start') for (const rid of rids) service.held.delete(rid);
   const why = cause(isDone ? 'part-ordered' : 'part-failed', outcome.detail);

@@ -23,7 +23,8 @@ import {strayPrimary} from './stray-primary.ts';
 const retryMsMin = 30_000;
 const retryMsMax = 3_600_000;
 
-interface Debt {
+/** A stop action that some replicas need. With `stale`, it marks them as outdated. */
+interface NeededStop {
   readonly rids: readonly ResourceId[];
   readonly stale?: boolean;
   readonly why: Cause;
@@ -37,7 +38,7 @@ export function keepRest(engine: Engine, service: ServiceRuntime): void {
   const {probe, plan, side, probes} = service;
   if (probe === null || probes.isRunning || plan !== null || side !== null) return;
   const stray = strayPrimary(engine, service);
-  const debt = stray ?? adriftDebt(service) ?? severedDebt(engine, service);
+  const debt = stray ?? unconfiguredReplicas(service) ?? outdatedReplicas(engine, service);
   if (debt === null) {
     service.rest = null;
     return;
@@ -49,7 +50,10 @@ export function keepRest(engine: Engine, service: ServiceRuntime): void {
   if (error !== null) notice(engine, 'alarm', service, cause('rest-failed', error.message));
 }
 
-/** True if the pause after the last attempt is over. Then this counts as the next attempt. */
+/**
+ * Returns true if the backoff after the last attempt has passed, and then counts a new attempt.
+ * Otherwise schedules a probe for the end of the backoff.
+ */
 export function takeTurn(engine: Engine, service: ServiceRuntime): boolean {
   const {rest} = service;
   if (rest !== null && rest.nextMs > engine.nowMs) {
@@ -62,6 +66,7 @@ export function takeTurn(engine: Engine, service: ServiceRuntime): boolean {
   return true;
 }
 
+/** Handles the result of the action that `keepRest` began. */
 export function restEnded(
   engine: Engine,
   service: ServiceRuntime,
@@ -73,7 +78,8 @@ export function restEnded(
   if (!isDone && !side.aborted) notice(engine, 'alarm', service, why);
 }
 
-function adriftDebt(service: ServiceRuntime): Debt | null {
+/** Finds local replicas that are not set up for the passive role, for example after a boot. */
+function unconfiguredReplicas(service: ServiceRuntime): NeededStop | null {
   const rids = those(service, ({adrift}) => adrift === true);
   if (rids.length === 0) return null;
   const detail = `setting up ${rids.join(', ')} as a passive replica again`;
@@ -81,12 +87,12 @@ function adriftDebt(service: ServiceRuntime): Debt | null {
 }
 
 /**
- * Finds local replicas that are outdated: they are disconnected while the active node keeps
+ * Finds local replicas that are outdated, because they are disconnected while the active node keeps
  * writing. A replica also disconnects when the active node crashes, but then it misses no writes.
- * To rule out a crash, the active node must have been heard at least one dead time after the
- * disconnect was found.
+ * To rule out a crash, a heartbeat must have arrived from the active node at least one dead time
+ * after the disconnect was found.
  */
-function severedDebt(engine: Engine, service: ServiceRuntime): Debt | null {
+function outdatedReplicas(engine: Engine, service: ServiceRuntime): NeededStop | null {
   const rids = those(service, ({severed}) => severed === true);
   if (rids.length === 0) {
     service.severedMs = null;
@@ -109,6 +115,7 @@ function severedDebt(engine: Engine, service: ServiceRuntime): Debt | null {
   return {rids, stale: true, why: cause('copy-outdated', detail)};
 }
 
+/** Returns the enabled resources whose last probe result satisfies `isMeant`. */
 export function those(
   {probe, config}: ServiceRuntime,
   isMeant: (resource: ResourceProbe) => boolean,

@@ -1,7 +1,8 @@
 /**
- * Adds the addresses of a running service again that another program has removed, such as a manager
- * of the network. That is no failure: it counts as no restart, and touches no other resource. It
- * needs the permit of a repair. An address that can not be added again has failed (repair.ts).
+ * Restores the IP addresses of a running service after another program, such as NetworkManager, has
+ * removed them. This is not treated as a failure, so it does not count as a restart and touches no
+ * other resource. It does need the same permit as a repair. If an address cannot be added again, it
+ * is handled as a failed resource (repair.ts).
  */
 
 import type {ResourceId} from '../../base/common/ids.ts';
@@ -20,14 +21,23 @@ import {abortSide} from '../service/plans.ts';
 import {isWanted} from './dead-resources.ts';
 import {beginSide, endSide} from './resource-plans.ts';
 
-/** So many removals within this time raise an alarm. Each further one waits for the pause. */
-const restless = {count: 10, withinMs: 300_000, pauseMs: 5_000};
-/** Tries in a row that may fail: the manager may also remove the address in the middle of one. */
+/**
+ * The rate limit. `count` removals within `withinMs` raise an alarm, and from then on each
+ * restoration waits for `pauseMs`.
+ */
+const rateLimit = {count: 10, withinMs: 300_000, pauseMs: 5_000};
+/**
+ * The number of consecutive attempts that may fail. More than one is allowed, because the other
+ * program may remove the address again in the middle of an attempt.
+ */
 const triesMax = 3;
-/** The refusals that pass by themselves, and when to ask again. */
-const passing = {rules: ['peersProbed', 'entitled'], againMs: 1_000};
+/** The start rules whose refusal is only temporary, and the delay before the next attempt. */
+const temporaryRefusals = {rules: ['peersProbed', 'entitled'], againMs: 1_000};
 
-/** Called with each probe of a running service. True if no repair may begin now. */
+/**
+ * Restores the addresses that a probe of a running service has found missing. Returns true if that
+ * is in progress or pending, in which case the caller must not begin a repair.
+ */
 export function restoreAddresses(
   engine: Engine,
   service: ServiceRuntime,
@@ -42,16 +52,19 @@ export function restoreAddresses(
     service.probes.planBy(atMs);
     return true;
   };
-  const dueMs = isRestless(engine, service) ? removals.timesMs.at(-1)! + restless.pauseMs : 0;
+  const dueMs = isRemovedRepeatedly(engine, service)
+    ? removals.timesMs.at(-1)! + rateLimit.pauseMs
+    : 0;
   if (engine.nowMs < dueMs) return askAgain(dueMs);
-  if (engine.guard.doomed.has(config.name)) return askAgain(engine.nowMs + passing.againMs);
+  if (engine.guard.doomed.has(config.name))
+    return askAgain(engine.nowMs + temporaryRefusals.againMs);
   const request = new StartRequest(engine, service, new Reading(engine));
   const answered = askPermit('repair', request);
   if (!answered.ok) {
-    const isPassing = passing.rules.includes(request.refusal?.rule ?? '');
-    return isPassing && askAgain(engine.nowMs + passing.againMs);
+    const isPassing = temporaryRefusals.rules.includes(request.refusal?.rule ?? '');
+    return isPassing && askAgain(engine.nowMs + temporaryRefusals.againMs);
   }
-  removals.timesMs = [...removals.timesMs, engine.nowMs].slice(-restless.count);
+  removals.timesMs = [...removals.timesMs, engine.nowMs].slice(-rateLimit.count);
   for (const rid of rids) removals.seenUp.delete(rid);
   const why = cause('address-removed', `another program has removed ${rids.join(', ')}`);
   notice(engine, 'warning', service, why);
@@ -59,7 +72,10 @@ export function restoreAddresses(
   return beginSide(engine, service, {...order, permit: answered.permit}) === null;
 }
 
-/** An address that was never here has not been removed: a new one, or an optional one. */
+/**
+ * Returns the addresses that were up here and are now missing. An address that was never up, such
+ * as a newly configured or an optional one, has not been removed.
+ */
 function removedIn(service: ServiceRuntime, probe: ServiceProbe): readonly ResourceId[] {
   const {seenUp} = removalsOf(service);
   return service.config.resources.flatMap((resource) => {
@@ -73,12 +89,16 @@ function removedIn(service: ServiceRuntime, probe: ServiceProbe): readonly Resou
   });
 }
 
-/** The start may wait for its interface, and must not go on into a freeze. */
+/**
+ * Cancels a restoration if the service has stopped or was frozen. The action can run for a long
+ * time, because it waits for its network interface.
+ */
 export function tendRestoring(engine: Engine, service: ServiceRuntime): void {
   if (service.side?.purpose !== 'address') return;
   if (service.state !== 'STARTED' || frozenBy(engine, service) !== null) abortSide(engine, service);
 }
 
+/** Handles the result of a restoration, and counts it if it failed. */
 export function restoringEnded(
   engine: Engine,
   service: ServiceRuntime,
@@ -97,13 +117,14 @@ function removalsOf(service: ServiceRuntime): NonNullable<ServiceRuntime['remova
   return (service.removals ??= {timesMs: [], failed: 0, seenUp: new Set()});
 }
 
-function isRestless({nowMs}: Engine, {removals}: ServiceRuntime): boolean {
+function isRemovedRepeatedly({nowMs}: Engine, {removals}: ServiceRuntime): boolean {
   const timesMs = removals?.timesMs ?? [];
-  return timesMs.length === restless.count && nowMs - timesMs[0]! < restless.withinMs;
+  return timesMs.length === rateLimit.count && nowMs - timesMs[0]! < rateLimit.withinMs;
 }
 
+/** Returns an alarm if the service's addresses are being removed repeatedly. */
 export function removalAlarms(engine: Engine, service: ServiceRuntime): readonly Alarm[] {
-  if (service.state !== 'STARTED' || !isRestless(engine, service)) return [];
+  if (service.state !== 'STARTED' || !isRemovedRepeatedly(engine, service)) return [];
   const {name} = service.config;
   const text =
     `another program on ${engine.node} removes the addresses of ${name} again and again. ` +

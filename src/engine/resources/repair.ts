@@ -1,6 +1,10 @@
 /**
- * Repairs a running service if one of its resources has failed. The policy of the resource says how
- * often it is restarted on this node, and what follows then, for example a move to another node.
+ * Repairs a running service if one of its resources has failed. The resource's policy says how
+ * often it is restarted on this node, and what happens after that, for example a move to another
+ * node.
+ *
+ * A resource is *ailing* if its program is running but fails its check. Such a resource gets
+ * special treatment, because the cause may lie outside the program (service/ailing.ts).
  */
 
 import {isClusterWide, rivalriesOf} from '../../config/service/rivals.ts';
@@ -36,18 +40,19 @@ import {idleTexts, type RepairPolicy} from '../../config/service/repair-policy.t
 import {followersOf} from '../../failover/plan.ts';
 
 /**
- * How many times the resource may still be restarted here, and when the next restart is allowed.
+ * Returns how many times the resource may still be restarted here, and when the next restart is
+ * allowed.
  */
 export function restartsOf(
   engine: Engine,
   service: ServiceRuntime,
   rid: ResourceId,
-): Pick<Dead, 'policy' | 'count' | 'left' | 'dueMs'> {
-  return deadOne(engine, service, rid);
+): Pick<FailedResource, 'policy' | 'count' | 'left' | 'dueMs'> {
+  return repairStateOf(engine, service, rid);
 }
 
 export function countRestart(engine: Engine, service: ServiceRuntime, rid: ResourceId): void {
-  const {count} = deadOne(engine, service, rid);
+  const {count} = repairStateOf(engine, service, rid);
   const known = service.checks.get(rid);
   const hasFailed =
     isRunning(service) || known?.wasUp === true || service.restarts.get(rid)?.hasFailed === true;
@@ -61,21 +66,22 @@ export function countRestart(engine: Engine, service: ServiceRuntime, rid: Resou
  */
 const otherMs = 5_000;
 
-interface Dead {
+/** A failed resource, with its repair policy and its remaining restarts. */
+interface FailedResource {
   readonly rid: ResourceId;
   readonly policy: RepairPolicy;
-  /** The restarts that it has had, and those that are left. */
+  /** `count` is the number of restarts so far, and `left` the number that remain. */
   readonly count: number;
   readonly left: number;
   /** The time when the resource may be restarted again. */
   readonly dueMs: number;
   /**
    * True if the resource is up but does not work, such as a file system that has become read-only.
-   * Other resources depend on it, so it can not be restarted on its own. It is therefore treated as
+   * Other resources depend on it, so it cannot be restarted on its own. It is therefore treated as
    * having no restarts left.
    */
   readonly unfit?: true;
-  /** Set if its program runs, and only its check fails. */
+  /** Set if the resource's program is running, and only its check fails. */
   readonly ailing?: Ailing;
 }
 
@@ -107,7 +113,8 @@ export function onResourceDown(engine: Engine, service: ServiceRuntime, probe: S
     else waitFor(engine, service, why);
     return;
   }
-  // Neither here nor elsewhere could it start again, so it keeps what it has.
+  // Leave the service as it is while another service still holds one of its resources, because it
+  // could not be started again, either here or on another node.
   const held = heldThing({engine, service, reading: new Reading(engine)});
   if (held !== null) {
     service.probes.planBy(engine.nowMs + otherMs);
@@ -119,33 +126,40 @@ export function onResourceDown(engine: Engine, service: ServiceRuntime, probe: S
     service.waiting = cause('waiting-for-probe', `${detail}; ${awaited.cause.detail}`);
     return;
   }
-  const dead = deadOf(engine, service, probe);
-  const ailing = dead.filter((one) => isToLeave(service, one));
-  if (ailing.length === 0) answerFailure(engine, service, {dead, probe, detail});
-  else answerAiling(engine, service, {dead, probe, detail}, ailing);
+  const dead = failedResourcesOf(engine, service, probe);
+  const ailing = dead.filter((one) => wouldMoveForAiling(service, one));
+  if (ailing.length === 0) handleFailure(engine, service, {dead, probe, detail});
+  else handleAiling(engine, service, {dead, probe, detail}, ailing);
 }
 
-const wasTried = ({ailing}: Dead): boolean => ailing?.triedMs != null;
+const wasTried = ({ailing}: FailedResource): boolean => ailing?.triedMs != null;
 
-/** True if the service would leave this node for a program that runs. */
-function isToLeave({config}: ServiceRuntime, one: Dead): boolean {
+/**
+ * Returns true if the resource is ailing and restarts have not helped, so that the next step would
+ * be to move the service away.
+ */
+function wouldMoveForAiling({config}: ServiceRuntime, one: FailedResource): boolean {
   const {ailing, left, policy} = one;
   const moves = policy.idleBy === null && policy.actions[0] !== 'freezestop';
   const isSpent = left === 0 && moves && config.orchestrate === 'ha';
   return wasTried(one) || (ailing !== undefined && isSpent);
 }
 
-function answerAiling(
+/**
+ * Handles ailing resources. The service moves only if another node might do better, and otherwise
+ * stays here and is restarted occasionally.
+ */
+function handleAiling(
   engine: Engine,
   service: ServiceRuntime,
   failure: Failure,
-  ailing: readonly Dead[],
+  ailing: readonly FailedResource[],
 ): void {
   const {dead, detail} = failure;
   const rids = ailing.map(({rid}) => rid);
   const stay = reasonToStay(engine, service, rids);
   if (stay === null) {
-    if (!ailing.some(wasTried)) return answerFailure(engine, service, failure);
+    if (!ailing.some(wasTried)) return handleFailure(engine, service, failure);
     const text = `the restart on this node failed: ${detail}`;
     return takeAction(engine, service, {action: 'switch', fallback: null, detail: text});
   }
@@ -158,10 +172,11 @@ function answerAiling(
   );
   const why = cause(stay.isAsking ? 'waiting-for-probe' : 'check-fails', `${detail}; ${stay.why}`);
   if (due.length + others.length === 0) waitFor(engine, service, why);
-  else answerFailure(engine, service, {...failure, dead: [...others, ...due]});
+  else handleFailure(engine, service, {...failure, dead: [...others, ...due]});
 }
 
-function answerFailure(engine: Engine, service: ServiceRuntime, failure: Failure): void {
+/** Restarts the failed resources, or takes the policy's action if one has no restarts left. */
+function handleFailure(engine: Engine, service: ServiceRuntime, failure: Failure): void {
   const {dead, probe, detail} = failure;
   const spent = dead.filter(({left}) => left === 0);
   const given = spent.filter(({policy}) => policy.idleBy === null);
@@ -175,7 +190,8 @@ function answerFailure(engine: Engine, service: ServiceRuntime, failure: Failure
   }
   const tried = dead.filter(({left}) => left > 0);
   const idleBy = spent.find(({policy}) => isNeeded(policy))?.policy.idleBy;
-  // A restart that fails would move the service, and so would one on storage that does not work.
+  // Do not restart anything if a resource without restarts must stay failed, or if required storage
+  // does not work. The restart could fail, and a failed restart would move the service.
   const isStuck = spent.some(
     ({unfit, policy}) => policy.idleBy === 'monitor_action' || (unfit && isNeeded(policy)),
   );
@@ -187,7 +203,7 @@ function answerFailure(engine: Engine, service: ServiceRuntime, failure: Failure
 }
 
 interface Failure {
-  readonly dead: readonly Dead[];
+  readonly dead: readonly FailedResource[];
   readonly probe: ServiceProbe;
   readonly detail: string;
 }
@@ -195,8 +211,9 @@ interface Failure {
 /** Proposes the restart of the failed resources to the state machine. */
 function restart(engine: Engine, service: ServiceRuntime, failure: Failure): void {
   const {dead: tried, probe, detail} = failure;
-  // A service that this daemon only found running has no recorded proof. If it is down as a whole
-  // and needs one, it is stopped, and the usual rules decide where it starts.
+  // A service that this daemon merely found running was never proven to run only here. If it is
+  // completely down and its start would need such a proof, it is stopped instead of restarted, and
+  // the usual rules decide where it starts.
   const isUnproven = service.announcement.isFound && probe.state === 'down';
   const waitMs = Math.max(...tried.map((one) => one.dueMs)) - engine.nowMs;
   const early = no(
@@ -249,12 +266,14 @@ function restart(engine: Engine, service: ServiceRuntime, failure: Failure): voi
 const isNeeded = ({idleBy}: RepairPolicy): boolean => idleBy !== 'optional';
 
 /**
- * A restart also starts whatever else it finds down. It spares the resources whose own policy
- * decides: those that are slow to answer, and those that have failed and are not to be restarted.
+ * Returns the scope of a restart. `followers` are the resources that must be restarted together
+ * with the failed ones. A restart also starts anything else that it finds down, except for the
+ * `spared` resources, which are left to their own policy. Those are the ones whose check is slow,
+ * and the ones that have failed but are not to be restarted now.
  */
 function extentOf(
   service: ServiceRuntime,
-  tried: readonly Dead[],
+  tried: readonly FailedResource[],
 ): Record<'followers' | 'spared', readonly ResourceId[]> {
   const rids = tried.map(({rid}) => rid);
   const followers = followersOf(
@@ -271,7 +290,11 @@ function extentOf(
   return {followers, spared: spared.map(({rid}) => rid)};
 }
 
-/** If it waited instead, two broken rivals would wait for each other. */
+/**
+ * Returns true if the repair was refused because another service with the same resource is up on
+ * another node. This service is then stopped instead of waiting, because two broken services that
+ * share a resource would otherwise wait for each other.
+ */
 function isTakenByRival(engine: Engine, {service, refusal}: StartRequest): boolean {
   if (refusal?.rule !== 'unshared') return false;
   return [...rivalriesOf(engine.contests, service.config.name)].some(
@@ -285,13 +308,18 @@ const foundText =
   'this daemon found the service already running, and can not rule out that it also runs on ' +
   'another node';
 
-function deadOf(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): readonly Dead[] {
+/** Returns the failed resources in a probe, each with its remaining restarts. */
+function failedResourcesOf(
+  engine: Engine,
+  service: ServiceRuntime,
+  probe: ServiceProbe,
+): readonly FailedResource[] {
   const dead = deadIn(service, probe);
   // The probe found the service down, but named no failed resource. `all` stands for the whole
   // service.
-  if (dead.length === 0) return [deadOne(engine, service, resourceId('all'))];
+  if (dead.length === 0) return [repairStateOf(engine, service, resourceId('all'))];
   return dead.map((one) => {
-    const known = deadOne(engine, service, one.rid);
+    const known = repairStateOf(engine, service, one.rid);
     if (isUnfit(one)) return {...known, left: 0, unfit: true};
     if (one.ailing === true && isNeeded(known.policy) && !hasRoles(service.config)) {
       return {...known, ailing: noteAiling(engine, service, one.rid)};
@@ -302,7 +330,7 @@ function deadOf(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): r
   });
 }
 
-function deadOne({nowMs}: Engine, service: ServiceRuntime, rid: ResourceId): Dead {
+function repairStateOf({nowMs}: Engine, service: ServiceRuntime, rid: ResourceId): FailedResource {
   const policy = policyFor(service, rid);
   const known = service.restarts.get(rid);
   const hasExpired = policy.expireMs > 0 && nowMs - (known?.atMs ?? 0) >= policy.expireMs;
@@ -312,6 +340,7 @@ function deadOne({nowMs}: Engine, service: ServiceRuntime, rid: ResourceId): Dea
   return {rid, policy, count, left: Math.max(least, policy.restarts - count), dueMs};
 }
 
+/** Carries out `monitor_action` for a service whose resource has no restarts left. */
 function takeAction(
   engine: Engine,
   service: ServiceRuntime,
@@ -348,7 +377,7 @@ function freezeAndStop(engine: Engine, service: ServiceRuntime, why: Cause): voi
   persistChanged(engine, service);
 }
 
-/** Another living node that could run the service. Undefined if there is none. */
+/** Returns a reachable peer that could run the service, or undefined if there is none. */
 function successorOf(engine: Engine, service: ServiceRuntime): PeerRuntime | undefined {
   const hasCopy = ({name}: PeerRuntime): boolean =>
     !hasRoles(service.config) ||

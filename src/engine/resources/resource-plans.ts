@@ -1,7 +1,8 @@
 /**
- * Actions that start or stop only some resources of a service: a part that an operator has named,
- * the standby resources, or the replicas on a passive node. These actions do not change the
- * service's state. An action for the whole service has priority.
+ * Runs *side* actions, which start or stop only some resources of a service. Examples are the
+ * resources that an operator has named, the standby resources, and the replicas on a passive node.
+ * A side action does not change the service's state, and an action for the whole service has
+ * priority over it.
  */
 
 import {buildPlan} from '../../failover/plan.ts';
@@ -23,14 +24,14 @@ import {spareShared} from '../inventory/shared.ts';
 
 export interface SideOrder extends Pick<SidePlan, 'kind' | 'purpose' | 'rids' | 'order' | 'next'> {
   readonly why: Cause;
-  /** Needed for a start. */
+  /** The state machine's permission, which every start needs. */
   readonly permit?: Permit | undefined;
   /**
    * Only for a stop: true if another node writes data that does not reach this node. The stop then
    * marks the local replica as outdated.
    */
   readonly stale?: boolean;
-  /** Only for a start: those of `rids` that are stopped before it. */
+  /** Only for a start: the resources in `rids` that are stopped first, and so are restarted. */
   readonly followers?: readonly ResourceId[];
 }
 
@@ -109,7 +110,7 @@ export interface SideEnd {
   readonly why: Cause;
 }
 
-/** The standby resources that are not disabled. */
+/** Returns the standby resources that are not disabled. */
 export function standbyOf({config}: ServiceRuntime): readonly ResourceId[] {
   return config.resources.filter(({standby, disabled}) => standby && !disabled).map(({rid}) => rid);
 }

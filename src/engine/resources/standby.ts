@@ -1,9 +1,12 @@
 /**
  * Keeps resources with `standby = yes` up on the nodes that do not run the service. OpenSVC calls
  * them `standby` or `always_on`. They may be up on several nodes at once, so starting them needs no
- * proof. A resource that is down is started, with at least two attempts. After that, the pauses
- * grow as they do after a failed start of the service. They begin anew when an operator acts, or
- * when another node has started the service: a database replica may need a running primary.
+ * proof that another node is down.
+ *
+ * A standby resource that is down is started, with at least two attempts. After that, the pauses
+ * grow as they do after a failed start of the service. The backoff is reset when an operator acts,
+ * or when another node has started the service, because a database replica may need a running
+ * primary.
  */
 
 import type {PlanOutcome} from '../../failover/types.ts';
@@ -52,15 +55,21 @@ export function keepStandby(engine: Engine, service: ServiceRuntime): void {
 const wasUp = ({checks}: ServiceRuntime, rid: ResourceId): boolean =>
   checks.get(rid)?.wasUp === true;
 
-/** A first start is no repair. */
+/**
+ * Returns true if the resource has failed and its `on_fail` setting says not to repair it. That
+ * setting does not apply to a resource that has never been up, because its first start is no
+ * repair.
+ */
 function isIgnored(service: ServiceRuntime, rid: ResourceId): boolean {
   return wasUp(service, rid) && policyFor(service, rid).idleBy === 'on_fail';
 }
 
+/** Returns when the next attempt to start a standby resource is due. */
 function nextTryMs(engine: Engine, service: ServiceRuntime, rid: ResourceId): number {
   const {left, dueMs} = restartsOf(engine, service, rid);
   const known = service.restarts.get(rid);
-  // Its last start has left it running with a check that fails, so the next one would too.
+  // If the last start left the program running but failing its check, another start would probably
+  // do the same, so use the longest pause.
   const isVain = service.checks.get(rid)?.isAiling === true && !wasUp(service, rid);
   if (isVain && known !== undefined && !hasRoles(service.config)) {
     return known.atMs + (service.config.retry ?? retryDefaults).retryDelayMaxMs;
@@ -82,8 +91,8 @@ function followActive(
 ): void {
   const name = runnerOf(engine, service, ['STARTED', 'FROZEN_START']);
   const last = service.activePeer === null ? undefined : engine.peers.get(service.activePeer);
-  // If the node that ran the service is silent, it may still be running it. Keep `activePeer`, so
-  // that the node's return is not mistaken for a new start of the service.
+  // If the node that ran the service is unreachable, it may still be running it. Keep `activePeer`,
+  // so that the node's return is not mistaken for a new start of the service.
   if (name === null && last !== undefined && !isAlive(last)) return;
   if (name !== null && name !== service.activePeer)
     for (const rid of standby) service.restarts.delete(rid);
@@ -160,7 +169,8 @@ function leaveRunning(
  */
 export function forceStandby(engine: Engine, service: ServiceRuntime): void {
   for (const rid of standbyOf(service)) service.held.add(rid);
-  // The freeze keeps a promotable instance down. It comes back with the service, on every node.
+  // A promotable instance is not marked as stopped by the operator, because the freeze already
+  // keeps it down. It then starts again on every node when the service does.
   for (const {rid, part} of service.config.resources) {
     if (part !== 'instance' || service.freeze === null) continue;
     service.held.delete(rid);

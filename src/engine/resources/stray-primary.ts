@@ -1,6 +1,10 @@
 /**
- * An instance may be found promoted on a node that does not own the service: by hand, or because
- * the system has started it at a boot. It is demoted, unless an operator works under a freeze.
+ * Demotes a *stray primary*, which is an instance of a promotable resource that is found promoted
+ * on a node that does not own the service. Somebody may have promoted it by hand, or the operating
+ * system may have started it at boot. Nothing is demoted during a freeze.
+ *
+ * A promotable resource consists of two parts, each with its own probe: the `instance`, which runs
+ * on every node, and the `primary`, which is up where that instance is promoted.
  */
 
 import type {ResourceId} from '../../base/common/ids.ts';
@@ -15,6 +19,7 @@ import {cause, notice} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 
+/** Returns the last probe results of the service's resources that are of the given part. */
 export function probesOfPart(
   {probe, config}: ServiceRuntime,
   part: Part,
@@ -24,7 +29,7 @@ export function probesOfPart(
     .flatMap(({rid}) => probe?.resources.find((one) => one.rid === rid) ?? []);
 }
 
-/** For a service that does not run here. Null if nothing is to be demoted. */
+/** Returns the stray primaries of a service that does not run here, or null if there are none. */
 export function strayPrimary(
   engine: Engine,
   service: ServiceRuntime,
@@ -38,8 +43,9 @@ export function strayPrimary(
 }
 
 /**
- * For the first probes of a daemon. Returns true if the probe is dealt with. The only primary of
- * the cluster is adopted as any running service is.
+ * Handles a stray primary in the first probes after the daemon has started. Returns true if it is
+ * being stopped, or if the decision must wait for the peers' first heartbeats. If it is the only
+ * primary in the cluster, it is left to be adopted like any other running service.
  */
 export function takeStray(engine: Engine, service: ServiceRuntime): boolean {
   const stray = strayPrimary(engine, service);

@@ -1,7 +1,11 @@
 /**
- * A service that the guard has suspended at the end of its lease (docs/safety.md). It is UNKNOWN
- * meanwhile: other nodes neither start it nor count it as running, and it is not probed. It is
- * resumed with a permit, or killed and stopped.
+ * Handles a service that the guard process has suspended because this node's lease expired
+ * (docs/safety.md). The service's processes are paused and its IP addresses are removed.
+ *
+ * While it is suspended, the service has the state UNKNOWN, so other nodes neither start it nor
+ * count it as running, and it is not probed. It is resumed if the state machine permits that, which
+ * requires that no other node can have run it. If a takeover has happened or cannot be ruled out,
+ * it is killed and stopped.
  */
 
 import type {Cause, ServiceState} from '../../base/common/words.ts';
@@ -21,14 +25,18 @@ import {abortPlan, abortSide, probeAnew} from '../service/plans.ts';
 const suspendable: readonly ServiceState[] = ['STARTING', 'STARTED', 'FROZEN_START', 'UNKNOWN'];
 const resumed = cause('guard-resumed', 'the same processes run again');
 
-/** Called before each other decision about the service. True if it is suspended. */
+/**
+ * Resumes or ends a suspended service when that is possible. Returns true if the service is still
+ * suspended. Called before any other decision about the service.
+ */
 export function tendSuspension(engine: Engine, service: ServiceRuntime, reading: Reading): boolean {
   const {lease, state, plan, failed, interrupted} = service;
   const {suspension} = lease;
   if (suspension !== null && state === 'STOP_FAILED') return endAfterFailedStop(engine, service);
-  // The guard may have suspended what a stop was about to end. It lets go in this turn.
+  // The guard may have suspended a service that was already stopping. Nothing needs to be done for
+  // it here, because the stop ends the suspension.
   if (suspension === null || !suspendable.includes(state)) return false;
-  if (suspension.endedBy !== null) return tidyUp(engine, service, suspension.endedBy);
+  if (suspension.endedBy !== null) return cleanUpAfterKill(engine, service, suspension.endedBy);
   if (suspension.givenUpBy !== undefined) return true;
   if (state === 'STARTING' || (plan ?? failed ?? interrupted) !== null) {
     const why = cause('lease-lost', 'the lease has ended in the middle of an action');
@@ -41,7 +49,8 @@ export function tendSuspension(engine: Engine, service: ServiceRuntime, reading:
   service.waiting = why;
   service.probes.planAt(null);
   service.waitUntilMs = engine.nowMs + engine.config.timing.beatMs;
-  // A new guard can thaw nothing before the drivers have said what.
+  // Wait until the drivers have told the guard which processes belong to the service, because a
+  // newly started guard cannot resume them before that.
   if (service.side !== null || !engine.guard.measured.has(service.config.name)) return true;
   const request = new StartRequest(engine, service, reading);
   const permit = sendResume(request, resumed);
@@ -54,8 +63,9 @@ export function tendSuspension(engine: Engine, service: ServiceRuntime, reading:
 }
 
 /**
- * For a new daemon that finds a leased service frozen, and knows of no suspension: the guard has
- * died, and could leave no note. Nobody would thaw it. Returns true if it is stopped.
+ * Stops a service whose processes a new daemon finds paused, although it knows of no suspension.
+ * This happens if the guard died before it could record the suspension, and nothing would ever
+ * resume the processes. Returns true if a stop has begun.
  */
 export function stopForgotten(
   engine: Engine,
@@ -72,13 +82,19 @@ export function stopForgotten(
   return true;
 }
 
-/** Gives the suspension up. Returns true if the service stays suspended until the guard acts. */
+/**
+ * Ends a suspension by killing the service. Returns true if the service stays suspended until the
+ * guard has killed it.
+ */
 export function killSuspended(engine: Engine, service: ServiceRuntime, why: Cause): boolean {
   const end = cause(why.reason, `${why.detail}; the suspended processes are killed`);
   return service.freeze === null ? stop(engine, service, end) : killOnly(engine, service, end);
 }
 
-/** No command runs in a freeze. The guard kills the processes, and the stop is owed. */
+/**
+ * Has the guard kill the processes without running the stop commands. This is used during a freeze,
+ * in which no commands may run, and after a failed stop. The stop commands run later.
+ */
 function killOnly(engine: Engine, service: ServiceRuntime, why: Cause): true {
   notice(engine, 'alarm', service, why);
   service.lease.giveUp(why);
@@ -87,7 +103,10 @@ function killOnly(engine: Engine, service: ServiceRuntime, why: Cause): true {
   return true;
 }
 
-/** What has failed to stop is not resumed. Once it is killed, it is probed and stopped again. */
+/**
+ * Ends the suspension of a service whose stop has failed. Such a service is never resumed. It is
+ * killed, and then probed and stopped again.
+ */
 function endAfterFailedStop(engine: Engine, service: ServiceRuntime): false {
   const {endedBy, givenUpBy} = service.lease.suspension!;
   if (endedBy !== null) {
@@ -101,7 +120,10 @@ function endAfterFailedStop(engine: Engine, service: ServiceRuntime): false {
   return false;
 }
 
-/** The guard thaws the processes with its next order, and a start brings the addresses back. */
+/**
+ * Resumes a suspended service. The guard lets the processes continue when it gets its next update,
+ * and a start action adds the IP addresses again.
+ */
 function resume(engine: Engine, service: ServiceRuntime, permit: Permit): false {
   service.lease.endSuspension();
   engine.guard.resumed.add(service.config.name);
@@ -118,7 +140,10 @@ function resume(engine: Engine, service: ServiceRuntime, permit: Permit): false 
   return false;
 }
 
-/** An address that has not come back is repaired like any other. */
+/**
+ * Handles the result of adding the addresses. An address that is still missing is later repaired
+ * like any other failed resource.
+ */
 export function resumeEnded(
   engine: Engine,
   service: ServiceRuntime,
@@ -129,8 +154,11 @@ export function resumeEnded(
   if (outcome.kind !== 'done') notice(engine, 'warning', service, why);
 }
 
-/** The guard has killed the processes. In a freeze only a probe follows. */
-function tidyUp(engine: Engine, service: ServiceRuntime, why: Cause): false {
+/**
+ * Cleans up after the guard has killed the processes, by running the stop commands. During a
+ * freeze, the service is only probed.
+ */
+function cleanUpAfterKill(engine: Engine, service: ServiceRuntime, why: Cause): false {
   service.lease.endSuspension();
   persistChanged(engine, service);
   if (service.freeze !== null) probeAnew(engine, service);
@@ -138,7 +166,10 @@ function tidyUp(engine: Engine, service: ServiceRuntime, why: Cause): false {
   return false;
 }
 
-/** The stop commands wait until the guard has killed the processes: see `beginStop`. */
+/**
+ * Requests a stop, after which the service may start again. The stop commands wait until the guard
+ * has killed the processes (see `beginStop`).
+ */
 function stop(engine: Engine, service: ServiceRuntime, why: Cause): false {
   notice(engine, 'alarm', service, why);
   service.resumes = true;

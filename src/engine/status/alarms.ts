@@ -1,6 +1,6 @@
 /**
  * Raises and clears alarms. An alarm lasts as long as its cause, and lists commands that an
- * operator can type. The journal records when each alarm begins and ends.
+ * operator can run. The journal records when each alarm begins and ends.
  */
 
 import {whyStaysOff} from '../proof/switch-on.ts';
@@ -35,8 +35,9 @@ import {successorsOf, restartAlarm} from './inventory-view.ts';
 
 const ofResources = [healthAlarms, roleAlarms, removalAlarms];
 
+/** Recomputes all alarms, and records those that have begun or ended. */
 export function refreshAlarms(engine: Engine): void {
-  const standing = standingAlarms(engine);
+  const standing = currentAlarms(engine);
   for (const key of engine.alarms.keys()) {
     if (!standing.has(key)) lower(engine, key);
   }
@@ -48,7 +49,7 @@ export function refreshAlarms(engine: Engine): void {
   }
 }
 
-/** The current alarms with their ages, for the status. */
+/** Returns the current alarms with their ages, for the status. */
 export function standingViews(engine: Engine): readonly AlarmView[] {
   return [...engine.alarms]
     .filter(([key, alarm]) => !isOver(engine, key, alarm))
@@ -56,8 +57,9 @@ export function standingViews(engine: Engine): readonly AlarmView[] {
 }
 
 /**
- * Alarms are lowered at the next heartbeat. Until then these would contradict the states of the
- * nodes and services beside them, or a command that has just answered.
+ * Returns true if an alarm's cause has already ended. Alarms are cleared only at the next
+ * heartbeat, so until then the status hides those that would contradict the node and service states
+ * that it shows, or the reply to a command that has just finished.
  */
 function isOver(engine: Engine, key: string, {code, service}: Alarm): boolean {
   if (isOfAbsence(code)) {
@@ -103,7 +105,7 @@ function notify(
  * Finds all current alarms. This runs at every heartbeat for all services, so it must be fast for a
  * healthy service.
  */
-function standingAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
+function currentAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
   const standing = new Map<string, Alarm>();
   if (engine.duplicateNode)
     standing.set(
@@ -166,9 +168,9 @@ function standingAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
 }
 
 /**
- * Returns the arbiter's alarm, or null. If etcd does not respond, the alarm is raised after half of
- * the lease time, so that a single lost response does not cause one. Any other fault raises the
- * alarm at once.
+ * Returns the alarm for the witness (`arbiter`), or null. If it does not respond, the alarm is
+ * raised after half of the lease time, so that a single lost response does not cause one. Any other
+ * fault raises the alarm at once.
  */
 function arbiterAlarm(engine: Engine): Alarm | null {
   const {arbiter, config, nowMs} = engine;
@@ -243,7 +245,10 @@ function addOfService(standing: Map<string, Alarm>, engine: Engine, service: Ser
   }
 }
 
-/** Of two rivals the later name has the alarm. */
+/**
+ * Adds the alarm for two services that are configured with the same resource. Only the service
+ * whose name sorts later gets it, so that it appears once.
+ */
 function addOfRivals(standing: Map<string, Alarm>, engine: Engine, {config}: ServiceRuntime): void {
   const {name} = config;
   if (!engine.contests.has(name)) return;
@@ -261,7 +266,8 @@ function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRunti
     const text = `${turnedAwayText(peer)}; nothing is started here`;
     const remedies = ['systemctl disable --now ha', `ha join ${peer.name}`];
     standing.set(`skew/${peer.name}`, alarmOf('CONFIG_SKEW', text, remedies));
-    // It is silent only to this node, and must not be confirmed dead.
+    // Skip the other alarms. A peer that rejects this node is unreachable only from here, so the
+    // operator must not be advised to confirm it dead.
     return;
   }
   if (alive ? !agreesOnFiles(engine, peer) : peer.state === 'silent' && peer.isSkewed) {
@@ -287,8 +293,8 @@ function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRunti
     const alarm = alarmOf('DISK_NOT_SHARED', text, ['ha hb']);
     standing.set(`still/${peer.name}/${id}`, {...alarm, node: peer.name, part: id});
   }
-  // The node has announced its maintenance, so its silence causes no alarm before the end of the
-  // announced time.
+  // A node that has announced maintenance causes no alarm for being unreachable until the announced
+  // time has passed.
   if (peer.keepingUntilMs !== null && engine.nowMs < peer.keepingUntilMs) return;
   addOfFence(standing, peer);
   const staysOff = whyStaysOff(engine, peer);
@@ -304,7 +310,7 @@ function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRunti
       alarmOf('PEER_SILENT', text, ['ha hb', `ha confirm-dead ${peer.name} --i-have-checked`]),
     );
   }
-  // Reports lost links to a node that is still heard.
+  // Report failed links to a node that is still reachable.
   if (peer.state !== 'degraded') return;
   const seen = healthOf(engine, peer);
   if (!seen.some((one) => isToBlame(one, seen))) return;
@@ -338,7 +344,10 @@ function addOfFence(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): v
   }
 }
 
-/** A device that fails its test raises the alarm even if another proof replaces it. */
+/**
+ * Adds an alarm for each fence device that fails its test, even if a takeover could use another
+ * proof, such as a lease.
+ */
 function addOfTests(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): void {
   for (const {last} of fence.power.tests) {
     if (last === null || last.check.word === 'ready') continue;
@@ -350,10 +359,9 @@ function addOfTests(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): v
 }
 
 /**
- * The alarm for a service that runs here although clients can not reach it. If the service can not
- * move to another node, the alarm says why. If a move is scheduled, the alarm does not say so:
- * other nodes show a copy of the alarm's text, and that copy would be wrong if the move were
- * cancelled.
+ * Returns the alarm for a service that runs here although clients cannot reach it. If the service
+ * cannot move to another node, the alarm says why. If a move is scheduled, the alarm does not say
+ * so, because other nodes show a copy of its text, which would be wrong if the move were cancelled.
  */
 function reachAlarm({node}: Engine, {state, reach, config}: ServiceRuntime): Alarm | null {
   if (reach.word !== 'unreachable' || !isUpState(state)) return null;
@@ -364,8 +372,8 @@ function reachAlarm({node}: Engine, {state, reach, config}: ServiceRuntime): Ala
 }
 
 /**
- * The alarm DOWN comes after this many dead times, when no takeover can still be in progress. Many
- * causes of an outage raise no other alarm, for example a frozen node or a missing proof.
+ * The alarm DOWN is raised after this many dead times, when no takeover can still be in progress.
+ * It is needed because many causes of an outage, such as a frozen node, raise no other alarm.
  */
 const patienceDeads = 6;
 
@@ -379,13 +387,13 @@ function downAlarm(engine: Engine, service: ServiceRuntime): Alarm | null {
     return null;
   }
   service.downSinceMs ??= engine.nowMs;
-  // While it or a service that it needs is being started, no new alarm begins. One that exists
-  // continues.
+  // Do not raise a new alarm while the service, or one that it needs, is being started. An alarm
+  // that already exists continues.
   if (!absences.some((code) => engine.alarms.has(downKey(service, code)))) {
-    if (neededBy(engine, service).some((one) => isComing(engine, one)))
+    if (dependenciesOf(engine, service).some((one) => isBeingStarted(engine, one)))
       service.downSinceMs = engine.nowMs;
     const isOld = engine.nowMs - service.downSinceMs >= patienceDeads * engine.config.timing.deadMs;
-    if (!isOld || isComing(engine, service)) return null;
+    if (!isOld || isBeingStarted(engine, service)) return null;
   }
   const {name} = service.config;
   const {detail} = whyDown(service);
@@ -393,15 +401,21 @@ function downAlarm(engine: Engine, service: ServiceRuntime): Alarm | null {
   return {...alarmOf(absenceOf(engine, service), text, [`ha explain ${name}`]), service: name};
 }
 
-/** Before a promotion, an instance may have to be started as a standby. */
-function isComing(engine: Engine, service: ServiceRuntime): boolean {
+/**
+ * Returns true if the service is being started on some node. That includes the wait before a
+ * promotion, during which an instance may first have to be started as a standby.
+ */
+function isBeingStarted(engine: Engine, service: ServiceRuntime): boolean {
   const {state, ready, waiting} = service;
   if (ready.election !== undefined && waiting?.reason === 'waiting-for-probe') return true;
   return isStarting(state) || isElsewhere(engine, service, isStarting);
 }
 
-/** Its parents and partners, and theirs. */
-function neededBy({byName}: Engine, service: ServiceRuntime): readonly ServiceRuntime[] {
+/**
+ * Returns the services that this one needs, directly or indirectly, through `parents` or
+ * `hard_affinity`.
+ */
+function dependenciesOf({byName}: Engine, service: ServiceRuntime): readonly ServiceRuntime[] {
   const all = new Set([service]);
   for (const {config} of all) {
     for (const one of needsOf(config).flatMap((name) => byName.get(name) ?? [])) all.add(one);
@@ -409,21 +423,28 @@ function neededBy({byName}: Engine, service: ServiceRuntime): readonly ServiceRu
   return [...all].slice(1);
 }
 
+/** Returns true if the service should be running, but no reachable node may be running it. */
 function isMissed(engine: Engine, service: ServiceRuntime): boolean {
-  if (runs(service.state) || !isMeant(engine, service) || isElsewhere(engine, service, runs))
+  if (
+    runs(service.state) ||
+    !isExpectedToRun(engine, service) ||
+    isElsewhere(engine, service, runs)
+  )
     return false;
-  // During the announced maintenance of its node it runs there without a daemon.
+  // A service is not missing during its node's announced maintenance, because it keeps running
+  // there without a daemon.
   const unheard = unheardRunners(engine, service);
   return !unheard.some(({keepingUntilMs}) => engine.nowMs < (keepingUntilMs ?? -Infinity));
 }
 
+/** Returns NOT_KNOWN if an unreachable node may be running the service, and otherwise DOWN. */
 function absenceOf(engine: Engine, service: ServiceRuntime): (typeof absences)[number] {
   return unheardRunners(engine, service).length > 0 ? 'NOT_KNOWN' : 'DOWN';
 }
 
 const downKey = ({config}: ServiceRuntime, code: string): string => `${code}/${config.name}`;
 
-/** Why the service does not start. */
+/** Returns why the service does not start. */
 function whyDown(service: ServiceRuntime): Cause {
   return service.waiting ?? service.cause;
 }
@@ -432,7 +453,7 @@ function whyDown(service: ServiceRuntime): Cause {
  * True if the service is expected to run, so that an outage deserves an alarm. False if an operator
  * has stopped or frozen the service, or has yet to start it.
  */
-function isMeant({standing}: Engine, {freeze, config, epoch}: ServiceRuntime): boolean {
+function isExpectedToRun({standing}: Engine, {freeze, config, epoch}: ServiceRuntime): boolean {
   if (config.flex?.target === 0 || config.removed === true) return false;
   if (freeze !== null) return false;
   if (config.orchestrate === 'ha') return true;

@@ -1,4 +1,7 @@
-/** What the status says of a change of the configuration that is not in force yet. */
+/**
+ * Describes, for the status, a configuration change that has been proposed but is not active yet. A
+ * new configuration becomes active only when all nodes have agreed to it.
+ */
 
 import {alarmOf} from '../../base/common/problem-codes.ts';
 import {awaited} from '../change/agreement.ts';
@@ -13,7 +16,10 @@ export function proposalView(engine: Engine): Pick<EngineView, 'proposal'> {
   return {proposal: {digest: proposal.config.digest, awaited: awaited(engine, proposal)}};
 }
 
-/** It is not journalled: every change passes through this state, and has its own records. */
+/**
+ * Returns the alarm CONFIG_PENDING if a change is waiting for some node. The alarm is not written
+ * to the journal, because every change passes through this state and has its own records.
+ */
 export function pendingAlarms(engine: Engine): readonly AlarmView[] {
   const {change, peers, node, nowMs, config} = engine;
   const {proposal} = change;
@@ -41,7 +47,7 @@ export function pendingAlarms(engine: Engine): readonly AlarmView[] {
   ];
 }
 
-/** Says for whom the new configuration waits, and why. */
+/** Returns a message that says which nodes the new configuration is waiting for, and why. */
 export function waitText(nodes: readonly Awaited[]): string {
   const lacks: Readonly<Record<Awaited['why'], string>> = {
     files: 'has not loaded the same files',
@@ -59,7 +65,10 @@ function remedyOf({node, why}: Awaited): string {
   return why === 'files' ? 'ha apply' : 'ha hb';
 }
 
-/** True if the peer has our configuration, or one of us is just putting the other's in force. */
+/**
+ * Returns true if the peer has our configuration, or if one of the two nodes is just about to
+ * activate the other's.
+ */
 export function agreesOnFiles(
   {config, change}: Engine,
   {configReport: word}: PeerRuntime,

@@ -1,4 +1,11 @@
-/** Whether each copy of a service is complete, and which is the newest. No decision reads it. */
+/**
+ * Rates the replicas (*copies*) of a service for the status: whether each one has all confirmed
+ * writes, and which one is the newest. The result is only displayed, and no decision depends on it.
+ *
+ * The main input is the replication `record`, which names the last primary (the `writer`) and the
+ * replicas that have its writes (base/common/copy-record.ts). A replica's `reach` is its position
+ * in the replication stream, such as a WAL position.
+ */
 
 import {lackText} from '../../base/common/copy-readiness.ts';
 import {isComplete, type CopyRecord} from '../../base/common/copy-record.ts';
@@ -10,33 +17,33 @@ import type {CopyState} from '../../state/view.ts';
 export interface CopyFacts {
   readonly record: CopyRecord | null;
   readonly kind: CopyKind;
-  /** Why a newer record may exist. Null if none can. */
+  /** The reason why a newer record may exist on another node, or null if none can. */
   readonly doubt: string | null;
-  /** True if two nodes have written in one epoch, so that no position says which has more. */
+  /** True if two nodes were primary in the same epoch, so that positions cannot be compared. */
   readonly isDisputed: boolean;
   /** The nodes whose saved state was lost or restored. */
   readonly unsure: readonly NodeName[];
-  /** The node that has started the service last. It only counts without a record. */
+  /** The node that last started the service. It is used only if there is no record. */
   readonly owner: NodeName | null;
-  /** The living node that runs the service. */
+  /** The reachable node that runs the service, if any. */
   readonly active: NodeName | null;
   readonly nodes: readonly NodeName[];
-  /** Those that get their data from the node of the writer, and not from its array. */
+  /** The nodes that get their data from the primary's node, rather than through a storage array. */
   readonly receivers: readonly NodeName[];
-  /** What the resources of each living node have answered. */
+  /** The readiness check results of each reachable node. */
   readonly checks: ReadonlyMap<NodeName, readonly AgedCheck[]>;
-  /** See `isComplete`. */
+  /** The replication position that each node has reported for a promotion. See `isComplete`. */
   readonly positions: ReadonlyMap<NodeName, number>;
 }
 
-/** What a node has measured of its own copy. */
+/** What a node has measured about its own replica. */
 interface Measured {
   readonly flaw: string | null;
-  /** True if each resource says that it lacks nothing. */
+  /** True if every resource reports that it is missing no data. */
   readonly hasAll: boolean;
   readonly reach: Reach | undefined;
   readonly bytes: number;
-  /** The age of its data. 0 if it is not known. */
+  /** The age of the replica's data in ms, or 0 if it is not known. */
   readonly ms: number;
 }
 
@@ -47,9 +54,13 @@ interface Copy extends Measured, Pick<CopyState, 'word' | 'why'> {
   readonly score: number | undefined;
 }
 
-/** Two receivers of one transfer report ages that differ by up to this. */
+/**
+ * Ages that differ by at most this many ms count as equal, because two receivers of the same
+ * transfer can report slightly different ages.
+ */
 const sameAgeMs = 2_000;
 
+/** Returns the state of each node's replica. */
 export function compareCopies(facts: CopyFacts): ReadonlyMap<NodeName, CopyState> {
   const {record, nodes, checks, active, owner, positions} = facts;
   const measured = new Map(nodes.map((node) => [node, measure(checks.get(node) ?? [])]));
@@ -63,11 +74,11 @@ export function compareCopies(facts: CopyFacts): ReadonlyMap<NodeName, CopyState
       isUnsure,
       score,
       ...measured.get(node)!,
-      ...judge(facts, node, measured),
+      ...rateReplica(facts, node, measured),
     };
   });
   const living = active === null ? copies.filter(({node}) => checks.has(node)) : [];
-  const lead = facts.isDisputed ? () => null : leadOf;
+  const lead = facts.isDisputed ? () => null : compareFreshness;
   const viewOf = (own: Copy): CopyState => {
     const {word, why} = own;
     if (word === 'complete') return {word, why, lacks: {}, newer: [], uncompared: []};
@@ -87,7 +98,10 @@ export function compareCopies(facts: CopyFacts): ReadonlyMap<NodeName, CopyState
   return new Map(copies.map((own) => [own.node, viewOf(own)]));
 }
 
-/** Of several resources the worst counts. Their positions can not be added. */
+/**
+ * Combines the checks of one node's resources, taking the worst result. A position is used only if
+ * exactly one resource reports one, because positions of different resources cannot be combined.
+ */
 function measure(checks: readonly AgedCheck[]): Measured {
   const flawed = checks.find(({copy}) => copy?.isDiverged === true || copy?.isWhole === false);
   const reaches = checks.flatMap(({reach}) => reach ?? []);
@@ -107,7 +121,8 @@ function measure(checks: readonly AgedCheck[]): Measured {
 
 type Judged = Pick<CopyState, 'word' | 'why'>;
 
-function judge(
+/** Rates the replica on one node, and gives the reason for the rating. */
+function rateReplica(
   facts: CopyFacts,
   node: NodeName,
   measured: ReadonlyMap<NodeName, Measured>,
@@ -127,7 +142,8 @@ function judge(
   if (unsure.includes(node)) {
     return {word: 'unknown', why: 'the saved state of its node was lost or restored'};
   }
-  // Each node must come to the same word, also the one that has forgotten what it wrote.
+  // If the last primary has lost its state, rate every replica as unknown. All nodes must show the
+  // same rating, including the one that has forgotten what it wrote.
   if (active === null && unsure.includes(writer)) {
     return {word: 'unknown', why: `${writer} wrote last, and has lost its saved state`};
   }
@@ -137,7 +153,8 @@ function judge(
     return {word: 'unknown', why: `it wrote last, but ${further} has more, as after a restore`};
   }
   if (kind === 'awaited' || kind === 'mirror') return byQuorum(facts, record, node);
-  // The last check of an array may be older than the last writes of a node that is gone.
+  // A storage array's last check counts only while the primary is reachable, because it may be
+  // older than the last writes of a node that is gone.
   const isCurrent = facts.receivers.includes(node) || facts.checks.has(writer);
   if (kind === 'scheduled' && hasAll && isCurrent) {
     return {word: 'complete', why: `it has all writes of ${writer}`};
@@ -145,6 +162,7 @@ function judge(
   return {word: 'asynchronous', why: `it may lack the last writes of ${writer}`};
 }
 
+/** Rates a synchronous replica by the quorum in the record. */
 function byQuorum({active, positions}: CopyFacts, record: CopyRecord, node: NodeName): Judged {
   const {writer, copies, acks} = record;
   if (isComplete(record, node, positions)) {
@@ -157,18 +175,22 @@ function byQuorum({active, positions}: CopyFacts, record: CopyRecord, node: Node
   return {word: 'unknown', why: `${why}, and it is not known how far ${unsent.join(' or ')} is`};
 }
 
-/** Positive if `one` is newer, 0 if they are alike, and null if that is not known. */
-function leadOf(one: Copy, other: Copy): number | null {
+/**
+ * Compares two replicas. Returns a positive number if `one` is newer, a negative one if it is
+ * older, 0 if they are equal, and null if that is not known.
+ */
+function compareFreshness(one: Copy, other: Copy): number | null {
   const by = (holds: (copy: Copy) => boolean): number => Number(holds(one)) - Number(holds(other));
   const sure = by(({word}) => word === 'complete') || by(({flaw}) => flaw === null);
   if (sure !== 0) return sure;
   const far = byReach(one.reach, other.reach);
   if (far !== null) return far;
-  // The age of a position says when somebody wrote, and not what the copy has.
+  // Compare ages only if neither replica has a position. The age of a position says when the last
+  // write happened, and not how much data the replica has.
   if (one.ms > 0 && other.ms > 0 && (one.reach ?? other.reach) === undefined) {
     return Math.abs(other.ms - one.ms) <= sameAgeMs ? 0 : other.ms - one.ms;
   }
-  // A reinstalled node may have an empty copy, whatever the record and its agent say.
+  // A reinstalled node may have an empty replica, whatever the record and its agent say.
   if (one.isUnsure || other.isUnsure) return null;
   const scored =
     one.score === undefined || other.score === undefined ? null : one.score - other.score;

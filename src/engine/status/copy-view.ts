@@ -1,4 +1,8 @@
-/** Collects what this node knows about the copies of a service, for the status. */
+/**
+ * Collects what this node knows about the replicas (*copies*) of a service, so that
+ * compare-copies.ts can rate them for the status. The replication `record` names the last primary
+ * (the `writer`) and the replicas that have its writes.
+ */
 
 import {isRival} from '../../base/common/copy-record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
@@ -15,7 +19,7 @@ import {isRoleCheck} from './role-view.ts';
 
 const none: ReadonlyMap<NodeName, CopyState> = new Map();
 
-/** `active` is the node that runs the service. */
+/** Returns the state of each node's replica. `active` is the node that runs the service, if any. */
 export function copyStates(
   engine: Engine,
   service: ServiceRuntime,
@@ -61,14 +65,17 @@ export function copyStates(
   });
 }
 
-/** Why a node that is not heard may have made a newer record, or may yet make one. */
+/**
+ * Returns why one of the unreachable nodes `gone` may have created a newer record, or may yet
+ * create one. Returns null if none can.
+ */
 function newerRecord(question: Question, gone: readonly PeerRuntime[]): string | null {
   const {replica, verdicts} = question.service;
   const writer = gone.find(({name}) => name === replica.record?.writer);
   if (writer && !isOff(writer) && verdicts.get(writer.name)?.verdict.decision !== 'take') {
     return `${writer.name} is silent, and may still write`;
   }
-  // What follows the colon is advice.
+  // Keep only the reason, and cut off the advice that follows the colon.
   return unheardOf(question, gone)?.cause.detail.split(': ')[0] ?? null;
 }
 

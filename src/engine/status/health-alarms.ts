@@ -16,7 +16,9 @@ interface KindOfAlarm {
     readonly service: string;
     readonly node: string;
     readonly rids: string;
-    /** The commands that restart these resources. None if that would be refused, or be in vain. */
+    /**
+     * The commands that restart these resources. Empty if a restart would be refused or useless.
+     */
     readonly restart: readonly string[];
   }) => readonly string[];
 }
@@ -48,8 +50,9 @@ const kinds: readonly KindOfAlarm[] = [
   },
 ];
 
+/** Returns the alarms for the resource faults of a service on this node. */
 export function healthAlarms(engine: Engine, service: ServiceRuntime): readonly Alarm[] {
-  const seen = service.faults.filter((one) => one.severity !== 'note' && isNow(service, one));
+  const seen = service.faults.filter((one) => one.severity !== 'note' && isRelevant(service, one));
   if (seen.length === 0) return [];
   const frozen = (service.freeze ?? engine.facts.frozen ?? engine.facts.clusterFrozen) !== null;
   return kinds.flatMap(({kind, code, says, commands}) => {
@@ -69,7 +72,10 @@ export function healthAlarms(engine: Engine, service: ServiceRuntime): readonly 
   });
 }
 
-/** What the instance of a promotable resource says about itself, in either role. */
+/**
+ * Returns the alarms that the local instance of a promotable resource reports about itself, as a
+ * primary or as a standby. An example is commits that are waiting for a synchronous standby.
+ */
 export function roleAlarms(
   {node}: Engine,
   {probe, state, config}: ServiceRuntime,
@@ -97,7 +103,7 @@ export function roleAlarms(
  * that should be down) is relevant while the service is stopped. All other faults are relevant
  * while the service runs. In the state UNKNOWN, every fault is relevant.
  */
-function isNow({state}: ServiceRuntime, {kind}: ResourceFault): boolean {
+function isRelevant({state}: ServiceRuntime, {kind}: ResourceFault): boolean {
   if (state === 'UNKNOWN') return true;
   return kind === 'stray'
     ? atRest.includes(state)

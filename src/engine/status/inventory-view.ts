@@ -1,4 +1,11 @@
-/** Says what runs here otherwise than it is wanted, and what ends that. */
+/**
+ * Describes, for the status, the resources that run on this node with settings that differ from the
+ * current configuration, and what the operator can do about them.
+ *
+ * Each node keeps an *inventory* of the resources that it has started, with the settings that it
+ * used. A *hold* is a resource that is still up for one service (the `holder`) although the
+ * configuration now gives it to another (the `successor` or `heir`).
+ */
 
 import {alarmOf, type Alarm} from '../../base/common/problem-codes.ts';
 import {isAlive} from '../../state/peer.ts';
@@ -7,7 +14,10 @@ import type {Engine} from '../../state/state.ts';
 import type {OlderView, ServiceView} from '../../state/view.ts';
 import {commandsToRenew, differingRids} from '../inventory/differences.ts';
 
-/** Also lists the sections that can not be used before such a resource has ended. */
+/**
+ * Returns the service's resources that run with outdated settings. The list also includes new
+ * resources that cannot start until such a resource has stopped.
+ */
 export function olderViews(engine: Engine, service: ServiceRuntime): readonly OlderView[] {
   return service.config.resources.flatMap(({rid, older}) => {
     if (older === undefined) return [];
@@ -31,7 +41,9 @@ const details: Readonly<Record<OlderView['why'], string>> = {
   taken: 'waits for the stop of a resource with old settings, which has what it needs',
 };
 
-/** The services that wait for a thing of this one. */
+/**
+ * Returns the services that are waiting for this one to release a resource, or the resource `rid`.
+ */
 export function successorsOf(
   {holds}: Engine,
   {config}: ServiceRuntime,
@@ -41,7 +53,11 @@ export function successorsOf(
   return [...new Set(own.map(({successor}) => successor))];
 }
 
-/** What a silent node holds may end with its lease, and a port is in the way on one node only. */
+/**
+ * Returns which node and service still hold a resource that this service needs. Two kinds of hold
+ * are left out: one on an unreachable node, which may end with that node's lease, and one on a
+ * port, which blocks only a single node.
+ */
 export function heldByView(
   {holds, facts, peers, node: here}: Engine,
   {config: {name}}: ServiceRuntime,
@@ -54,7 +70,10 @@ export function heldByView(
   return other === undefined ? {} : {heldBy: {node: other.node, holder: other.holder ?? null}};
 }
 
-/** Null while a plan runs, because that may be the restart. */
+/**
+ * Returns the alarm RESTART_PENDING if changed settings need a restart to take effect. Returns null
+ * while a stop is running, because that stop may be part of the restart.
+ */
 export function restartAlarm(engine: Engine, service: ServiceRuntime): Alarm | null {
   const {config, probe, plan, side} = service;
   const rids = differingRids(service);
@@ -73,7 +92,8 @@ export function restartAlarm(engine: Engine, service: ServiceRuntime): Alarm | n
   const text = `${name} needs a restart on ${engine.node}: ${what}`;
   const alarm = {...alarmOf('RESTART_PENDING', text, remedies), service: name};
   if (successorsOf(engine, service).length === 0) return alarm;
-  // Two services that wait for each other can not be restarted one after the other.
+  // If this service is also waiting for a resource, suggest a stop instead. Two services that wait
+  // for each other cannot be restarted one after the other.
   const isWaiting = (engine.facts.holds ?? []).some(({heir}) => heir === name);
   const isStuck = isWaiting || engine.holds.some(({successor}) => successor === name);
   return {...alarm, severity: 'critical', ...(isStuck && {remedies: [`ha stop ${name}`]})};

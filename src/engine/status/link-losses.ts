@@ -1,29 +1,36 @@
 /**
- * Tells a failed link from a failed node. When a node loses its power, its acknowledgements and its
- * links time out one after the other. A link is to blame only if the node was heard after that.
+ * Distinguishes a failed link from a failed node, for the status and the alarms. When a node loses
+ * power, its acknowledgements and its links time out one after the other, which at first looks like
+ * a link failure. A link is therefore blamed only if a heartbeat has arrived from the node since.
  */
 
 import type {LinkHealth} from '../../heartbeat/link-track.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import {heardAgeMs, type Engine} from '../../state/state.ts';
 
+/** Returns the health of each link and heartbeat disk with respect to one peer. */
 export function healthOf({media, peerView, nowMs}: Engine, {name}: PeerRuntime): LinkHealth[] {
   return media.map(({id}) => peerView.health(name, id, nowMs));
 }
 
-/** True if the link has failed, and a heartbeat has arrived on one of `all` since. */
+/**
+ * Returns true if the link has failed, and a heartbeat has since arrived on one of the links `all`.
+ */
 export function isToBlame({lostMs}: LinkHealth, all: readonly LinkHealth[]): boolean {
   return lostMs !== null && all.some(({lastMs}) => lastMs !== null && lastMs > lostMs);
 }
 
-/** True if a link has timed out, and the next heartbeat will show whether the node lives. */
+/**
+ * Returns true if a link has timed out, and only the next heartbeat will show whether the peer is
+ * still alive.
+ */
 export function isInDoubt(engine: Engine, peer: PeerRuntime): boolean {
   if (peer.state !== 'degraded') return false;
   const all = healthOf(engine, peer);
   return all.some((one) => one.lostMs !== null && !isToBlame(one, all));
 }
 
-/** True if that heartbeat should have come by now. */
+/** Returns true if the peer is in doubt, and its next heartbeat should have arrived by now. */
 export function isOverdue(engine: Engine, peer: PeerRuntime): boolean {
   const {beatMs, delayMs} = engine.config.timing;
   return isInDoubt(engine, peer) && (heardAgeMs(engine, peer) ?? 0) > beatMs + delayMs;

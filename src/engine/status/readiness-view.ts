@@ -1,4 +1,10 @@
-/** The readiness of each node for a service, as the status shows it. */
+/**
+ * Describes, for the status, whether each passive node is ready to take a service over.
+ *
+ * Readiness has two aspects. `startWord` says whether the node could start the service. `word` also
+ * considers whether it could do so after a failure of the active node, which requires a proof, such
+ * as a working fence device or lease.
+ */
 
 import type {NodeName} from '../../base/common/ids.ts';
 import {holdsMove, weakestOf, type AgedCheck} from '../../base/common/readiness.ts';
@@ -13,7 +19,10 @@ import {claimOf, type Engine} from '../../state/state.ts';
 import type {InstanceView} from '../../state/view.ts';
 import {isRoleCheck} from './role-view.ts';
 
-/** Checks that have all passed are only listed `inFull`, to keep a large status small. */
+/**
+ * Returns the readiness of `node`. If all its checks have passed, they are listed only with
+ * `inFull`, to keep the status of a large cluster small.
+ */
 export function readinessView(
   engine: Engine,
   service: ServiceRuntime,
@@ -24,7 +33,7 @@ export function readinessView(
   const claim = readyOn(engine, service, node);
   if (claim === null || state === undefined || isActiveHere({state})) return {};
   if (service.config.nodes.length < 2 || (peer !== undefined && !isAlive(peer))) return {};
-  // The other nodes have forgotten a removed service, so their last word about it is stale.
+  // The other nodes have forgotten a removed service, so their last reports on it are stale.
   if (service.config.removed === true) return {};
   const startWord = claim.word;
   const isUnproven =
@@ -42,7 +51,8 @@ export function readinessView(
     heard === undefined
       ? [...startChecks(engine, service), ...proofChecks(engine, service)]
       : heardChecks(heard, engine.nowMs).filter((one) => !isRoleCheck(one));
-  // A proof that fails does not count if another one replaces it. Only that node knows for sure.
+  // A failed check of one proof does not count if another proof can replace it. Only the node
+  // itself knows that for sure, so for a peer it is inferred from the peer's report.
   const isCopy = checks.some(({isMendedByMove}) => isMendedByMove === true);
   const proofsCount = peer === undefined ? isUnproven : isHindered && !isCopy;
   const counted = checks.filter(({isProof}) => proofsCount || isProof !== true);
@@ -53,7 +63,10 @@ export function readinessView(
   return {readiness: {word, startWord, ...age, why, checks}};
 }
 
-/** A copy that is ready may still lack something, which the metrics show. */
+/**
+ * Returns this node's checks of its replicas. They are always included, because a replica that is
+ * ready may still lag, and the metrics show that lag.
+ */
 function ownCopies({nowMs}: Engine, {ready}: ServiceRuntime): readonly AgedCheck[] {
   return [...ready.answers.values()]
     .filter(({check}) => check.copy !== undefined)

@@ -1,4 +1,7 @@
-/** What has failed how often on this node, and what the next failure leads to. */
+/**
+ * Returns, for the status, the resources that have recently failed on this node. Each entry has the
+ * number of failed checks and restarts, and says what the next failure will lead to.
+ */
 
 import type {RepairView} from '../../state/view.ts';
 import {restartsOf} from '../resources/repair.ts';
@@ -14,7 +17,8 @@ export function repairViews(engine: Engine, service: ServiceRuntime): readonly R
     const hasFailed = known?.hasFailed === true || (failures > 0 && (runs || wasUp));
     if (!hasFailed || !(runs || standby) || service.held.has(rid)) return [];
     const {policy, count, left} = restartsOf(engine, service, rid);
-    // Where the service does not run, a standby resource is started again and again.
+    // Two cases are restarted without limit: a program that runs but fails its check and has no
+    // better node, and a standby resource on a passive node.
     const stays = service.waiting?.reason === 'check-fails' && service.ailing.has(rid);
     const isRetried = stays || (!runs && policy.idleBy !== 'on_fail');
     const wellMs = engine.nowMs - (known?.wellSinceMs ?? engine.nowMs);

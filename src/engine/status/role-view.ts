@@ -1,6 +1,7 @@
 /**
- * The role of each node in a service with a promotable resource. A node reads its own from its last
- * probe, and sends it to the others with its readiness checks.
+ * Determines, for the status, whether each node is the primary or a standby of a service with a
+ * promotable resource. A node reads its own role from its last probe, and sends it to the others as
+ * an additional entry among its readiness checks.
  */
 
 import type {AgedCheck} from '../../base/common/readiness.ts';
@@ -14,12 +15,15 @@ import type {Engine} from '../../state/state.ts';
 import type {InstanceView, RoleView} from '../../state/view.ts';
 
 const about = 'role';
-/** The checks are fetched every few seconds. Older ones say nothing about now. */
+/** The age at which a peer's reported role is stale. Its checks are fetched every few seconds. */
 const reportAgeMsMax = 15_000;
 
 export const isRoleCheck = (check: AgedCheck): boolean => check.about === about;
 
-/** Its word is `n/a`, so it counts for no decision. */
+/**
+ * Returns the readiness entry that carries this node's role. Its result is `n/a`, so it influences
+ * no decision.
+ */
 export function roleChecks(service: ServiceRuntime): readonly AgedCheck[] {
   if (!hasRoles(service.config)) return [];
   const {word, lag} = ownRole(service);
@@ -27,6 +31,7 @@ export function roleChecks(service: ServiceRuntime): readonly AgedCheck[] {
   return [{about, word: 'n/a', detail: word, ageMs: 0, ...copy}];
 }
 
+/** Returns the role of the service's instance on one node. */
 export function roleView(
   engine: Engine,
   service: ServiceRuntime,
@@ -40,7 +45,9 @@ export function roleView(
   return {role: ownRole(service)};
 }
 
-/** Of several instances on one node, the one that lags most counts. */
+/**
+ * Returns this node's role. If it has several standby instances, the one that lags most is shown.
+ */
 function ownRole(service: ServiceRuntime): RoleView {
   const word = ownWord(service);
   const {archive} = service.probe?.resources.find((one) => one.replica?.archive)?.replica ?? {};
@@ -64,7 +71,7 @@ function ownWord({state, sinceMs, probe, probeAtMs, config}: ServiceRuntime): Ro
   const areAll = (part: Part, wanted: 'up' | 'down'): boolean =>
     probesOf(part).every((one) => one?.state === wanted);
   const isCurrent = (probeAtMs ?? -Infinity) >= sinceMs;
-  // The start has probed each resource itself.
+  // There has been no probe since the start, but the start itself has verified each resource.
   if (isUpState(state) && !isCurrent) return 'primary';
   if (probesOf('instance').some((one) => one !== undefined && isDead(one))) return 'down';
   if (!areAll('instance', 'up')) return 'unknown';
@@ -72,6 +79,7 @@ function ownWord({state, sinceMs, probe, probeAtMs, config}: ServiceRuntime): Ro
   return isCurrent && areAll('primary', 'up') ? 'primary' : 'unknown';
 }
 
+/** Returns a peer's role from its recent report, or else infers the role from its heartbeats. */
 function peerRole(
   {nowMs}: Engine,
   {ready}: ServiceRuntime,
@@ -88,7 +96,8 @@ function peerRole(
   if (role === 'primary' || role === 'down') return {word: role};
   if (role !== undefined) return {word: 'unknown'};
   if (isUpState(state)) return {word: 'primary'};
-  // A node whose instance is down says neither of these in its heartbeats.
+  // A peer that reports `ready` or `behind` must have a running standby, because a node whose
+  // instance is down reports neither.
   const isUp = heard?.claim.word === 'ready' || heard?.claim.word === 'behind';
   return isUp ? {word: 'standby', lag: null} : {word: 'unknown'};
 }

@@ -1,6 +1,10 @@
 /**
- * Shows what would happen if the node that runs a service failed now, and which proof a takeover
- * would have. A passive node knows that from its own tests. The active node is told by the others.
+ * Forecasts, for the status, what would happen if the node that runs a service failed now: whether
+ * a takeover is possible, on which proof (such as fencing or an expired lease) it would rest, and
+ * how long it would take.
+ *
+ * A passive node knows this from its own tests of its `Means`, that is, of its disks, witness and
+ * fence devices. The active node relies on what the passive nodes report.
  */
 
 import {proofRank} from '../../judge/types.ts';
@@ -32,6 +36,7 @@ interface Forecast {
   readonly damping: Damping | null;
 }
 
+/** Returns the forecast for the cluster as a whole, which is the worst case over all services. */
 export function takeoverView(engine: Engine): TakeoverView {
   if (engine.facts.clusterFrozen !== null || engine.leaving !== 'no') return impossible;
   const fencing = new Map(
@@ -63,6 +68,9 @@ export function takeoverView(engine: Engine): TakeoverView {
   };
 }
 
+/**
+ * Returns why a service that normally fails over would not do so now, if there is such a reason.
+ */
 export function noTakeoverView(
   engine: Engine,
   service: ServiceRuntime,
@@ -73,7 +81,10 @@ export function noTakeoverView(
   return lacksSuccessor(engine, service) ? {noTakeover: 'no-copy'} : {};
 }
 
-/** A node whose own copy is never awaited speaks for the other site. */
+/**
+ * Returns true if no replica could take over without losing data. On a node at the other site,
+ * whose own replica is never synchronous, the answer is about the replicas at the primary's site.
+ */
 function lacksSuccessor({node}: Engine, service: ServiceRuntime): boolean {
   return isUnawaited(service, node) ? service.replica.record!.acks === 0 : lacksCopy(service);
 }
@@ -90,7 +101,7 @@ function usualMs({takeover, damping}: Forecast): number {
   return (takeover.usualMs ?? 0) + (damping?.leftMs ?? 0);
 }
 
-/** The fencing of the peer by this node, and that of this node by the peer. */
+/** The times for fencing in both directions: the peer by this node, and this node by the peer. */
 type Fencings = readonly [FenceTimes, FenceTimes];
 
 function fencingWith(engine: Engine, peer: PeerRuntime): Fencings {
@@ -107,14 +118,20 @@ interface Known {
   readonly fencing: ReadonlyMap<PeerRuntime, Fencings>;
 }
 
-/** True if a takeover would lose the writes since the last copy, and only an operator may do so. */
+/**
+ * Returns true if a takeover would lose the writes since the last transfer, and therefore needs an
+ * operator's command.
+ */
 function needsOrder({config}: ServiceRuntime): boolean {
   return config.resources.some(
     (one) => traitsOf(one).needsOrder?.(one) === true && !one.disabled && !one.optional,
   );
 }
 
-/** True if a third node is silent, and waiting brings no proof that it is out. */
+/**
+ * Returns true if a takeover is blocked by an unreachable third node, and waiting will not produce
+ * a proof that this third node does not run the service.
+ */
 function isHeldBack(engine: Engine, service: ServiceRuntime, reading: Reading): boolean {
   const {nodes} = service.config;
   if (nodes.length < 3) return false;
@@ -123,7 +140,7 @@ function isHeldBack(engine: Engine, service: ServiceRuntime, reading: Reading): 
   );
 }
 
-/** Null if no node could take the service over. */
+/** Returns the forecast for one service, or null if no node could take it over. */
 function forecastOf(engine: Engine, service: ServiceRuntime, known: Known): Forecast | null {
   const {config} = service;
   const last = lastOwner(engine, service);
@@ -146,7 +163,8 @@ function forecastOf(engine: Engine, service: ServiceRuntime, known: Known): Fore
     ? null
     : takeoverWith(engine, config, {means, unguarded, unwatched, fencing, isShort});
   const reported = reportedUnproved(service, peers);
-  // What the active node can prove about the others does not help when it has failed.
+  // If every passive peer reports that it lacks a proof, no takeover is possible. The active node's
+  // own means do not help, because it is the one that would have failed.
   if (isActiveHere(service) && reported.length > 0 && reported.every(Boolean)) return null;
   if (own === null || (owner !== undefined && needsMove(engine, service))) {
     const takeover = takeoverWith(engine, config, {means: allMeans, unguarded, fencing, isShort});
@@ -174,6 +192,7 @@ function dampingOf(delays: Damping['delays'], of: string, leftMs: number): Dampi
   return leftMs > 0 ? {delays, of, leftMs} : null;
 }
 
+/** Returns the means that are available against all of the peers. */
 function common(all: readonly Means[]): Means {
   return {
     isConnected: all.every(({isConnected}) => isConnected),
@@ -184,7 +203,10 @@ function common(all: readonly Means[]): Means {
   };
 }
 
-/** What each passive peer says of its proofs. They say nothing while the service runs nowhere. */
+/**
+ * Returns, for each passive peer, whether it reports that it lacks a proof for a takeover. The list
+ * is empty while the service runs nowhere, because the peers do not report that then.
+ */
 function reportedUnproved(
   service: ServiceRuntime,
   peers: readonly PeerRuntime[],
@@ -197,9 +219,9 @@ function reportedUnproved(
 }
 
 /**
- * False if the service never moves automatically: `orchestrate` is not `ha`, the main site has no
- * second node for it, or it last ran at the disaster site. A clone needs no takeover to go on,
- * unless it may have only one instance.
+ * Returns false if the service never moves automatically, because `orchestrate` is not `ha`, the
+ * main site has no second node for it, or it last ran at the disaster site. It also returns false
+ * for a clone that may have several instances, which survives a failure without a takeover.
  */
 function movesByItself(engine: Engine, service: ServiceRuntime): boolean {
   const {config} = service;

@@ -1,4 +1,7 @@
-/** Whether a silent node may run a service. It serves the status and the alarms, and no start. */
+/**
+ * Determines whether an unreachable (`silent`) node may still be running a service. The result is
+ * used only for the status and the alarms, and never to permit a start.
+ */
 
 import {proofRank} from '../../base/common/proof.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
@@ -7,25 +10,29 @@ import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, heardAgeMs, type Engine} from '../../state/state.ts';
 
-/** True for a silent node of which it is known that it does not run the service. */
+/** Returns true if the peer is unreachable, but is known not to run the service. */
 export function isOut(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   if (peer.state !== 'silent') return false;
   const {name, serviceClass, flex} = service.config;
   const owner = flex === undefined ? lastOwner(engine, service) : null;
-  // It can not have taken the service over: it has no daemon, or has not heard of the failure.
+  // The peer cannot have taken the service over if it has no daemon (after `--keep`), or if the
+  // start failed here and the peer has not learned of that failure.
   const isLeftHere =
     owner === engine.node && service.state === 'START_FAILED' && heardAgeMs(engine, peer) !== null;
   if (isLeftHere || (peer.keepingUntilMs !== null && (owner ?? peer.name) !== peer.name))
     return true;
   const {decision, cause, proof} = new Reading(engine).judged(peer, name, serviceClass).verdict;
-  // Mere silence permits some takeovers, but the clients may still reach that node.
+  // A verdict that permits a takeover is not enough by itself. Some classes are taken over merely
+  // because heartbeats are missing, while clients may still reach the peer, so the proof is checked
+  // too.
   const isProved = decision === 'take' || cause.reason === 'manual-takeover';
-  // What has withstood a stop may also outlive the lease.
+  // An expired lease (P2) normally suffices. But a service that has survived a stop may also
+  // outlive the lease, so it requires at least a watchdog reset (P3).
   const needed = claimOf(service, peer)?.state === 'STOP_FAILED' ? 'P3' : 'P2';
   return isProved && proofRank(proof) >= proofRank(needed);
 }
 
-/** The silent nodes that may run the service. */
+/** Returns the unreachable nodes that may be running the service. */
 export function unheardRunners(engine: Engine, service: ServiceRuntime): readonly PeerRuntime[] {
   return service.config.nodes
     .flatMap((node) => engine.peers.get(node) ?? [])

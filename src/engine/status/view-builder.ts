@@ -1,4 +1,7 @@
-/** Creates the status data of the engine (view.ts). */
+/**
+ * Builds the engine's status as plain data, for `ha status` and the other readers. The types are in
+ * state/view.ts. If `about` names a service, only that service is included.
+ */
 
 import {repairViews} from './repair-view.ts';
 import {isUpState, needsOf, placementSummary} from '../placement/relations.ts';
@@ -93,6 +96,7 @@ export function buildView(engine: Engine, about?: ServiceName): EngineView {
   };
 }
 
+/** Returns the stored directives, such as freezes, for a service or (with null) for the cluster. */
 function orderViews({standing, config}: Engine, service: ServiceName | null): readonly OrderView[] {
   return ordersAbout(standing.record, service)
     .filter(({node}) => node === undefined || config.nodes.includes(node))
@@ -114,6 +118,9 @@ function guardView(engine: Engine): Pick<EngineView, 'guard'> {
   return {guard: {state, detail, pid, replacedCount, resetFault, ...risks, last}};
 }
 
+/**
+ * Returns the deadline at which the guard process would suspend or end the service, if it has one.
+ */
 function holdView(engine: Engine, service: ServiceRuntime): Pick<LocalInstanceView, 'hold'> {
   const endMs = engine.guard.deadlines.get(service.config.name);
   if (endMs === undefined) return {};
@@ -191,7 +198,10 @@ function peerNodeView(engine: Engine, peer: PeerRuntime): NodeView {
   };
 }
 
-/** What an absent node reported last may have been lifted since. */
+/**
+ * Returns whether a peer is frozen or drained. For an unreachable peer the stored directives are
+ * used, because a freeze or drain that it last reported may have been lifted since.
+ */
 function modesOf(engine: Engine, peer: PeerRuntime): Pick<NodeView, 'frozen' | 'drained'> {
   const {standing} = engine;
   const isKnown = peer.incarnation !== 0 && hasOrdersOf(standing, peer.name);
@@ -212,7 +222,8 @@ function mediumView(engine: Engine, medium: MediumRuntime): MediumView {
       const health = engine.peerView.health(peer.name, medium.id, nowMs);
       const {rx, tx, state, ageMs, deadMs} = health;
       const link = {node: peer.name, rx, tx, state, ageMs, deadMs};
-      // Only a later heartbeat on this very link shows that its other direction works.
+      // Show a link as working in only one direction only if a later heartbeat has arrived on this
+      // very link. Until then its state is unknown, because the peer may simply have died.
       if (state !== 'degraded' || isToBlame(health, [health])) return link;
       return {...link, tx: tx === 'down' ? 'unknown' : tx, state: 'unknown'};
     }),
@@ -240,6 +251,9 @@ function labelOf(engine: Engine, medium: MediumRuntime): string {
   return `${disk?.device.get(engine.node) ?? '-'}:${disk?.slotBlock.get(engine.node) ?? 0}`;
 }
 
+/**
+ * Returns the status of one service on all its nodes. `inFull` adds the checks that have passed.
+ */
 export function serviceView(engine: Engine, service: ServiceRuntime, inFull = false): ServiceView {
   const plain = service.config.nodes.map((node) => instanceView(engine, service, node));
   const running = plain.find((instance) => isUpState(instance.state));
@@ -276,7 +290,10 @@ export function serviceView(engine: Engine, service: ServiceRuntime, inFull = fa
   };
 }
 
-/** A clone has no owner, and is `up` only with its number of instances. */
+/**
+ * Returns the status fields of a clone. A clone has no owner, and is `up` only if it has the wanted
+ * number of instances.
+ */
 function cloneView(engine: Engine, service: ServiceRuntime): Partial<ServiceView> {
   const {flex, nodes} = service.config;
   if (flex === undefined) return {};
@@ -312,7 +329,7 @@ function instanceView(engine: Engine, service: ServiceRuntime, node: NodeName): 
   const reported = service.ready.heard.get(node)?.claim;
   const saysUnwell =
     reported?.isUnwell ?? (reported?.hasFailed === true && isUpState(claim?.state ?? 'UNKNOWN'));
-  // If a node is silent, its last report may be outdated. So the state is shown as unknown.
+  // If a node is unreachable, its last report may be outdated, so the state is shown as unknown.
   const current = peer.state === 'alive' || peer.state === 'degraded' || peer.state === 'left';
   return {
     node,
@@ -367,7 +384,10 @@ function stepLimit({progress, config}: ServiceRuntime): Pick<LocalInstanceView, 
   return {stepLimitMs: progress.action === 'start' ? resource.startMs : resource.stopMs};
 }
 
-/** A node whose acknowledgements have ended may be deaf, or dead. */
+/**
+ * Returns why the service is waiting. If a peer has stopped acknowledging our heartbeats, it may
+ * have a one-way link or be dead, so no link is blamed until its next heartbeat decides that.
+ */
 function knownWait(engine: Engine, {waiting, config}: ServiceRuntime): Cause | null {
   if (waiting?.reason !== 'one-way') return waiting;
   const peer = config.nodes
@@ -377,7 +397,10 @@ function knownWait(engine: Engine, {waiting, config}: ServiceRuntime): Cause | n
   return cause('peer-silent-briefly', `waiting for the next heartbeat of ${peer.name}`);
 }
 
-/** A planned move goes on waiting when the operator no longer does. */
+/**
+ * Returns the reason if a switchover is still waiting for its target to become ready. It is shown
+ * in the status because the switchover continues even after the operator's command has returned.
+ */
 function moveWait({preparing}: Engine, {ready}: ServiceRuntime): Cause | null {
   const move = ready.asks ? preparing?.find(({shown}) => shown !== '') : undefined;
   if (move === undefined) return null;
@@ -399,7 +422,7 @@ function faultViews({nowMs}: Engine, {faults}: ServiceRuntime): readonly Resourc
   }));
 }
 
-/** The state of the arbiter as plain data. Null if none is configured. */
+/** Returns the state of the witness (`arbiter`) as plain data, or null if none is configured. */
 function arbiterView(engine: Engine): ArbiterView | null {
   const {arbiter, config, nowMs} = engine;
   if (config.arbiter === null) return null;
@@ -424,7 +447,10 @@ function leaseOf(row: ArbiterRow | undefined): ArbiterView['nodes'][number]['lea
   return row.mark === null ? 'none' : 'marked-out';
 }
 
-/** The return of a service to a node that it prefers. `runner` is the node that runs it. */
+/**
+ * Returns the pending failback of a service to a node that it prefers. `runner` is the node that
+ * runs the service.
+ */
 function failbackView(
   {node, nowMs}: Engine,
   service: ServiceRuntime,

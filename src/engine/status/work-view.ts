@@ -1,4 +1,4 @@
-/** The orders that this node is carrying out, for the status. */
+/** Returns the operator commands that this node is carrying out or preparing, for the status. */
 
 import type {Engine} from '../../state/state.ts';
 import type {Work} from '../../state/work.ts';
