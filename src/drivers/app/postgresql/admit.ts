@@ -1,4 +1,4 @@
-/** Checks the data directory before anything touches it. */
+/** Checks and classifies the data directory before a start changes anything in it. */
 
 import {lstat, readdir, stat} from 'node:fs/promises';
 import {dirname} from 'node:path';
@@ -8,20 +8,24 @@ import {strangeness, type Look} from './rules/look.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 import {isUnusedData} from './unused.ts';
 
-/** Older ones have no limit for slots, and need a restart to follow another primary. */
+/** Older versions cannot limit the size of slots, and need a restart to follow another primary. */
 const majorMin = 13;
 
 export interface Admitted {
   /**
-   * `outgrown`: a standby of an older major version than the primary has now. `unused`: the
-   * empty database of a package, beside a primary.
+   * What the data directory contains:
+   * - `none`: nothing, so a standby must be cloned.
+   * - `unused`: a package's empty database, while another node is the primary.
+   * - `outgrown`: a replica of an older major version than the primary now runs.
+   * - `newcomer`: a database that is not a standby, and that ha has never managed.
+   * - `copy`: a standby, or a former primary of this service.
    */
   readonly data: 'none' | 'unused' | 'outgrown' | 'newcomer' | 'copy';
-  /** The primary, if it answers. */
+  /** The primary's node, or null if there is no primary or it does not respond. */
   readonly leader: string | null;
 }
 
-/** Throws if the server must not start on what is there. */
+/** Classifies the data directory, and throws if the server must not be started on it. */
 export async function admit(server: Server, isStart = false): Promise<Admitted> {
   const {resource} = server;
   const {data, programs} = resource;
@@ -71,6 +75,7 @@ async function awaitsRecovery(server: Server): Promise<boolean> {
   return (await hasFile(server, 'recovery.signal')) && !(await hasFile(server, 'standby.signal'));
 }
 
+/** Returns the remote primary's status. Throws if there is none, or if it is still in recovery. */
 export async function askLeader(server: Server): Promise<Look> {
   const {leader} = server;
   if (leader === null) throw new Trouble('absent', 'no other node is the primary');
@@ -88,7 +93,7 @@ async function majorOf(server: Server): Promise<number> {
   );
 }
 
-/** Null if the directory is missing or empty. */
+/** Returns the data directory's major version, or null if the directory is missing or empty. */
 async function storedMajor(server: Server): Promise<number | null> {
   const {data} = server.resource;
   const found = await onDisk(`list ${data}`, () =>

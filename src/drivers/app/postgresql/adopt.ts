@@ -1,4 +1,7 @@
-/** Takes over copies that were set up without ha: by hand, by another manager, or by a script. */
+/**
+ * Adopts a primary and standbys that were set up without ha, whether by hand, by another cluster
+ * manager or by a script.
+ */
 
 import {readOrNull} from '../../../base/common/fields.ts';
 import {system as os} from '../../../base/os/system.ts';
@@ -11,24 +14,31 @@ import {Trouble, type Server, type Target} from './server.ts';
 
 export const autoFile = 'postgresql.auto.conf';
 /**
- * A standby has this file from its adoption until it has caught up. It has followed a primary whose
- * commits did not wait for it, whatever the record says. The file names the slot that it used.
+ * A standby has this file from its adoption until it has caught up. Whatever the record says, such
+ * a standby may lack commits, because its former primary may not have waited for it. The file
+ * contains the name of the slot that the standby used before.
  */
 const adoptedFile = 'ha-adopted';
-/** What `alter system` has set would win over the settings of ha. */
+/** Matches the settings that ha controls. A value from `alter system` would override ha's. */
 const ownSetting = /^\s*(primary_conninfo|primary_slot_name|synchronous_standby_names|port)\b/i;
 
-/** How long a start waits for the operator to stop the other servers, or for their daemons. */
+/**
+ * How long a start waits for the operator to stop the other servers, or for their daemons to
+ * answer.
+ */
 const passesMs = 30_000;
 
-/** What the files of this node say, for the other nodes. */
+/** Returns this node's report on its data directory, which the other nodes request. */
 export async function tellStored(server: Server): Promise<Told & {readonly raised?: string}> {
   if (!(await hasFile(server, 'PG_VERSION'))) return {stored: null};
   const [stored, raised] = await Promise.all([storedHere(server), raisedLimits(server)]);
   return {stored, ...(raised && {raised})};
 }
 
-/** Whether it runs with higher limits than `settings_file` has, and its WAL still demands them. */
+/**
+ * Returns null unless the server runs with higher limits than `settings_file` specifies. Otherwise
+ * it returns whether the replayed WAL still requires those limits.
+ */
 async function raisedLimits(server: Server): Promise<'needed' | 'needless' | null> {
   const here = server.resource.carried?.settings ? await findPostmaster(server) : null;
   const words = here?.isOurs === true ? await os.processes.wordsOf(here.pid) : null;
@@ -61,7 +71,10 @@ async function storedHere(server: Server): Promise<Stored> {
   };
 }
 
-/** Throws unless this data, which ha has never used, is known to be the database. */
+/**
+ * Throws unless the local data, which ha has never managed, is known to be the service's
+ * authoritative database (see rules/original.ts). A forced start skips this check.
+ */
 export async function demandOriginal(server: Server, isStart: boolean): Promise<void> {
   const {host, context, resource, node, others, lastRun} = server;
   if (others.length === 0 || context.forced === true) return;
@@ -89,16 +102,20 @@ export async function demandOriginal(server: Server, isStart: boolean): Promise<
   throw new Trouble('no-proof', `${what} (${objection.detail}); ${remedy}`);
 }
 
-/** True if a server that ha has not started is left to whoever runs it. */
+/** Returns true if ha must not stop a server that somebody else has started on this data. */
 export async function isLeftAlone(server: Server): Promise<boolean> {
   if (await dataFile(server, markFile)) return false;
   if (!(await hasFile(server, 'standby.signal'))) return true;
-  // Commits may wait for this standby.
+  // Once the service has run, commits may be waiting for this standby, so ha must take control of
+  // it.
   const record = server.context.roles?.record;
   return server.lastRun === null && (record === undefined || record.isBlank === true);
 }
 
-/** Call it BEFORE each launch of data that was there already. */
+/**
+ * Comments out the settings in `postgresql.auto.conf` that would override ha's, and flags a standby
+ * from an earlier setup as adopted. Call it BEFORE every start on existing data.
+ */
 export async function dropFormerSettings(server: Server): Promise<void> {
   const {data} = server.resource;
   const lines = ((await dataFile(server, autoFile)) ?? '').split('\n');
@@ -125,7 +142,10 @@ export async function dropFormerSettings(server: Server): Promise<void> {
 
 export const isAdopted = (server: Server): Promise<boolean> => hasFile(server, adoptedFile);
 
-/** Call it when this standby has all WAL. Until then its former slot keeps what it lacks. */
+/**
+ * Completes an adoption, and drops the standby's former slot. Call it only once the standby has
+ * caught up, because until then that slot retains the WAL that it lacks.
+ */
 export async function endAdoption(server: Server): Promise<void> {
   const slot = await dataFile(server, adoptedFile);
   const here = slot === null ? null : await findPostmaster(server);
@@ -136,7 +156,7 @@ export async function endAdoption(server: Server): Promise<void> {
         where slot_type = 'physical' and not active and slot_name !~ '^ha_' and ${which}`,
     ]);
   if (/^\w+$/.test(slot)) await drop(server.leader!, `slot_name = '${slot}'`);
-  // Patroni keeps a copy of each slot on its standbys, which only Patroni moves on.
+  // Patroni keeps a copy of each slot on its standbys, and nothing but Patroni advances those.
   if (await hasFile(server, 'patroni.dynamic.json')) await drop(here, 'true');
   await server.run(['rm', '-f', `${server.resource.data}/${adoptedFile}`]);
   server.context.log(

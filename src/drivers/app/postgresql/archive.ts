@@ -1,4 +1,7 @@
-/** Looks after the WAL archive, for a command and a library alike: see rules/archive.ts. */
+/**
+ * Keeps the WAL archive free of gaps, with either `archive_command` or `archive_library`.
+ * rules/archive.ts explains the method and makes the decisions.
+ */
 
 import {reload, type Postmaster} from './postmaster.ts';
 import {dropSlots, holdSlot} from './replication.ts';
@@ -16,7 +19,10 @@ const archiverQuery = `select jsonb_build_object('ready', array(${withStatus('re
     case when last_failed_time > coalesce(last_archived_time, '-infinity') then last_failed_wal end)
   from pg_stat_archiver where current_setting('archive_mode') <> 'off'`;
 
-/** On the primary. Returns a warning if the archive does not get its files. */
+/**
+ * Maintains the archive and its slots on the primary. Returns a warning if archiving fails or the
+ * archive has a gap.
+ */
 export async function keepArchive(
   server: Server,
   here: Postmaster,
@@ -43,19 +49,23 @@ export async function keepArchive(
   run.backlog = step.backlog;
   for (const name of step.givenUp)
     server.context.log(`the archive accepts other files, but not ${name}: it seems to have it`);
-  // Without a new record there would be no new file.
+  // `pg_switch_wal()` does nothing unless a record has been written since the last switch.
   if (step.needsProof)
     await server.sql(here, [`select pg_create_restore_point('ha')`, 'select pg_switch_wal()']);
   const pending = [...archiver.ready, ...step.backlog.doubted.keys()];
   const archived = unarchivedFrom(pending, own);
   await holdSlot(server, here, own, [archiveSlot, archived]);
   const hasGap = gapSlot in own.slots && !(await closeGap(server, here, own));
-  // A file with the history of timelines has no position.
+  // A pending timeline history file counts as position 0, so the lag is limited to the existing
+  // WAL.
   run.archive = {lagBytes: own.position - Math.max(archived, own.oldest), hasGap};
   return step.warning ?? (hasGap ? gapWarning : null);
 }
 
-/** On a standby. If it is promoted, the slot is what tells of the gap. */
+/**
+ * Creates or drops the gap slot on a standby. If the standby is promoted, that slot reports the
+ * gap.
+ */
 export async function noteGap(
   server: Server,
   here: Postmaster,
@@ -68,7 +78,11 @@ export async function noteGap(
   else await dropSlots(server, here, [gapSlot]);
 }
 
-/** True if a backup of this timeline has reached the archive. Each one leaves such a file. */
+/**
+ * Drops the gap slot and returns true if the user has taken a backup on this timeline, and it has
+ * been archived. Every base backup leaves a `.backup` file, whose label tells it from a standby's
+ * clone.
+ */
 async function closeGap(server: Server, here: Postmaster, {timeline}: Look): Promise<boolean> {
   const query = `select count(*) from pg_ls_archive_statusdir() where case
     when name ilike '${timeline.toString(16).padStart(8, '0')}%.backup.done'
@@ -79,7 +93,10 @@ async function closeGap(server: Server, here: Postmaster, {timeline}: Look): Pro
   return true;
 }
 
-/** The archiver takes what is `ready`. A reload ends its pause. */
+/**
+ * Sets the archive status of WAL files. The archiver picks up those that are `ready`, and the
+ * reload wakes it up.
+ */
 async function mark(
   server: Server,
   here: Postmaster,
@@ -87,7 +104,8 @@ async function mark(
   status: 'ready' | 'done',
 ): Promise<void> {
   if (names.length === 0) return;
-  // The old status goes first: the archiver itself renames a new `ready` to `done`.
+  // The old status is removed first, because the archiver itself may rename a new `ready` to
+  // `done`.
   const script = `cd "$1" && names=$(cat) && for name in $names; do echo $name.$2; done |
     xargs rm -f && for name in $names; do : >$name.$3; done`;
   const folder = `${server.resource.data}/pg_wal/archive_status`;

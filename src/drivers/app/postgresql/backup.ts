@@ -1,14 +1,18 @@
-/** Takes a new copy from the user's backup. The primary is the fallback. */
+/**
+ * Clones a standby from the user's backup with `fetch_command`. If that fails, the caller clones it
+ * from the primary.
+ */
 
 import {askLeader} from './admit.ts';
 import {readControl} from './files.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 import {likeServer} from './surroundings.ts';
 
-/** True if `folder` has a copy now. Otherwise it does not exist. */
+/** Restores the backup into `folder`. Returns false, and leaves no such directory, if it cannot. */
 export async function restoreBackup(server: Server, folder: string): Promise<boolean> {
   const {resource, memory, context} = server;
-  // If the last copy from the backup has never reached the primary, the next one would not either.
+  // If the last restored standby never managed to stream from the primary, the next one would not
+  // either.
   if (!resource.fetchCommand || memory.doubtsBackup) return false;
   memory.doubtsBackup = true;
   const fault = await restore(server, resource.fetchCommand, folder).catch(asTrouble);
@@ -18,10 +22,11 @@ export async function restoreBackup(server: Server, folder: string): Promise<boo
   return false;
 }
 
+/** Runs the command, and checks that the result is an earlier state of the primary. */
 async function restore(server: Server, command: readonly string[], folder: string): Promise<void> {
   await server.run(['mkdir', '-m', '700', folder]);
   const words = command.map((word) => word.replaceAll('%p', folder));
-  // The other half of the time is for the fallback.
+  // The other half of the time is reserved for cloning from the primary.
   const how = {...(await likeServer(server)), withinMs: server.restMs / 2};
   await server.run(words, {...how, action: 'start'});
   const own = await readControl(server, folder);

@@ -1,4 +1,7 @@
-/** Looks at all copies while there is no primary, and brings this one level with the furthest. */
+/**
+ * Collects the status of all replicas while there is no primary, and lets the local standby catch
+ * up with the most advanced one. rules/promotion.ts then decides whether it may be promoted.
+ */
 
 import {allOf} from '../../../base/common/copy-record.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
@@ -11,14 +14,14 @@ import {isOpen, type Copy} from './rules/following.ts';
 import {sourceFor, type Candidate} from './rules/promotion.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 
-/** A primary that is silent, but still writes, sends the rest by itself within this time. */
+/** A primary that sends no heartbeats but still runs streams the missing WAL within this time. */
 const arrivesMs = 200;
-/** A server that has just started replays the end of its own WAL within this time. */
+/** A server that has just started replays the rest of its local WAL within this time. */
 const settlesMs = 500;
-/** The next check goes on with a longer fetch. */
+/** How long one call waits for the standby to catch up. The next check continues from there. */
 const fetchMs = 3_000;
 
-/** `here` is null for a copy that rests. */
+/** Returns the facts for a promotion decision. `here` is null if the local server is resting. */
 export async function candidateOf(server: Server, here: Postmaster | null): Promise<Candidate> {
   const {node, context, lastRun} = server;
   const living = (context.roles?.living ?? []).filter((one) => one !== node);
@@ -42,11 +45,13 @@ export async function candidateOf(server: Server, here: Postmaster | null): Prom
   return whole({...found, own: await ownCopy(server, here)});
 }
 
+/** Returns the candidate, or throws if the local replica has not reached a consistent state. */
 function whole(candidate: Candidate): Candidate {
   if (isOpen(candidate.own) || candidate.own.isSettled) return candidate;
   throw new Trouble('outdated', 'this copy is not consistent yet: it needs WAL from a primary');
 }
 
+/** Returns the local status, after waiting briefly for the replay of the local WAL to finish. */
 async function settledLook(server: Server, here: Postmaster | null): Promise<Copy> {
   let own: Copy | undefined;
   await server.until(
@@ -56,6 +61,7 @@ async function settledLook(server: Server, here: Postmaster | null): Promise<Cop
   return own!;
 }
 
+/** Streams the missing WAL from `source`, unless it arrives by itself. */
 async function fetchRest(
   server: Server,
   here: Postmaster,

@@ -1,7 +1,8 @@
 /**
- * Gives the server the files that the service names. The user of the database can not read the
- * configuration directory, so it gets copies. Only texts that PostgreSQL has accepted get there.
- * The last of them outlast a reboot, so that a slip in a file keeps no server from its start.
+ * Installs the managed files, that is, the service's `settings_file`, `hba_file` and `ident_file`.
+ * The database user cannot read ha's configuration directory, so the server gets copies in its
+ * runtime directory. Only contents that PostgreSQL has validated are installed. The last valid
+ * contents are saved across reboots, so a mistake in a file never prevents a server from starting.
  */
 
 import {lookup} from 'node:dns/promises';
@@ -16,14 +17,14 @@ import {asTrouble, Trouble, type Server} from './server.ts';
 import {faultsOf, needingRestart} from './trial.ts';
 
 const workMs = 45_000;
-/** After a failure that is not the fault of the files. */
+/** The retry delay after a failure that the files' contents did not cause. */
 const againMs = 30_000;
 
-/** The texts of the configuration in force. */
+/** Returns the contents of the managed files in the active configuration. */
 const inForce = ({host, resource}: Server): Carried | undefined =>
   host.inForce?.().databases?.get(resource.data)?.carried;
 
-/** What the other nodes connect from. A written `address` may be a name. */
+/** Returns the hosts from which the nodes connect. A configured `address` may be a host name. */
 function hostsOf({host, resource}: Server): readonly string[] {
   return [...resource.addresses].flatMap(([node, address]) => [
     ...(host.addressesOf?.(nodeName(node)) ?? []),
@@ -31,15 +32,19 @@ function hostsOf({host, resource}: Server): readonly string[] {
   ]);
 }
 
+/** Resolves those hosts to IP addresses, for ha's rules in pg_hba.conf. */
 async function sourcesOf(server: Server): Promise<readonly string[]> {
   const found = hostsOf(server).map((name) =>
-    // The standby says so if it is not admitted.
+    // A failed lookup is ignored, because the standby itself reports it if its login is rejected.
     onDisk(`resolve all of ${name}`, () => lookup(name, {all: true})).catch(() => null),
   );
   return (await Promise.all(found)).flatMap((all) => all?.map(({address}) => address) ?? []);
 }
 
-/** It costs nothing while the configuration and the addresses stay. It never rejects. */
+/**
+ * Validates and installs the managed files in the background. It does nothing while the
+ * configuration and the addresses are unchanged. The returned promise never rejects.
+ */
 export function carryApart(server: Server): Promise<void> {
   const {resource, memory, folder} = server;
   const state = memory.carrying;
@@ -51,7 +56,7 @@ export function carryApart(server: Server): Promise<void> {
     return state.work;
   Object.assign(state, {texts, key, dueMs: Infinity});
   const work = async (): Promise<void> => {
-    // No start or stop cancels it: the next start needs it.
+    // A start or a stop must not cancel this work, because the next start needs its result.
     const own = server.apart(workMs, new AbortController().signal);
     try {
       state.fault = await carry(own, texts);
@@ -63,18 +68,22 @@ export function carryApart(server: Server): Promise<void> {
   return (state.work = state.work.then(work));
 }
 
-/** For a start. Throws if there are no files that PostgreSQL has accepted. */
+/** Waits for the installation before a start. Throws if there are no valid files to start with. */
 export async function carryNow(server: Server): Promise<void> {
   const state = server.memory.carrying;
   if (server.resource.carried === undefined) return;
-  // A package may have been installed since.
+  // The failed validation is retried at once, because a missing package may have been installed
+  // since.
   if (state.fault !== null && state.good === null) state.dueMs = 0;
   await server.context.deadline.race(carryApart(server), null, server.context.signal);
   server.heedCancel();
   if (state.good === null) throw new Trouble('mismatch', state.fault ?? 'its files are not read');
 }
 
-/** Returns why the texts are not used, or null. */
+/**
+ * Installs `texts` if they are valid, and otherwise the last valid contents. Returns the reason why
+ * `texts` were not used, or null.
+ */
 async function carry(server: Server, texts: Carried | undefined): Promise<string | null> {
   const state = server.memory.carrying;
   const sources = await sourcesOf(server);
@@ -96,6 +105,7 @@ async function carry(server: Server, texts: Carried | undefined): Promise<string
   return null;
 }
 
+/** Writes the server's copies of the files, and reloads the server if anything has changed. */
 async function install(server: Server, texts: Carried, sources: readonly string[]): Promise<void> {
   const {resource, folder, memory} = server;
   const {user, replicationUser: role, configFile} = resource;
@@ -117,12 +127,15 @@ async function install(server: Server, texts: Carried, sources: readonly string[
   if (here?.isOurs === true) reload(here);
 }
 
+/** Returns the path in the state directory at which the last valid contents are saved. */
 function keptFile({host, resource}: Server): string | null {
   const folder = host.environment?.['HA_STATE'];
   return folder === undefined ? null : `${folder}/postgresql${resource.data.replaceAll('/', '-')}`;
 }
 
-/** The last texts that PostgreSQL has accepted. */
+/**
+ * Returns the last contents that PostgreSQL has accepted, from memory or from the state directory.
+ */
 async function goodOf(server: Server): Promise<Carried | null> {
   const [{good}, path] = [server.memory.carrying, keptFile(server)];
   if (good !== null || path === null) return good;
@@ -130,6 +143,7 @@ async function goodOf(server: Server): Promise<Carried | null> {
   return read.catch(() => null); // The files are then checked again.
 }
 
+/** Saves valid contents in the state directory. A failure is only logged. */
 async function keep(server: Server, texts: Carried): Promise<void> {
   const path = keptFile(server);
   if (path === null) return;
@@ -139,7 +153,10 @@ async function keep(server: Server, texts: Carried): Promise<void> {
   }).catch((error: unknown) => server.context.log(asTrouble(error).message));
 }
 
-/** For `ha apply`, before any node changes. */
+/**
+ * Validates new contents for `ha apply` before any node changes, and finds the settings that will
+ * need a restart.
+ */
 export async function tryCarried(server: Server, texts: Carried = {}): Promise<Tried> {
   const state = server.memory.carrying;
   await state.work;
@@ -153,6 +170,6 @@ export async function tryCarried(server: Server, texts: Carried = {}): Promise<T
   const here = await findPostmaster(server).catch(() => null);
   if (here?.isOurs !== true) return {faults, restart: null};
   const restart = await needingRestart(server, here, [former ?? {}, texts]).catch(asTrouble);
-  // The status tells it then.
+  // If those settings cannot be determined, `ha status` reports the pending restart later.
   return {faults, restart: restart instanceof Trouble ? null : restart};
 }

@@ -1,16 +1,23 @@
-/** What each database needs of its host. It is asked again only when that may have changed. */
+/**
+ * Finds out which libraries and collation providers each database needs from its host. A database
+ * is queried again only when its needs may have changed.
+ */
 
 import type {Postmaster} from './postmaster.ts';
 import {needsCommand, type Database, type Needing, type Needs} from './rules/offer.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 
-/** One check begins no further question after this time. The next one goes on. */
+/** One check starts no further query after this time. The next check continues with the rest. */
 const spentMsMax = 2_000;
-/** A database that is written all the time, or does not open, is asked so often. */
+/** The shortest interval between queries to a database that keeps changing or cannot be opened. */
 const againMs = 10_000;
-/** With this SQLSTATE a login fails if the system lacks the locale of the database. */
+/** A login fails with this SQLSTATE if the system lacks the database's locale. */
 const badParameter = '22023';
 
+/**
+ * Returns the needs of the databases, from the cache where possible. With `isWary`, any inserted
+ * row makes a database due for another query.
+ */
 export async function needsOfDatabases(
   server: Server,
   here: Postmaster,
@@ -39,6 +46,7 @@ async function ask(server: Server, here: Postmaster, {name}: Database): Promise<
   const answer = await server.sql({...here, database: name}, [needsCommand]).catch(asTrouble);
   if (!(answer instanceof Trouble)) return JSON.parse(answer) as Needs;
   if (answer.state === null) throw answer;
-  // Otherwise pg_hba.conf does not admit the superuser there, or it was dropped just now.
+  // Any other error means that pg_hba.conf excludes the superuser, or that the database was just
+  // dropped.
   return answer.state === badParameter ? answer.message : {libraries: [], sorting: []};
 }

@@ -1,4 +1,4 @@
-/** Judges the copy of this node from its files, if no server can be asked about it. */
+/** Derives the local replica's status from its files, for when its server cannot be queried. */
 
 import {stat} from 'node:fs/promises';
 import {dataFile, hasFile, list, onDisk, readControl, seemsStandby} from './files.ts';
@@ -13,11 +13,14 @@ import {shortAmong, timelinesOf} from './timelines.ts';
 import {endOfWal} from './waldump.ts';
 
 export interface Stored extends Copy {
-  /** True if a primary has shut it down, so that it can go on without a recovery. */
+  /** True if a primary was shut down cleanly on this data, so it can restart without recovery. */
   readonly isClean: boolean;
 }
 
-/** True if the instance is up without a server: see `mayRest`. */
+/**
+ * Returns true if the instance counts as up although its server is deliberately left shut down (see
+ * rules/following.ts). It also ends that state when it no longer applies.
+ */
 export function rests(server: Server): boolean {
   const {memory} = server;
   if (memory.resting !== null && !mayRest(memory.resting, server)) memory.resting = null;
@@ -25,8 +28,9 @@ export function rests(server: Server): boolean {
 }
 
 /**
- * A standby admits nobody until it is consistent, or while its WAL shows an open transaction with
- * more than 64 subtransactions. Only more WAL or a promotion ends that.
+ * Returns the local replica's status, from its server if possible and otherwise from its files. A
+ * standby rejects connections until it is consistent, and also while its WAL shows an open
+ * transaction with more than 64 subtransactions. Only more WAL or a promotion ends that state.
  */
 export async function ownCopy(
   server: Server,
@@ -40,7 +44,7 @@ export async function ownCopy(
   return closedCopy(server, here);
 }
 
-/** For a standby that runs, but can not be asked. */
+/** Returns the status of a standby that is running but cannot be queried. */
 export async function closedCopy(server: Server, here: Postmaster): Promise<Copy> {
   const {isWaiting, receives} = await recoveryOf(here);
   const {memory} = server;
@@ -48,7 +52,7 @@ export async function closedCopy(server: Server, here: Postmaster): Promise<Copy
   return {...(await storedCopy(server, memory.walChecked)), hasAsked: isWaiting, receives};
 }
 
-/** An operator may have replaced the data meanwhile. */
+/** Reads a resting primary's status again, because an operator may have replaced the data since. */
 async function restingCopy(server: Server): Promise<Copy> {
   const own = await storedCopy(server).catch(asTrouble);
   if (!(own instanceof Trouble) && own.isClean && own.mark !== null) return own;
@@ -57,7 +61,10 @@ async function restingCopy(server: Server): Promise<Copy> {
   throw own instanceof Trouble ? own : new Trouble('absent', 'PostgreSQL does not run');
 }
 
-/** It goes on from `checked`, and moves it. So a call that runs out of time is not in vain. */
+/**
+ * Reads the replica's status from pg_control and pg_wal. The WAL scan resumes at `checked.upTo` and
+ * advances it, so the work of a call that times out is not lost.
+ */
 export async function storedCopy(server: Server, checked = {upTo: 0}): Promise<Stored> {
   const folder = `${server.resource.data}/pg_wal`;
   const [control, names, mark, version, hasLabel] = await Promise.all([
@@ -102,7 +109,10 @@ interface Files {
   readonly names: ReadonlySet<string>;
 }
 
-/** The first file of a timeline repeats what the timeline before has in its last one. */
+/**
+ * Returns the segment file that holds `position`. It prefers the latest timeline, whose first
+ * segment repeats the contents of the previous timeline's last one.
+ */
 function fileFor(position: number, {control: {segmentBytes}, begins, names}: Files) {
   const segment = Math.floor(position / segmentBytes);
   return [...begins]

@@ -1,6 +1,10 @@
 /**
- * PostgreSQL with synchronous replication. The instance is the server, which runs on each node. The
- * primary is its promotion. `rules/` has the decisions, and the files beside this one the calls.
+ * The driver for PostgreSQL with synchronous streaming replication. Each section becomes two
+ * resources. The "instance" is the server itself, which runs on every node and starts as a standby.
+ * The "primary" runs on one node, and starting it promotes the instance there.
+ *
+ * The decisions are pure functions in `rules/`, and the other files in this directory perform the
+ * I/O. This file dispatches the engine's calls, and implements the instance's probe.
  */
 
 import {actOf, answer, defineDriver, done, formatDuration, notReady, refusal} from '../../kit.ts';
@@ -40,17 +44,22 @@ const partOf = ({part = 'instance'}: PostgresqlResource) => parts[part];
 type Asked = [resource: PostgresqlResource, service: ServiceConfig];
 
 interface PostgresqlDriver extends DefinedDriver<PostgresqlResource> {
-  /** Null if the files can not be read. */
+  /**
+   * Reports the state of the local data directory to other nodes. Returns null if it is unreadable.
+   */
   stored(...asked: Asked): Promise<unknown>;
+  /** Prepares the data of a stopped service for running without ha (see hand-back.ts). */
   handBack(isDry: boolean, ...asked: Asked): Promise<HandedBack>;
-  /** Lets PostgreSQL check the texts that a change brings. */
+  /**
+   * Has PostgreSQL validate new contents of the managed files, before `ha apply` activates them.
+   */
   tryFiles(texts: Carried | undefined, ...asked: Asked): Promise<Tried>;
-  /** Gives the server those of the configuration in force. */
+  /** Installs the managed files of the active configuration, in the background. */
   useFiles(...asked: Asked): void;
   close(): void;
 }
 
-/** The limits of those calls. A stop may take half of the second one. */
+/** The time limits of those calls. A hand-back may spend half of its limit waiting for the stop. */
 const askedMs = {stored: 5_000, handBack: 100_000, files: 45_000};
 
 export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
@@ -113,6 +122,7 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
   };
 }
 
+/** Probes either resource. A package's unused default server counts as down. */
 async function probePart(server: Server): Promise<ProbeOutcome> {
   void carryApart(server);
   const seen = await unlessCalm(server, partOf(server.resource).probe).catch(asTrouble);
@@ -121,7 +131,10 @@ async function probePart(server: Server): Promise<ProbeOutcome> {
   return isUnused === true ? answer('down', 'only the empty database of a package runs') : seen;
 }
 
-/** The kept connections would still serve a takeover, but not the next start of the server. */
+/**
+ * Reports the node as not ready if PostgreSQL rejects new logins from ha. The connections that are
+ * already open would be enough for a takeover, but they do not survive a restart of the server.
+ */
 function withRefusal({memory, leader, context}: Server, found: Readiness): Readiness {
   const isWorse = found.word === 'not-ready' || found.word === 'behind';
   if (memory.refusal === null || leader === null || isWorse) return found;
@@ -129,6 +142,10 @@ function withRefusal({memory, leader, context}: Server, found: Readiness): Readi
   return {...found, ...notReady(memory.refusal), ...warns};
 }
 
+/**
+ * Runs a start or a stop, and converts its result to an outcome. The background work of the probes
+ * is cancelled before and after it. A failure counts as a refusal if nothing was changed yet.
+ */
 async function change(server: Server, work: (server: Server) => Promise<string>): Promise<Untimed> {
   const {memory} = server;
 
@@ -151,7 +168,7 @@ async function change(server: Server, work: (server: Server) => Promise<string>)
   };
 }
 
-// The probe of the server, in either role.
+// The rest of this file probes the instance, whether it is a primary or a standby.
 
 const stuckText = 'its recovery makes no progress';
 
@@ -165,6 +182,7 @@ const impaired = (detail: string): ProbeOutcome => ({
   impaired: true,
 });
 
+/** Probes the instance, and decides whether a failed check means impaired, broken or unknown. */
 async function probeInstance(server: Server): Promise<ProbeOutcome> {
   const beganMs = performance.now();
   const seen = await probe(server).catch(asTrouble);
@@ -183,6 +201,10 @@ async function probeInstance(server: Server): Promise<ProbeOutcome> {
   };
 }
 
+/**
+ * Checks the local server, and throws if it cannot be queried. On a standby, this also starts the
+ * background work that keeps it following the primary.
+ */
 async function probe(server: Server): Promise<ProbeOutcome> {
   const {memory, leader} = server;
   const {run} = memory;
@@ -196,7 +218,8 @@ async function probe(server: Server): Promise<ProbeOutcome> {
     return (await isLeftAlone(server))
       ? answer('unknown', foreignText, 'busy')
       : broken(foreignText);
-  // Clients wait, and the promotion that comes next asks the server itself.
+  // The query is skipped just before a promotion, because clients are waiting and the promotion
+  // queries the server anyway.
   const isNext = server.context.roles?.promoting === server.node && run.silence === null;
   if (isNext) return answer('up', 'PostgreSQL runs');
   const own = await ownCopy(server, here, ownLook).catch(asTrouble);
@@ -224,14 +247,18 @@ async function probe(server: Server): Promise<ProbeOutcome> {
       (await readControl(server)).limits.find(([name, least]) => own.limits[name]! < least) ?? [];
     if (low !== undefined) return broken(`${low} is lower than on the primary`);
   }
-  // An action or another primary since the look has made it old.
+  // If an action has run or the primary has changed since `own` was read, that status is stale.
   if (run === memory.run) followApart(server, here, own);
   const lag = typeof run.lagBytes === 'number' && {lagBytes: run.lagBytes};
   const detail = `${title}, standby${isOpen(own) ? '' : ', not yet open for queries'}`;
   return {...answer('up', detail), ...restart, role: 'standby', replica: {...pending, ...lag}};
 }
 
-/** What refuses ha may be in the data, and is then mended by the WAL of the primary. */
+/**
+ * Keeps a standby following the primary even though it rejects ha's login, and then rethrows `why`.
+ * The cause of the rejection may be in the replicated data, such as a role's attributes, in which
+ * case the primary's WAL will fix it.
+ */
 async function followUnasked(
   server: Server,
   here: Postmaster,
@@ -250,11 +277,15 @@ function pendingRestart(here: Postmaster, own: Look): {pendingRestart: string} |
 }
 
 /**
- * Within these times a new record frees the commits: from its proposal, and from the first wait.
+ * The times within which a new replication record normally releases the waiting commits. They are
+ * counted from the record's proposal, and from when a probe first saw the wait.
  */
 const freedMs = {proposed: 600, seen: 2_500};
 
-/** Each commit waits for a moment. It counts if nothing has freed it in time. */
+/**
+ * Reports that commits are blocked by a standby. Every commit waits briefly, so a wait is reported
+ * only if it has outlasted the times above.
+ */
 function commitsWait({memory: {run}, others}: Server, own: Look): {commitsWait: string} | null {
   const [since, nowMs] = [own.waitsSince, performance.now()];
   if (since !== run.waiting?.since) run.waiting = since === null ? null : {since, seenMs: nowMs};
@@ -268,6 +299,7 @@ function commitsWait({memory: {run}, others}: Server, own: Look): {commitsWait: 
   return {commitsWait: `no confirmation comes from ${slow.join(', ') || 'a standby'}`};
 }
 
+/** Returns a warning if a flapping standby is on probation (see rules/pace.ts). */
 function onTrial({memory: {run}, others}: Server): {warning: string} | null {
   const nowMs = performance.now();
   for (const node of others) {

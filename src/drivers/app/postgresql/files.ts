@@ -1,4 +1,7 @@
-/** The files of the data directory, and those that ha writes for the server. */
+/**
+ * Reads and writes the files in the data directory, and the files that ha generates for the server
+ * in its runtime directory.
+ */
 
 import * as fs from 'node:fs';
 import {access, open, readdir, stat, statfs} from 'node:fs/promises';
@@ -17,7 +20,10 @@ import {answerMs, Trouble, type Server} from './server.ts';
 const textBytesMax = 65_536;
 const late = Symbol('late');
 
-/** Null if there is no such file. `name` says what is asked of which file. */
+/**
+ * Runs a file system operation with a timeout, and returns null if the file does not exist. `name`
+ * identifies the operation and its file.
+ */
 export async function onDisk<Value>(
   name: string,
   ask: () => Promise<Value>,
@@ -35,16 +41,19 @@ export async function onDisk<Value>(
   }
 }
 
-/** Empty if there is no such folder. */
+/** Lists a directory, and returns an empty list if it does not exist. */
 export async function list(folder: string): Promise<readonly string[]> {
   return (await onDisk(`list ${folder}`, () => readdir(folder))) ?? [];
 }
 
-/** The beginning of a file in the data directory. */
+/**
+ * Returns the first 64 KiB of a file in the data directory as text, or null if it does not exist.
+ */
 export async function dataFile(server: Server, name: string): Promise<string | null> {
   return (await dataBytes(server, name, 0, textBytesMax))?.toString() ?? null;
 }
 
+/** Reads a range of a file in the data directory, without following a symbolic link. */
 export function dataBytes(
   {resource}: Server,
   name: string,
@@ -69,34 +78,42 @@ export async function hasFile({resource}: Server, name: string): Promise<boolean
   return (await onDisk(`stat ${path}`, () => stat(path))) !== null;
 }
 
-/** True for data that has been neither a standby nor a primary of ha. */
+/** Returns true if the data has neither ha's primary marker nor a `standby.signal`. */
 export async function isNewcomer(server: Server): Promise<boolean> {
   return !(await dataFile(server, markFile)) && !(await hasFile(server, 'standby.signal'));
 }
 
-/** What the files say. An order to promote can not be taken back. */
+/**
+ * Returns true if the files show that the server is a standby. A promotion request cannot be
+ * withdrawn, so a server that has received one no longer counts as a standby.
+ */
 export async function seemsStandby(server: Server): Promise<boolean> {
   if (server.memory.isPromoting || (await hasFile(server, 'promote'))) return false;
   return hasFile(server, 'standby.signal');
 }
 
+/** Overwrites the primary marker in place, and flushes it to disk. */
 export async function writeMark(server: Server, mark: Mark): Promise<void> {
   const script = `printf %s "$2" 1<>"$1/${markFile}" && sync "$1/${markFile}" "$1"`;
   await server.run(['sh', '-c', script, 'sh', server.resource.data, markText(mark)]);
 }
 
-/** From now on the data starts as a standby, whoever starts it. */
+/** Creates `standby.signal`, so the data starts as a standby regardless of who starts it. */
 export async function signalStandby(server: Server): Promise<void> {
   if (await hasFile(server, 'standby.signal')) return;
   await server.run(['touch', `${server.resource.data}/standby.signal`]);
 }
 
+/** Removes the primary marker, after making sure that the data starts as a standby. */
 export async function removeMark(server: Server, data = server.resource.data): Promise<void> {
   const script = `touch "$1/standby.signal" && rm -f "$1/${markFile}" && sync "$1"`;
   await server.run(['sh', '-c', script, 'sh', data]);
 }
 
-/** Says so if the disk would not take one more file of WAL. Otherwise null. */
+/**
+ * Returns an error text if the disk is read-only or has no room for another WAL segment, or else
+ * null.
+ */
 export async function fullDisk({resource}: Server, segmentBytes: number): Promise<string | null> {
   for (const path of [resource.data, `${resource.data}/pg_wal`]) {
     const disk = await onDisk(`room in ${path}`, () => statfs(path));
@@ -111,25 +128,32 @@ export async function fullDisk({resource}: Server, segmentBytes: number): Promis
   return null;
 }
 
+/** The fields of pg_controldata's output that the driver uses. */
 export interface Control {
   readonly system: string;
-  /** Such as `shut down`, which only a primary leaves. */
+  /** The cluster state. Only a primary leaves the state `shut down` behind. */
   readonly state: string;
-  /** Where the record of the last checkpoint begins, and its timeline. */
+  /** The position of the last checkpoint record. `timeline` is that checkpoint's timeline. */
   readonly checkpoint: number;
   readonly timeline: number;
-  /** A standby is consistent when it has replayed the WAL up to here, on that timeline. */
+  /**
+   * The minimum recovery point. A standby is consistent once it has replayed the WAL up to here, on
+   * `consistentTimeline`.
+   */
   readonly consistentAt: number;
   readonly consistentTimeline: number;
-  /** True until the WAL was replayed that a fetch or a rewind has come with. */
+  /** True until the WAL that belongs to a base backup or a rewind has been replayed. */
   readonly isCopying: boolean;
   readonly pageBytes: number;
   readonly segmentBytes: number;
-  /** What the primary had when it wrote the WAL that was replayed last. */
+  /** The primary's limits, such as `max_connections`, as of the most recently replayed WAL. */
   readonly limits: readonly (readonly [name: string, value: number])[];
 }
 
-/** Programs run in the locale C, and these words are the same in all versions. */
+/**
+ * Runs pg_controldata and parses its output. Programs run in the C locale, and these labels are the
+ * same in all versions.
+ */
 export async function readControl(server: Server, data = server.resource.data): Promise<Control> {
   const text = await server.program('pg_controldata', ['-D', data]);
   const field = (name: string): string => {
@@ -154,12 +178,19 @@ export async function readControl(server: Server, data = server.resource.data): 
   };
 }
 
+/** The path of the generated configuration file with which ha starts the server. */
 export const settingsFile = ({folder}: Server): string => `${folder}/postgresql.conf`;
 
-/** While it exists, it takes the place of the user's files: see loading.ts. */
+/**
+ * The path of the fallback settings, which replace the user's files while they exist (see
+ * loading.ts).
+ */
 export const standInFile = ({folder}: Server): string => `${folder}/stand-in.conf`;
 
-/** The copies that carry.ts has made. A file that is not there yet would block each reload. */
+/**
+ * Returns the paths of the managed files that carry.ts has installed so far. Missing files are
+ * omitted, because a reference to one would make every reload fail.
+ */
 function copiesOf({resource: {carried}, folder}: Server): Copies {
   const names = (['both', 'hba', 'ident'] as const).filter(
     (name) => carried !== undefined && (name === 'both' || carried[name] !== undefined),
@@ -168,11 +199,13 @@ function copiesOf({resource: {carried}, folder}: Server): Copies {
   return Object.fromEntries(paths.filter(([, path]) => fs.existsSync(path)));
 }
 
-/** The file with all settings of the user. */
+/** The path of the file that contains or includes all of the user's settings. */
 export const usersFile = (server: Server): string =>
   copiesOf(server).both ?? server.resource.configFile;
 
-/** The value with which the server would start. It fails if a file does not load. */
+/**
+ * Returns the value that a setting would have at the next start. Throws if a file does not load.
+ */
 export async function settingOf(
   server: Server,
   name: string,
@@ -184,10 +217,14 @@ export async function settingOf(
 
 export const readSettings = (server: Server): string => textOf(settingsFile(server), '');
 
-/** True if they have changed. It takes one turn, so a probe can not overwrite a later action. */
+/**
+ * Generates the settings file, and returns true if it has changed. This function is synchronous, so
+ * a cancelled probe cannot overwrite what a later action has written.
+ */
 export function writeSettings(server: Server, wanted: Course): boolean {
   server.heedCancel();
-  // Kept with the course: another address would restart the stream.
+  // The address is stored with the other inputs, because a change of address would restart
+  // streaming.
   const course = {...(wanted.follows && {via: server.hostOf(wanted.follows)}), ...wanted};
   const before = readSettings(server);
   const {memory} = server;
@@ -205,13 +242,15 @@ export function writeSettings(server: Server, wanted: Course): boolean {
   return true;
 }
 
-/** Writes them again, with the course that they have. */
+/** Generates the settings file again from its last inputs, with the given changes. */
 export function adjustSettings(server: Server, change: Partial<Course> = {}): boolean {
   const {course} = server.memory;
   return course !== null && writeSettings(server, {...course, ...change});
 }
 
-/** Puts the password where the programs of PostgreSQL find it, and returns it. */
+/**
+ * Writes the replication password to the `pgpass` file of PostgreSQL's programs, and returns it.
+ */
 export async function passPassword(server: Server): Promise<string> {
   const {passwordFile} = server.resource;
   const secret = (await onDisk(passwordFile, () => readSecret(passwordFile)))!;
@@ -225,11 +264,18 @@ export async function passPassword(server: Server): Promise<string> {
   return password;
 }
 
-/** These files are in memory: no call blocks, and a full disk is no obstacle. */
+/**
+ * Reads a file in the runtime directory, or returns `absent`. That directory is on a memory file
+ * system, so synchronous calls do not block, and a full disk does not affect it.
+ */
 export function textOf<Absent>(path: string, absent: Absent): string | Absent {
   return fs.existsSync(path) ? fs.readFileSync(path, 'utf8') : absent;
 }
 
+/**
+ * Atomically replaces a file in the runtime directory. If `onlyReader` is a user ID, only that user
+ * can read the file. Otherwise everyone can.
+ */
 export function put(path: string, text: string, onlyReader: number | null): void {
   for (const folder of [dirname(dirname(path)), dirname(path)]) makeOpenFolder(folder);
   const draft = `${path}.new`;

@@ -1,4 +1,7 @@
-/** Proves that the primary can flush a commit. It waits for no standby: see rules/health.ts. */
+/**
+ * Tests whether the primary can still flush a commit to its disk. The test write does not wait for
+ * any standby. rules/health.ts decides when a test is due, and when it has stalled.
+ */
 
 import {Deadline} from '../../../base/os/deadline.ts';
 import type {Postmaster} from './postmaster.ts';
@@ -6,11 +9,16 @@ import {stallOf, trialFor} from './rules/health.ts';
 import type {Look} from './rules/look.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 
-/** How long a probe waits for a trial. */
+/** How long a probe waits for a test write. */
 const soonMs = 1_000;
-/** The WAL writer flushes within `wal_writer_delay`, by default 200 ms. */
+/**
+ * How long to wait for the WAL writer, which flushes within `wal_writer_delay` (200 ms by default).
+ */
 const writerMs = 3_000;
-/** No second trial joins one that hangs in the kernel. */
+/**
+ * A test write has practically no timeout, so a second one never joins one that hangs in the
+ * kernel.
+ */
 const trialMs = 86_400_000;
 
 export interface Stall {
@@ -18,7 +26,10 @@ export interface Stall {
   readonly hasFailed: boolean;
 }
 
-/** Call it once in each probe. Null if nothing is amiss. */
+/**
+ * Tracks the flush position, and returns a stalled or failed test write, or null if there is none.
+ * Call it once per probe.
+ */
 export function stallIn({memory: {run}, resource}: Server, {position}: Look): Stall | null {
   const nowMs = performance.now();
   const isSame = run.flow?.position === position;
@@ -32,6 +43,7 @@ export function stallIn({memory: {run}, resource}: Server, {position}: Look): St
   return {why: `${why}: check its storage`, hasFailed: stall === 'stalled'};
 }
 
+/** Starts a test write in the background if one is due, and waits briefly for it. */
 export async function tryFlush(server: Server, here: Postmaster, own: Look): Promise<void> {
   const {run} = server.memory;
   const kind = run.trial || !run.flow ? null : trialFor(own, run.flow, performance.now());
@@ -47,23 +59,27 @@ export async function tryFlush(server: Server, here: Postmaster, own: Look): Pro
       run.trial = null;
       countAnew();
     });
-  // So the next look finds the connection free.
+  // Waiting here means that the next status query normally finds the connection idle.
   await Deadline.in(soonMs).race(run.trial);
 }
 
-/** Ends when the WAL is flushed beyond `position`. */
+/**
+ * Performs the test write. Unless `position` is null, it returns only once the WAL has been flushed
+ * beyond that position.
+ */
 async function trial(server: Server, here: Postmaster, position: number | null): Promise<void> {
   const ask = (command: string): Promise<string> =>
     server.sql(here, [command], {withinMs: Infinity, isLong: false});
-  // The data may have another disk than the WAL. Backups leave out a file with such a name.
+  // The data may be on a different disk than the WAL. Backups skip files whose name starts like
+  // this.
   await ask(`copy (select where false) to '${server.resource.data}/pgsql_tmp.ha'`);
   if (position === null) return;
-  // A commit without changes is flushed by the WAL writer, and no logical consumer sees it.
+  // A commit without changes is flushed by the WAL writer, and is invisible to logical consumers.
   await ask('select pg_current_xact_id()');
   const isFlushed = async (): Promise<boolean> =>
     (await ask(`select pg_current_wal_flush_lsn() - '0/0' > ${position}`)) === 't\n';
   if (await server.until(writerMs, isFlushed)) return;
-  // Clients do not need that process: they flush their commits themselves, as this one does.
+  // A slow WAL writer is not a failure, because clients flush their own commits, as this one does.
   await ask(`select set_config('synchronous_commit', 'local', true),
     pg_logical_emit_message(true, 'ha', '')`);
 }

@@ -1,6 +1,7 @@
 /**
- * Leaves the data of a stopped service so that the system's own start can use it. The copy that
- * wrote last becomes a plain primary, and each other one stays a standby.
+ * Implements `--hand-back`, which prepares a stopped service's data so that the system's own units
+ * can start it without ha. The last primary becomes an ordinary primary, and every other replica
+ * remains a standby.
  */
 
 import {dirname} from 'node:path';
@@ -25,17 +26,19 @@ import {nobody} from './rules/waiting.ts';
 import {Trouble, type Server} from './server.ts';
 import {beginConfig} from './unused.ts';
 
-/** ha may have chosen these, and clients or standbys rely on them. */
+/** The settings that may have come from ha, and on which clients or standbys rely. */
 const inherited = ['port', 'listen_addresses', 'max_wal_senders', 'max_replication_slots'];
 
-/** It can be repeated, also after a crash between any two steps. */
+/**
+ * Hands the local data directory back. It is safe to repeat, even after a crash between two steps.
+ */
 export async function handBack(server: Server, isDry: boolean): Promise<HandedBack> {
   const {data} = server.resource;
   const role = await roleOf(server);
   if (role === 'none') return {role, text: `${data} has nothing that ha has used`};
   if (isDry)
     return {role, text: `${data} would start as ${role === 'primary' ? 'the' : 'a'} ${role}`};
-  // The order to stop reaches the standbys after the primary.
+  // The stop reaches the standbys later than the primary, so the server may still be running.
   const hasEnded = await server.until(
     server.restMs / 2,
     async () => (await findPostmaster(server)) === null && server.memory.actions === 0,
@@ -43,13 +46,14 @@ export async function handBack(server: Server, isDry: boolean): Promise<HandedBa
   if (!hasEnded || typeof server.lastRun?.upMs === 'number')
     throw new Trouble('busy', 'PostgreSQL still runs');
   if (role === 'standby') await signalStandby(server);
-  // A former primary may have commits of its own, so it follows nobody.
+  // A former primary may have commits that no other node has, so it gets no upstream.
   const isFollower = role === 'standby' && !(await hasFile(server, markFile));
   const source = isFollower ? (server.lastRun?.node ?? null) : null;
   const files = await keepFiles(server);
   const names = await keepSettings(server, source);
   await dropSlots(server);
-  // Without the signal, the mark still says that it has written. So the mark goes last.
+  // The marker is removed last. If a crash comes in between, it still shows that this was the
+  // primary.
   const open = `cd "$1" && rm -f standby.signal && sync . && rm -f ${markFile} && sync .`;
   if (role === 'primary') await server.run(['sh', '-c', open, 'sh', data]);
   const what = role === 'primary' ? 'the primary' : `a standby of ${source ?? 'no node'}`;
@@ -57,6 +61,7 @@ export async function handBack(server: Server, isDry: boolean): Promise<HandedBa
   return {role, text: `${data} starts as ${what}; the slots of ha are gone${added}${files}`};
 }
 
+/** Returns the role that the local data will have, or `none` if ha has never used it. */
 async function roleOf(server: Server): Promise<'primary' | 'standby' | 'none'> {
   const {lastRun, node, context} = server;
   if (!(await hasFile(server, 'PG_VERSION'))) return 'none';
@@ -69,7 +74,10 @@ async function roleOf(server: Server): Promise<'primary' | 'standby' | 'none'> {
   throw new Trouble('no-proof', `${why}: first type ha start ${context.service.name}`);
 }
 
-/** Puts the carried files where the system's own start reads them. Returns what to tell of that. */
+/**
+ * Copies the managed files to where the system's own start reads them. Returns a text for the
+ * report.
+ */
 async function keepFiles(server: Server): Promise<string> {
   const {carried, configFile} = server.resource;
   if (carried === undefined) return '';
@@ -93,7 +101,10 @@ async function keepFiles(server: Server): Promise<string> {
   return `; the files of the service are now ${written.join(', ')}`;
 }
 
-/** Adds what the server would miss without the settings of ha. Returns the names. */
+/**
+ * Appends to `postgresql.auto.conf` the settings that the server would lack without ha's generated
+ * file. Returns their names.
+ */
 async function keepSettings(server: Server, source: string | null): Promise<readonly string[]> {
   const {data, configFile} = server.resource;
   writeSettings(server, {awaited: nobody});
@@ -121,7 +132,10 @@ async function keepSettings(server: Server, source: string | null): Promise<read
 
 const quoted = (text: string, escape: string): string => `'${text.replaceAll(/['\\]/g, escape)}'`;
 
-/** The file with the password would not outlast a reboot. */
+/**
+ * Returns a `primary_conninfo` that includes the password, because `pgpass` does not survive a
+ * reboot.
+ */
 async function lastingConnection(server: Server, source: string): Promise<string> {
   const {port, replicationUser} = server.resource;
   const password = quoted(await passPassword(server), String.raw`\$&`);
@@ -129,7 +143,10 @@ async function lastingConnection(server: Server, source: string): Promise<string
   return `host=${server.hostOf(source)} port=${port} ${login}`;
 }
 
-/** PostgreSQL does the same, and at its start removes what is left under such a name. */
+/**
+ * Removes ha's slots from the stopped server's files. Like PostgreSQL, it first renames each slot
+ * to `NAME.tmp`, and the server deletes any such leftovers when it starts.
+ */
 async function dropSlots(server: Server): Promise<void> {
   const script = `cd "$1/pg_replslot" && shift && for slot in "$@" ha__*; do
     [ ! -e "$slot" ] || { mv "$slot" "$slot.tmp" && sync . && rm -r "$slot.tmp"; } || exit; done`;

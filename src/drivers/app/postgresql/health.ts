@@ -1,6 +1,6 @@
 /**
- * What the probes see of the server of this node: one look that they share, and what a kept
- * connection would hide from them.
+ * Checks the health of the local server for the probes. It provides one status query that the
+ * probes share, and detects the failures that an already open connection would hide.
  */
 
 import {system} from '../../../base/os/system.ts';
@@ -13,15 +13,19 @@ import {isDamage, isRefusal, states} from './rules/states.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 import {knock} from './session.ts';
 
-/** The probes of one round begin within this time. */
+/** The probes of one round start within this time of each other, and share a status query. */
 const roundMs = 100;
-/** Each knock costs the server a process. */
+/** The interval between connection tests, each of which makes the postmaster fork a process. */
 const knockMs = 5_000;
-/** A login after a knock without an answer gets so long. */
+/** The timeout of the login that follows an unanswered connection test. */
 const loginMs = 2_500;
-/** One probe may have slept through a pause of the machine. */
+/**
+ * The number of probes that must go unanswered. A single one may have spanned a pause of the
+ * machine.
+ */
 const silentProbesMin = 3;
 
+/** Returns the local server's status, and reuses a query that was started in the same round. */
 export function ownLook(server: Server, here: Postmaster): Promise<Look> {
   const {run} = server.memory;
   const nowMs = performance.now();
@@ -30,9 +34,10 @@ export function ownLook(server: Server, here: Postmaster): Promise<Look> {
   return run.look.seen;
 }
 
+/** Queries the status. While the server is not accepting connections, it tracks the recovery. */
 async function lookNow(server: Server, here: Postmaster): Promise<Look> {
   const {run} = server.memory;
-  // A smart shutdown would wait for the kept connections.
+  // A smart shutdown would wait for ha's idle connections.
   if (here.isStopping) server.hangUp(here);
   const seen = await server.look(here).catch(asTrouble);
   if (!(seen instanceof Trouble)) {
@@ -48,11 +53,14 @@ async function lookNow(server: Server, here: Postmaster): Promise<Look> {
   throw seen;
 }
 
-/** Changes while a recovery goes on. Null if none runs, or if it waits for a disk or for WAL. */
+/**
+ * Returns a fingerprint that changes while a recovery makes progress. Returns null if no recovery
+ * is running, or if it is waiting for the disk or for WAL.
+ */
 async function workOf(server: Server, here: Postmaster): Promise<string | null> {
   const {processes} = system;
   const {isWaiting, restorer} = await recoveryOf(here);
-  // A primary that recovers from a crash has all its WAL.
+  // Only a standby can be waiting for WAL. A primary in crash recovery already has all of its WAL.
   if (restorer !== null || (isWaiting && (await seemsStandby(server)))) return null;
   const found = (await processes.childrenOf(here.pid)).map(async (child) => {
     const title = (await processes.wordsOf(child))?.join(' ') ?? '';
@@ -66,7 +74,7 @@ async function workOf(server: Server, here: Postmaster): Promise<string | null> 
   return workers.map((one) => `${one.pid} ${one.title} ${one.cpuMs}`).join();
 }
 
-/** For a server that says that it starts, recovers or shuts down. */
+/** Classifies how long the server has been starting, recovering or shutting down. */
 export function closureOf({memory}: Server): Closure {
   const {closed} = memory.run;
   if (!closed || memory.actions > 0) return 'brief';
@@ -74,8 +82,9 @@ export function closureOf({memory}: Server): Closure {
 }
 
 /**
- * Finds out whether a new connection would work, and notes a refusal. Throws if the postmaster does
- * not answer. Only a login proves it, but that starts a program, so it needs a cause.
+ * Checks whether a new connection would succeed, and records a rejection in `memory.refusal`.
+ * Throws if the postmaster does not respond. Only a real login is conclusive, but it requires
+ * running a helper program, so it is tried only when there is reason for doubt.
  */
 export async function checkEntry(server: Server, here: Postmaster, own: Look): Promise<void> {
   const {memory} = server;
@@ -103,8 +112,12 @@ export async function checkEntry(server: Server, here: Postmaster, own: Look): P
 }
 
 /**
- * Call it with the trouble of each probe that began at `beganMs`, or with null. Says how long the
- * server has answered none: `silent` if clients can not connect either.
+ * Tracks how long the server has been unresponsive. Call it after every probe, with that probe's
+ * failure or null, and the time at which the probe began. It returns:
+ * - null if the server has responded;
+ * - `brief` if the server has not responded, but not for long;
+ * - `silent` if it does not accept new connections either;
+ * - `hangs` if it has been unresponsive for long enough to count as failed.
  */
 export async function silenceOf(
   server: Server,
@@ -112,7 +125,8 @@ export async function silenceOf(
   beganMs: number,
 ): Promise<'brief' | 'silent' | 'hangs' | null> {
   const {run} = server.memory;
-  // An error is an answer, and a restart would not help. The system below the server may hang.
+  // An ordinary SQL error is a response, and a restart would not fix it. A system error or an
+  // internal error counts as no response, because the underlying system may be hanging.
   const isUnanswered =
     trouble !== null &&
     (trouble.state === null || isDamage(trouble.state)) &&
@@ -129,6 +143,7 @@ export async function silenceOf(
   return run.isDeaf === true ? 'silent' : 'brief';
 }
 
+/** Returns true if the postmaster does not react to a new TCP connection. */
 async function takesNobody(server: Server): Promise<boolean> {
   const here = await findPostmaster(server).catch(() => null);
   if (here?.address == null) return false;

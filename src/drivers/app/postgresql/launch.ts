@@ -1,4 +1,6 @@
-/** Starts the server. It is a standby if its data has the signal for that. */
+/**
+ * Starts the postmaster with pg_ctl. The server comes up as a standby if `standby.signal` exists.
+ */
 
 import {stat} from 'node:fs/promises';
 import {printable} from '../../../base/host/output.ts';
@@ -10,17 +12,24 @@ import {surround} from './surroundings.ts';
 import {removeShortFiles} from './timelines.ts';
 
 export const withoutArchive = 'restore_command=';
-/** With these, the cause of a failure is in the log that ha knows, and in English. */
+/** These settings send the cause of a failed start to the log file that ha reads, in English. */
 const plainLog = ['logging_collector=off', 'log_destination=stderr', 'lc_messages=C'];
 
-/** How long one `restore_command` may take: while clients wait, and beside a primary. */
+/**
+ * How long one run of `restore_command` may take. `vacant` applies while there is no primary and
+ * clients are waiting, and `following` applies otherwise.
+ */
 const restoreMsMax = {vacant: 5_000, following: 30_000} as const;
-/** A standby that has waited for WAL for so long will not open by itself. */
+/** A standby that has waited this long for WAL will not start accepting connections by itself. */
 const closedMs = 1_000;
-/** After this time the probes watch the recovery of a standby. */
+/** After this time the start returns, and the probes monitor the rest of the standby's recovery. */
 const replayMs = 60_000;
 
-/** `asked` are settings that nothing overrules. */
+/**
+ * Starts the server, with the settings in `asked` on its command line. If a standby fails to start,
+ * this retries with higher limits, and then without `restore_command`. If the log shows no cause
+ * for a failure, one more attempt with plain logging is made to find it.
+ */
 export async function launch(server: Server, asked: readonly string[] = []): Promise<Postmaster> {
   await removeShortFiles(server);
   let settings = asked;
@@ -37,14 +46,18 @@ export async function launch(server: Server, asked: readonly string[] = []): Pro
   if (!(started instanceof Unexplained)) throw started;
   const again = await launchWith(server, [...settings, ...plainLog]);
   if (again instanceof Trouble) throw again;
-  // It must not go on with a log that the user does not expect.
+  // The server must not keep running with log settings that the user does not expect.
   await halt(server);
   throw started;
 }
 
+/** A failed start for which the log shows no cause. */
 class Unexplained extends Trouble {}
 
-/** A standby does not start with limits that are lower than those of its last primary. */
+/**
+ * Returns the limits that must be raised, because a standby does not start with lower limits than
+ * its last primary had.
+ */
 async function raised(server: Server): Promise<readonly string[]> {
   if (!(await hasFile(server, 'standby.signal'))) return [];
   const needed = (await readControl(server)).limits.map(async ([name, least]) =>
@@ -53,13 +66,19 @@ async function raised(server: Server): Promise<readonly string[]> {
   return (await Promise.all(needed)).flat();
 }
 
-/** The archive may hang, or have a timeline that has parted from this copy. */
+/**
+ * Returns the setting that turns off a standby's `restore_command`, if it has one. The archive may
+ * hang, or may contain a timeline that has diverged from this replica.
+ */
 async function archiveless(server: Server): Promise<readonly string[]> {
   if (!(await hasFile(server, 'standby.signal'))) return [];
   return (await settingOf(server, 'restore_command')) === '' ? [] : [withoutArchive];
 }
 
-/** Throws if another try would be of no use. */
+/**
+ * Makes one attempt to start the server. Returns a failure if a retry might help, and otherwise
+ * throws it.
+ */
 async function launchWith(
   server: Server,
   settings: readonly string[],
@@ -75,7 +94,8 @@ async function launchWith(
   const options = [...own, ...settings].map((one) => `-c ${one}`).join(' ');
   const seconds = String(Math.ceil(server.restMs / 1_000));
   const words = ['-sw', '-D', resource.data, '-l', logFile, '-t', seconds, '-o', options];
-  // pg_ctl waits until the server opens. The server outlives it.
+  // pg_ctl waits until the server accepts connections. It can be aborted without affecting the
+  // server.
   const enough = new AbortController();
   const signal = AbortSignal.any([context.signal, enough.signal]);
   const starter = new Server({host, resource, context: {...context, signal}}, server.memory);
@@ -93,7 +113,7 @@ async function launchWith(
     await halt(server);
     return new Trouble('exited', 'PostgreSQL does not start: its restore_command hangs');
   }
-  // pg_ctl of version 18 reports success if a standby that was shut down ends at once.
+  // In version 18, pg_ctl reports success if a previously shut down standby exits immediately.
   const ended = new Trouble('exited', 'it has ended');
   const end = first instanceof Trouble ? first : ((await findPostmaster(server)) ?? ended);
   if (!(end instanceof Trouble)) return end;
@@ -104,7 +124,10 @@ async function launchWith(
 const hangs = Symbol('hangs');
 const closed = Symbol('closed');
 
-/** Ends if it is of no use to wait for a standby to open. */
+/**
+ * Watches a starting standby, and resolves when it is pointless to keep waiting for it to accept
+ * connections.
+ */
 async function watch(server: Server): Promise<typeof hangs | typeof closed> {
   const isStuck = restoreWatch(server);
   const sinceMs = performance.now();
@@ -122,7 +145,10 @@ async function watch(server: Server): Promise<typeof hangs | typeof closed> {
   return isHanging ? hangs : closed;
 }
 
-/** Gets the process of `restore_command` again and again, and says if one takes too long. */
+/**
+ * Returns a function that detects a hanging `restore_command`. Call it repeatedly with the PID of
+ * the current command, and it returns true once one process has run for too long.
+ */
 export function restoreWatch({leader}: Server): (restorer: number | null) => boolean {
   let seen = {restorer: null as number | null, sinceMs: 0};
   return (restorer) => {
@@ -132,11 +158,12 @@ export function restoreWatch({leader}: Server): (restorer: number | null) => boo
   };
 }
 
+/** Returns true if this version has the setting `promote_trigger_file`. */
 async function knowsTrigger(server: Server): Promise<boolean> {
   return Number.parseInt((await dataFile(server, 'PG_VERSION')) ?? '', 10) < 16;
 }
 
-/** Reads only what this start has added to the log. */
+/** Finds the cause of a failed start in the part of the log that this start has written. */
 async function failureIn(
   server: Server,
   logFile: string,
@@ -147,7 +174,7 @@ async function failureIn(
   const log = await server
     .run(['sh', '-c', script, 'sh', logFile, `${fromByte + 1}`])
     .catch(() => '');
-  // Clients that came too early have left such lines too.
+  // Clients that connected too early also cause FATAL lines, which are skipped.
   const cause = log.match(/(?:FATAL|PANIC): (?!.*the database system is ).*/g)?.at(-1);
   const text = `PostgreSQL does not start: ${printable(cause ?? message, 300)}; see ${logFile}`;
   return cause === undefined ? new Unexplained(code, text) : new Trouble(code, text);

@@ -1,6 +1,7 @@
 /**
- * PostgreSQL binds its addresses only at its start. It runs before the address of the service
- * comes to the node, so it hears clients there only if it listens on all addresses.
+ * Checks that the server listens where its clients and standbys connect. PostgreSQL binds its
+ * addresses only at startup, and it starts before the service address is added to the node. It can
+ * therefore accept connections on that address only if it listens on all addresses.
  */
 
 import {lookup} from 'node:dns/promises';
@@ -15,7 +16,7 @@ import type {Server} from './server.ts';
 
 const loopbacks = new Set(['127.0.0.1', '::1'].map((text) => hexOf(parseAddress(text)!.bytes)));
 
-/** As the service file has them: addresses or host names. */
+/** Returns the service's IP addresses or host names, as they are written in the service file. */
 export function serviceAddresses({context}: Server): readonly string[] {
   return context.service.resources.flatMap((one) => {
     if (one.disabled || one.encap) return [];
@@ -24,13 +25,19 @@ export function serviceAddresses({context}: Server): readonly string[] {
   });
 }
 
-/** Null if it is not known. The resource of the address reports that. */
+/**
+ * Resolves a host name, or returns null if that fails. The address's own resource reports the
+ * failure.
+ */
 async function resolved(name: string): Promise<IpAddress | null> {
   const found = await onDisk(`resolve ${name}`, () => lookup(name)).catch(() => null);
   return parseAddress(found?.address ?? '');
 }
 
-/** Null if it listens where clients and copies come, or if the system does not tell. */
+/**
+ * Returns an error text if the server does not listen where clients or standbys connect. Returns
+ * null if it does, or if the system cannot list its sockets. `setting` is `listen_addresses`.
+ */
 export async function listeningFault(
   server: Server,
   here: Postmaster,
@@ -51,7 +58,7 @@ export async function listeningFault(
     const address = parseAddress(text) ?? (await resolved(text));
     if (address !== null && !hears(address)) deaf.push(text);
   }
-  // A pooler or an application of the service may be what clients reach there.
+  // If the service also has a pooler or an application, clients may connect to that instead.
   const isAlone = server.context.service.resources.every(
     ({type}) => type === 'app.postgresql' || !['app', 'container'].includes(familyOf(type)),
   );

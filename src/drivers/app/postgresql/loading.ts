@@ -1,7 +1,9 @@
 /**
- * Reads back what ha has set. One misspelt line makes PostgreSQL ignore each reload, so commits
- * would wait for a dead standby for ever. If ha has to change a setting then, its file includes a
- * copy of the user's settings without that line, until the user's files load again.
+ * Verifies that the server has applied ha's settings. A single misspelt line makes PostgreSQL
+ * ignore every reload, so commits could wait for a dead standby forever. If ha must change a
+ * setting in that state, its generated file includes a fallback (the "stand-in") instead of the
+ * user's files. The fallback is a copy of the user's settings without the bad line, and stays until
+ * their files load again.
  */
 
 import {existsSync, rmSync} from 'node:fs';
@@ -18,7 +20,7 @@ import {
 import {comparedNames} from './rules/offer.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 
-/** The files that the server needs for TLS. */
+/** The settings that name the files which the server needs for TLS. */
 export const tlsFiles = ['ssl_cert_file', 'ssl_key_file', 'ssl_ca_file', 'ssl_crl_file'];
 const commands = settingsCommands([
   ...comparedNames,
@@ -26,7 +28,7 @@ const commands = settingsCommands([
   'listen_addresses',
   'dynamic_library_path',
 ]);
-/** A reload reaches a session within this time. */
+/** A reload reaches an open session within this time. */
 const reloadMs = 2_000;
 
 async function ask(server: Server, here: Postmaster): Promise<Settings> {
@@ -34,7 +36,10 @@ async function ask(server: Server, here: Postmaster): Promise<Settings> {
   return JSON.parse(`{"rows": ${rows}, "inForce": ${inForce}}`) as Settings;
 }
 
-/** `fault` is null if the files load, and the settings of ha are in force. */
+/**
+ * Returns the server's settings, and reloads or installs the fallback if ha's are not active.
+ * `fault` is null if all files load and ha's settings are active.
+ */
 export async function checkedSettings(
   server: Server,
   here: Postmaster,
@@ -60,7 +65,9 @@ export async function checkedSettings(
   return {settings, fault};
 }
 
-/** False if it would not help. */
+/**
+ * Installs the fallback settings. Returns false if they would not help, or are already installed.
+ */
 async function beginStandIn(server: Server, settings: Settings): Promise<boolean> {
   const bad = badRow(settings);
   if (!isBlocked(settings) || bad === undefined || isAltered(bad)) return false;
@@ -72,7 +79,7 @@ async function beginStandIn(server: Server, settings: Settings): Promise<boolean
   return true;
 }
 
-/** True if the user's files have their place again. */
+/** Removes the fallback settings if the user's files load again. Returns true if it has done so. */
 export async function endStandIn(server: Server): Promise<boolean> {
   if (!existsSync(standInFile(server))) return false;
   const tried = server.program('postgres', trialWords(usersFile(server)));

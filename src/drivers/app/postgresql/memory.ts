@@ -1,4 +1,7 @@
-/** What the daemon knows about one database between two calls. A new daemon finds it out again. */
+/**
+ * Holds what the daemon remembers about one database between driver calls. None of it is saved,
+ * because a new daemon can find it all out again.
+ */
 
 import type {Quorum} from '../../../base/common/copy-record.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
@@ -15,44 +18,58 @@ import type {Pace} from './rules/pace.ts';
 import {Sessions, type Place} from './sessions.ts';
 
 export class Memory {
-  /** The words before a command that make it run as the user of the database. */
+  /** The cached command prefix that runs a program as the database user. */
   wrapper: readonly string[] | null = null;
-  /** The certificate of that user with its key, once another node has refused a login. */
+  /**
+   * That user's client certificate and key. They are read after another node has rejected a login.
+   */
   identity = '';
-  /** While a start or a stop runs, probes change nothing. */
+  /** The number of starts and stops in progress. While there are any, probes change nothing. */
   actions = 0;
-  /** True from the order to promote until its success, or the end of the server. */
+  /** True from the promotion request until the promotion succeeds or the server is stopped. */
   isPromoting = false;
-  /** See `survivorsOf`. */
+  /** The processes that were sent SIGKILL, and may be stuck in disk I/O (see postmaster.ts). */
   killed: readonly number[] = [];
-  /** Why the last start of the server has failed. */
+  /** The reason why the server's last start failed. */
   failure: string | null = null;
-  /** What the next start has to do. */
+  /** The rewind or clone that the next start must perform. */
   mending: Mending | null = null;
-  /** True from a try of `fetch_command` until this copy gets WAL from the primary. */
+  /** True from an attempt to run `fetch_command` until this standby streams from the primary. */
   doubtsBackup = false;
-  /** That of the settings which were written last. */
+  /** The inputs from which the settings file was last generated. */
   course: Course | null = null;
-  /** `wal_sender_timeout`, as the user's files have it. */
+  /** The value of `wal_sender_timeout` in the user's files. */
   senderTimeoutMs: number | null = null;
-  /** Set while the instance is up without a server. */
+  /**
+   * The status of a former primary that is deliberately left shut down, while its instance counts
+   * as up (see rules/following.ts).
+   */
   resting: Copy | null = null;
-  /** How far the WAL of a standby that admits nobody has been read. */
+  /** How far the WAL has been scanned on a standby that does not accept connections yet. */
   walChecked: {readonly pid: number; upTo: number} | null = null;
-  /** What the last check beside a primary has found that clients would miss here. */
+  /**
+   * What clients would miss on this standby, according to the last check while there was a primary.
+   */
   warning: Readiness | null = null;
+  /** The cached requirements of each database (see databases.ts). */
   databases: readonly Needing[] = [];
-  /** Why a new login of ha fails, and what to do. */
+  /** The reason why PostgreSQL rejects new logins from ha, with the remedy. */
   refusal: string | null = null;
-  /** When the postmaster is asked next, and under which rules a login was last tried. */
+  /** When the postmaster is next tested, and the authentication rules as of the last test. */
   entry: {readonly dueMs: number; readonly rules: Look['rules']} | null = null;
-  /** True from when the primary can not commit until it can, or has ended. A clean stop hangs. */
+  /**
+   * True from when the primary becomes unable to commit until it recovers or is stopped. A clean
+   * shutdown would hang in this state, so it is skipped.
+   */
   isUseless = false;
-  /** The last look at a primary, with the glance before it. The own server has no name. */
+  /**
+   * The cached status of each primary, with the result of the change-detection query that preceded
+   * it. The key is the node's name, or the empty string for the local server.
+   */
   readonly looks = new Map<string, {glance: string | null; look: Look; atMs: number}>();
-  /** What holds only until the next start or stop. */
+  /** The state that is discarded at the next start, stop or change of primary. */
   run: Run = {};
-  /** See carry.ts. */
+  /** The state of the installation of the managed files (see carry.ts). */
   readonly carrying: Carrying = {
     key: '',
     dueMs: 0,
@@ -60,19 +77,20 @@ export class Memory {
     fault: null,
     good: null,
   };
-  /** A server that ha has not started, and whose data has been used. */
+  /** The PID of a server that ha has not started, and whose data is known to have been used. */
   usedPid: number | null = null;
-  /** To the server of each node. */
+  /** The choice of address for each node's server. */
   readonly routes = new Map<string, Route>();
   #leader: string | null = null;
   #work = new AbortController();
   readonly #sessions = new Map<string, Sessions>();
 
-  /** Cancels the work that probes have begun. */
+  /** The signal that cancels the background work of the probes. */
   get signal(): AbortSignal {
     return this.#work.signal;
   }
 
+  /** Cancels the background work, and discards `run` and the cached statuses. */
   interrupt(): void {
     this.#work.abort();
     this.#work = new AbortController();
@@ -91,12 +109,16 @@ export class Memory {
     this.hangUp();
   }
 
+  /** Closes all connections. */
   hangUp(): void {
     for (const sessions of this.#sessions.values()) sessions.close();
     this.#sessions.clear();
   }
 
-  /** A question to a primary that has lost its power must not hold the takeover back. */
+  /**
+   * Records the current remote primary, and cancels the background work if it has changed.
+   * Otherwise a pending query to a primary that has lost power could delay the takeover.
+   */
   noteLeader(leader: string | null): void {
     if (leader !== this.#leader) this.interrupt();
     this.#leader = leader;
@@ -104,58 +126,76 @@ export class Memory {
 }
 
 interface Carrying {
-  /** What the last work was begun for, and when it is repeated. */
+  /** The inputs of the last installation (`texts` and `key`), and when to retry it (`dueMs`). */
   texts?: Carried | undefined;
   key: string;
   dueMs: number;
   work: Promise<void>;
-  /** Why the server does not have the files in force. */
+  /** The reason why the server does not have the files of the active configuration. */
   fault: string | null;
-  /** What it has. */
+  /** The contents that the server currently has. */
   good: Carried | null;
-  /** What the trial for the last `ha apply` has accepted. */
+  /** The contents that passed validation during the last `ha apply`. */
   accepted?: Carried;
 }
 
 interface Run {
+  /** The latest status query to the local server, which the probes of one round share. */
   look?: {readonly sinceMs: number; readonly seen: Promise<Look>} | null;
   closed?: Closed | null;
-  /** The probes in a row that got no answer, and whether the postmaster takes no client either. */
+  /**
+   * The consecutive probes that got no response. `isDeaf` is true if the postmaster does not accept
+   * new connections either.
+   */
   silence?: {readonly sinceMs: number; readonly probes: number} | null;
   isDeaf?: boolean;
-  /** The oldest commit that waits, and when a probe has first seen it. */
+  /** The start time of the oldest waiting commit, and when a probe first saw it. */
   waiting?: {readonly since: string; readonly seenMs: number} | null;
-  /** See upkeep.ts. */
+  /**
+   * This and the next three fields belong to the upkeep of slots and the archive (see upkeep.ts).
+   */
   warning?: string | null;
   slotNames?: string;
   backlog?: Backlog;
   archive?: {readonly lagBytes: number; readonly hasGap: boolean} | null;
-  /** Of a standby. */
+  /**
+   * On a standby, the background work that follows the primary. The next two fields hold its
+   * results.
+   */
   following?: Promise<unknown> | null;
   lagBytes?: number | null;
   stuck?: {readonly position: number; readonly sinceMs: number} | null;
-  /** Of the primary. */
+  /** On the primary, true while a probe is adjusting the synchronous standbys. */
   isLeading?: boolean;
-  /** The first checkpoint after the promotion, and the first since commits wait. */
+  /**
+   * The first checkpoint after the promotion. `barrier` is the first one since synchronous
+   * replication was turned on.
+   */
   checkpoint?: Promise<boolean>;
   barrier?: Promise<boolean> | null;
   hasAskedToMove?: boolean;
-  /** See offer.ts. `dueMs` is infinite while one runs. */
+  /**
+   * The primary's review of its own files (see offer.ts). `dueMs` is infinite while one is running.
+   */
   review?: {dueMs: number; loaded?: number; fault: string | null; published: string};
-  /** See flush.ts. */
+  /** This and the next two fields belong to the test writes (see flush.ts). */
   flow?: Flow;
   trial?: Promise<void> | null;
   trialFault?: string | null;
-  /** See rules/waiting.ts. */
+  /**
+   * The quorum that is known to have every commit. `told` is the one that was reported for the next
+   * record, and `position` is the WAL position at that time (see rules/waiting.ts).
+   */
   shown?: Quorum;
   told?: Quorum;
   position?: number;
-  /** Since when `told` waits to become the record. */
+  /** Since when `told` has been waiting to become the record. */
   proposedMs?: number | null;
-  /** See watch.ts. Each probe renews it. */
+  /** The polling loop between probes (see watch.ts), which each probe extends. */
   watch?: {readonly untilMs: number; readonly pid: number; look(): Promise<boolean>};
+  /** The last healthy outcome of each resource's probe, which may be reused (see watch.ts). */
   calm?: Map<string, {grounds: string; look: Look; outcome: ProbeOutcome; atMs: number}>;
   paces?: Map<string, Pace>;
-  /** The look by which the slots and the archive were last tended. */
+  /** The status on which the last upkeep of the slots and the archive was based. */
   tended?: Look;
 }

@@ -1,4 +1,7 @@
-/** Finds out whether clients are served here, or would be: see rules/offer.ts. */
+/**
+ * Checks whether the local server serves all clients, or would do so after a promotion. This file
+ * gathers the facts, and rules/offer.ts compares a standby's with the primary's.
+ */
 
 import {X509Certificate} from 'node:crypto';
 import {readdir, stat} from 'node:fs/promises';
@@ -17,20 +20,23 @@ import {publishCommand, publishedCommand, settingsFault, sortingFault} from './r
 import type {Facts, Needing, Offer, Pair, Published} from './rules/offer.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 
-/** The primary looks at its files so often, and after each reload. */
+/** The primary reviews its own files at this interval, and after every reload. */
 const reviewMs = 30_000;
 
 interface Survey {
   readonly settings: Settings;
   readonly facts: Facts;
   readonly offer: Offer;
-  /** Where the server looks for libraries. */
+  /** The directories in which the server looks for libraries. */
   readonly folders: readonly string[];
-  /** What is wrong here, whatever the other nodes have. */
+  /** A fault of this server that does not depend on a comparison with other nodes. */
   readonly fault: string | null;
 }
 
-/** A text if the server can not read one of its files. */
+/**
+ * Gathers the facts about the local server. Returns an error text if it cannot read one of its
+ * files.
+ */
 async function survey(server: Server, here: Postmaster): Promise<Survey | string> {
   const {settings, fault: loading} = await checkedSettings(server, here);
   const answer = await server.sql(here, [factsCommand]).catch(asTrouble);
@@ -59,6 +65,9 @@ async function survey(server: Server, here: Postmaster): Promise<Survey | string
   return {settings, facts, offer, folders, fault};
 }
 
+/**
+ * Returns those `names` for which the certificate is valid, or null if it is missing or expired.
+ */
 function certified(text: string | null, names: readonly string[]): readonly string[] | null {
   try {
     const own = new X509Certificate(text ?? '');
@@ -69,6 +78,7 @@ function certified(text: string | null, names: readonly string[]): readonly stri
   }
 }
 
+/** Returns this node's name and addresses, without the addresses that move with the service. */
 function addressesOf(server: Server): readonly string[] {
   const found = Object.values(networkInterfaces()).flatMap((list = []) =>
     list.filter(({internal}) => !internal).map(({address}) => address),
@@ -77,6 +87,7 @@ function addressesOf(server: Server): readonly string[] {
   return [...new Set([named, ...found])].filter((one) => !serviceAddresses(server).includes(one));
 }
 
+/** Returns true if the file exists and is not empty. */
 export async function exists(path: string): Promise<boolean> {
   return ((await onDisk(`stat ${path}`, () => stat(path)))?.size ?? 0) > 0;
 }
@@ -87,7 +98,10 @@ export async function hasLibrary(name: string, folders: readonly string[]): Prom
   return false;
 }
 
-/** The server runs on without these files, but does not start again. */
+/**
+ * Reports a missing preloaded library or TLS file. The server keeps running without such a file,
+ * but would not start again.
+ */
 async function missingFile(
   server: Server,
   settings: Settings,
@@ -108,8 +122,10 @@ async function missingFile(
 }
 
 /**
- * For the probe of the primary, which does not wait for it. Returns what the last review has found.
- * `isUrgent` says that a setting of ha is not in force. `loaded` is the time of the last reload.
+ * Starts the primary's review of its own files in the background if one is due, and publishes the
+ * result for the standbys. Returns the fault that the previous review found, so the probe never
+ * waits. `isUrgent` means that one of ha's settings is not active, and `loaded` is the time of the
+ * last reload.
  */
 export function reviewApart(server: Server, here: Postmaster, isUrgent: boolean, loaded?: number) {
   const review = (server.memory.run.review ??= {dueMs: 0, fault: null, published: ''});
@@ -126,13 +142,13 @@ export function reviewApart(server: Server, here: Postmaster, isUrgent: boolean,
     review.published = text;
   };
   void work(server.apart(server.resource.probeMs))
-    // The probe itself reports a server that does not answer.
+    // The probe itself reports a server that does not respond.
     .catch(() => undefined)
     .finally(() => (review.dueMs = performance.now() + reviewMs));
   return review.fault;
 }
 
-/** Why this standby would not serve all clients of the primary. Null if it would. */
+/** Returns the reason why this standby would not serve all of the primary's clients, or null. */
 export async function shortfall(server: Server, here: Postmaster): Promise<string | null> {
   const {resource, context, node} = server;
   const leader = server.leader!;
@@ -145,9 +161,9 @@ export async function shortfall(server: Server, here: Postmaster): Promise<strin
   const pair = {own: found.offer, primary, leader};
   const role = resource.replicationUser;
   const hosts = [...resource.addresses].flat().concat(pair.own.addresses, primary.addresses);
-  // The other site has other clients.
+  // pg_hba.conf is compared only within a site, because the other site has different clients.
   const isNear = !isAcross(context.service, node, leader);
-  // One file for all nodes differs only while they load it.
+  // With `hba_file` all nodes have the same file, which differs only while they are loading it.
   const mayDiffer = resource.carried?.hba === undefined;
   const fault =
     (isNear && mayDiffer ? admissionFault(pair, {role, hosts}) : null) ??
@@ -155,7 +171,9 @@ export async function shortfall(server: Server, here: Postmaster): Promise<strin
     settingsFault(pair, (name) => found.settings.rows.some((row) => row.name === name));
   if (fault !== null) return fault;
   const lacked = primary.libraries.filter((name) => !pair.own.libraries.includes(name));
-  // To look into a database costs a connection. A new row may be the first use of such a library.
+  // Inspecting a database costs a connection, so inserts trigger it only before a switchover, or if
+  // a library is missing here. An inserted row might define the first function that uses that
+  // library.
   const isWary = lacked.length > 0 || context.isForMove === true;
   const databases = found.facts.databases.map(({oid, name, stamp}) => ({
     name,
@@ -169,7 +187,10 @@ export async function shortfall(server: Server, here: Postmaster): Promise<strin
   return null;
 }
 
-/** Null also while the primary writes the file. */
+/**
+ * Decodes the primary's published facts. Returns null if there are none, or the file is half
+ * written.
+ */
 function offerIn(base64: string | null): Offer | null {
   try {
     return JSON.parse(Buffer.from(base64 ?? '', 'base64').toString()) as Offer;
@@ -178,11 +199,14 @@ function offerIn(base64: string | null): Offer | null {
   }
 }
 
+/**
+ * Returns what this host lacks for one database (a locale, library or collation version), or null.
+ */
 async function unmet({needs}: Needing, pair: Pair, folders: readonly string[]) {
   if (typeof needs === 'string')
     return `does not open there: install its locale, and restart PostgreSQL (${needs})`;
   const {libraries} = pair.primary;
-  // A function whose library is gone on the primary too has no clients.
+  // A function whose library is missing on the primary too cannot have any clients.
   const isUsed = (name: string): boolean =>
     name.startsWith('/') || libraries.includes(`${basename(name, '.so')}.so`);
   for (const name of needs.libraries.filter(isUsed)) {

@@ -1,8 +1,11 @@
 /**
- * The parts of a copy that lie outside of its folder: tablespaces, and a `pg_wal` that is a link.
- * Only the copy in use has their places. One beside it, `DATA.ENDING`, has its tablespaces in
- * `LOCATION/ha.ENDING`, and its WAL in its own folder. Each step may be cut short and repeated, and
- * only what a link of such a copy leads to is moved or deleted.
+ * Manages the parts of a data directory that are stored outside of it, namely tablespaces and a
+ * `pg_wal` that is a symbolic link. Only the active data directory occupies their real locations. A
+ * directory next to it, `DATA.ENDING`, keeps its tablespaces in `LOCATION/ha.ENDING` and its WAL
+ * inside itself.
+ *
+ * Every step can be interrupted and repeated. Only files to which one of these directories has a
+ * link are ever moved or deleted.
  */
 
 import {readdir, readlink} from 'node:fs/promises';
@@ -12,12 +15,15 @@ import {Trouble, type Server} from './server.ts';
 
 const shell = (server: Server, script: string, ...words: readonly string[]): Promise<string> =>
   server.run(['sh', '-ec', script, 'sh', ...words], {action: 'start'});
-/** Null for all that is not a link. */
+/** Returns the target of a symbolic link, or null if the path is anything else. */
 const targetOf = (path: string): Promise<string | null> =>
   onDisk(`read ${path}`, () => readlink(path).catch(() => null));
-/** For `find`: all in the folder of the WAL, which may be a mount point. */
+/**
+ * Arguments for `find` that select the contents of the WAL directory, which may be a mount point.
+ */
 const contents = '-mindepth 1 -maxdepth 1 ! -name lost+found';
 
+/** Maps each tablespace link of a data directory to its target. */
 async function tablespacesOf(copy: string): Promise<ReadonlyMap<string, string>> {
   const links = (await list(`${copy}/pg_tblspc`)).map(async (name) => {
     const link = `${copy}/pg_tblspc/${name}`;
@@ -27,7 +33,10 @@ async function tablespacesOf(copy: string): Promise<ReadonlyMap<string, string>>
   return new Map((await Promise.all(links)).flat());
 }
 
-/** The copies that were set aside. The last one that may have confirmed commits comes first. */
+/**
+ * Returns the suffixes of the data directories that were set aside. Those that may hold
+ * acknowledged commits (`kept-DATE`) come first, starting with the newest.
+ */
 async function endingsOf({resource: {data}}: Server): Promise<readonly string[]> {
   const kept = (await list(dirname(data))).filter((one) =>
     one.startsWith(`${basename(data)}.kept-`),
@@ -41,27 +50,31 @@ async function endingsOf({resource: {data}}: Server): Promise<readonly string[]>
   ];
 }
 
-/** The locations that the present copy, or one that was set aside, has a link to. */
+/**
+ * Returns the tablespace locations to which the active or a set-aside data directory has a link.
+ */
 async function usedLocations(server: Server): Promise<readonly string[]> {
   const {data} = server.resource;
   const copies = [data, ...(await endingsOf(server)).map((ending) => `${data}.${ending}`)];
   return (await Promise.all(copies.map(tablespacesOf))).flatMap((links) => [...links.values()]);
 }
 
-/** Another major version may use the same location. */
+/**
+ * Returns a tablespace's directories for one major version. Other versions may share the location.
+ */
 async function foldersIn(location: string, major: number): Promise<readonly string[]> {
   const names = (await list(location)).filter((name) => name.startsWith(`PG_${major}_`));
   return names.map((name) => `${location}/${name}`);
 }
 
-/** Deletes the copy that was set aside last. */
+/** Deletes `DATA.old` together with its tablespaces. */
 export async function discardOld(server: Server): Promise<void> {
   const old = `${server.resource.data}.old`;
   const apart = [...(await tablespacesOf(old)).values()].filter((one) => one.endsWith('/ha.old'));
   await server.run(['rm', '-rf', ...apart, old], {action: 'start'});
 }
 
-/** Deletes what an earlier fetch has left. Returns the options of pg_basebackup for the next. */
+/** Deletes the leftovers of an earlier clone. Returns the tablespace options for pg_basebackup. */
 export async function makeRoom(
   server: Server,
   locations: readonly string[],
@@ -86,16 +99,21 @@ export async function makeRoom(
   return escaped.map((one) => `--tablespace-mapping=${one}=${one}/ha.new`);
 }
 
-/** `DATA.wal` says where the WAL belongs, also while there is no data directory. */
+/**
+ * Records the WAL's location in the link `DATA.wal`, which survives while there is no data
+ * directory.
+ */
 export async function noteWalPlace(server: Server): Promise<void> {
   const {data} = server.resource;
-  // It may be the name of that folder itself.
+  // `DATA.wal` may be the WAL directory itself, in which case no link is needed.
   const link = '[ "$1.wal" -ef "$1/pg_wal" ] || ln -sfn "$(readlink -f "$1/pg_wal")" "$1.wal"';
   if ((await targetOf(`${data}/pg_wal`)) !== null) await shell(server, link, data);
   else if ((await targetOf(`${data}.wal`)) !== null) await shell(server, 'rm "$1.wal"', data);
 }
 
-/** Gives the places to `DATA.new`. There must be no `DATA`. */
+/**
+ * Moves the tablespaces and the WAL of `DATA.new` to their real locations. `DATA` must not exist.
+ */
 export async function givePlaces(server: Server, major: number): Promise<void> {
   const {data} = server.resource;
   for (const ending of await endingsOf(server)) await vacate(server, ending, major);
@@ -113,7 +131,10 @@ export async function givePlaces(server: Server, major: number): Promise<void> {
   await shell(server, script, data);
 }
 
-/** The copy stays whole, so that an operator can start it. */
+/**
+ * Moves the tablespaces and the WAL of a set-aside data directory out of their real locations. That
+ * directory remains complete, so an operator can still start a server on it.
+ */
 async function vacate(server: Server, ending: string, major: number): Promise<void> {
   const copy = `${server.resource.data}.${ending}`;
   for (const [link, location] of await tablespacesOf(copy)) {

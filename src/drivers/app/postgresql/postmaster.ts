@@ -1,4 +1,4 @@
-/** Finds and ends the processes of the server. */
+/** Finds, inspects and stops the server's processes. */
 
 import {exists} from '../../../base/host/process-facts.ts';
 import {system} from '../../../base/os/system.ts';
@@ -9,23 +9,32 @@ import {asTrouble, Trouble, type Server} from './server.ts';
 export interface Postmaster {
   readonly pid: number;
   readonly port: number;
-  /** The folder of its first socket, or the name of an abstract one, which begins with `@`. */
+  /**
+   * The directory of its first Unix socket, or the name of an abstract socket, which starts with
+   * `@`.
+   */
   readonly socket: string;
-  /** One on which it listens. Null if it has only its socket. */
+  /** One of the addresses on which it listens, or null if it only has a Unix socket. */
   readonly address: string | null;
-  /** False if it runs without the settings of ha. */
+  /** True if it was started with ha's generated configuration file. */
   readonly isOurs: boolean;
   readonly isStopping: boolean;
 }
 
-/** A clean stop can hang, as just after a crash. The other kinds lose no commit either. */
+/**
+ * How long to wait for a fast shutdown, which can hang, for example just after a crash. The more
+ * forceful ways of stopping do not lose any commit either.
+ */
 const cleanStopMs = 30_000;
-/** How long the archive may delay a stop, and one that is part of a move. */
+/** How long archiving may delay an ordinary stop, and a stop that is part of a switchover. */
 const archiveMs = {stop: 10_000, move: 1_000} as const;
-/** PostgreSQL itself kills its processes after 5 s. */
+/** How long to wait for an immediate shutdown. PostgreSQL itself kills its processes after 5 s. */
 const quickStopMs = 7_000;
 
-/** Null if none runs. After a power cut the pid in the file may be that of another process. */
+/**
+ * Returns the postmaster that runs on the data directory, or null if there is none. It checks the
+ * command line, because after a power cut the PID in the file may belong to another process.
+ */
 export async function findPostmaster(server: Server): Promise<Postmaster | null> {
   const lines = (await dataFile(server, 'postmaster.pid'))?.split('\n') ?? [];
   const [first = '', data, , port, folder = '', listens = '', , status = ''] = lines;
@@ -48,37 +57,41 @@ async function lives(pid: number): Promise<boolean> {
   return facts !== null && exists(facts);
 }
 
+/** Returns the postmaster, and throws if there is none. */
 export async function running(server: Server): Promise<Postmaster> {
   const found = await findPostmaster(server);
   if (found === null) throw new Trouble('absent', 'PostgreSQL does not run');
   return found;
 }
 
-/** True if a package has replaced the program that runs. */
+/** Returns true if a package upgrade has replaced the running executable. */
 export function isOutdated({pid}: Postmaster): boolean {
   return system.processes.exeOf(pid).endsWith(' (deleted)');
 }
 
-/** Only for a server of ha. Commits may wait for this, so it runs no program. */
+/**
+ * Makes a server that ha has started reload its configuration. Commits may be waiting for the
+ * reload, so this sends the signal directly instead of running pg_ctl.
+ */
 export function reload({pid}: Postmaster): void {
   process.kill(pid, 'SIGHUP');
 }
 
 export interface Recovery {
-  /** True if it has replayed its own WAL, and asks for more. */
+  /** True if the standby has replayed its local WAL, and is waiting for more. */
   readonly isWaiting: boolean;
   readonly receives: boolean;
-  /** The process of `restore_command`. */
+  /** The PID of a running `restore_command`. */
   readonly restorer: number | null;
 }
 
-/** What its processes say of a standby. Their titles are never translated. */
+/** Derives a standby's recovery state from its process titles, which are never translated. */
 export async function recoveryOf({pid}: Postmaster): Promise<Recovery> {
   const titles = await titlesBelow(pid);
   const [startup] = titles.find(([, text]) => / startup\b/.test(text)) ?? [];
   const [restorer = null] = startup === undefined ? [] : await system.processes.childrenOf(startup);
   const receives = titles.some(([, text]) => / walreceiver\b/.test(text));
-  // A replay computes, or waits for the disk.
+  // A startup process that is replaying is either runnable or in disk wait, and not sleeping.
   const sleeps = startup !== undefined && (await system.processes.factsOf(startup))?.state === 'S';
   const isWaiting = restorer === null && (receives || sleeps);
   return {isWaiting, receives, restorer};
@@ -90,7 +103,10 @@ async function titlesBelow(pid: number): Promise<readonly (readonly [number, str
   return Promise.all((await system.processes.childrenOf(pid)).map(titleOf));
 }
 
-/** A clean stop sends all WAL to the standbys. */
+/**
+ * Stops the server, and throws if it does not exit. A clean shutdown is tried first, because it
+ * sends all remaining WAL to the standbys.
+ */
 export async function halt(server: Server): Promise<void> {
   const found = await findPostmaster(server);
   server.isTouched = true;
@@ -101,8 +117,9 @@ export async function halt(server: Server): Promise<void> {
 }
 
 /**
- * Names the processes that SIGKILL has not ended, after the disk had taken no commit. To wait for
- * them as for other leftovers would delay the fencing by the whole timeout of the stop.
+ * Returns an error text that names the processes which have survived SIGKILL after the server or
+ * its disk hung, or null. Waiting for them as for other leftover processes would delay fencing by
+ * the whole stop timeout.
  */
 export async function survivorsOf({memory}: Server): Promise<string | null> {
   const living = await Promise.all(memory.killed.map(lives));
@@ -111,6 +128,10 @@ export async function survivorsOf({memory}: Server): Promise<string | null> {
   return `PostgreSQL (process ${memory.killed.join(', ')}) hangs on its disk, and does not end`;
 }
 
+/**
+ * Escalates from a fast shutdown (SIGINT) to an immediate one (SIGQUIT) and then to SIGKILL. It
+ * starts with SIGQUIT if the server cannot commit, and with SIGKILL if the server hangs.
+ */
 async function end(server: Server, pid: number): Promise<void> {
   const steps = [
     ['INT', cleanStopMs],
@@ -123,7 +144,7 @@ async function end(server: Server, pid: number): Promise<void> {
     const pids = [pid, ...(signal === 'KILL' ? await system.processes.childrenOf(pid) : [])];
     if (signal === 'KILL' && first > 0) server.memory.killed = pids;
     server.context.log(`sending SIG${signal} to PostgreSQL (process ${pid})`);
-    // It may have ended just now. Only its absence counts.
+    // An error is ignored, because the process may just have exited. Only its absence matters.
     await server.run(['sh', '-c', `kill -s ${signal} ${pids.join(' ')}`]).catch(asTrouble);
     const isOver = async () => !(await Promise.all(pids.map(lives))).includes(true);
     const dueMs = signal === 'INT' ? performance.now() + graceMs : Infinity;
@@ -139,8 +160,9 @@ async function end(server: Server, pid: number): Promise<void> {
 }
 
 /**
- * True if the last checkpoint is written, and has arrived. The server then waits only for the
- * archive, or for other receivers. It stays cleanly shut down, and keeps the WAL that they lack.
+ * Returns true if the shutdown checkpoint is written, and has reached the switchover target or no
+ * WAL sender is left. The server is then waiting only for the archiver or for other receivers, and
+ * can be terminated. Its data stays cleanly shut down, and keeps the WAL that they lack.
  */
 async function hasDelivered(server: Server, pid: number): Promise<boolean> {
   const {state, checkpoint} = await readControl(server);

@@ -1,6 +1,7 @@
 /**
- * The probe of the primary. It also sets for which standbys commits wait, and reports which of them
- * have all commits: see rules/waiting.ts.
+ * Implements the probe of the primary resource. Besides checking health, this probe maintains
+ * `synchronous_standby_names`, and reports to the engine which standbys have every commit.
+ * rules/waiting.ts makes those decisions.
  */
 
 import {implies, isSameQuorum, type Quorum} from '../../../base/common/copy-record.ts';
@@ -34,11 +35,15 @@ import {foreignText} from './start.ts';
 import {keepPrimary} from './upkeep.ts';
 import {watchPrimary} from './watch.ts';
 
-/** How long a probe waits for a checkpoint or for a standby. The next probe goes on from there. */
+/**
+ * How long a probe waits for a checkpoint or a standby. If that is not enough, the next one
+ * continues.
+ */
 const soonMs = 1_000;
 const checkpointMs = 3_600_000;
 const standby = answer('down', 'this copy is a standby');
 
+/** Reports whether the local server is a working primary, and adjusts its synchronous standbys. */
 export async function probePrimary(server: Server): Promise<ProbeOutcome> {
   const {memory} = server;
   const {run} = memory;
@@ -49,7 +54,8 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
   const isMarked = await hasFile(server, markFile);
   if (here.isOurs && !isMarked && (await seemsStandby(server))) return standby;
   const own = await ownLook(server, here).catch(asTrouble);
-  // pg_upgrade waits until all clients have left the server that it has started.
+  // The server may be one that pg_upgrade has started, and pg_upgrade waits for all clients to
+  // leave.
   if (!here.isOurs) memory.hangUp();
   if (own instanceof Trouble || !own.writes) {
     if (await seemsStandby(server)) return standby;
@@ -57,7 +63,7 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
     return {...answer('unknown', 'its promotion has not ended', 'busy'), broken: true};
   }
   if (!here.isOurs || own.mark === null) {
-    // Nothing says that its commits wait.
+    // ha did not promote this server, so its commits cannot be assumed to wait for a standby.
     await changeMark(server, own, {isAlone: true});
     return {...answer('up', 'this copy writes, but ha has not promoted it'), quorum: nobody};
   }
@@ -66,7 +72,8 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
   const stall = stallIn(server, own);
   const hasHeir = (): boolean => (run.told?.acks ?? 0) > 0;
   if (full !== null && hasHeir() && run.hasAskedToMove !== true) {
-    // The standbys lose their connection if it crashes now. They must not count as behind for that.
+    // The move is requested before the quorum is adjusted. If the full disk crashes the server now,
+    // the standbys lose their connections, and they must not be dropped from the record for that.
     run.hasAskedToMove = true;
     if (overridden(own, awaitedIn(readSettings(server))) === null) return unfit(full);
   }
@@ -83,29 +90,38 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
   return {...answer('up', fault ?? found), ...word, ...(fault !== undefined && {impaired: true})};
 }
 
+/** Returns true if this node owns the service, and no action or other probe is changing it. */
 function mayLead({context: {roles}, node, memory}: Server): boolean {
   const isOwner = roles?.primary === node || roles?.promoting === node;
   return isOwner && memory.actions === 0 && memory.run.isLeading !== true;
 }
 
+/** Runs `work` while other probes are kept from changing the primary's settings. */
 function alone<Value>(
   {memory: {run}}: Server,
   work: () => Promise<Value>,
 ): Promise<Value | Trouble> {
   run.isLeading = true;
-  // The next probe must not go by a look from before these changes.
+  // The shared status is discarded afterwards, so the next probe sees the effect of these changes.
   return work()
     .catch(asTrouble)
     .finally(() => Object.assign(run, {isLeading: false, look: null}));
 }
 
-/** The service moves if a standby can take it. Otherwise it stays, with an alarm. */
+/**
+ * Reports a primary that cannot commit. The service moves if a standby can take over, and otherwise
+ * stays, with an alarm.
+ */
 function useless({memory}: Server, why: string): ProbeOutcome {
   memory.isUseless = true;
   return unfit(why);
 }
 
-/** For a primary that does not answer the look. The instance judges a silence. */
+/**
+ * Handles a primary whose status query has failed. If it merely rejects ha's login, the synchronous
+ * standbys are still adjusted. A server that does not respond at all is judged by the instance's
+ * probe.
+ */
 async function unseen(server: Server, here: Postmaster, trouble: Trouble): Promise<ProbeOutcome> {
   if (trouble.state === states.notNow && closureOf(server) === 'long')
     return useless(server, trouble.message);
@@ -117,7 +133,10 @@ async function unseen(server: Server, here: Postmaster, trouble: Trouble): Promi
   return {...writes, ...(told && {quorum: told})};
 }
 
-/** By this, commits stop waiting for a standby that is gone. They wait for no new one. */
+/**
+ * Estimates the primary's status by querying its synchronous standbys. That is enough to stop
+ * waiting for a standby that is gone, but it never adds a new one.
+ */
 async function guessed(server: Server): Promise<Steered> {
   const awaited = awaitedIn(readSettings(server));
   const living = awaited.copies.filter((node) => server.context.roles?.living.includes(node));
@@ -136,7 +155,10 @@ const unfit = (detail: string): ProbeOutcome => ({
   unfit: true,
 });
 
-/** Takes one step towards the standbys that commits should wait for. */
+/**
+ * Moves `synchronous_standby_names` one step towards the desired quorum. Returns the quorum that is
+ * now configured (`awaited`) and the desired one (`wanted`).
+ */
 async function steer(
   server: Server,
   here: Postmaster,
@@ -156,14 +178,18 @@ async function steer(
     const pace = run.paces?.get(node);
     if (pace !== undefined) run.paces!.set(node, withLoss(pace, performance.now()));
   }
-  // A node that was shut down, or is off, comes back by a boot. That is no flapping.
+  // A node that was shut down or powered off returns by booting, which does not count as flapping.
   for (const node of context.roles?.out ?? []) run.paces?.delete(node);
-  // The mark is on disk BEFORE a commit is confirmed that no other copy has.
+  // The marker must be on disk BEFORE the primary acknowledges a commit that no standby has.
   if (awaited.acks === 0 || !isHeeded) await changeMark(server, first, {isAlone: true});
   if (writeSettings(server, {awaited}) || first.names !== namesOf(awaited)) reload(here);
   return {awaited, wanted};
 }
 
+/**
+ * Performs the primary's periodic duties, and returns a description of its replication. It adjusts
+ * the synchronous standbys, and maintains the replication role, the slots and the archive.
+ */
 async function lead(server: Server, here: Postmaster, first: Look): Promise<string> {
   const {others, context} = server;
   const {run} = server.memory;
@@ -178,14 +204,16 @@ async function lead(server: Server, here: Postmaster, first: Look): Promise<stri
     await server.until(soonMs, async () => ((own = await server.look(here)), isLoaded()));
   const isServed = isSameQuorum(awaited, wanted) && isCovered(own, awaited);
   if (isServed) await share(server, here, own, awaited);
-  // A rewind needs it. While commits wait, it would delay the setting that frees them.
+  // pg_rewind needs a checkpoint on the new timeline. It is postponed while commits are blocked,
+  // because it would delay the change of settings that releases them.
   if ((isServed || awaited.acks === 0) && own.checkpointTimeline !== own.timeline)
     run.checkpoint ??= run.barrier ?? checkpoint(server, here);
   await keepRole(server, here, own);
-  // Commits wait until the record has this report, so the upkeep is left to the next probe.
+  // Commits are blocked until this report is in the record, so the upkeep is left to the next
+  // probe.
   const isNews = told === undefined || !isSameQuorum(told, run.told!);
   if (isNews && !isSameQuorum(awaited, wanted)) return 'commits wait for a new record';
-  // The same look says that nothing has changed, but the archiver works beside that.
+  // An unchanged status needs no upkeep, except that the archiver progresses without changing it.
   if (own !== run.tended || archiveSlot in own.slots) await keepPrimary(server, here, own);
   run.tended = own;
   const setting = overridden(own, awaited);
@@ -202,12 +230,14 @@ async function lead(server: Server, here: Postmaster, first: Look): Promise<stri
   return acks === 0 ? 'this copy writes alone' : `each commit goes to ${some}${copies.join(', ')}`;
 }
 
+/** Returns the quorum that commits should wait for, leaving out stuck and flapping standbys. */
 function wantedBy(server: Server, own: Steered, awaited: Quorum): Quorum {
   const {service, roles} = server.context;
-  // peer 0.4: it may be 0.3, which takes over only if each standby has each commit.
+  // peer 0.4: a peer may run 0.3, which takes over only if every standby has every commit.
   const isMixed = roles?.isMixed === true;
   const others = server.others.filter((node) => isMixed || server.mayAwait(node));
-  // A primary without clients gains nothing by going on, and the service could no longer leave it.
+  // If clients cannot reach this primary, dropping a stuck standby would help nobody, and would
+  // prevent the service from moving to that standby.
   const isUrgent = own.waits && roles?.isCutOff !== true;
   const isFit = (node: NodeName): boolean => {
     const pace = server.memory.run.paces?.get(node);
@@ -220,25 +250,35 @@ function wantedBy(server: Server, own: Steered, awaited: Quorum): Quorum {
     living: roles?.living ?? [],
     out: roles?.out ?? [],
     earlier: server.memory.run.position ?? 0,
-    // A takeover must not depend on an answer from the other site.
+    // A takeover must not depend on a response from the other site.
     needsAll: isMixed || others.some((node) => isAcross(service, server.node, node)),
   });
 }
 
-/** A new daemon, or a new primary, begins with what the record says. */
+/**
+ * Returns the quorum that the record guarantees, which is the starting point for a new daemon or a
+ * new primary. It is empty if the record is another primary's, or if `awaited` does not imply it.
+ */
 function recorded({context, node}: Server, awaited: Quorum): Quorum {
   const record = context.roles?.record;
   if (record?.writer !== node || !implies(awaited, record)) return nobody;
   return {copies: record.copies, acks: record.acks};
 }
 
-/** The connection of a node without power would hold its slot, and delay a stop. */
+/**
+ * Returns SQL that terminates a node's WAL sender. The connection of a node that has lost power
+ * would otherwise keep its slot active, and delay a shutdown.
+ */
 function disconnect(node: string): string {
   return `select pg_terminate_backend(pid) from pg_stat_replication
     where application_name = '${node}'`;
 }
 
-/** The standbys have all commits if they have what was written until commits waited for them. */
+/**
+ * Verifies that the quorum `awaited` has every commit, and if so, updates the marker and the report
+ * for the record. The quorum has every commit once its standbys have received all WAL that was
+ * written before commits began to wait for them.
+ */
 async function share(server: Server, here: Postmaster, own: Look, awaited: Quorum): Promise<void> {
   const {run} = server.memory;
   const shown = run.shown ?? nobody;
@@ -256,7 +296,11 @@ async function share(server: Server, here: Postmaster, own: Look, awaited: Quoru
   run.shown = run.told = awaited;
 }
 
-/** It is the checkpointer that makes commits wait at all, once it has read the settings. */
+/**
+ * Returns true once a checkpoint has finished since synchronous replication was turned on. Commits
+ * only start to wait after the checkpointer has reloaded the settings, and a finished checkpoint
+ * shows that it has.
+ */
 async function passBarrier(server: Server, here: Postmaster): Promise<boolean> {
   const {run} = server.memory;
   run.barrier ??= checkpoint(server, here);
@@ -265,6 +309,7 @@ async function passBarrier(server: Server, here: Postmaster): Promise<boolean> {
   return isPassed === true;
 }
 
+/** Starts a checkpoint in the background, and resolves to whether it has succeeded. */
 function checkpoint(server: Server, here: Postmaster): Promise<boolean> {
   const made = server.apart(checkpointMs).sql(here, ['checkpoint'], {withinMs: Infinity});
   return made.then(

@@ -1,4 +1,7 @@
-/** Makes a copy the primary, and ends a primary. Clients wait for each step of these. */
+/**
+ * Promotes a standby, demotes a primary, and stops an instance. Clients have to wait for each of
+ * these steps, so they avoid any unnecessary work.
+ */
 
 import {allOf} from '../../../base/common/copy-record.ts';
 import {isLeftAlone} from './adopt.ts';
@@ -21,19 +24,29 @@ import {asTrouble, Trouble, type Server} from './server.ts';
 import {foreignText} from './start.ts';
 import {shortFiles} from './timelines.ts';
 
-/** How long a checkpoint may delay a stop. */
+/** The longest time for which the checkpoint before a shutdown may delay it. */
 const checkpointMs = 10_000;
-/** A promotion that takes longer may be held up. */
+/** A promotion that takes longer than this may be blocked by something. */
 const usualMs = 250;
-/** The replay would wait for them as long as the user's settings say, which may be for ever. */
+/**
+ * Terminates the active sessions if they are blocking WAL replay. Replay would otherwise wait for
+ * as long as the user's settings allow, which may be forever.
+ */
 const endReaders = `select pg_terminate_backend(pid) from pg_stat_activity
   where backend_type = 'client backend' and state <> 'idle' and pid <> pg_backend_pid()
     and exists(select from pg_stat_activity where backend_type = 'startup'
       and (wait_event_type in ('Lock', 'BufferPin') or wait_event like 'RecoveryConflict%'))`;
-/** A promotion waits for it, and it may wait for a primary that has lost its power. */
+/**
+ * Terminates the slot sync worker. A promotion waits for that worker, which may itself be waiting
+ * for a primary that has lost power.
+ */
 const endSlotSync = `select pg_terminate_backend(pid) from pg_stat_activity
   where backend_type = 'slotsync worker'`;
 
+/**
+ * Makes the local replica the primary. Throws if it may lack commits, unless the start is forced. A
+ * cleanly shut down primary is restarted on its own timeline if that is safe.
+ */
 export async function promote(server: Server): Promise<string> {
   const {context, memory} = server;
   const here = rests(server) ? await findPostmaster(server) : await running(server);
@@ -48,7 +61,8 @@ export async function promote(server: Server): Promise<string> {
   }
   const gone: readonly string[] = [...(context.gone ?? []), ...(context.roles?.out ?? [])];
   const goesOn = here === null && keepsTimeline(candidate, isForced && gone.length > 0);
-  // A restart in place may come while the record changes. The next probe relaxes this.
+  // A restart in place can happen while the record is changing, and then no record is passed. In
+  // that case commits wait for all standbys, until the next probe relaxes the quorum.
   const awaited = context.record ?? allOf(server.others);
   server.isTouched = true;
   memory.resting = memory.mending = null;
@@ -62,28 +76,38 @@ export async function promote(server: Server): Promise<string> {
   if (goesOn) await goOn(server);
   else await endRecovery(server, here ?? (await launch(server)), own);
   if (isOpen(own) && own.isRaised && gone.length === 0) {
-    // Only a start as the primary lowers a limit. A takeover does not wait for that.
+    // A limit that was raised for the standby can only be lowered by a restart as the primary. A
+    // takeover skips that restart to save time.
     await halt(server);
     await launch(server);
   }
   return `PostgreSQL writes${doubt === null ? '' : `, although ${doubt.detail}`}`;
 }
 
+/** Starts a cleanly shut down primary as the primary again, without recovery or a new timeline. */
 async function goOn(server: Server): Promise<void> {
   const signals = ['standby', 'recovery'].map((one) => `${server.resource.data}/${one}.signal`);
   await server.run(['rm', '-f', ...signals], {action: 'start'});
   await keepWal(server, await launch(server));
 }
 
-/** The slots keep the WAL that the other copies need. Each of them makes its own if this fails. */
+/**
+ * Creates the slots that retain the WAL which the other replicas need. A failure is ignored,
+ * because each standby also creates its own slot.
+ */
 async function keepWal(server: Server, here: Postmaster): Promise<void> {
   await server.sql(here, renewSlots(server.others)).catch(asTrouble);
 }
 
+/**
+ * Promotes a running standby. It first restarts the server if a truncated WAL segment must be
+ * removed (see timelines.ts), and restarts it without the archive if `restore_command` hangs.
+ */
 async function endRecovery(server: Server, first: Postmaster, own: Copy): Promise<void> {
   let here = first;
   reload(here);
-  // BEFORE the promotion, whose checkpoint removes WAL, if the server admits us.
+  // If the server accepts connections, the slots are created BEFORE the promotion, because the
+  // promotion's checkpoint removes WAL.
   const [short] = await Promise.all([shortFiles(server), isOpen(own) && keepWal(server, here)]);
   if (short.length > 0) {
     await halt(server);
@@ -99,8 +123,9 @@ async function endRecovery(server: Server, first: Postmaster, own: Copy): Promis
 }
 
 /**
- * False if `restore_command` hangs. The order also ends a pause and a delay of the replay. No
- * statement waits for the end, because the replay could wait for that statement.
+ * Requests the promotion and waits for it to finish. Returns false if `restore_command` hangs. The
+ * request also ends a paused or delayed replay. This polls instead of waiting in an SQL statement,
+ * because replay could in turn be waiting for that statement.
  */
 async function promoted(server: Server, here: Postmaster): Promise<boolean> {
   const {memory, resource} = server;
@@ -124,21 +149,26 @@ async function promoted(server: Server, here: Postmaster): Promise<boolean> {
   return !hangs;
 }
 
+/** Returns true if the server responds and has left recovery. */
 async function writes(server: Server, here: Postmaster): Promise<boolean> {
   const answer = await server
     .sql(here, ['select 1 where not pg_is_in_recovery()'])
     .catch(asTrouble);
-  // A login that is refused will not be admitted later either.
+  // An authentication failure will not go away by waiting.
   if (answer instanceof Trouble && answer.state?.startsWith('28') === true) throw answer;
   return typeof answer === 'string' && answer.trim() === '1';
 }
 
-/** A primary can only end. It returns as a standby if another one is promoted. */
+/**
+ * Demotes a primary by shutting it down, because PostgreSQL has no other way. The server is
+ * restarted as a standby if another node is promoted.
+ */
 export async function demote(server: Server): Promise<string> {
   const here = await findPostmaster(server);
   if (here === null) return 'PostgreSQL does not run';
   if (await isStandby(server, here)) return 'PostgreSQL is a standby';
-  // Clients still work during this checkpoint, and the one of the stop has little left to write.
+  // Clients can keep working during this checkpoint, and it leaves little for the shutdown
+  // checkpoint to write.
   const withinMs = Math.min(checkpointMs, server.restMs / 8);
   if (!server.memory.isUseless) await server.sql(here, ['checkpoint'], {withinMs}).catch(asTrouble);
   return stopInstance(server);
@@ -150,13 +180,14 @@ async function isStandby(server: Server, here: Postmaster): Promise<boolean> {
   return own instanceof Trouble || !own.writes;
 }
 
+/** Stops the server in either role. Data that ha manages then starts only as a standby. */
 export async function stopInstance(server: Server): Promise<string> {
   server.memory.resting = null;
   const here = await findPostmaster(server);
   const isNew = await isNewcomer(server);
   if (here?.isOurs === false && (await isLeftAlone(server))) throw new Trouble('busy', foreignText);
   await halt(server);
-  // A broken disk must not fail the stop. The next start sets the signal too.
+  // A broken disk must not make the stop fail. The next start also creates `standby.signal`.
   if (!isNew) await signalStandby(server).catch(asTrouble);
   return 'PostgreSQL has ended';
 }

@@ -1,4 +1,6 @@
-/** A promotion must first replay all WAL that has arrived. Finds out whether that would be soon. */
+/**
+ * Checks a standby's replay lag, because a promotion must first replay all WAL that has arrived.
+ */
 
 import {formatAge} from '../../../base/common/duration.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
@@ -7,13 +9,19 @@ import {isAcross} from '../../../config/times/sites.ts';
 import type {Postmaster} from './postmaster.ts';
 import type {Server} from './server.ts';
 
-/** By so much the replay may delay a takeover. */
+/** The longest time by which replay may delay a takeover. */
 const replayMsMax = 10_000;
-/** How long its rate is measured, unless it catches up. */
+/** How long the replay rate is measured, unless the standby catches up sooner. */
 const watchMs = 3_000;
-/** A promotion ends the readers. So much is then replayed in time, even on a slow disk. */
+/**
+ * The backlog that a query may cause. A promotion terminates such queries, and this much WAL is
+ * then replayed in time even on a slow disk.
+ */
 const heldBytesMax = 16 * 2 ** 20;
-/** A promotion skips a delay. That holds WAL all the time, so only a large amount counts. */
+/**
+ * The backlog that `recovery_min_apply_delay` may cause. A promotion skips the delay. A delayed
+ * standby always has some backlog, so only a large one counts.
+ */
 const delayedBytesMax = 256 * 2 ** 20;
 
 const heldBy = {
@@ -24,7 +32,10 @@ const heldBy = {
 interface Replay {
   readonly received: number;
   readonly replayed: number;
-  /** It may wait for WAL although some has arrived: the last record is not whole yet. */
+  /**
+   * What replay is waiting for. It may wait for WAL even though some is not replayed yet, because
+   * the last record is incomplete.
+   */
   readonly awaits: 'wal' | 'delay' | 'reader' | null;
 }
 
@@ -36,7 +47,7 @@ const command = `select jsonb_build_object(
     when wait_event ~ '^RecoveryConflict' or wait_event_type in ('Lock', 'BufferPin') then 'reader'
     end from pg_stat_activity where backend_type = 'startup'))`;
 
-/** Null if it would. */
+/** Returns "behind" if replay would delay a takeover for too long, and otherwise null. */
 export async function slowReplay(server: Server, here: Postmaster): Promise<Readiness | null> {
   const ask = async (): Promise<Replay> => JSON.parse(await server.sql(here, [command])) as Replay;
   const first = await ask();

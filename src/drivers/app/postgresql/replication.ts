@@ -1,4 +1,7 @@
-/** What a standby needs on the primary: a role to log in with, and a slot that keeps its WAL. */
+/**
+ * Maintains what a standby needs on the primary, namely the replication role, and a physical slot
+ * that retains its WAL.
+ */
 
 import {createHash, createHmac, pbkdf2} from 'node:crypto';
 import {promisify} from 'node:util';
@@ -8,14 +11,21 @@ import {slotOf} from './rules/settings.ts';
 import {lsnOf} from './rules/wal.ts';
 import type {Server, Target} from './server.ts';
 
-/** Names the slots that ha has made for nodes. It outlasts a change of `nodes`. */
+/**
+ * This file lists the slots that ha has created for nodes, so it can drop them after `nodes`
+ * changes.
+ */
 const slotsFile = 'ha-slots';
 
 const listOf = (names: readonly string[]): string => `'{${names.join(',')}}'::name[]`;
 
+/** Returns SQL that makes sure that each of these nodes has a valid slot. */
 export const renewSlots = (nodes: readonly string[]): readonly string[] => renew(nodes.map(slotOf));
 
-/** A slot that has passed `max_slot_wal_keep_size` keeps nothing any more, so it is made anew. */
+/**
+ * Returns SQL that creates the missing slots. A slot that has exceeded `max_slot_wal_keep_size` no
+ * longer retains any WAL, so it is dropped and created again.
+ */
 function renew(names: readonly string[]): readonly string[] {
   return [
     `select pg_drop_replication_slot(slot_name) from pg_replication_slots
@@ -25,6 +35,7 @@ function renew(names: readonly string[]): readonly string[] {
   ];
 }
 
+/** Drops those of the named slots that are not in use. */
 export async function dropSlots(server: Server, here: Target, names: readonly string[]) {
   if (names.length === 0) return;
   await server.sql(here, [
@@ -33,7 +44,10 @@ export async function dropSlots(server: Server, here: Target, names: readonly st
   ]);
 }
 
-/** Lets a slot that nobody reads keep the WAL from `to` on. Null drops it. */
+/**
+ * Makes a slot that has no consumer retain the WAL from `to` on, by creating or advancing it. If
+ * `to` is null, the slot is dropped.
+ */
 export async function holdSlot(
   server: Server,
   here: Target,
@@ -48,8 +62,8 @@ export async function holdSlot(
 }
 
 /**
- * A standby has the slots ready that it needs as the primary. They keep what an absent node lacks,
- * and all since the last checkpoint, where a rewind would begin.
+ * Maintains on a standby the slots that it will need after a promotion. Each one retains the WAL
+ * that its node still lacks, and all WAL since the last checkpoint, where a rewind would begin.
  */
 export async function prepareSlots(
   server: Server,
@@ -64,8 +78,9 @@ export async function prepareSlots(
 }
 
 /**
- * `max_slot_wal_keep_size` would hold for everybody's slots. WAL since the last checkpoint is kept
- * anyway. A standby makes its slot anew when it is back.
+ * Drops the standbys' slots that retain more than `slot_limit`. `max_slot_wal_keep_size` is not
+ * used for this, because it would also apply to the user's slots. WAL since the last checkpoint is
+ * exempt, because it is kept anyway. A standby creates its slot again when it returns.
  */
 export async function limitSlots(server: Server, here: Target, own: Look): Promise<void> {
   const oldest = Math.min(own.checkpoint, own.position - server.resource.slotLimit);
@@ -81,7 +96,10 @@ export async function limitSlots(server: Server, here: Target, own: Look): Promi
   await dropSlots(server, here, names);
 }
 
-/** Drops the slots of nodes that have left the service. A name alone does not make a slot ours. */
+/**
+ * Drops the slots of nodes that have left the service. Only the slots in `slotsFile` are dropped,
+ * because a user's slot could also have a name that starts with `ha_`.
+ */
 export async function dropFormerSlots(server: Server, here: Target, own: Look): Promise<void> {
   const {run} = server.memory;
   const wanted = server.others.map(slotOf);
@@ -97,7 +115,10 @@ export async function dropFormerSlots(server: Server, here: Target, own: Look): 
   run.slotNames = text;
 }
 
-/** Creates the role, or gives it a new password. The functions are those that pg_rewind calls. */
+/**
+ * Creates the replication role, or updates its password. The role is also granted the functions
+ * that pg_rewind calls.
+ */
 export async function keepRole(server: Server, here: Target, own: Look): Promise<void> {
   const verifier = await verifierOf(await passPassword(server), own.system);
   if (own.login === sha256(verifier).toString('hex')) return;
@@ -118,8 +139,9 @@ const sha256 = (data: string | Buffer): Buffer => createHash('sha256').update(da
 const iterations = 4_096;
 
 /**
- * What SCRAM stores in place of a password (RFC 5803), so the server never sees the password. The
- * salt comes from the database, so that each node can tell whether the password has changed.
+ * Computes the SCRAM verifier (RFC 5803), so the server never sees the password itself. The salt is
+ * derived from the system identifier, so every node computes the same verifier and can tell whether
+ * the password has changed.
  */
 async function verifierOf(password: string, system: string): Promise<string> {
   const salt = sha256(system).subarray(0, 16);

@@ -1,47 +1,56 @@
 /**
- * Chooses the address at which the server of another node is reached. PostgreSQL may listen on only
- * one network, or admit copies from only one, and libpq gives up at the first refusal. So ha tries
- * the addresses itself, and names one to the programs.
+ * Chooses the address at which another node's server is reached. PostgreSQL may listen on only one
+ * network, or allow replication from only one, and libpq gives up at the first rejected login. So
+ * ha tries the addresses itself, and passes a single one to PostgreSQL's programs.
  */
 
 import type {Socket} from 'node:net';
 import {isRefusal, states} from './rules/states.ts';
 import {reach, Session, stateOf, type Kind, type Remote} from './session.ts';
 
-/** The other addresses are called only if the first one needs longer. */
+/** The other addresses are dialled only if connecting to the first one takes longer than this. */
 const headStartMs = 100;
 
 export class Route {
   readonly #hosts: () => readonly string[];
   readonly #isWritten: boolean;
-  /** The last one that has admitted a standby. It stays the first choice. */
+  /** The last address at which a replication login succeeded. It remains the first choice. */
   #proved: string | null = null;
   #isDoubted = false;
   #answered: string | null = null;
   readonly #dead = new Set<string>();
 
-  /** Takes the address that the operator has written, or those to try, the best one first. */
+  /**
+   * Takes either the address that the operator has configured, or a function that lists the
+   * candidates in order of preference.
+   */
   constructor(hosts: string | (() => readonly string[])) {
     this.#isWritten = typeof hosts === 'string';
     this.#hosts = typeof hosts === 'string' ? () => [hosts] : hosts;
   }
 
-  /** Null if the server has never answered at one of its present addresses. */
+  /**
+   * The best known address, or null if the server has never responded at any of its current ones.
+   */
   get host(): string | null {
     const hosts = this.#hosts();
     return [this.#proved, this.#answered].find((one) => hosts.includes(one!)) ?? null;
   }
 
-  /** False if the last call there got no connection, or if there is no choice. */
+  /**
+   * Returns true if a standby may keep streaming from `host`. Returns false if the last attempt to
+   * connect there failed, or if the operator has configured the address.
+   */
   mayKeep(host: string): boolean {
     return !this.#dead.has(host) && !this.#isWritten;
   }
 
-  /** The next login finds out again where a standby is admitted. */
+  /** Makes the next login test again at which address replication is allowed. */
   doubt(): void {
     this.#isDoubted = true;
   }
 
+  /** Opens a session, and prefers an address at which a standby is allowed to connect too. */
   async open(place: Omit<Remote, 'host'>, kind: Kind, signal: AbortSignal): Promise<Session> {
     const hosts = this.#hosts().toSorted(
       (one, other) => Number(other === this.#proved) - Number(one === this.#proved),
@@ -62,7 +71,8 @@ export class Route {
     }
     calls.end();
     if (found !== undefined) return found;
-    // A refusal on a network that has never served says nothing about the one that has.
+    // If an address has worked before, its error is reported. A rejection on a network that has
+    // never worked says nothing about it.
     const told = errors.filter((one) => stateOf(one) !== null);
     const final = told.find((one) => !mayDiffer(stateOf(one)));
     throw final ?? (hosts[0] === this.#proved ? errors[0] : (told[0] ?? errors[0]));
@@ -77,7 +87,10 @@ export class Route {
     return Session.open(place, kind, signal, socket);
   }
 
-  /** pg_hba.conf has separate lines for standbys. */
+  /**
+   * Tests a physical replication login, because pg_hba.conf has separate rules for those. Returns
+   * false if another address should be tried.
+   */
   async #admitsCopy(place: Remote, signal: AbortSignal): Promise<boolean> {
     if (place.host === this.#proved && !this.#isDoubted) return true;
     try {
@@ -90,11 +103,14 @@ export class Route {
   }
 }
 
-/** True if another address of the same server may do better. */
+/** Returns true if the same login might succeed at another address of the same server. */
 const mayDiffer = (state: string | null): boolean =>
   state === null || (isRefusal(state) && state !== states.tooMany);
 
-/** A node that is off must not cost the time limit once for each of its addresses. */
+/**
+ * Dials a node's addresses with overlapping attempts, so that a node that is powered off does not
+ * cost one timeout per address.
+ */
 class Calls {
   readonly #port: number;
   readonly #signal: AbortSignal;
@@ -108,6 +124,7 @@ class Calls {
     this.#signal = AbortSignal.any([signal, this.#enough.signal]);
   }
 
+  /** Returns the connection to `host`. If it is slow, the remaining addresses are dialled too. */
   take(host: string): Promise<Socket> {
     const call = this.#early.get(host) ?? reach({host, port: this.#port}, this.#signal);
     this.#early.delete(host);

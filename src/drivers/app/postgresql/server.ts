@@ -1,6 +1,7 @@
 /**
- * The calls of one action to PostgreSQL, which share its deadline. All programs run as the user of
- * the database, so that root never writes where that user could have laid a link.
+ * Runs programs and SQL against PostgreSQL on behalf of one action or probe, whose deadline all
+ * these calls share. Programs run as the database user, so that root never writes to a place where
+ * that user could have put a symbolic link.
  */
 
 import {readFileSync} from 'node:fs';
@@ -22,10 +23,10 @@ import {stateOf} from './session.ts';
 import {Sessions, type Place, type Question} from './sessions.ts';
 import type {PostgresqlResource} from './type.ts';
 
-/** Ends an action. driver.ts turns it into an outcome. */
+/** An expected failure that aborts an action or a probe. driver.ts converts it to an outcome. */
 export class Trouble extends Error {
   readonly code: OutcomeCode;
-  /** The SQLSTATE, if the server has answered with an error. */
+  /** The SQLSTATE, if the server has responded with an error. */
   readonly state: string | null;
 
   constructor(code: OutcomeCode, detail: string, state: string | null = null) {
@@ -35,37 +36,43 @@ export class Trouble extends Error {
   }
 }
 
-/** For `catch`: errors of PostgreSQL and of files become a value. Defects go on. */
+/**
+ * A `catch` handler that turns PostgreSQL errors and system call errors into a return value. Any
+ * other error is a bug, and is rethrown.
+ */
 export function asTrouble(error: unknown): Trouble {
   if (error instanceof Trouble) return error;
   if (error instanceof Error && 'syscall' in error) return new Trouble('unreadable', error.message);
   throw error;
 }
 
-/** A server of this node, by the folder of its socket, or that of another node. */
+/** The server to query. A local one is given by its socket, and a remote one by its node's name. */
 export type Target = LocalTarget | string;
 
 interface LocalTarget {
   readonly socket: string;
   readonly port: number;
-  /** For one question to another database than `postgres`. That connection is not kept. */
+  /** Set for a single query to a database other than `postgres`. That connection is not reused. */
   readonly database?: string;
 }
 
 interface How extends Pick<Call, 'input' | 'hidden' | 'before' | 'environment'> {
-  /** A start or a stop is logged and recorded. */
+  /** Set for a call that is part of a start or a stop, so that it is logged and recorded. */
   readonly action?: 'start' | 'stop';
   readonly withinMs?: number;
 }
 
 type Asking = Omit<How, 'input'> & Partial<Pick<Question, 'kind' | 'isFresh' | 'isLong'>>;
 
-/** A server that needs longer counts as silent. */
+/** The default timeout of a query. A server that takes longer counts as unresponsive. */
 export const answerMs = 4_000;
-/** For so long a look at a primary stands, while a glance shows no change. */
+/**
+ * How long a primary's cached status may be reused while the change-detection query is unchanged.
+ */
 const lookMsMax = 30_000;
 const outputBytesMax = 4 * 2 ** 20;
 
+/** The context of one driver call. State that outlives the call is kept in `memory`. */
 export class Server implements Site {
   readonly host: DriverHost;
   readonly resource: PostgresqlResource;
@@ -86,34 +93,43 @@ export class Server implements Site {
     this.node = nodeName(host.node);
     this.others = context.service.nodes.filter((node) => node !== host.node);
     this.lastRun = host.lastRun?.((context.service.current ?? context.service).name) ?? null;
-    // Not in the run directory of ha: that is closed to other users, and ends with the daemon.
+    // This is outside ha's own run directory, which other users cannot access and which is removed
+    // when the daemon exits.
     this.folder = `${host.root ?? ''}/run/ha-postgresql/${resource.port}`;
   }
 
+  /** The time that remains until the deadline. */
   get restMs(): number {
     return this.context.deadline.leftMs;
   }
 
-  /** The other node that is the primary, or is becoming it. */
+  /**
+   * The node that is the primary or is being promoted. It is null if that is this node, or none.
+   */
   get leader(): NodeName | null {
     const node = this.context.roles?.primary ?? this.context.roles?.promoting ?? null;
     return node === this.node ? null : node;
   }
 
-  /** False if the commits of one node never wait for the other. */
+  /** Returns false if replication between this node and `other` is always asynchronous. */
   mayAwait(other: NodeName): boolean {
     return this.resource.staysOnSite !== true || !isAcross(this.context.service, this.node, other);
   }
 
-  /** Where the programs of PostgreSQL reach that node: where ha has, or else as it is written. */
+  /**
+   * Returns the address that PostgreSQL's programs should use for `node`. It prefers an address at
+   * which ha has already connected, and then the configured one.
+   */
   hostOf(node: string): string {
     const {carried} = this.resource;
-    // Only the rules of ha are known to admit an address that was never tried.
+    // An untried heartbeat address is used only with `hba_file`, because only the rules that ha
+    // adds there are known to allow it.
     const [known] =
       carried?.hba === undefined ? [] : (this.host.addressesOf?.(nodeName(node)) ?? []);
     return this.routeTo(node).host ?? this.#written(node) ?? known ?? node;
   }
 
+  /** Returns the object that chooses among the addresses of `node` (see route.ts). */
   routeTo(node: string): Route {
     const {host, memory} = this;
     const key = this.#routeKey(node);
@@ -122,7 +138,7 @@ export class Server implements Site {
     return memory.routes.get(key)!;
   }
 
-  /** The `address` of that node, if the operator has given one. */
+  /** Returns the node's `address` key, or null if the operator has not set one. */
   #written(node: string): string | null {
     const {addresses, byName} = this.resource;
     const address = addresses.get(node) ?? node;
@@ -133,18 +149,24 @@ export class Server implements Site {
     return `${node} ${this.#written(node)}`;
   }
 
-  /** For work that goes on after this call. The next start or stop cancels it. */
+  /**
+   * Returns a context with its own deadline, for background work that outlives this call. By
+   * default, the next start or stop cancels that work.
+   */
   apart(deadlineMs: number, signal = this.memory.signal): Server {
     const {host, resource, memory} = this;
     const context = {...this.context, deadline: Deadline.in(deadlineMs), signal};
     return new Server({host, resource, context}, memory);
   }
 
+  /** Throws if this call has been cancelled. */
   heedCancel(): void {
     if (this.context.signal.aborted) throw new Trouble('cancelled', 'it was cancelled');
   }
 
-  /** False if the condition does not come true in time. */
+  /**
+   * Polls until the condition is true. Returns false if `withinMs` or the deadline passes first.
+   */
   async until(withinMs: number, condition: () => Promise<boolean>): Promise<boolean> {
     const sinceMs = performance.now();
     while (!(await condition())) {
@@ -156,11 +178,12 @@ export class Server implements Site {
     return true;
   }
 
-  /** Runs a program of PostgreSQL, and returns its output. */
+  /** Runs one of PostgreSQL's programs, and returns its standard output. */
   program(name: string, words: readonly string[], how: How = {}): Promise<string> {
     return this.run([`${this.resource.programs}/${name}`, ...words], how);
   }
 
+  /** Runs a command as the database user, and returns its standard output. Throws if it fails. */
   async run(argv: readonly string[], {withinMs = Infinity, ...how}: How = {}): Promise<string> {
     const {host, resource} = this;
     const before = await this.asUser();
@@ -168,14 +191,15 @@ export class Server implements Site {
     const program = argv[0]!.split('/').at(-1)!;
     const result = await call({...step, action: 'status', argv, before, outputBytesMax, ...how});
     if (succeeded(result)) return result.stdout;
-    // These programs name the cause first, and end with a hint.
+    // PostgreSQL's programs print the cause first and end with a hint, so the first error line is
+    // used.
     const [cause] = /^.*\b(?:error|fatal):.*/im.exec(result.stderr) ?? [];
     throw new Trouble(codeOf(result), printable(cause ?? sentence(program, result), 400));
   }
 
   /**
-   * Returns one line for each row, with `|` between the values. The connection is kept, so it shows
-   * a reload only after a moment.
+   * Runs SQL commands, and returns one line per row, with `|` between the values. Connections are
+   * reused, so the effect of a reload becomes visible only after a moment.
    */
   async sql(target: Target, commands: readonly string[], how: Asking = {}): Promise<string> {
     const {withinMs = answerMs, hidden = [], kind, isFresh, isLong = withinMs > answerMs} = how;
@@ -209,7 +233,10 @@ export class Server implements Site {
     throw new Trouble('timed-out', `${where} does not answer within ${limit}`);
   }
 
-  /** If the socket refuses ha, it looks at its own server as the other nodes do. */
+  /**
+   * Returns a server's status. If the local server rejects ha on the Unix socket, this notes the
+   * rejection, and falls back to a TCP connection as the replication user, like the other nodes.
+   */
   async look(target: Target): Promise<Look> {
     const seen = await this.#lookAt(target).catch(asTrouble);
     if (!(seen instanceof Trouble)) return seen;
@@ -218,6 +245,7 @@ export class Server implements Site {
     return this.#lookAt(this.node).catch(() => Promise.reject(seen));
   }
 
+  /** Closes the idle connections to a server. */
   hangUp(target: Target): void {
     this.#sessionsTo(target).drop();
   }
@@ -231,7 +259,7 @@ export class Server implements Site {
     if (known?.glance === glance && performance.now() - known.atMs < lookMsMax) return known.look;
     looks.delete(key);
     const facts = await this.sql(target, lookCommands(role));
-    // Only the replication protocol tells the timeline that a standby replays.
+    // Only the replication protocol reveals which timeline a standby is replaying.
     const look =
       readLook(facts) ??
       readLook(facts + (await this.sql(target, ['IDENTIFY_SYSTEM'], {kind: 'replication'})));
@@ -243,7 +271,10 @@ export class Server implements Site {
     return look;
   }
 
-  /** True if the user has a new certificate where the programs of PostgreSQL look for one. */
+  /**
+   * Reads the database user's client certificate and key from libpq's default location. Returns
+   * true if there is one and it has changed, so that a rejected login is worth retrying.
+   */
   async #findsIdentity(): Promise<boolean> {
     const {memory, host, resource} = this;
     const script = `home=~${resource.user}
@@ -273,6 +304,7 @@ export class Server implements Site {
     return once;
   }
 
+  /** Returns the command prefix that runs a program as the database user. */
   async asUser(): Promise<readonly string[]> {
     if (this.memory.wrapper !== null) return this.memory.wrapper;
     const plain = {group: null, cwd: null, umask: null, environment: new Map(), limits: new Map()};
@@ -289,7 +321,10 @@ function codeFor(error: Error): OutcomeCode {
   return state === states.notNow || state === states.tooMany ? 'busy' : 'exited';
 }
 
-/** The password that the programs of PostgreSQL use too. The file is in memory. */
+/**
+ * Reads the replication password from the `pgpass` file that PostgreSQL's programs also use. That
+ * file is on a memory file system, so a synchronous read cannot block.
+ */
 function passedPassword(folder: string): string {
   const [, text = ''] = /^(?:\*:){4}(.*)/.exec(readFileSync(`${folder}/pgpass`, 'utf8')) ?? [];
   return text.replaceAll(/\\(.)/g, '$1');

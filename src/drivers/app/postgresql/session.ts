@@ -1,4 +1,7 @@
-/** One connection to a server. It never keeps the daemon alive, and no fault of it ends it. */
+/**
+ * Wraps one connection to a server. The connection never keeps the daemon's process alive, and an
+ * error on it never crashes the daemon.
+ */
 
 import {once} from 'node:events';
 import {connect, type Socket} from 'node:net';
@@ -9,7 +12,7 @@ import {Deadline} from '../../../base/os/deadline.ts';
 import {often} from './rules/look.ts';
 import {states} from './rules/states.ts';
 
-/** The socket of this node takes no password. */
+/** A connection over the local Unix socket, which uses no password. */
 export interface Local {
   readonly user: string;
   readonly path: string;
@@ -21,40 +24,43 @@ export interface Remote {
   readonly host: string;
   readonly port: number;
   password(): string;
-  /** The certificate of the client with its key, or nothing. */
+  /** Returns the client certificate with its key, or an empty string. */
   identity(): string;
 }
 
 /**
- * A replication connection takes SQL too. It counts for `max_wal_senders`, and not as a client. A
- * physical one logs in as a standby does, and takes none.
+ * The kind of connection. A `replication` connection also accepts SQL, and counts against
+ * `max_wal_senders` instead of `max_connections`. A `physical` one logs in exactly as a standby
+ * does, and accepts no SQL.
  */
 export type Kind = 'ordinary' | 'replication' | 'physical';
 
 const replicationOf = {ordinary: 'false', replication: 'database', physical: 'true'} as const;
 
-/** A node that needs longer to take a connection may have lost its power. */
+/** The connect timeout. A node that takes longer may have lost power. */
 const reachMs = 2_000;
-/** The history of the timelines grows by 50 bytes with each promotion. */
+/** The largest accepted response. The timeline history grows by about 50 bytes per promotion. */
 const answerBytesMax = 4 * 2 ** 20;
 
-/** These win over the settings of the role and of the database. */
+/** Session settings, which override those of the role and of the database. */
 const options = [
   'search_path=pg_catalog',
   'statement_timeout=0',
   'lock_timeout=0',
   'jit=off',
   String.raw`default_transaction_isolation=read\ committed`,
-  // The server ends the session of a node that has lost its power.
+  // Keepalives let the server end the session of a node that has lost power.
   'tcp_keepalives_idle=10',
   'tcp_keepalives_interval=5',
   'tcp_keepalives_count=4',
 ].map((one) => `-c ${one}`);
-/** Older servers refuse a login that names these. */
+/**
+ * These settings are changed after the login, because older servers reject a login that names them.
+ */
 const newerOptions = `select set_config(name, '0', false) from pg_settings
   where name in ('idle_session_timeout', 'transaction_timeout')`;
 
-/** The SQLSTATE of an error, if the server has sent one. */
+/** Returns the SQLSTATE of an error, or null if the error did not come from the server. */
 export function stateOf(error: unknown): string | null {
   return error instanceof pg.DatabaseError ? (error.code ?? null) : null;
 }
@@ -66,7 +72,10 @@ export class Session {
   readonly #names = new Map<string, string>();
   #bytes = 0;
 
-  /** Like the programs of PostgreSQL, it prefers TLS to another node, and checks no certificate. */
+  /**
+   * Opens a session. Like libpq with `sslmode=prefer`, it tries TLS first for a remote server, and
+   * does not verify the certificate. `reached` is an already connected socket to use.
+   */
   static async open(
     place: Local | Remote,
     kind: Kind,
@@ -86,13 +95,13 @@ export class Session {
   private constructor(socket: Socket, place: Local | Remote, how: {kind: Kind; hasTls: boolean}) {
     this.kind = how.kind;
     this.#socket = socket.unref();
-    // The library wants to connect the socket itself.
+    // The pg library insists on connecting the socket itself, so `connect` only reports success.
     socket.connect = () => {
       process.nextTick(() => socket.emit('connect'));
       return socket;
     };
     const identity = 'host' in place ? place.identity() : '';
-    // All that is left out here would come from the variables of the daemon.
+    // Any option that is omitted here would be taken from the daemon's environment variables.
     const config = {
       stream: () => socket,
       host: 'host' in place ? place.host : 'localhost',
@@ -120,10 +129,13 @@ export class Session {
     return !this.#socket.destroyed;
   }
 
-  /** One line for each row, with `|` between the values. The signal ends the session. */
+  /**
+   * Runs a command, and returns one line per row, with `|` between the values. Aborting the signal
+   * closes the session.
+   */
   async ask(command: string, signal: AbortSignal): Promise<string> {
     this.#bytes = 0;
-    // The replication protocol knows no prepared statements.
+    // The replication protocol does not support prepared statements.
     if (command.startsWith(often) && this.kind === 'ordinary' && !this.#names.has(command))
       this.#names.set(command, `ha${this.#names.size}`);
     const query = {text: command, name: this.#names.get(command), rowMode: 'array' as const};
@@ -132,7 +144,10 @@ export class Session {
     return results.flatMap(({rows}) => rows.map((row) => `${row.join('|')}\n`)).join('');
   }
 
-  /** The farewell keeps a complaint out of the log of the server. Nothing waits for an answer. */
+  /**
+   * Closes the session without waiting. It sends a Terminate message first, because the server
+   * would otherwise log a complaint.
+   */
   close(): void {
     void this.#client.end(); // It never rejects.
     this.#socket.destroy();
@@ -145,11 +160,13 @@ export class Session {
       return this;
     } catch (error) {
       this.#socket.destroy();
-      // A database that allows no connections has a state that many commands have too.
+      // A database that disallows connections gives 55000, which many commands also use. It is
+      // therefore reported as a missing database.
       throw stateOf(error) === '55000' ? refusal('3D000', (error as Error).message) : error;
     }
   }
 
+  /** Waits for `work`, but destroys the connection and rejects if the signal is aborted. */
   async #heed<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
     const end = Promise.withResolvers<never>();
     const cut = (): void => {
@@ -163,7 +180,10 @@ export class Session {
     );
   }
 
-  /** The library throws from its listener at a message that it does not know, as for Kerberos. */
+  /**
+   * Limits the size of responses, and catches exceptions from the pg library's data listener. That
+   * listener throws on a message that it does not know, such as a Kerberos request.
+   */
   #guard(stream: Duplex): void {
     const emit = stream.emit.bind(stream);
     stream.on('error', () => undefined); // The library reports it, once it listens.
@@ -189,6 +209,7 @@ function noPassword(): never {
   throw refusal(states.wrongPassword, 'it asks for a password');
 }
 
+/** Opens a TCP connection, and throws if that takes longer than `reachMs`. */
 export async function reach(
   {host, port}: {readonly host: string; readonly port: number},
   signal: AbortSignal,
@@ -206,8 +227,9 @@ export async function reach(
 }
 
 /**
- * Connects, and hangs up without a word. A postmaster that works starts a process, which ends at
- * once and logs nothing. It speaks first only if it can start none.
+ * Tests the postmaster by opening a TCP connection and closing it without sending anything. A
+ * healthy postmaster forks a backend, which exits at once and logs nothing (`taken`). The
+ * postmaster sends data first only if it cannot fork (`refused`).
  */
 export async function knock(
   place: {readonly host: string; readonly port: number},

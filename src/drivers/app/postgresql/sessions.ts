@@ -1,6 +1,7 @@
 /**
- * The connections that are kept to one server. Short questions take turns. A long one, such as a
- * checkpoint, holds up no other. A free connection has no transaction and holds no snapshot.
+ * A small connection pool for one server. Short queries run one after the other, while a long one,
+ * such as a checkpoint, does not hold up the rest. An idle connection has no open transaction and
+ * holds no snapshot.
  */
 
 import {Deadline} from '../../../base/os/deadline.ts';
@@ -14,17 +15,22 @@ export interface Question {
   readonly commands: readonly string[];
   readonly signal: AbortSignal;
   readonly isLong: boolean;
-  /** Absent if any connection will do. */
+  /** The required kind of connection, or undefined if any kind will do. */
   readonly kind?: Kind | undefined;
-  /** Set if it must log in anew. */
+  /** Set if the query must use a new login instead of an idle connection. */
   readonly isFresh?: true | undefined;
 }
 
-/** A question waits so long for its turn, before it takes another connection. */
+/** How long a query waits for its turn before it uses another connection. */
 const turnMs = 1_000;
-/** One for the probes, and one for what runs beside them. */
+/**
+ * The number of idle connections that are kept: one for the probes, and one for background work.
+ */
 const freeMax = 2;
-/** A kept connection hides that a login fails. One to another node costs no program. */
+/**
+ * The lifetime of a remote connection. An open connection would hide that new logins fail, and a
+ * remote one is cheap to replace, because that needs no helper program.
+ */
 const remoteMsMax = 60_000;
 
 export class Sessions {
@@ -38,7 +44,9 @@ export class Sessions {
     this.#place = place;
   }
 
-  /** Runs the commands in one session, each in its own transaction, until one fails. */
+  /**
+   * Runs the commands in one session, each in its own transaction, and stops at the first error.
+   */
   ask(question: Question): Promise<string> {
     const turn = Deadline.in(turnMs).race(this.#last, null, question.signal);
     const answer = turn.then(() => this.#askNow(question));
@@ -52,7 +60,8 @@ export class Sessions {
     const kept = isFresh ? undefined : this.#take(kind);
     const session = kept ?? (await this.#open(signal, kind));
     const answers: string[] = [];
-    // The next question must not inherit a setting or a transaction.
+    // Such a session is not reused, because the next query must not inherit a setting or a
+    // transaction.
     const isSpoilt = commands.some((one) => /^\s*(?:set|begin)\b/i.test(one));
     try {
       for (const command of commands) answers.push(await session.ask(command, signal));
@@ -60,7 +69,8 @@ export class Sessions {
       if (!endsSession(stateOf(error))) throw error;
       session.close();
       this.drop();
-      // The server may have been restarted since the last question.
+      // A reused connection gets one retry, because the server may have restarted since its last
+      // query.
       if (kept === undefined || answers.length > 0 || signal.aborted) throw error;
       return await this.#askNow(question);
     } finally {
@@ -70,7 +80,10 @@ export class Sessions {
     return answers.join('');
   }
 
-  /** A primary needs no replication connection, and would list it among its standbys. */
+  /**
+   * Closes the idle replication connections if an ordinary one exists. A primary can be queried
+   * without them, and would list them among its standbys.
+   */
   spareSenders(): void {
     if (!this.#free.some((one) => one.isOpen && one.kind === 'ordinary')) return;
     for (const one of this.#free) if (one.kind === 'replication') one.close();
@@ -81,14 +94,14 @@ export class Sessions {
     this.drop();
   }
 
-  /** Ends the free connections. */
+  /** Closes the idle connections. */
   drop(): void {
     for (const one of this.#free) one.close();
   }
 
   #take(kind?: Kind): Session | undefined {
     const open = this.#free.filter((one) => one.isOpen);
-    // The last one has the plans of the usual questions.
+    // The most recently used connection has the prepared plans of the frequent queries.
     const found = open.findLast((one) => one.kind === (kind ?? 'ordinary'));
     const taken = kind === undefined ? (found ?? open[0]) : found;
     this.#free = open.filter((one) => one !== taken);
@@ -99,13 +112,16 @@ export class Sessions {
     if (this.#isClosed || this.#old.has(session)) session.close();
     this.#free = [...this.#free, session].filter((one) => one.isOpen);
     if (this.#free.length <= freeMax) return;
-    // One of each kind stays.
+    // The connection that is closed is a duplicate, so that one of each kind remains.
     const isTwin = (one: Session, at: number): boolean =>
       this.#free.findLastIndex(({kind}) => kind === one.kind) > at;
     this.#free.find(isTwin)!.close();
   }
 
-  /** An ordinary one leaves `max_wal_senders` to standbys and backups. */
+  /**
+   * Opens a connection. An ordinary one is preferred, which leaves `max_wal_senders` to standbys
+   * and backups. A replication connection is the fallback if `max_connections` is exhausted.
+   */
   async #open(signal: AbortSignal, kind?: Kind): Promise<Session> {
     const place = this.#place;
     const open = (as: Kind): Promise<Session> =>

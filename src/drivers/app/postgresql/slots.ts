@@ -1,4 +1,7 @@
-/** The logical slots of the user: which of them a move would lose, and how they come back. */
+/**
+ * Handles the user's logical replication slots. It finds the slots that a promotion would lose, and
+ * lets a former primary synchronize its failover slots again.
+ */
 
 import {createHash} from 'node:crypto';
 import {printable} from '../../../base/host/output.ts';
@@ -10,15 +13,15 @@ import {asTrouble, type Server, type Target} from './server.ts';
 export interface Slot {
   readonly name: string;
   readonly isActive: boolean;
-  /** From where it keeps the WAL. */
+  /** The position from which the slot retains WAL (`restart_lsn`). */
   readonly from: number | null;
-  /** How far the consumer of a logical slot has come. */
+  /** The position that a logical slot's consumer has confirmed. */
   readonly confirmed: number | null;
-  /** True for a logical slot that is valid, and outlasts its session. */
+  /** True for a logical slot that is valid and not temporary. */
   readonly isLasting: boolean;
-  /** True for a logical slot that asks to survive a failover. Null before version 17. */
+  /** True for a logical slot with the `failover` option. It is null before version 17. */
   readonly failsOver: boolean | null;
-  /** True if a standby has made it after that of its primary. */
+  /** True if this is a standby's synchronized copy of one of the primary's slots. */
   readonly isSynced: boolean | null;
 }
 
@@ -32,23 +35,28 @@ const slotsQuery = `select coalesce(jsonb_agg(jsonb_build_object('name', slot_na
 export const slotsOn = async (server: Server, target: Target): Promise<readonly Slot[]> =>
   JSON.parse(await server.sql(target, [slotsQuery])) as Slot[];
 
-/** A check before a move waits so long for the copies of the slots. */
+/** How long the check before a switchover waits for the slots to be synchronized. */
 const copiesMs = 1_000;
 const namesMax = 5;
 
-/** No node gets such a name from `slotOf`. */
+/**
+ * The prefix of the placeholder slots. The double underscore sets them apart from the nodes' slots.
+ */
 const keeperPrefix = 'ha__kept_';
 const isKeeper = ({name}: Slot): boolean => name.startsWith(keeperPrefix);
 const keeperOf = ({name}: Slot): string =>
   keeperPrefix + createHash('sha256').update(name).digest('hex').slice(0, 16);
 
+/** Returns the local synchronized copy of a slot, if there is a usable one. */
 const copyOf = ({name}: Slot, own: readonly Slot[]): Slot | undefined =>
   own.find((one) => one.name === name && one.isSynced && one.isLasting);
 
 /**
- * A former primary still has its slots, and PostgreSQL copies none whose name is taken. A new copy
- * counts only when the consumer has passed the oldest WAL and catalog that the standby keeps. That
- * consumer may pause. So each old slot goes on under another name, until its copy is there.
+ * Replaces a former primary's stale failover slots with placeholders, so that they can be
+ * synchronized. PostgreSQL does not synchronize a slot whose name is taken. Simply dropping the old
+ * slot is not enough, because a new copy becomes usable only after the consumer has passed the
+ * oldest WAL and catalog rows that the standby retains, and the consumer may be paused. So each old
+ * slot is kept under another name until its synchronized copy exists.
  */
 export async function makeWayForCopies(
   server: Server,
@@ -61,7 +69,7 @@ export async function makeWayForCopies(
   const stale = own.filter((one) => one.failsOver && !one.isSynced && isWanted(one));
   for (const one of stale.filter(({isLasting}) => isLasting)) {
     const keep = `select pg_copy_logical_replication_slot('${one.name}', '${keeperOf(one)}')`;
-    // Without it the copy only comes later, and a move says so until then.
+    // If this fails, the synchronized copy merely arrives later, and until then a switchover warns.
     await server.sql(here, [keep]).catch(asTrouble);
   }
   const done = own.filter((one) => isKeeper(one) && !awaited.includes(one.name));
@@ -69,7 +77,10 @@ export async function makeWayForCopies(
   await dropSlots(server, here, names);
 }
 
-/** The slots of the primary that this standby would lack after its promotion. Null for none. */
+/**
+ * Describes the primary's logical slots that this standby would lack after a promotion, or returns
+ * null.
+ */
 export async function lostSlots(
   server: Server,
   here: Postmaster,
@@ -84,7 +95,7 @@ export async function lostSlots(
     return copied.every((one) => (copyOf(one, own)?.confirmed ?? -1) >= (one.confirmed ?? 0));
   };
   if (copied.length > 0 && !(await isLevel()) && server.context.isForMove === true) {
-    // The process that copies them sleeps for up to 30 s.
+    // The reload wakes the slot sync worker, which otherwise sleeps for up to 30 s.
     reload(here);
     await server.until(copiesMs, isLevel);
   }

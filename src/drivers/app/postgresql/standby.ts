@@ -1,4 +1,4 @@
-/** Lets a standby follow the primary, and finds out whether it could take its place. */
+/** Keeps a standby following the primary, and checks whether it is ready to take over. */
 
 import {copyReadiness} from '../../../base/common/copy-readiness.ts';
 import {allOf, isComplete} from '../../../base/common/copy-record.ts';
@@ -26,27 +26,34 @@ import {streamAddress} from './stream.ts';
 import {logOf} from './surroundings.ts';
 import {keepStandby, noteSenderTimeout} from './upkeep.ts';
 
-/** How long a check waits for a promotion, a connection or the last bytes. */
+/** How long a check waits for a promotion, for a connection, or for the last bytes of WAL. */
 const soonMs = 1_000;
-/** How long a primary may need to come back as a standby. */
+/** How long a former primary may take to come back as a standby. */
 const returnsMs = 15_000;
-/** A copy that reaches the primary, and gets nothing for so long, is damaged. */
+/** A standby that can reach the primary but does not advance for this long counts as damaged. */
 const stuckMs = 60_000;
 
-/** The probe does not wait for this, because the primary may have lost its power. */
+/**
+ * Starts `follow` in the background, unless it is already running. The probe does not wait for it,
+ * because a query to a primary that has lost power would block.
+ */
 export function followApart(server: Server, here: Postmaster, own: Copy): void {
   const {run, actions} = server.memory;
   if (server.leader === null || actions > 0) return;
   run.following ??= follow(server.apart(server.resource.probeMs), here, own)
-    // The check of readiness asks the same, and reports what fails.
+    // The readiness check runs the same queries, and reports any failure.
     .catch(() => (run.lagBytes = null))
     .finally(() => (run.following = null));
 }
 
+/**
+ * Points the standby at the current primary, and maintains its slots. If the standby needs a rewind
+ * or a new clone, this only records that, and the next probe reports the instance as broken.
+ */
 async function follow(server: Server, here: Postmaster, own: Copy): Promise<void> {
   const {memory, node} = server;
   const leader = server.leader!;
-  // The file that was passed before may still work.
+  // If the password cannot be read, the `pgpass` file that was written earlier may still work.
   await passPassword(server).catch(asTrouble);
   const primary = await lookUntil(server, ({writes}) => writes);
   if (!primary.writes || strangeness(own, primary, leader) !== null) return;
@@ -68,13 +75,14 @@ async function follow(server: Server, here: Postmaster, own: Copy): Promise<void
   if (isOpen(own)) await keepStandby(server, here, own, primary);
 }
 
-/** Returns the last look at the primary, whether it is as wanted or not. */
+/** Polls the primary until `isWanted` is true or the time is up, and returns its last status. */
 async function lookUntil(server: Server, isWanted: (look: Look) => boolean): Promise<Look> {
   let look: Look | undefined;
   await server.until(soonMs, async () => isWanted((look = await server.look(server.leader!))));
   return look!;
 }
 
+/** Asks for a new clone if the standby has been behind without advancing for `stuckMs`. */
 function whenStuck({memory: {run}}: Server, own: Copy, primary: Look): Mending | null {
   const {position} = own;
   if (own.isPaused || !own.hasAsked || position >= primary.position) run.stuck = null;
@@ -83,13 +91,16 @@ function whenStuck({memory: {run}}: Server, own: Copy, primary: Look): Mending |
   return {way: 'fetch', why: 'this copy reaches the primary, but does not catch up'};
 }
 
-/** Notes the lag. Returns true if this copy keeps up, and is awaited if it may be. */
+/**
+ * Records the replication lag. Returns true if this standby has caught up and is synchronous. A
+ * standby that is configured as asynchronous only needs to have caught up.
+ */
 async function measure(server: Server, own: Copy, primary: Look): Promise<boolean> {
   const {memory, node} = server;
   const isAwaitable = server.mayAwait(server.leader!);
   const follows = (look: Look, position = 0): boolean =>
     isAwaitable ? isInStep(look, node, position) : streamsTo(look, node, position);
-  // The primary goes on writing, so a later look must show what it had at this one.
+  // The primary keeps writing, so the test is whether the standby soon reaches this position.
   const hasAll = (look: Look): boolean => look.writes && follows(look, primary.position);
   const isWhole = hasAll(primary) || (follows(primary) && hasAll(await lookUntil(server, hasAll)));
   server.heedCancel();
@@ -99,6 +110,10 @@ async function measure(server: Server, own: Copy, primary: Look): Promise<boolea
   return isWhole;
 }
 
+/**
+ * Reports whether this node could be promoted. While there is a primary, the local replica is
+ * compared with it. Otherwise it is compared with the other replicas, and gets a promotion score.
+ */
 export async function readiness(server: Server): Promise<Readiness> {
   const here = await findPostmaster(server);
   if (here === null && !rests(server)) {
@@ -112,7 +127,8 @@ export async function readiness(server: Server): Promise<Readiness> {
   const {own, record} = candidate;
   const doubt = own.writes ? null : doubtAbout(candidate);
   const grows = own.isSettled ? mayStillGrow(server, candidate) : !own.writes;
-  // Without a record, a node of release 0.3 may be the one to promote, and that has no score.
+  // Without a record no score is reported, because the right node to promote may run release 0.3,
+  // which has no score.
   const score = record !== undefined && !grows && {score: scoreOf(candidate)};
   const reach = {era: own.timeline, bytes: own.position, ms: own.replayedAgeMs};
   const measured = {...score, ...(own.isSettled && {reach})};
@@ -120,19 +136,26 @@ export async function readiness(server: Server): Promise<Readiness> {
   const found = grows
     ? unknown('its copy may still get WAL')
     : ready('no copy that counts is further');
-  // Nobody is asked now, but another standby may serve more clients.
+  // There is no primary to compare with now, so the last warning is repeated. Another standby may
+  // be able to serve more of the clients.
   const warning = own.mark === null && !grows ? server.memory.warning : null;
   return {...((await unfitness(server, own)) ?? warning ?? found), ...measured};
 }
 
-/** The last writer tells from its files where it has stopped. No standby can ask it for that. */
+/**
+ * Returns the score of the last primary after a clean shutdown. Its final WAL position is read from
+ * its files, because the standbys cannot query a server that is stopped.
+ */
 async function ended(server: Server): Promise<Pick<Readiness, 'score'>> {
   if (server.leader !== null || server.context.roles?.record?.writer !== server.node) return {};
   const {isClean, position} = await storedCopy(server);
   return isClean ? {score: position} : {};
 }
 
-/** In a move to the other site, perhaps only the former primary can show that nothing is lost. */
+/**
+ * Collects the status of all replicas. In a switchover to an asynchronous site, the former primary
+ * may be the only one that can show that nothing is lost, so this waits for it to return.
+ */
 async function compared(server: Server, here: Postmaster | null): Promise<Candidate> {
   let candidate: Candidate | undefined;
   await server.until(Math.min(returnsMs, server.restMs / 2), async () => {
@@ -144,7 +167,10 @@ async function compared(server: Server, here: Postmaster | null): Promise<Candid
   return candidate!;
 }
 
-/** A writer that is only unheard goes on, and may commit with another standby than this one. */
+/**
+ * Returns true if this standby may still receive WAL, so its position is not final. A primary that
+ * is merely unreachable keeps running, and may commit with the help of a different standby.
+ */
 function mayStillGrow(server: Server, {node, own, others, record}: Candidate): boolean {
   if (record === undefined || isComplete(record, node) || !own.receives) return false;
   const {writer} = record;
@@ -152,6 +178,7 @@ function mayStillGrow(server: Server, {node, own, others, record}: Candidate): b
   return sourceIn(readSettings(server), server, writer) !== null;
 }
 
+/** Returns "not ready" if the disk is full or read-only, or if replay is paused. */
 async function unfitness(server: Server, own: Copy): Promise<Readiness | null> {
   const full = await fullDisk(server, own.segmentBytes);
   if (full !== null) return notReady(full);
@@ -163,13 +190,14 @@ async function unfitness(server: Server, own: Copy): Promise<Readiness | null> {
   );
 }
 
+/** Checks the readiness of a standby while another node is the primary. */
 async function besidePrimary(server: Server, here: Postmaster): Promise<Readiness> {
   const leader = server.leader!;
   await server.memory.run.following;
   const own = await ownCopy(server, here, ownLook);
   const primary = await askLeader(server).catch(asTrouble);
   if (primary instanceof Trouble) {
-    // If this copy misses commits by that, the primary says so.
+    // If the failed connection makes this standby miss commits, the primary reports that.
     return unknown(whyUncompared(server, primary));
   }
   const strange = strangeness(own, primary, leader);
@@ -182,7 +210,7 @@ async function besidePrimary(server: Server, here: Postmaster): Promise<Readines
   const bytes = isWhole ? 0 : (server.memory.run.lagBytes ?? 0);
   const copy = {writer: leader, isWhole: true, lacks: {bytes}};
   if (standbyOf(primary, server.node) === undefined) {
-    // The primary may not be the one that it was told to follow.
+    // A faulty settings file may have kept the server from loading its new `primary_conninfo`.
     const checked = await checkedSettings(server, here).catch(asTrouble);
     const fault = checked instanceof Trouble ? null : checked.fault;
     return copyReadiness(copy, 'cut', {why: fault ?? (await whyCut(server))});
@@ -211,7 +239,7 @@ function whyUncompared({leader, resource}: Server, {state, message}: Trouble): s
   return `${leader} refuses the password of ${replicationUser}. ${remedy}`;
 }
 
-/** Only the log tells why a standby does not stream. */
+/** Returns the reason why the standby is not streaming, which only its log reveals. */
 async function whyCut(server: Server): Promise<string> {
   const logFile = await logOf(server);
   const error = streamErrorIn(await server.run(['tail', '-n', '30', logFile]).catch(() => ''));
@@ -219,8 +247,10 @@ async function whyCut(server: Server): Promise<string> {
 }
 
 /**
- * A database that serves most clients is better than none. So these faults refuse a planned move,
- * but otherwise only warn: a primary that fails still leaves for this node, and readers stay here.
+ * Checks whether this standby would serve all of the primary's clients, and do so promptly. A
+ * database that serves most clients is better than none, so such a fault blocks a switchover but is
+ * otherwise only a warning. A failover to this node remains possible, and read-only clients stay
+ * here.
  */
 async function forClients(server: Server, here: Postmaster): Promise<Readiness | null> {
   const lack = await shortfall(server, here);

@@ -1,7 +1,8 @@
 /**
- * Starts the instance, which never writes. Its copy is judged from the files, and gets data with
- * which it can follow the primary BEFORE the server starts. Unfinished data never has the name of
- * the data directory, so a power cut leaves no half copy.
+ * Starts the instance, which never comes up as a primary. The data directory is inspected BEFORE
+ * the server starts, and is rewound or cloned again if it cannot follow the primary. That work is
+ * done under a different directory name, so a power cut never leaves a half-finished data
+ * directory.
  */
 
 import {dirname} from 'node:path';
@@ -36,9 +37,10 @@ import {endUnusedServer, isUnusedServer, prepareNode} from './unused.ts';
 
 const outgrown: Mending = {way: 'keep', why: 'the primary has a newer major version'};
 const logged = {action: 'start'} as const;
-/** A promotion that is under way usually ends within this time. */
+/** A promotion that is in progress usually finishes within this time. */
 const promotionMs = 1_000;
 
+/** Starts the server as a standby, or leaves a cleanly shut down primary resting. */
 export async function startInstance(server: Server): Promise<string> {
   const {memory} = server;
   const found = await findPostmaster(server);
@@ -58,7 +60,7 @@ export async function startInstance(server: Server): Promise<string> {
   await dropFormerSettings(server);
   if (data === 'newcomer') await writeMark(server, newcomer);
   await signalStandby(server);
-  // It follows nobody before its history has been compared with that of the primary.
+  // The standby gets no upstream until its history has been compared with the primary's.
   writeSettings(server, {awaited: allOf(server.others)});
   const own = await storedCopy(server);
   if (own.isClean && mayRest(own, server)) {
@@ -79,7 +81,7 @@ export const foreignText =
   'PostgreSQL runs, but ha has not started it: stop it, and disable its unit';
 export const restingText = 'PostgreSQL is shut down, and will start as the primary';
 
-/** Null unless it writes, and has this database. */
+/** Returns the primary's status, or null unless it accepts writes and runs the same database. */
 async function primaryFor(server: Server, {system}: Stored): Promise<Look | null> {
   if (server.leader === null) return null;
   let primary = null as Look | Trouble | null;
@@ -90,7 +92,11 @@ async function primaryFor(server: Server, {system}: Stored): Promise<Look | null
   return primary instanceof Trouble || primary?.system !== system ? null : primary;
 }
 
-/** The archive may have the WAL that the primary no longer has. The probe finds out if not. */
+/**
+ * Returns the repair that the stopped replica needs. If the primary no longer has the WAL that it
+ * lacks, a `restore_command` may still supply it, so the standby is given a try. The probe notices
+ * if that fails.
+ */
 async function needs(server: Server, own: Stored, primary: Look): Promise<Mending | null> {
   const isBehind = own.position < primary.oldest;
   const hasAsked = isBehind && (await settingOf(server, 'restore_command')) === '';
@@ -98,12 +104,14 @@ async function needs(server: Server, own: Stored, primary: Look): Promise<Mendin
 }
 
 /**
- * Commits on the next primary will wait for this copy. So it follows that node even before its
- * promotion, if that has all that was written here.
+ * Returns the target of a switchover if that node already has all WAL that was written here. This
+ * node then follows it even before its promotion, because the new primary's commits will wait for
+ * this standby.
  */
 async function levelHeir(server: Server, own: Stored): Promise<string | null> {
   const {heir, record} = server.context.roles ?? {};
-  // Without a record, and after a start by force, the mark is needed if the move fails.
+  // Following removes the primary marker. Without a record, or after a forced start, that marker is
+  // still needed if the switchover fails.
   if (heir === undefined || record === undefined || !own.isClean || own.mark?.isForced !== false)
     return null;
   const other = await server.look(heir).catch(asTrouble);
@@ -111,13 +119,15 @@ async function levelHeir(server: Server, own: Stored): Promise<string | null> {
   return other.position >= own.position && isPrefix(own, other) ? heir : null;
 }
 
+/** Configures the stopped replica to stream from `source`, and removes its primary marker. */
 async function follow(server: Server, own: Stored, source: string): Promise<void> {
-  // The probe makes the slot if this fails.
+  // If this fails, the probe creates the slot later.
   const slot = server.sql(source, renewSlots([server.node])).catch(asTrouble);
   await Promise.all([slot, own.mark === null ? null : removeMark(server)]);
   writeSettings(server, {awaited: allOf(server.others), follows: source});
 }
 
+/** Rewinds or clones the replica, and starts it. A failed rewind falls back to a clone. */
 async function mend(server: Server, leader: string, {way, why}: Mending): Promise<string> {
   server.context.log(why);
   if (way === 'rewind') {
@@ -133,7 +143,10 @@ async function mend(server: Server, leader: string, {way, why}: Mending): Promis
 
 const dateNow = (): string => new Date().toISOString().replaceAll(/:|\..*/g, '');
 
-/** pg_rewind takes the timeline of the primary from its last checkpoint. */
+/**
+ * Waits for the primary's first checkpoint on its new timeline, because pg_rewind takes the
+ * primary's timeline from its last checkpoint.
+ */
 async function awaitCheckpoint(server: Server): Promise<void> {
   const isMade = await server.until(Infinity, async () => {
     const {timeline, checkpointTimeline} = await askLeader(server);
@@ -142,7 +155,9 @@ async function awaitCheckpoint(server: Server): Promise<void> {
   if (!isMade) throw new Trouble('timed-out', 'the primary has made no checkpoint yet');
 }
 
-/** Returns what the copy still needs. */
+/**
+ * Rewinds the replica with pg_rewind and starts it. Returns the repair that it still needs, if any.
+ */
 async function rewind(server: Server, leader: string): Promise<Mending | null> {
   const {data} = server.resource;
   const old = `${data}.old`;
@@ -158,7 +173,8 @@ async function rewind(server: Server, leader: string): Promise<Mending | null> {
   const source = `--source-server=${connectionTo(server, leader)}`;
   const words = ['-D', old, source, '--no-ensure-shutdown'];
   if (restore !== '') {
-    // pg_rewind seeks the command there, and then replaces both files with those of the primary.
+    // pg_rewind looks for `restore_command` in these two files, and afterwards replaces both with
+    // the primary's.
     const script = 'cd "$1" && : >postgresql.conf && cat >postgresql.auto.conf';
     const input = `restore_command = '${restore.replaceAll(/['\\]/g, '$&$&')}'\n`;
     await server.run(['sh', '-c', script, 'sh', old], {input});
@@ -170,8 +186,9 @@ async function rewind(server: Server, leader: string): Promise<Mending | null> {
 }
 
 /**
- * pg_rewind needs a copy that has replayed all its WAL, and was shut down. In single-user mode no
- * client can connect. The WAL stays, because pg_rewind reads it from before the fork.
+ * Runs crash recovery, because pg_rewind needs a data directory that has replayed all its WAL and
+ * was shut down cleanly. Single-user mode keeps clients out. `wal_keep_size` preserves the WAL,
+ * because pg_rewind reads it from before the point of divergence.
  */
 async function recover(
   server: Server,
@@ -189,7 +206,10 @@ async function recover(
 const locationsCommand = `select pg_tablespace_location(oid) from pg_tablespace
   where pg_tablespace_location(oid) like '/%'`;
 
-/** The present data gets the ending `aside`, but only when the new copy is whole. */
+/**
+ * Clones a new standby from the user's backup or from the primary, and starts it. The existing data
+ * directory is renamed with the suffix `aside`, but only once the clone is complete.
+ */
 async function fetchCopy(server: Server, leader: string, aside: string): Promise<string> {
   const {data} = server.resource;
   const fresh = `${data}.new`;
@@ -201,7 +221,7 @@ async function fetchCopy(server: Server, leader: string, aside: string): Promise
   await server.sql(leader, renewSlots([server.node]));
   const words = ['-D', fresh, '-d', connectionTo(server, leader), '-w', '-c', 'fast'];
   words.push(`--label=${copyLabel}`);
-  // A restore would write into the tablespaces of the present data.
+  // With tablespaces the backup is not used, because a restore would overwrite the existing ones.
   if (locations.length > 0 || !(await restoreBackup(server, fresh)))
     await server.program('pg_basebackup', [...words, ...mapping, '--no-manifest'], logged);
   const hasOld = await hasFile(server, 'PG_VERSION');
@@ -216,8 +236,9 @@ async function fetchCopy(server: Server, leader: string, aside: string): Promise
   return `a copy was fetched from ${leader}${former}`;
 }
 
+/** Renames a rewound or cloned directory to the data directory, and starts it as a standby. */
 async function takeIntoUse(server: Server, copy: string, leader: string): Promise<void> {
-  // The mark of the primary has come with its data.
+  // The primary's marker was copied along with its data.
   await removeMark(server, copy);
   await move(server, copy, server.resource.data);
   writeSettings(server, {awaited: allOf(server.others), follows: leader});

@@ -1,4 +1,4 @@
-/** The address at which a standby gets the WAL. Each change of it restarts the stream. */
+/** Chooses the address from which a standby streams WAL. Every change restarts the WAL receiver. */
 
 import {readSettings} from './files.ts';
 import type {Copy} from './rules/following.ts';
@@ -6,7 +6,10 @@ import {standbyOf, type Look} from './rules/look.ts';
 import {slotOf, sourceIn} from './rules/settings.ts';
 import type {Server} from './server.ts';
 
-/** It stays while it serves. `primary` is a look at the leader. */
+/**
+ * Returns the address for `primary_conninfo`, and keeps the current one for as long as it works.
+ * `primary` is the status of the current primary.
+ */
 export async function streamAddress(server: Server, own: Copy, primary: Look): Promise<string> {
   const leader = server.leader!;
   const route = server.routeTo(leader);
@@ -18,7 +21,7 @@ export async function streamAddress(server: Server, own: Copy, primary: Look): P
   if (present === best && !isListed) route.doubt();
   if (present === best) return best;
   server.context.log(`the WAL of ${leader} now comes from ${best}, and not from ${present}`);
-  // The sender on the lost network would hold the slot until `wal_sender_timeout`.
+  // The WAL sender on the failed network would otherwise hold the slot until `wal_sender_timeout`.
   await server.sql(leader, [
     `select pg_terminate_backend(active_pid) from pg_replication_slots
       where slot_name = '${slotOf(server.node)}' and active`,

@@ -1,6 +1,7 @@
 /**
- * Does for the server what pg_ctlcluster and the units of the packages would have done. The files
- * that say how belong to the user of the database, so root neither reads nor obeys them.
+ * Prepares the server's environment, directories and log file, as pg_ctlcluster and the packages'
+ * units would. The files that configure this belong to the database user, so root neither reads
+ * them nor runs with their settings.
  */
 
 import * as fs from 'node:fs';
@@ -11,7 +12,7 @@ import {adjustSettings, onDisk, settingOf} from './files.ts';
 import {assignmentsIn, exportsOf, foldersOf, socketsIn} from './rules/packages.ts';
 import {asTrouble, type Server} from './server.ts';
 
-/** For `server.run`. */
+/** The options for `server.run` that give a command the server's environment. */
 interface Manner {
   readonly before: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
@@ -19,21 +20,30 @@ interface Manner {
 
 export interface Surroundings {
   readonly logFile: string;
-  /** The user's options for `pg_ctl start`. Ours come after them, and so count. */
+  /** The user's options for `pg_ctl start`. ha's own come after them, and so take precedence. */
   readonly options: readonly string[];
   readonly how: Manner;
 }
 
 const {scoreFile = '/dev/null'} = system.runningAs;
-/** If the kernel killed the postmaster, all sessions would end, and nothing would restart them. */
+/**
+ * A command prefix that protects the postmaster from the OOM killer. If the postmaster were killed,
+ * all sessions would end, and nothing would restart them.
+ */
 const spared = ['sh', '-c', `{ echo -900 >${scoreFile}; } 2>/dev/null; exec "$@"`, 'sh'];
-/** With these the postmaster gives each of its children the ordinary score back. */
+/** These variables make the postmaster restore the normal OOM score in each of its children. */
 const unspared = {PG_OOM_ADJUST_FILE: scoreFile, PG_OOM_ADJUST_VALUE: '0'};
 
-/** ha needs a socket. If the user wants none, it is where only the user of the database comes. */
+/**
+ * ha needs a Unix socket. If the user has configured none, it is put in the data directory, which
+ * only the database user can access.
+ */
 const inData = '.';
 
-/** The settings must be written. What can not be prepared is left to the server to complain of. */
+/**
+ * Prepares a start, and returns what pg_ctl needs. The settings file must already be written. A
+ * directory or log file that cannot be created is left for the server to complain about.
+ */
 export async function surround(server: Server): Promise<Surroundings> {
   const named = settingOf(server, 'unix_socket_directories').catch(asTrouble);
   const sockets = named.then((text) =>
@@ -47,7 +57,7 @@ export async function surround(server: Server): Promise<Surroundings> {
     setting(server, 'wal_sender_timeout'),
     makeFolders(server, sockets).catch((error) => server.context.log(asTrouble(error).message)),
   ]);
-  // Otherwise the first probe would change the connection to the primary.
+  // Without this, the first probe would change `primary_conninfo`, and so restart streaming.
   if (timeout !== '') server.memory.senderTimeoutMs = Number(timeout);
   adjustSettings(server);
   const how = await withVariables(server, {...unspared, LANG: language || 'C', ...own});
@@ -61,12 +71,18 @@ export async function surround(server: Server): Promise<Surroundings> {
   };
 }
 
-/** For a command of the user that needs what the server has, such as the keys to an archive. */
+/**
+ * Returns the options for a user's command that needs the server's environment, for example for the
+ * archive's credentials.
+ */
 export async function likeServer(server: Server): Promise<Manner> {
   return withVariables(server, await debianFile(server, 'environment'));
 }
 
-/** They are set AFTER the change of user: one of them could be LD_PRELOAD. */
+/**
+ * Returns the options that set the variables AFTER the switch to the database user. One of them
+ * could be LD_PRELOAD, which must not affect a root process.
+ */
 async function withVariables(server: Server, variables: Manner['environment']): Promise<Manner> {
   const script = 'eval "unset HA_EXPORTS LC_ALL; $HA_EXPORTS"; exec "$@"';
   return {
@@ -75,13 +91,16 @@ async function withVariables(server: Server, variables: Manner['environment']): 
   };
 }
 
+/** Reads the assignments in one of Debian's files next to `config_file`, if that file exists. */
 async function debianFile(server: Server, name: string): Promise<Manner['environment']> {
   const path = `${dirname(server.resource.configFile)}/${name}`;
   if ((await onDisk(`stat ${path}`, () => stat(path))) === null) return {};
   return assignmentsIn(await server.run(['cat', path]));
 }
 
-/** Empty if this version has no such setting, or if the files do not load. */
+/**
+ * Returns a setting's value, or an empty string if this version lacks it or the files do not load.
+ */
 async function setting(server: Server, name: string): Promise<string> {
   const value = await settingOf(server, name).catch(asTrouble);
   return typeof value === 'string' ? value.trim() : '';
@@ -91,14 +110,14 @@ async function ownerOf(server: Server): Promise<[uid: number, gid: number]> {
   return [Number(await server.run(['id', '-u'])), Number(await server.run(['id', '-g']))];
 }
 
-/** A reboot empties /run. */
+/** Creates the directories that the server expects, because a reboot empties /run. */
 async function makeFolders(server: Server, places: Promise<readonly string[]>): Promise<void> {
   const [sockets, statistics, pidFile] = await Promise.all([
     places,
     setting(server, 'stats_temp_directory'),
     setting(server, 'external_pid_file'),
   ]);
-  // A fetch or a rewind brings the lock of the primary's socket along.
+  // If the socket is in the data directory, a clone or a rewind has copied the primary's lock file.
   const {data, port} = server.resource;
   const locks = sockets
     .map((folder) => resolve('/', folder, `.s.PGSQL.${port}.lock`))
@@ -108,7 +127,8 @@ async function makeFolders(server: Server, places: Promise<readonly string[]>): 
   for (const [path, mode] of foldersOf({common, statistics, pidFile}, sockets)) {
     if ((await onDisk(`stat ${path}`, () => stat(path))) !== null) continue;
     if (path === common || dirname(path) === common) {
-      // Several users may have their folders there. It is in memory, so no call blocks.
+      // Root creates these, because several users may have directories there. They are on a memory
+      // file system, so the synchronous calls do not block.
       const owner = await ownerOf(server);
       fs.mkdirSync(path, {recursive: path === common});
       const {O_RDONLY, O_DIRECTORY, O_NOFOLLOW} = fs.constants;
@@ -122,7 +142,9 @@ async function makeFolders(server: Server, places: Promise<readonly string[]>): 
 
 const debianLogs = '/var/log/postgresql';
 
-/** Debian's link `log` names another file. */
+/**
+ * Returns the path of the server's log file. On Debian, the link `log` can point to another file.
+ */
 export async function logOf({resource: {configFile, logFile}}: Server): Promise<string> {
   if (dirname(logFile) !== debianLogs) return logFile;
   const link = `${dirname(configFile)}/log`;
@@ -130,7 +152,10 @@ export async function logOf({resource: {configFile, logFile}}: Server): Promise<
   return target === null ? logFile : resolve(dirname(link), target);
 }
 
-/** Debian's usual log can be read by the group `adm`. */
+/**
+ * Returns the path of the log file. Debian's default log is created if it is missing, and as usual
+ * is readable by the group `adm`.
+ */
 async function prepareLog(server: Server): Promise<string> {
   const logFile = await logOf(server);
   const folder = dirname(logFile);

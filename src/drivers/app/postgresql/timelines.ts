@@ -1,8 +1,10 @@
 /**
- * The timelines in pg_wal. The first file of each repeats the last file of the one before, up to
- * the fork. A standby streams that part again, and PostgreSQL reads the newer file even if that
- * stream was cut. Its replay then ends before commits that it has confirmed, or its promotion
- * panics. So no server starts or is promoted with such a short file.
+ * Reads the timelines in pg_wal, and finds the truncated ("short") first segment of a new timeline.
+ *
+ * The first segment of a timeline repeats the last segment of the previous one, up to the fork. A
+ * standby streams that part a second time, and PostgreSQL prefers the newer file even if streaming
+ * was interrupted within that part. Replay then ends before commits that the standby has already
+ * acknowledged, or the promotion panics. So no server is started or promoted with such a file.
  */
 
 import {dataBytes, list, readControl, type Control} from './files.ts';
@@ -13,7 +15,10 @@ import type {Server} from './server.ts';
 const historyBytesMax = 2_000_000;
 const readBytes = 2 ** 20;
 
-/** The newest history, and where the timeline of the last checkpoint and each later one begins. */
+/**
+ * Returns the newest timeline history, and a map of where each timeline begins that this replica
+ * can replay. The map starts with the last checkpoint's timeline, at position 0.
+ */
 export async function timelinesOf(server: Server, control: Control, names: readonly string[]) {
   const newest = names
     .filter((name) => /^[0-9A-F]{8}\.history$/.test(name))
@@ -23,11 +28,12 @@ export async function timelinesOf(server: Server, control: Control, names: reado
   const history = historyOf(text?.toString() ?? '');
   const begins = new Map([[control.timeline, 0]]);
   const own = history.findIndex(({timeline}) => timeline === control.timeline);
-  // A timeline that has parted before the last checkpoint is not that of this copy.
+  // A timeline that forked off before the last checkpoint does not belong to this replica.
   if (own >= 0 && history[own]!.end > control.checkpoint) {
     for (let at = own; at < history.length; at += 1) {
       const {timeline, end} = history[at]!;
-      // Nor is one that has parted before what was replayed, although its files may have arrived.
+      // Neither does one that forked off before the replayed position, even if its files have
+      // arrived.
       if (timeline === control.consistentTimeline && end < control.consistentAt) break;
       begins.set(history[at + 1]?.timeline ?? Number.parseInt(newest!, 16), end);
     }
@@ -35,7 +41,10 @@ export async function timelinesOf(server: Server, control: Control, names: reado
   return {history, begins};
 }
 
-/** The first files that a replay can not read up to the fork, while it can read an earlier one. */
+/**
+ * Returns the first segments of timelines that end before their fork, but only where an earlier
+ * timeline's segment has that part in full.
+ */
 export async function shortAmong(
   server: Server,
   control: Control,
@@ -45,7 +54,7 @@ export async function shortAmong(
   const short: string[] = [];
   for (const [timeline, fork] of begins) {
     const from = Math.max(checkpoint, fork - (fork % segmentBytes));
-    // The data already depends on a timeline that was replayed.
+    // A timeline that has already been replayed must stay, because the data depends on it.
     if (from >= fork || timeline <= consistentTimeline) continue;
     const has = (one: number) => hasPages(server, control, {timeline: one, from, to: fork});
     if ((await has(timeline)) !== false) continue;
@@ -55,7 +64,10 @@ export async function shortAmong(
   return short;
 }
 
-/** Null if there is no such file. A page that was not written has zeros, or an older address. */
+/**
+ * Returns true if a segment has all pages in the range, or null if the file does not exist. A page
+ * that was never written contains zeros, or an older address if the file was recycled.
+ */
 async function hasPages(
   server: Server,
   {pageBytes, segmentBytes}: Control,
@@ -71,16 +83,20 @@ async function hasPages(
   return true;
 }
 
+/** Returns the names of the truncated first segments in pg_wal. */
 export async function shortFiles(server: Server): Promise<readonly string[]> {
   const names = await list(`${server.resource.data}/pg_wal`);
-  // Without two files for one place, no program needs to run.
+  // Unless two timelines have a file for the same segment, there is no need to run pg_controldata.
   const places = names.filter((name) => /^[0-9A-F]{24}$/.test(name)).map((name) => name.slice(8));
   if (new Set(places).size === places.length) return [];
   const control = await readControl(server);
   return shortAmong(server, control, (await timelinesOf(server, control, names)).begins);
 }
 
-/** Only while no server runs. It then reads the earlier file, and streams the removed one again. */
+/**
+ * Removes the truncated first segments, and must only be called while the server is stopped. The
+ * server then reads the earlier timeline's file, and streams the removed one again.
+ */
 export async function removeShortFiles(server: Server): Promise<void> {
   for (const name of await shortFiles(server)) {
     server.context.log(`pg_wal/${name} ends before its timeline begins, so it is removed`);

@@ -1,6 +1,8 @@
 /**
- * Lets PostgreSQL check the files that a service names. Only a server reads pg_hba.conf, so this
- * makes an empty one. That admits nobody and never gets the settings, which may name an archive.
+ * Has PostgreSQL validate the managed files (`settings_file`, `hba_file` and `ident_file`). Only a
+ * server can parse pg_hba.conf, so this creates an empty scratch cluster. That server runs in
+ * single-user mode, so no client can connect. It never gets the user's settings, because they could
+ * make it write to the real archive.
  */
 
 import {printable} from '../../../base/host/output.ts';
@@ -13,7 +15,10 @@ import {exists, hasLibrary} from './offer.ts';
 import type {Postmaster} from './postmaster.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 
-/** Each begins with the file and the line. Throws if PostgreSQL can not be asked. */
+/**
+ * Returns the errors in the files, each prefixed with its file and line. Throws if PostgreSQL
+ * cannot perform the validation.
+ */
 export async function faultsOf(
   server: Server,
   texts: Carried,
@@ -29,7 +34,7 @@ export async function faultsOf(
     const [loading, read] = [await loadingFaults(server, folder, texts), await ask(server, folder)];
     const entries = entriesIn(carried.settings ?? '', texts.settings ?? '');
     const rules = read.rules.map((rule) => ({...rule, file: carried.hba ?? ''}));
-    // What follows a colon may be a password.
+    // The text after a colon is dropped, because it may contain a password.
     const told = (file: string | undefined, {line, error}: Failure): string =>
       `${file}:${line}: ${error.replace(/: .*/, '').replaceAll(`${folder}/`, '')}`;
     return [
@@ -44,6 +49,7 @@ export async function faultsOf(
   return faults.map((one) => printable(one, 400));
 }
 
+/** Writes the contents to a temporary directory, runs `work`, and removes the directory. */
 async function inScratch<Value>(
   server: Server,
   texts: Carried,
@@ -62,6 +68,7 @@ async function inScratch<Value>(
   }
 }
 
+/** Returns the error, if any, that `postgres` reports when it loads the settings file. */
 async function loadingFaults(server: Server, folder: string, {settings: text}: Carried) {
   if (text === undefined) return [];
   const {programs, carried} = server.resource;
@@ -81,11 +88,12 @@ interface Failure {
 interface Read {
   readonly rules: readonly Rule[];
   readonly hba: readonly Failure[];
-  /** Null before version 15, which has no view of that file. */
+  /** The errors in pg_ident.conf. It is null before version 15, which has no view for that file. */
   readonly ident: readonly Failure[] | null;
   readonly libraryFolder: string;
 }
 
+/** Creates the scratch cluster, and has it parse the two authentication files. */
 async function ask(server: Server, folder: string): Promise<Read> {
   const data = `${folder}/data`;
   const plain = ['--no-sync', '--no-locale', '-E', 'SQL_ASCII', '--wal-segsize=1'];
@@ -111,6 +119,7 @@ async function ask(server: Server, folder: string): Promise<Read> {
   return JSON.parse(Buffer.from(hex, 'hex').toString()) as Read;
 }
 
+/** Finds the pg_ident.conf lines with too few fields, for versions that cannot report them. */
 function shortLines(text: string): readonly Failure[] {
   return text.split('\n').flatMap((line, at, all) => {
     const isContinued = [line, all[at - 1] ?? ''].some((one) => /\\\r?$/.test(one));
@@ -119,7 +128,10 @@ function shortLines(text: string): readonly Failure[] {
   });
 }
 
-/** A reload takes these settings, but the next start fails. */
+/**
+ * Reports missing libraries and TLS files. A reload accepts such settings, but the next start
+ * fails.
+ */
 async function missingFiles(entries: readonly Entry[], libraryFolder: string) {
   const last = new Map(entries.map((entry) => [entry.name, entry]));
   const path = last.get('dynamic_library_path')?.value.split(':') ?? [];
@@ -139,7 +151,7 @@ async function missingFiles(entries: readonly Entry[], libraryFolder: string) {
   return faults;
 }
 
-/** The settings that this server would take from the new files only at its next start. */
+/** Returns the changed settings that the running server would apply only after a restart. */
 export async function needingRestart(
   server: Server,
   here: Postmaster,
@@ -166,5 +178,5 @@ export async function needingRestart(
   return [...names.filter((name) => !ownSettings.has(name)), ...moved.map((one) => `${one}_file`)];
 }
 
-/** ha overrules these. */
+/** ha overrides these settings, so a change to them in `settings_file` needs no restart. */
 const ownSettings = new Set(['port', 'data_directory', 'wal_log_hints', 'hba_file', 'ident_file']);

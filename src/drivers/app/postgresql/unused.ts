@@ -1,6 +1,7 @@
 /**
- * Debian's package makes an empty database, runs it, and starts it at each boot. A service that
- * names its files takes that off the operator. Nothing is deleted.
+ * Handles the empty database that Debian's package creates, runs, and starts at every boot. If the
+ * service has managed files (see carry.ts), ha stops and disables that server so that the operator
+ * does not have to. No data is ever deleted.
  */
 
 import {existsSync} from 'node:fs';
@@ -12,14 +13,15 @@ import {findPostmaster, halt, type Postmaster} from './postmaster.ts';
 import {asTrouble, type Server} from './server.ts';
 
 /**
- * What is made after initdb gets a number from here on, and its files are named by that number.
- * The counter itself tells nothing: autovacuum draws from it within a minute.
+ * Objects that are created after initdb get OIDs from this value on, and their files are named
+ * after the OID. The OID counter itself proves nothing, because autovacuum advances it within a
+ * minute.
  */
 const firstNormalOid = 16_384;
 const databasesOfInitdb = 3;
 const largeObjectsFile = 2_613;
 
-/** True if the files hold no database, table, tablespace or large object of a user. */
+/** Returns true if the files contain no user database, table, tablespace or large object. */
 async function isFresh(server: Server, {timeline}: Control): Promise<boolean> {
   const numbersIn = async (folder: string): Promise<readonly number[]> =>
     (await list(`${server.resource.data}/${folder}`))
@@ -42,12 +44,15 @@ async function mayBeUnused(server: Server): Promise<boolean> {
   return !(await hasFile(server, 'recovery.signal')) && !(await hasFile(server, 'backup_label'));
 }
 
-/** True if nothing is stored in this data. After a crash its WAL may have more than its files. */
+/**
+ * Returns true if nothing has been stored in this data directory. It must have been shut down
+ * cleanly, because after a crash the WAL may contain more than the files show.
+ */
 export async function isUnusedData(server: Server, control: Control): Promise<boolean> {
   return control.state === 'shut down' && (await mayBeUnused(server)) && isFresh(server, control);
 }
 
-/** Counts the other clients, and the objects that have no file. */
+/** Counts the other clients, and the user objects that have no file of their own. */
 const usesCommand = `select count(*) from (
   select from pg_stat_activity
   where backend_type in ('client backend', 'walsender') and application_name <> 'ha check'
@@ -55,7 +60,10 @@ const usesCommand = `select count(*) from (
     .map((catalog) => `union all select from ${catalog} where oid >= ${firstNormalOid}`)
     .join(' ')}) as uses`;
 
-/** True if a server runs on such data without ha, and has no client, role or other object. */
+/**
+ * Returns true if a server that ha has not started runs on unused data, and has no clients, user
+ * roles or other user objects.
+ */
 export async function isUnusedServer(server: Server): Promise<boolean> {
   const {memory} = server;
   const here = (await mayBeUnused(server)) ? await findPostmaster(server) : null;
@@ -64,7 +72,8 @@ export async function isUnusedServer(server: Server): Promise<boolean> {
     if (!(await isFresh(server, await readControl(server)))) memory.usedPid = here.pid;
     return memory.usedPid !== here.pid;
   };
-  // A client may have made something and left between the first two questions.
+  // The files are checked twice, because a client may create a table and disconnect before the
+  // query.
   const asked = async (): Promise<boolean> =>
     (await hasNothing()) && (await server.sql(here, [usesCommand])).trim() === '0' && hasNothing();
   const isUnused = (await asked().catch(asTrouble)) === true;
@@ -72,23 +81,25 @@ export async function isUnusedServer(server: Server): Promise<boolean> {
   return isUnused;
 }
 
+/** Stops the package's unused server, through its systemd unit if there is one. */
 export async function endUnusedServer(server: Server, {pid}: Postmaster): Promise<void> {
   const {host, resource, context} = server;
   context.log(`PostgreSQL (process ${pid}) runs without ha, and has never been used: stopping it`);
   const unit = unitsOf(resource.data).at(-1);
-  // If its process just ended, the unit would stop the next server on this data.
+  // If only the process were stopped, the unit would later stop ha's own server on this data.
   if (unit !== undefined && existsSync('/run/systemd/system')) {
     const argv = [host.systemctl ?? 'systemctl', 'stop', unit];
     await server.run(argv, {before: [], action: 'start', withinMs: 60_000}).catch(asTrouble);
   }
   await halt(server);
-  // Nothing of ha runs yet, so a start that ends here leaves nothing to stop.
+  // ha has not started anything yet, so a start that fails at this point leaves nothing to stop.
   server.isTouched = false;
 }
 
 /**
- * Makes what a node lacks that has only the programs, and keeps Debian from starting the data at
- * boot. True if that has made an empty database.
+ * Creates the configuration and directories on a node that only has PostgreSQL's programs, and
+ * keeps Debian from starting the server at boot. Returns true if this has created an empty
+ * database.
  */
 export async function prepareNode(server: Server, hasData: boolean): Promise<boolean> {
   const {carried, data, configFile, port, user} = server.resource;
@@ -98,7 +109,8 @@ export async function prepareNode(server: Server, hasData: boolean): Promise<boo
   const isDebian = configFile === `/etc/postgresql/${version}/${name}/postgresql.conf`;
   const makes = isDebian && !hasData && !(await exists(configFile));
   if (makes) {
-    // Its files have the time zone and the certificate that the other nodes have got.
+    // pg_createcluster configures the same time zone and certificate as the package did on other
+    // nodes.
     const argv = ['pg_createcluster', '-u', user, '-p', `${port}`, '--start-conf=manual'];
     await server.run([...argv, version!, name!], {before: [], action: 'start'}).catch(note);
   }
@@ -110,7 +122,7 @@ export async function prepareNode(server: Server, hasData: boolean): Promise<boo
   return makes;
 }
 
-/** Writes the least `config_file` with which the system's own start works, if there is none. */
+/** Creates a minimal `config_file` with which the system's own start works, unless one exists. */
 export async function beginConfig(server: Server): Promise<void> {
   const {data, configFile} = server.resource;
   if (await exists(configFile)) return;

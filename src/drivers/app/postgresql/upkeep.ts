@@ -1,4 +1,8 @@
-/** What each probe does for slots and the archive. The slots of other people stay theirs. */
+/**
+ * The maintenance of replication slots and the WAL archive that each probe performs. ha neither
+ * limits nor removes the user's own slots, apart from replacing stale failover slots (see
+ * slots.ts).
+ */
 
 import {keepArchive, noteGap} from './archive.ts';
 import {adjustSettings} from './files.ts';
@@ -10,9 +14,11 @@ import {slotOf} from './rules/settings.ts';
 import type {Server, Target} from './server.ts';
 import {makeWayForCopies, slotsOn, type Slot} from './slots.ts';
 
+/** Lists a server's slots if it supports failover slots, which requires version 17. */
 const laterSlots = async (server: Server, target: Target, {major}: Look) =>
   major < 17 ? [] : slotsOn(server, target);
 
+/** Performs the maintenance on the primary. */
 export async function keepPrimary(server: Server, here: Postmaster, own: Look): Promise<void> {
   const slots = await laterSlots(server, here, own);
   const hasFailoverSlots = slots.some(({failsOver}) => failsOver);
@@ -23,6 +29,7 @@ export async function keepPrimary(server: Server, here: Postmaster, own: Look): 
   await dropFormerSlots(server, here, own);
 }
 
+/** Performs the maintenance on a standby, so that it has the right slots if it is promoted. */
 export async function keepStandby(
   server: Server,
   here: Postmaster,
@@ -36,14 +43,18 @@ export async function keepStandby(
   const wanted = (await laterSlots(server, server.leader!, primary)).filter((one) => one.failsOver);
   const slots = await slotsOn(server, here);
   await makeWayForCopies(server, here, slots, wanted);
-  // Only PostgreSQL can drop its copy of a slot that has gone.
+  // Slot synchronization stays on while a synchronized slot remains, because only PostgreSQL itself
+  // can drop the copy of a slot that is gone from the primary.
   const hasFailoverSlots = wanted.length > 0 || slots.some(({isSynced}) => isSynced);
   if (adjustSettings(server, {hasFailoverSlots})) reload(here);
   server.memory.run.warning = leftBehind(server, own, slots);
   await dropFormerSlots(server, here, own);
 }
 
-/** Its consumer has gone on with the new primary, so nothing will ever move it. */
+/**
+ * Returns a warning if one of the user's idle slots on this standby retains more than `slot_limit`.
+ * Its consumer has moved on to the new primary, so nothing will ever advance it.
+ */
 function leftBehind({others, resource}: Server, own: Look, slots: readonly Slot[]): string | null {
   const ours = new Set([archiveSlot, ...others.map(slotOf)]);
   const idle = slots.filter(
@@ -56,7 +67,9 @@ function leftBehind({others, resource}: Server, own: Look, slots: readonly Slot[
   return `the unused slot ${name} keeps more WAL than slot_limit; to drop it there: ${drop}`;
 }
 
-/** Learns whether the user has chosen a `wal_sender_timeout`. The next settings heed it. */
+/**
+ * Records the user's `wal_sender_timeout`, which is respected when the settings are next generated.
+ */
 export async function noteSenderTimeout(server: Server, here: Postmaster): Promise<void> {
   const query = `select setting from pg_settings where name = 'wal_sender_timeout'`;
   server.memory.senderTimeoutMs = Number(await server.sql(here, [query]));

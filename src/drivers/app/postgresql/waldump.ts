@@ -1,4 +1,6 @@
-/** Lets pg_waldump find the end of the WAL. It reads as a recovery does. */
+/**
+ * Finds the end of the local WAL with pg_waldump, which reads the WAL in the same way as recovery.
+ */
 
 import {randomUUID} from 'node:crypto';
 import {rmSync, symlinkSync} from 'node:fs';
@@ -8,12 +10,13 @@ import {positionOf} from './rules/look.ts';
 import {endOfRecord, lsnOf, segmentName} from './rules/wal.ts';
 import {Trouble, type Server} from './server.ts';
 
-/** One call reads so much, unless a record is longer. */
+/** The amount of WAL that one run of pg_waldump reads, unless a single record is longer. */
 const stepBytes = 2 ** 28;
 
 /**
- * Null if it is not known, as when not even the last checkpoint can be read. `nameOf` gives the
- * file in pg_wal that has a position. It goes on from the record at `checked`, and moves that.
+ * Returns the end of the valid WAL, or null if it is unknown, for example because even the last
+ * checkpoint is unreadable. `nameOf` returns the file in pg_wal that holds a given position. The
+ * scan resumes from the record at `checked.upTo`, and advances that field.
  */
 export async function endOfWal(
   server: Server,
@@ -44,8 +47,10 @@ export async function endOfWal(
 type Dump = (start: number, ...options: readonly string[]) => Promise<string>;
 
 /**
- * pg_waldump reads one timeline only, and waits 5 s for a file that is missing. So it gets links
- * that are all named after the first timeline, and after them a page of zeros. They are in memory.
+ * Calls `read` with a function that runs pg_waldump on the given segments. pg_waldump reads only
+ * one timeline, and waits 5 s for a missing file. So it is given symbolic links that are all named
+ * as timeline 1, followed by a page of zeros that ends the WAL. These files are on a memory file
+ * system.
  */
 async function withFiles<Value>(
   server: Server,
@@ -59,7 +64,7 @@ async function withFiles<Value>(
   const zeros = linkTo(from + names.length * segmentBytes);
   const dump: Dump = async (start, ...options) => {
     server.heedCancel();
-    // Without the name of a file it would take the size of a segment from any, even an empty one.
+    // Without a file name, pg_waldump would take the segment size from any file, even an empty one.
     const words = [`${programs}/pg_waldump`, ...options, '-s', lsnOf(start), linkTo(start), zeros];
     const said = await server.run(['sh', '-c', '"$@" 2>&1 | head -c 2000', 'sh', ...words]);
     if (/^(?:pg_waldump: |rmgr: |first record )/.test(said)) return said;
@@ -76,8 +81,9 @@ async function withFiles<Value>(
 }
 
 /**
- * The error at the end names the last record that is whole. The list of all records would not do:
- * it has texts of clients, with line breaks. If no record begins at `from`, it says that first.
+ * Returns the start of the last complete record, which pg_waldump's final error names. The list of
+ * records cannot be parsed safely, because it contains client data with line breaks. If no record
+ * starts at `from`, pg_waldump prints that first, and the result is null.
  */
 async function lastStart(dump: Dump, from: number): Promise<number | null> {
   const error = /^pg_waldump: \w+: error in WAL record at (\w+\/\w+): (?!out of memory)/;
@@ -85,6 +91,7 @@ async function lastStart(dump: Dump, from: number): Promise<number | null> {
   return lsn === undefined || positionOf(lsn) < from ? null : positionOf(lsn);
 }
 
+/** Returns the end of the record that starts at `start`, or null if it cannot be read. */
 async function endAt(dump: Dump, start: number, control: Control): Promise<number | null> {
   const line =
     /^rmgr: (\S+) +len \(rec\/tot\): +\d+\/ *(\d+), tx: +\d+, lsn: (\S+), prev \S+ desc: (\S*)/;

@@ -1,7 +1,7 @@
 /**
- * Watches the primary between two probes. It asks for a probe as soon as commits wait for a standby
- * that is lost, so that delay does not depend on `monitor` (rules/pace.ts). And while it sees no
- * change, a probe has nothing to do.
+ * Polls the primary between probes. As soon as commits are waiting for a lost standby, it requests
+ * a probe, so the length of that stall does not depend on `monitor` (see rules/pace.ts).
+ * Conversely, while it sees no change, a regular probe can reuse its previous result.
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -15,12 +15,18 @@ import {standbyOf, type Look} from './rules/look.ts';
 import {hangs, paceOf, pauseMs, watchMs} from './rules/pace.ts';
 import {answerMs, type Server} from './server.ts';
 
-/** It ends if no probe has come for so much longer than `monitor`. */
+/** The polling stops if the next probe is overdue by this long. */
 const orphanMs = 60_000;
-/** So often a probe checks what the server does not tell: its disk, its files, and its door. */
+/**
+ * A full probe runs at least this often, to check what the status query does not show: the disk,
+ * the files, and whether new connections are accepted.
+ */
 const thoroughMs = 5_000;
 
-/** Call it in each probe. It ends with a start or a stop, or if the server does not answer. */
+/**
+ * Starts or extends the polling, and must be called by every probe of the primary. The polling ends
+ * at the next start or stop, or when the server does not respond.
+ */
 export function watchPrimary(server: Server, here: Postmaster): void {
   const {memory} = server;
   const {run} = memory;
@@ -34,12 +40,14 @@ export function watchPrimary(server: Server, here: Postmaster): void {
     while (isWanted() && (await run.watch!.look()));
   };
   void watch()
-    // The probe itself reports a server that does not answer.
+    // The probe itself reports a server that does not respond.
     .catch(() => undefined)
     .finally(() => delete run.watch);
 }
 
-/** False if it is no primary. */
+/**
+ * Polls once, and updates the progress of each standby. Returns false if the server is no primary.
+ */
 async function lookAt(server: Server, here: Postmaster): Promise<boolean> {
   const {run} = server.memory;
   const own = await ownLook(server, here);
@@ -49,23 +57,30 @@ async function lookAt(server: Server, here: Postmaster): Promise<boolean> {
     if (pace !== undefined) (run.paces ??= new Map()).set(node, pace);
   }
   const isHeldUp = server.others.some((node) => holdsUp(server, own, node));
-  // The end of a wait is news too.
+  // A probe is also requested when a wait that was reported has ended.
   if (own.waits ? isHeldUp : Boolean(run.waiting)) askProbe(server);
   return true;
 }
 
+/** Returns true if `node` is a synchronous standby that is disconnected or stuck. */
 function holdsUp({memory: {run, course}}: Server, own: Look, node: string): boolean {
   if (course?.awaited.copies.some((one) => one === node) !== true) return false;
   return standbyOf(own, node)?.streams !== true || hangs(run.paces?.get(node), own, node);
 }
 
-/** It is the instance that tells that commits wait. */
+/**
+ * Requests an immediate probe of both resources. The instance is included because its probe is the
+ * one that reports waiting commits.
+ */
 function askProbe({host, resource, context}: Server): void {
   for (const rid of [resource.rid, resourceId(promotedBy(resource.rid)!)])
     host.held?.checkNow({resource: {rid}, context});
 }
 
-/** Repeats the last answer of `probe`, if all was well, and the watch has just seen the same. */
+/**
+ * Runs `probe`, or reuses its last outcome if that was healthy and the polling has just seen the
+ * same status.
+ */
 export async function unlessCalm(
   server: Server,
   probe: (server: Server) => Promise<ProbeOutcome>,
@@ -77,7 +92,8 @@ export async function unlessCalm(
   const grounds = JSON.stringify([context.roles, context.record]);
   if (context.regular === true && last?.grounds === grounds && nowMs - last.atMs < thoroughMs) {
     const isFresh = run.look && nowMs - run.look.sinceMs < 1.5 * watchMs;
-    // A look that has not ended may hang, and the probe is to count that time.
+    // A query that is still pending may be hanging. It is left to the probe, which measures that
+    // time.
     const none = Promise.resolve(null);
     const seen = isFresh ? await Promise.race([run.look!.seen, none]).catch(() => null) : null;
     if (seen === last.look && run.watch && isThere(run.watch.pid)) return last.outcome;

@@ -1,20 +1,22 @@
-/** What pg_hba.conf lets clients do. The first rule that fits a client decides. */
+/**
+ * Parses, evaluates and compares pg_hba.conf rules. The first rule that matches a client decides.
+ */
 
 import {parseAddress, prefixOfMask, sameNetwork} from '../../../../base/common/ip-address.ts';
 import type {IpAddress} from '../../../../base/common/ip-address.ts';
 import type {Logins} from './carried.ts';
 
-/** A row of `pg_hba_file_rules`, without secrets. */
+/** A row of `pg_hba_file_rules`, without any secrets. */
 export interface Rule {
   readonly file: string;
   readonly line: number;
   readonly type: string;
   readonly databases: readonly string[];
   readonly users: readonly string[];
-  /** Null for the socket. It may be a host name, or a word such as `samenet`. */
+  /** An IP address, a host name or a keyword such as `samenet`. It is null for the Unix socket. */
   readonly address: string | null;
   readonly mask: string | null;
-  /** With the options that decide who gets in. */
+  /** The authentication method, with those of its options that affect who may log in. */
   readonly method: string;
 }
 
@@ -25,6 +27,7 @@ interface Network {
 
 type Parsed = Rule & {readonly network: Network | null};
 
+/** A representative client. `from` is a rule whose address says where it connects from. */
 interface Client {
   readonly channel: string;
   readonly database: string;
@@ -50,7 +53,9 @@ function parsed(rule: Rule): Parsed {
   };
 }
 
-/** `prefixOfMask` takes neither a length of 0, nor a mask of IPv6. */
+/**
+ * Counts the set bits of the mask, because `prefixOfMask` accepts neither length 0 nor IPv6 masks.
+ */
 function bits({mask}: Rule): number {
   const bytes = parseAddress(mask ?? '')?.bytes ?? [];
   return bytes.reduce((sum, byte) => sum + byte.toString(2).replaceAll('0', '').length, 0);
@@ -62,6 +67,7 @@ const isWithin = (inner: Network, {base, prefix}: Network): boolean =>
 const hasDatabase = ({databases}: Rule, name: string): boolean =>
   databases.includes(name) || (name !== 'replication' && databases.includes('all'));
 
+/** Returns true if the rule matches the client. */
 function fits(rule: Parsed, {channel, database, user, from}: Client): boolean {
   if (channels[rule.type]?.includes(channel) !== true || !hasDatabase(rule, database)) return false;
   if (!rule.users.includes(user) && !rule.users.includes('all')) return false;
@@ -69,6 +75,7 @@ function fits(rule: Parsed, {channel, database, user, from}: Client): boolean {
   return rule.address === 'all' || rule.address === from.address;
 }
 
+/** Returns one client for each combination of channel, database and user that a rule names. */
 function clientsOf(from: Parsed): readonly Client[] {
   return (channels[from.type] ?? []).flatMap((channel) =>
     from.databases.flatMap((database) =>
@@ -77,10 +84,13 @@ function clientsOf(from: Parsed): readonly Client[] {
   );
 }
 
-/** What may differ: the lines for the role of the copies, and those for a single node. */
+/**
+ * Identifies the rules that may differ between nodes, namely those for the replication role and
+ * those for a single node.
+ */
 export interface Insiders {
   readonly role: string;
-  /** Names and addresses. */
+  /** The nodes' names and addresses. */
   readonly hosts: readonly string[];
 }
 
@@ -91,8 +101,9 @@ function isInsider({user, from: {address, network}}: Client, {role, hosts}: Insi
 }
 
 /**
- * The first rule of the primary whose clients the standby would treat in another way. The standby
- * may admit more, such as its readers, unless the primary has a rule against them.
+ * Returns the primary's first rule whose clients the standby would treat differently. The standby
+ * may allow additional clients, such as its read-only ones, unless a rule on the primary covers
+ * them.
  */
 export function unmatchedRule(
   primary: readonly Rule[],
@@ -112,8 +123,9 @@ export function unmatchedRule(
 }
 
 /**
- * The lines that are missing for a copy which connects from one of these addresses. Without any, it
- * is on some other machine. What only the server could tell, such as a group, counts as fitting.
+ * Returns the lines that must be added so that a standby can connect from one of `addresses`. If
+ * that list is empty, any other machine is assumed. A name that only the server could resolve, such
+ * as a group, counts as a match.
  */
 export function linesForCopies(
   rules: readonly Rule[],
@@ -139,7 +151,7 @@ export function linesForCopies(
     .map((name) => `host ${name} ${role} ${network} scram-sha-256`);
 }
 
-/** The words of each line of pg_hba.conf or pg_ident.conf, without quotes. */
+/** Splits each line of pg_hba.conf or pg_ident.conf into its fields, and removes the quotes. */
 export function wordsIn(text: string): readonly (readonly string[])[] {
   return text
     .replaceAll(/\\\r?\n/g, '')
@@ -151,7 +163,10 @@ export function wordsIn(text: string): readonly (readonly string[])[] {
     .filter((words) => words.length > 0);
 }
 
-/** For a server that does not run. Null if the file includes others. Lines are not counted. */
+/**
+ * Parses the TCP rules of pg_hba.conf without a running server. Returns null if the file includes
+ * other files. The rules have no line numbers.
+ */
 export function rulesIn(file: string, text: string): readonly Rule[] | null {
   const lines = wordsIn(text);
   if (lines.some(([type]) => type!.startsWith('include'))) return null;
@@ -167,8 +182,9 @@ export function rulesIn(file: string, text: string): readonly Rule[] | null {
 }
 
 /**
- * The rules that reject the probe or a standby, each with the remedy. ha would overrule them with
- * its own. A rule that rejects all other clients of all databases is not aimed at the nodes.
+ * Returns an error text, with a remedy, for each rule that rejects ha's probe or a standby. ha's
+ * own rules would silently override such a rule. A catch-all `reject` for the remaining clients of
+ * all databases is not reported, because it is not aimed at the nodes.
  */
 export function lockOuts(rules: readonly Rule[], {user, role, sources}: Logins): readonly string[] {
   const all = rules.map(parsed);

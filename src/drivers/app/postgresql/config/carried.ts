@@ -1,24 +1,29 @@
-/** The files for PostgreSQL that a service names, and that `ha apply` brings to each node. */
+/**
+ * Types and helpers for the managed ("carried") files. These are the service's `settings_file`,
+ * `hba_file` and `ident_file`, which `ha apply` distributes to every node.
+ */
 
 import {parseAddress} from '../../../../base/common/ip-address.ts';
 import {entriesIn} from './loading.ts';
 
 export const carriedKinds = ['settings', 'hba', 'ident'] as const;
 
-/** A path or a text for each file that the service names. */
+/** Either the path or the contents of each managed file that the service has. */
 export type Carried = Readonly<Partial<Record<(typeof carriedKinds)[number], string>>>;
 
-/** What a node says of the files of a change. */
+/** The result of validating changed files on one node. */
 export interface Tried {
-  /** Each begins with the file and the line. */
+  /** The errors, each prefixed with its file and line. */
   readonly faults: readonly string[];
-  /** The settings that the running server takes only at a start. Null if it reloads nothing. */
+  /**
+   * The changed settings that need a restart, or null if no running server will reload the files.
+   */
   readonly restart: readonly string[] | null;
 }
 
-/** The names of the copies in the folder of ha. */
+/** The file names of the server's copies in the runtime directory. */
 export const copyNames = {
-  /** It includes `config_file`, and then the settings. */
+  /** This file includes `config_file`, and then the copy of `settings_file`. */
   both: 'yours.conf',
   settings: 'settings.conf',
   hba: 'pg_hba.conf',
@@ -26,14 +31,14 @@ export const copyNames = {
 } as const;
 
 export interface Logins {
-  /** The superuser, as whom ha probes. */
+  /** The superuser as whom ha probes the local server. `role` is the replication user. */
   readonly user: string;
   readonly role: string;
-  /** The addresses of the nodes. */
+  /** The nodes' IP addresses. */
   readonly sources: readonly string[];
 }
 
-/** The first rule that fits decides, so those of ha come first. */
+/** Adds ha's rules to the user's pg_hba.conf. They come first, because the first match decides. */
 export function withOwnRules(text: string, {user, role, sources}: Logins): string {
   const networks = sources.flatMap((source) => {
     const address = parseAddress(source.replace(/%.*/, ''));
@@ -45,7 +50,9 @@ export function withOwnRules(text: string, {user, role, sources}: Logins): strin
   return `# Added by ha:\nlocal all "${user}" peer\n${lines.join('')}# From hba_file:\n${text}`;
 }
 
-/** The names of the settings that two texts give different values. */
+/**
+ * Returns the names of the settings whose values differ between two versions of a settings file.
+ */
 export function changedNames(before: string, after: string): readonly string[] {
   const [old, now] = [before, after].map(
     (text) => new Map(entriesIn('', text).map(({name, value}) => [name, value])),
@@ -55,12 +62,15 @@ export function changedNames(before: string, after: string): readonly string[] {
   );
 }
 
-/** Finds the line in what `postgres` has said of the file `tried`, which is a copy of `file`. */
+/**
+ * Converts the error output of `postgres` into a message with the user's file name and line.
+ * `tried` is the temporary copy of `file` that `postgres` has read, and `text` is its contents.
+ */
 export function settingsFaultIn(
   output: string,
   {file, tried, text}: Readonly<Record<'file' | 'tried' | 'text', string>>,
 ): string {
-  // The token at which a line breaks may be part of a secret.
+  // The token near a syntax error is omitted, because it may be part of a secret.
   const [, cause = 'it does not load'] =
     /[A-Z]+: {2}(?!skipping)(.*?)(?:, near (?:token|end)|$)/m.exec(output) ?? [];
   const [place, number] = / in file "([^"]*)" line (\d+)/.exec(cause)?.slice(1) ?? [];

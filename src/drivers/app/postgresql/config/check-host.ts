@@ -1,4 +1,6 @@
-/** Checks `[app#N]` with `type = postgresql` against the files of PostgreSQL on this host. */
+/**
+ * Validates an `[app#N]` section with `type = postgresql` against PostgreSQL's files on this host.
+ */
 
 import type {ResourceBase} from '../../../../config/declare/base.ts';
 import type {Report} from '../../../../config/findings/findings.ts';
@@ -20,10 +22,11 @@ type Database = ResourceBase & {
 interface Fault {
   readonly message: string;
   readonly hint: string;
-  /** Set if the service can not work with it. */
+  /** Set if the service cannot work with this fault. */
   readonly isFatal?: true;
 }
 
+/** Reports the problems with each database's password, settings, rules, data and systemd units. */
 export function checkDatabases(all: readonly Database[], facts: HostFacts, report: Report): void {
   for (const resource of all.filter(({part}) => part !== 'primary')) {
     const {rid, place, data} = resource;
@@ -45,15 +48,16 @@ export function checkDatabases(all: readonly Database[], facts: HostFacts, repor
       ...dataFaults(resource, fact),
       ...carriedFaults(resource, fact),
     ];
-    // A slip in the files of a database that has run must not keep the daemon from its services.
+    // For a database that ha has already run, faults are only warnings. A mistake in its files must
+    // not keep the daemon from managing its services.
     const isNew = fact.major !== null && !fact.hasRun;
     for (const {message, hint, isFatal} of faults) {
       const code = isFatal && isNew ? 'HA_CONF_DATABASE_UNFIT' : 'HA_CONF_DATABASE';
       report(code, place, `${rid}: ${message}`, hint);
     }
     for (const unit of unitsOf(data)) {
-      // Debian's unit starts only the clusters that start.conf marks for that.
-      // With carried files, ha marks it itself.
+      // Debian's umbrella unit starts only the clusters whose start.conf asks for that. If the
+      // service has managed files, ha sets start.conf to `manual` itself.
       const starts =
         unit !== 'postgresql.service' ||
         !(fact.isManual || (resource.carried && data.startsWith('/var/lib/postgresql/')));
@@ -64,7 +68,7 @@ export function checkDatabases(all: readonly Database[], facts: HostFacts, repor
   }
 }
 
-/** The units with which the packages start this data. */
+/** Returns the systemd units with which the distribution packages start this data directory. */
 export function unitsOf(data: string): readonly string[] {
   const [, version, name] = /^\/var\/lib\/postgresql\/(\d+)\/([^/]+)$/.exec(data) ?? [];
   if (version !== undefined) return ['postgresql.service', `postgresql@${version}-${name}.service`];
@@ -72,12 +76,15 @@ export function unitsOf(data: string): readonly string[] {
   return found === null ? [] : [`postgresql${found[1] ? `-${found[1]}` : ''}.service`];
 }
 
-/** Returns what is wrong with the value, or null. */
+/** Checks the value of one setting, and returns its fault or null. */
 type Judge = (value: string, resource: Database) => Fault | null;
 
 const unfit = (message: string, hint: string): Fault => ({message, hint, isFatal: true});
 
-/** `needed` is what the copies can not do without, and `spare` what backups and checks take. */
+/**
+ * Returns a check for a limit on WAL senders or slots. The standbys need one each, and `spare` is
+ * the additional number that backups and health checks use.
+ */
 function enough(spare: number): Judge {
   return (value, {addresses}) => {
     const needed = addresses.size - 1;
@@ -133,7 +140,7 @@ function judged(resource: Database, entries: readonly Entry[]): readonly Fault[]
   });
 }
 
-/** The lines with which the service can not work. */
+/** Returns an error text for each line with which the service cannot work. */
 export function unfitSettings(resource: Database, entries: readonly Entry[]): readonly string[] {
   return judged(resource, entries).flatMap(({message, hint, isFatal}) =>
     isFatal ? `${message}. ${hint}` : [],

@@ -1,6 +1,6 @@
-/** Whether the files of a server load, and whether what ha has written there is in force. */
+/** Determines whether a server's configuration files load, and whether ha's settings are active. */
 
-/** A line of a configuration file. Its value may be a secret. */
+/** One setting in a configuration file. Its value may be a secret. */
 export interface Entry {
   readonly name: string;
   readonly value: string;
@@ -8,7 +8,7 @@ export interface Entry {
   readonly line: number;
 }
 
-/** A row of `pg_file_settings`. A line that is not understood has no name. */
+/** A row of `pg_file_settings`. A line with a syntax error has an empty name. */
 interface Row extends Entry {
   readonly isBad: boolean;
   readonly isApplied: boolean;
@@ -18,23 +18,26 @@ interface Row extends Entry {
 interface Setting {
   readonly value: string;
   readonly standard: string;
-  /** The file from which it has come. */
+  /** The file that the active value came from. */
   readonly file: string | null;
-  /** True if `value` may not be what a client gets after the next start. */
+  /** True if `value` may differ from what a client would get after the next start. */
   readonly isMasked: boolean;
   readonly isPending: boolean;
 }
 
 export interface Settings {
-  /** The files as they are now. */
+  /** The current contents of the files. `inForce` holds the values that the server is using. */
   readonly rows: readonly Row[];
   readonly inForce: Readonly<Record<string, Setting>>;
 }
 
-/** Commits and copies depend on these. */
+/** The settings whose activation ha verifies, because commits and replication depend on them. */
 const readBack = ['synchronous_standby_names', 'primary_conninfo', 'primary_slot_name'];
 
-/** The first one marks the changes that only wait for a restart, which the second one shows. */
+/**
+ * Returns the two queries for `Settings`. Their order matters, because reading `pg_file_settings`
+ * sets the `pending_restart` flags that the second query returns.
+ */
 export function settingsCommands(names: readonly string[]): readonly string[] {
   return [
     `select coalesce(jsonb_agg(jsonb_build_object('name', coalesce(lower(name), ''),
@@ -51,23 +54,31 @@ export function settingsCommands(names: readonly string[]): readonly string[] {
   ];
 }
 
-/** What the files give to clients, without what a role or this session has set. */
+/**
+ * Returns the value that the files give to clients, ignoring overrides of a role or this session.
+ */
 export function valueIn({rows, inForce}: Settings, name: string): string {
   const setting = inForce[name];
   if (setting?.isMasked === false) return setting.value;
   return rows.findLast((row) => row.name === name)?.value ?? setting?.standard ?? '';
 }
 
-/** An unknown name, or a line that is not understood, makes PostgreSQL ignore each reload. */
+/**
+ * Returns true if PostgreSQL ignores every reload, which an unknown name or a syntax error causes.
+ */
 export const isBlocked = ({rows}: Settings): boolean => !rows.some((row) => row.isApplied);
 
+/** Returns true if the setting was made with `alter system`. */
 export const isAltered = ({file}: Entry): boolean => file.endsWith('/postgresql.auto.conf');
 
+/** Returns the first line that has an error, other than a change that only needs a restart. */
 export function badRow({rows, inForce}: Settings): Entry | undefined {
   return rows.find(({isBad, name}) => isBad && inForce[name]?.isPending !== true);
 }
 
-/** The settings in the file `own` that have another value in the server. */
+/**
+ * Returns the settings in ha's generated file `own` whose active value in the server is different.
+ */
 export function unheeded({rows, inForce}: Settings, own: string): readonly string[] {
   return readBack.filter((name) => {
     const row = rows.findLast((one) => one.name === name && one.file === own);
@@ -75,7 +86,10 @@ export function unheeded({rows, inForce}: Settings, own: string): readonly strin
   });
 }
 
-/** Null if the files load, and no later line undoes a setting in the file `own`. */
+/**
+ * Returns an error text if a file does not load, or if `alter system` overrides a setting in ha's
+ * generated file `own`. Otherwise it returns null.
+ */
 export function loadingFault(settings: Settings, own: string): string | null {
   const {rows} = settings;
   const bad = badRow(settings);
@@ -85,14 +99,17 @@ export function loadingFault(settings: Settings, own: string): string | null {
     const where = bad.file === own ? 'config_file is missing' : `${bad.file}:${bad.line} ${what}`;
     return `${where}, so PostgreSQL ${harm} not start again: correct that, and reload`;
   }
-  // Even an equal value would undo the next change.
+  // Even an equal value is reported, because it would override ha's next change.
   const later = rows.find((row) => readBack.includes(row.name) && isAltered(row));
   if (later === undefined) return null;
   const {file, line, name} = later;
   return `${file}:${line} overrides ${name} of ha: type "alter system reset ${name}", and reload`;
 }
 
-/** The user's settings without the lines that do not load. What those had set stays in force. */
+/**
+ * Returns the user's settings without the lines that do not load. A setting whose line is faulty
+ * keeps its active value.
+ */
 export function loadablePart({rows, inForce}: Settings, own: string): string {
   const isUsers = (one: Entry): boolean => one.file !== own && !isAltered(one);
   const former = Object.entries(inForce).flatMap(([name, {value, file}]) =>
@@ -106,18 +123,23 @@ export function loadablePart({rows, inForce}: Settings, own: string): string {
     .join('');
 }
 
-/** The file of ha with `standIn` in the place of the user's file, or with that file again. */
+/**
+ * Rewrites ha's generated file to include the fallback `standIn` instead of the user's file. If
+ * `standIn` is null, the user's file is included again.
+ */
 export function withStandIn(text: string, standIn: string | null): string {
   const before = standIn === null ? '' : `include = '${standIn}' # `;
   return text.replace(/^(?:include = '[^']*' # )?(?=include = )/m, () => before);
 }
 
-/** With these words `postgres` only reads the file, and fails if it does not load. */
+/**
+ * Returns the arguments with which `postgres` only reads the file, and fails if it does not load.
+ */
 export function trialWords(configFile: string): readonly string[] {
   return ['-C', 'port', '-D', '/', '-c', `config_file=${configFile}`];
 }
 
-/** The settings of a file that is read without a server. A line that is no setting is left out. */
+/** Parses a configuration file without a server. Lines that are not settings are skipped. */
 export function entriesIn(file: string, text: string): readonly Entry[] {
   return text.split('\n').flatMap((line, at) => {
     const found = /^\s*([\w.]+)\s*=?\s*(?:'((?:[^'\\]|''|\\.)*)'|([^\s#']+))/.exec(line);
@@ -129,6 +151,7 @@ export function entriesIn(file: string, text: string): readonly Entry[] {
 
 export const isOn = (value: string): boolean => /^(?:on|t|y|1)/i.test(value);
 
+/** Splits a comma-separated setting into its items, and removes the quotes. */
 export function listIn(value: string): readonly string[] {
   return value.split(',').flatMap((one) => one.trim().replaceAll('"', '') || []);
 }

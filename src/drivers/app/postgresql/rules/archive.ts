@@ -1,47 +1,62 @@
 /**
- * Keeps the WAL archive free of gaps. On each node a slot keeps the WAL that the primary has not
- * archived. A new primary hands these files to its own archiver, whatever became of the old one.
+ * Decides how to keep the WAL archive free of gaps across promotions. On each node, a replication
+ * slot retains the WAL that the primary has not archived yet. A new primary passes those files to
+ * its own archiver, regardless of what happened to the old primary.
  *
- * The old one may have archived the first of them in its last moment, and a careful command refuses
- * a file that it has. That would block the archiver for ever. So a refused file of an earlier
- * timeline stands aside until the archive has accepted another one, and is given up after two such
- * rounds.
+ * The old primary may have archived the first of these files just before it stopped, and a careful
+ * archive command rejects a file that already exists. That would block the archiver forever. So a
+ * rejected file from an earlier timeline is set aside until the archive has accepted another file,
+ * and is then retried. After two such rounds, the file is assumed to be in the archive.
  */
 
 import type {Look} from './look.ts';
 
-/** No node gets this name from `slotOf`. */
+/**
+ * The slot that retains unarchived WAL. The double underscore sets it apart from the nodes' slots.
+ */
 export const archiveSlot = 'ha__archive';
 
-/** It keeps no WAL. On a primary it says that the archive has a gap, and standbys take it over. */
+/**
+ * A slot that retains no WAL and serves only as a flag. On a primary it means that the archive has
+ * a gap. The standbys create the same slot, so the flag survives a promotion.
+ */
 export const gapSlot = 'ha__gap';
-/** The copy for a standby is no backup. */
+/** The label of the base backups that clone a standby. They do not count as the user's backups. */
 export const copyLabel = 'copy for a standby of ha';
 
 export const gapWarning =
   'the archive may lack WAL from before a promotion, so no older backup reaches the present: ' +
   `take a new backup. If the archive is whole: select pg_drop_replication_slot('${gapSlot}')`;
 
-/** True if the standby lacks WAL that is not archived, as after a fetch. Or if the primary does. */
+/**
+ * Returns true if the archive would have a gap after this standby's promotion. That is the case if
+ * the standby lacks WAL that is not archived yet, as after a fresh clone, or if the primary already
+ * has a gap.
+ */
 export function wouldLeaveGap(own: Look, {slots}: Look): boolean {
   return gapSlot in slots || (slots[archiveSlot] ?? Infinity) < own.oldest;
 }
 
+/** The state of the primary's archiver. `accepted` and `refused` are from `pg_stat_archiver`. */
 export interface Archiver {
-  /** The files that wait for it, the oldest first. */
+  /** The files that are waiting to be archived, oldest first. */
   readonly ready: readonly string[];
   readonly accepted: number;
   readonly refused: number;
-  /** Null if it has accepted a file since. */
+  /** The last file that failed to be archived, or null if the archiver has succeeded since. */
   readonly lastRefused: string | null;
 }
 
+/** What the driver remembers about the archiver from one probe to the next. */
 export interface Backlog {
-  /** For each file: how often it stood aside, and the count of accepted files if it does now. */
+  /**
+   * The rejected files that may already be in the archive. `rounds` counts how often a file was set
+   * aside. While it is set aside, `since` holds the number of files that were accepted before.
+   */
   readonly doubted: ReadonlyMap<string, {readonly rounds: number; readonly since: number | null}>;
-  /** The count of refusals that were dealt with. */
+  /** The number of archiver failures that have already been handled. */
   readonly refused: number;
-  /** The first file that waits, and since when nothing has moved. */
+  /** The first waiting file, and the time since which the archiver has made no progress. */
   readonly head: {
     readonly name: string;
     readonly accepted: number;
@@ -51,32 +66,39 @@ export interface Backlog {
 
 export const noBacklog: Backlog = {doubted: new Map(), refused: 0, head: null};
 
+/** What the caller must do next: set files aside, offer them again, or log that it gave up. */
 export interface Step {
   readonly backlog: Backlog;
   readonly setAside: readonly string[];
   readonly offer: readonly string[];
   readonly givenUp: readonly string[];
-  /** True if only a new file of WAL can show that the archive works. */
+  /** True if no file is waiting, so a new WAL segment is needed to show that the archive works. */
   readonly needsProof: boolean;
   readonly warning: string | null;
 }
 
 const roundsMax = 2;
-/** PostgreSQL tries three times, a second apart. */
+/** How long failures must last to be reported. PostgreSQL tries three times, a second apart. */
 const failsMs = 10_000;
-/** A command that hangs, or that can not be started, is not counted as a failure. */
+/**
+ * How long the archiver may make no progress before that is reported. PostgreSQL does not count a
+ * command that hangs or cannot be started as a failure.
+ */
 const hangsMs = 60_000;
 
 const hex = (digits: string): number => Number.parseInt(digits, 16);
 const timelineOf = (name: string): number => hex(name.slice(0, 8));
 
-/** Null for a file that is no segment. */
+/** Returns the position at which a WAL segment starts, or null if the name is not a segment's. */
 function startOf(name: string, {segmentBytes}: Look): number | null {
   if (!/^[0-9A-F]{24}(?:\.partial)?$/.test(name)) return null;
   return hex(name.slice(8, 16)) * 2 ** 32 + hex(name.slice(16, 24)) * segmentBytes;
 }
 
-/** Of the files that came as a standby, the whole ones of its history from `from` on. */
+/**
+ * Selects the files that a new primary must archive, from those that it received as a standby.
+ * These are the complete segments and history files of its own timeline history from `from` on.
+ */
 export function inherited(received: readonly string[], own: Look, from: number): readonly string[] {
   return received.filter((name) => {
     const at = own.history.findIndex(({timeline}) => timeline === timelineOf(name));
@@ -87,6 +109,9 @@ export function inherited(received: readonly string[], own: Look, from: number):
   });
 }
 
+/**
+ * Computes the next step from the archiver's current state, as described at the top of the file.
+ */
 export function stepOf(before: Backlog, archiver: Archiver, own: Look, nowMs: number): Step {
   const {ready, accepted, refused, lastRefused} = archiver;
   const doubted = new Map(before.doubted);
@@ -120,7 +145,10 @@ function warningOf({ready, lastRefused}: Archiver, stillMs: number): string | nu
   return `archiving of WAL ${how} at ${fails ? lastRefused : ready[0]}: see the log of PostgreSQL`;
 }
 
-/** Where the WAL begins that the archive may lack. `own` must be older than `pending`. */
+/**
+ * Returns the position from which WAL may still be missing from the archive. `own` must have been
+ * read before `pending`.
+ */
 export function unarchivedFrom(pending: readonly string[], own: Look): number {
   const starts = pending.map((name) =>
     name.endsWith('.history') ? 0 : (startOf(name, own) ?? Infinity),

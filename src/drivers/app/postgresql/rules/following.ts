@@ -1,10 +1,12 @@
-/** Decides what a copy needs in order to follow the primary. */
+/**
+ * Decides whether a replica can follow the primary as it is, or must be rewound or cloned again.
+ */
 
 import type {NodeName} from '../../../../base/common/ids.ts';
 import type {Roles} from '../../../../base/common/roles.ts';
 import type {Look} from './look.ts';
 
-/** What the files of a copy tell as well as its server. */
+/** The part of a replica's status that is also available from its files, without a connection. */
 export type Copy = Pick<
   Look,
   | 'system'
@@ -23,7 +25,7 @@ export type Copy = Pick<
   | 'replayedAgeMs'
 >;
 
-/** True if its server has answered. */
+/** Returns true if this status came from a server that accepts queries, and not from its files. */
 export const isOpen = (copy: Copy): copy is Look => 'slots' in copy;
 
 interface Standing {
@@ -33,26 +35,35 @@ interface Standing {
 }
 
 /**
- * Each recovery empties the unlogged tables. So a primary that was shut down is not started as a
- * standby while it is likely to go on. It rests until it is promoted, or another node is.
+ * Returns true if a cleanly shut down primary should be left shut down ("resting") instead of being
+ * started as a standby. Any recovery empties the unlogged tables, so this is done while the node is
+ * likely to become the primary again. It rests until it or another node is promoted.
  */
 export function mayRest({mark}: Copy, {node, others, context: {roles}}: Standing): boolean {
   if (mark === null || roles?.heir !== undefined) return false;
   const leader = roles?.primary ?? roles?.promoting ?? null;
   if (leader !== null) return leader === node;
   const record = roles?.record?.isBlank === true ? undefined : roles?.record;
-  // Without a record, the nodes find the last writer by asking each other. So does release 0.3.
+  // Without a record, the nodes find the last primary by querying each other's servers, so the
+  // server must run. Nodes of release 0.3 always do that.
   if (record === undefined) return mark.epoch === 0 || others.length === 0;
   return record.writer === node && roles?.isMixed !== true;
 }
 
+/** The repair that a replica needs before it can follow the primary. */
 export interface Mending {
-  /** `keep` fetches a new copy too, but the old one is never deleted. */
+  /**
+   * `rewind` runs pg_rewind, and `fetch` clones the primary again. `keep` also clones it, but the
+   * old data directory is never deleted.
+   */
   readonly way: 'rewind' | 'fetch' | 'keep';
   readonly why: string;
 }
 
-/** Null if it can follow as it is. `own` must be the older of the two looks. */
+/**
+ * Returns the repair that the replica needs, or null if it can follow the primary as it is. `own`
+ * must have been read before `primary`, or it could appear to be ahead.
+ */
 export function mendingFor(own: Copy, primary: Look): Mending | null {
   const isTwin = hasOwnTimeline(own, primary);
   if (isTwin || isPastFork(own, primary)) {
@@ -66,14 +77,15 @@ export function mendingFor(own: Copy, primary: Look): Mending | null {
   return {way: 'fetch', why: 'the primary no longer has the WAL that this copy lacks'};
 }
 
-/** True if `other` has all WAL that `own` has replayed. */
+/** Returns true if `other` has all the WAL that `own` has replayed. */
 export function isPrefix(own: Copy, other: Copy): boolean {
   return !hasOwnTimeline(own, other) && !isPastFork(own, other);
 }
 
 /**
- * Two copies that are promoted one after the other may give their timelines the same number.
- * Neither PostgreSQL nor pg_rewind can then tell that they differ.
+ * Returns true if `own` has a timeline that is not part of the primary's history, even if its
+ * number is. Two replicas that are promoted one after the other can choose the same timeline
+ * number, and neither PostgreSQL nor pg_rewind can then tell that the timelines differ.
  */
 function hasOwnTimeline(own: Copy, primary: Copy): boolean {
   const began = ({mark}: Copy): boolean =>
@@ -85,12 +97,16 @@ function hasOwnTimeline(own: Copy, primary: Copy): boolean {
   });
 }
 
+/** Returns true if `own` has replayed beyond the end of its timeline in the primary's history. */
 function isPastFork(own: Copy, primary: Copy): boolean {
   const ends = [...primary.history, {timeline: primary.timeline, end: primary.position}];
   return own.applied > (ends.find(({timeline}) => timeline === own.timeline)?.end ?? -1);
 }
 
-/** The last complaint in a standby's log about its primary. Null if it has streamed since. */
+/**
+ * Returns the last error about the connection to the primary in a standby's log. Returns null if
+ * there is none, or if the standby has started streaming since.
+ */
 export function streamErrorIn(log: string): string | null {
   const events =
     /started streaming WAL|FATAL: .*could not (?:connect to the primary|.* WAL stream).*/g;

@@ -1,60 +1,76 @@
-/** Decides when a server that runs has failed. Times are those of the monotonic clock. */
+/** Decides when a running server counts as failed. All times are from the monotonic clock. */
 
 import type {Look} from './look.ts';
 
-/** A primary that takes no commit for so long leaves for a standby. A move costs some seconds. */
+/**
+ * A primary that cannot commit for this long fails over to a standby. The limit is generous because
+ * the move itself takes several seconds.
+ */
 const uselessMsMax = 30_000;
-/** A recovery that does nothing for so long is begun again. */
+/** A recovery that makes no progress for this long is restarted. */
 const stuckMsMax = 60_000;
-/** A disk that holds a write for so long is reported. */
+/** A write that the disk has not completed after this long is reported. */
 const slowMs = 10_000;
-/** One probe may have slept through a pause of the machine. */
+/**
+ * The number of probes that must see a stall. A single one may have spanned a pause of the machine.
+ */
 const probesMin = 3;
-/** How long the WAL may stand still before a trial: if all of it is flushed, and if not. */
+/**
+ * How long the flush position may stay unchanged before a test write is made. `idle` applies if all
+ * WAL is flushed, and `owing` if some is not.
+ */
 const restMs = {idle: 15_000, owing: 2_000};
 
+/** Tracks a server that rejects connections because it is starting, recovering or shutting down. */
 export interface Closed {
   readonly sinceMs: number;
-  /** What its recovery had done at the last look, and when that has last changed. */
+  /** A fingerprint of the recovery's progress at the last check. `workedMs` is when it changed. */
   readonly work: string | null;
   readonly workedMs: number;
 }
 
 export type Closure = 'brief' | 'long' | 'stuck';
 
+/** Classifies how long a server has been rejecting connections, and whether it is stuck. */
 export function closedFor({sinceMs, workedMs}: Closed, nowMs: number): Closure {
   if (nowMs - workedMs >= stuckMsMax) return 'stuck';
   return nowMs - sinceMs >= uselessMsMax ? 'long' : 'brief';
 }
 
-/** True if a login that has worked under the former rules may fail now. */
+/**
+ * Returns true if the authentication rules have changed, so a login that used to work may now fail.
+ */
 export function hasNewRules(former: Look['rules'], now: Look['rules']): boolean {
   if (former === null || now === null) return false;
   const isLoaded = now.loaded !== former.loaded && now.changed >= Math.floor(former.loaded);
   return isLoaded || now.mayLogIn !== former.mayLogIn;
 }
 
-/** What the probes know of the flushes of a primary. */
+/** Tracks the progress of a primary's WAL flushes across probes. */
 export interface Flow {
   readonly position: number;
-  /** When the position has last grown, or a trial has begun or ended. */
+  /** When the flush position last advanced, or a test write last began or ended. */
   readonly sinceMs: number;
-  /** How many probes have seen it so. */
+  /** The number of probes that have seen this position since then. */
   readonly probes: number;
 }
 
 /**
- * Commits of clients are proof enough. With `archive_timeout` each commit of an idle database would
- * cost the archive a file, so it only writes to its disk until a client has something to flush.
+ * Returns the kind of test write that is due, or null if none is. No test is needed while clients'
+ * commits advance the flush position. With `archive_timeout`, every test commit on an idle database
+ * would add a segment to the archive, so the test only writes a file unless there is unflushed WAL.
  */
 export function trialFor(own: Look, flow: Flow, nowMs: number): 'commit' | 'write' | null {
-  // An empty page begins with a header.
+  // At a page boundary, the insert position is ahead by the page header even if the page is empty.
   const owes = own.inserted > own.position + (own.position % 1_024 === 0 ? 40 : 0);
   if (nowMs - flow.sinceMs < restMs[owes ? 'owing' : 'idle']) return null;
   return owes || !own.archivesByTime ? 'commit' : 'write';
 }
 
-/** For a trial that has not ended. Each byte that is flushed meanwhile begins the count again. */
+/**
+ * Classifies a test write that has not finished yet, and returns null if it is not overdue. Any WAL
+ * that is flushed in the meantime restarts the clock.
+ */
 export function stallOf({sinceMs, probes}: Flow, nowMs: number): 'slow' | 'stalled' | null {
   if (probes < probesMin || nowMs - sinceMs < slowMs) return null;
   return nowMs - sinceMs < uselessMsMax ? 'slow' : 'stalled';

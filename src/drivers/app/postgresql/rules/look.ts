@@ -1,73 +1,102 @@
-/** All that is asked of a server, in one connection. Positions are bytes of WAL. */
+/**
+ * Defines the status of a server (`Look`), on which most of the driver's decisions are based, with
+ * the queries that fetch it over one connection and the parser for their output. All positions are
+ * WAL positions (LSNs), expressed as a number of bytes.
+ */
 
 import {markFile, readMark, type Mark} from './mark.ts';
 import {sharedLimits} from './settings.ts';
 
 export interface Identity {
-  /** The system identifier, which all copies of a database cluster have in common. */
+  /** The system identifier, which all replicas of a database cluster have in common. */
   readonly system: string;
   readonly major: number;
 }
 
-/** What a primary tells of its standbys. */
+/** The part of a primary's status that describes its standbys. */
 export type Followed = Pick<Look, 'position' | 'standbys' | 'waits'>;
 
+/** The status of a running server, primary or standby, at one point in time. */
 export interface Look extends Identity {
+  /** True for a primary, that is, if the server is not in recovery. */
   readonly writes: boolean;
   readonly timeline: number;
-  /** The end of the WAL on its disk. */
+  /** The end of the WAL that the server has flushed to disk. */
   readonly position: number;
-  /** What a restart reaches for sure: what was replayed, or the last checkpoint of a primary. */
+  /**
+   * The position that the server is certain to reach after a restart. For a standby this is the
+   * replay position, and for a primary it is the start of the last checkpoint.
+   */
   readonly applied: number;
-  /** Where each timeline before the newest one ends. */
+  /** The timeline history, that is, the position at which each timeline before the newest ends. */
   readonly history: readonly {readonly timeline: number; readonly end: number}[];
-  /** Where its last checkpoint began. */
+  /** The position at which the last checkpoint began (its redo location). */
   readonly checkpoint: number;
   readonly checkpointTimeline: number;
-  /** Where the WAL that it still has begins. */
+  /** The start of the oldest WAL segment that is still in pg_wal. */
   readonly oldest: number;
   readonly segmentBytes: number;
   readonly mark: Mark | null;
-  /** True if it has replayed its own WAL, and has asked for more. */
+  /** True if the standby has replayed its local WAL, and has asked a primary for more. */
   readonly hasAsked: boolean;
-  /** True if it has replayed its own WAL, so that `position` is all that it has. */
+  /** True if the standby has replayed its local WAL, so `position` covers all that it has. */
   readonly isSettled: boolean;
+  /** True if the standby's WAL receiver is streaming. */
   readonly receives: boolean;
   readonly isPaused: boolean;
   readonly standbys: readonly Standby[];
-  /** True if a commit waits for a standby. */
+  /** True if a commit is currently waiting for a synchronous standby. */
   readonly waits: boolean;
-  /** From where each slot of ha keeps the WAL. Null if it has passed its limit. */
+  /**
+   * The `restart_lsn` of each of ha's replication slots. It is null for a slot that retains no WAL,
+   * for example because it was invalidated for exceeding its limit.
+   */
   readonly slots: Readonly<Record<string, number | null>>;
-  /** `synchronous_standby_names` and `synchronous_commit`. */
+  /** The values of `synchronous_standby_names` and, in the next field, `synchronous_commit`. */
   readonly names: string;
   readonly commitLevel: string;
-  /** When the oldest statement began that waits for a standby, if that is over a second ago. */
+  /**
+   * The start time of the oldest statement that is waiting for a standby, or null if none has been
+   * running for over a second.
+   */
   readonly waitsSince: string | null;
   /** The age of the last commit or checkpoint that a standby has replayed. */
   readonly replayedAgeMs: number;
-  /** Changed settings that need a restart. It would not lower a raised limit of a standby. */
+  /**
+   * The changed settings that take effect only after a restart. On a standby, this omits limits
+   * that ha has raised on the command line, because a restart would not lower them.
+   */
   readonly pending: readonly string[];
+  /** The values of the settings that a standby needs to have at least as high as its primary. */
   readonly limits: Readonly<Record<string, number>>;
-  /** True if one of `limits` was raised for the start. */
+  /** True if ha raised one of `limits` on the command line when it started the server. */
   readonly isRaised: boolean;
-  /** A checksum of the stored password of the replication user. Only a superuser sees it. */
+  /**
+   * A checksum of the replication user's stored password. Only a superuser can read it, so it is
+   * null for a remote server.
+   */
   readonly login: string | null;
-  /** When the rules for logins were loaded and changed, in seconds. Only a superuser sees it. */
+  /**
+   * When the authentication files were last loaded and changed, in seconds since the epoch, and
+   * whether this session's role may still log in. Only a superuser can read this, so it is null for
+   * a remote server.
+   */
   readonly rules: {
     readonly loaded: number;
     readonly changed: number;
     readonly mayLogIn: boolean;
   } | null;
-  /** Of a primary: the end of the WAL in its memory. */
+  /** On a primary, the WAL insert position, which includes WAL that is not flushed yet. */
   readonly inserted: number;
-  /** True if any change makes it archive a file of WAL soon. */
+  /** True if `archive_timeout` is active, so any write soon causes a WAL segment to be archived. */
   readonly archivesByTime: boolean;
 }
 
+/** One row of the primary's `pg_stat_replication`. */
 export interface Standby {
   readonly node: string;
   readonly streams: boolean;
+  /** True for a synchronous standby, that is, if its `sync_state` is `sync` or `quorum`. */
   readonly isAwaited: boolean;
   readonly position: number;
 }
@@ -78,14 +107,17 @@ const limitNames = Object.keys(sharedLimits)
 const fileText = (path: string): string =>
   `encode(pg_read_binary_file(${path}, 0, 2000000, true), 'escape')`;
 
-/** A statement that begins so is planned only once for each connection. */
+/**
+ * The prefix of frequent statements, which are prepared so that each connection plans them once.
+ */
 export const often = '/* often */ ';
 
 const waiting = `from pg_stat_get_activity(null) where wait_event = 'SyncRep'`;
 
 /**
- * Only a primary answers. While the answer stays the same, so does that to `lookCommands`: whatever
- * else that shows changes only with the WAL, or by a reload or a restart.
+ * A cheap query that detects changes on a primary. A standby returns no row for it. As long as its
+ * result is unchanged, the full status is unchanged too, because everything else in the status
+ * changes only through new WAL, a reload or a restart.
  */
 export const glanceCommand = `${often}select pg_current_wal_flush_lsn(),
   pg_current_wal_insert_lsn(), pg_conf_load_time(), pg_postmaster_start_time(),
@@ -96,7 +128,12 @@ export const glanceCommand = `${often}select pg_current_wal_flush_lsn(),
   array(select row(slot_name, restart_lsn, wal_status, active) from pg_get_replication_slots())
   where not pg_is_in_recovery()`;
 
-/** A primary adds a line like the answer to IDENTIFY_SYSTEM, which a standby must be asked. */
+/**
+ * Returns the queries that fetch the status. `role` is the replication user for the local server,
+ * and null for a remote one, where ha is not a superuser. On a primary, the second query returns a
+ * row in the format of IDENTIFY_SYSTEM. On a standby it returns nothing, and the caller must run
+ * IDENTIFY_SYSTEM itself.
+ */
 export function lookCommands(role: string | null): readonly string[] {
   const login = `(select encode(sha256(rolpassword::bytea), 'hex') from pg_authid
     where rolname = '${role}' and rolcanlogin and rolreplication
@@ -106,7 +143,7 @@ export function lookCommands(role: string | null): readonly string[] {
       name, pg_stat_file(current_setting(name), true)),
     'mayLogIn', (select rolcanlogin and datallowconn from pg_roles, pg_database
       where rolname = session_user and datname = current_database()))`;
-  // The flag stays on a setting whose line was added, and removed again.
+  // PostgreSQL leaves `pending_restart` set if a setting's line was added and then removed again.
   const isWanted = `and (source <> 'default'
     or name in (select lower(name) from pg_file_settings))`;
   const facts = `select jsonb_build_object(
@@ -158,7 +195,7 @@ export function lookCommands(role: string | null): readonly string[] {
 
 type Texts = Readonly<Record<'history' | 'oldest' | 'mark', string | null>>;
 
-/** Null if the output is not understood. */
+/** Parses the output of the status queries. Returns null if it is incomplete or malformed. */
 export function readLook(output: string): Look | null {
   const found = /^(\{.*\})\n(\d+)\|(\d+)\|([0-9A-F]+\/[0-9A-F]+)\|/.exec(output);
   if (found === null) return null;
@@ -182,6 +219,7 @@ export function readLook(output: string): Look | null {
 
 const hex = (digits: string): number => Number.parseInt(digits, 16);
 
+/** Parses the contents of a timeline history file. */
 export function historyOf(text: string): Look['history'] {
   return [...text.matchAll(/^(\d+)\t(\w+\/\w+)/gm)].map(([, timeline, end]) => ({
     timeline: Number(timeline),
@@ -189,6 +227,7 @@ export function historyOf(text: string): Look['history'] {
   }));
 }
 
+/** Converts an LSN such as `16/B374D848` to a number of bytes. */
 export function positionOf(lsn: string): number {
   const [high = '', low = ''] = lsn.split('/');
   return hex(high) * 2 ** 32 + hex(low);
@@ -198,18 +237,23 @@ export function standbyOf({standbys}: Pick<Look, 'standbys'>, node: string): Sta
   return standbys.find((one) => one.node === node);
 }
 
-/** True if the node gets the WAL, and has all that was written up to `position`. */
+/**
+ * Returns true if `node` is streaming from the primary, and has flushed the WAL up to `position`.
+ */
 export function streamsTo(primary: Look, node: string, position = 0): boolean {
   const one = standbyOf(primary, node);
   return one !== undefined && one.streams && one.position >= position;
 }
 
-/** True if commits wait for it too. */
+/** Returns true if `node` is a streaming synchronous standby that has the WAL up to `position`. */
 export function isInStep(primary: Look, node: string, position = 0): boolean {
   return streamsTo(primary, node, position) && standbyOf(primary, node)!.isAwaited;
 }
 
-/** Says how the local copy differs from that of `node`. Null if both are the same database. */
+/**
+ * Describes how the local replica's major version or system identifier differs from that of `node`.
+ * Returns null if both belong to the same database cluster.
+ */
 export function strangeness(own: Identity, other: Identity, node: string): string | null {
   if (own.major !== other.major)
     return `is of PostgreSQL ${own.major}, but ${node} runs ${other.major}`;

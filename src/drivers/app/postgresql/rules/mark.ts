@@ -1,30 +1,38 @@
 /**
- * The file that says that a copy has been the primary. It is on disk BEFORE the promotion, and is
- * removed BEFORE the copy follows another one. The other nodes read it through PostgreSQL.
+ * Defines the primary marker, a file in the data directory which records that this data has run as
+ * the primary. The marker is flushed to disk BEFORE a promotion, and is removed BEFORE the data
+ * follows another primary. The other nodes read it through their PostgreSQL connection.
  */
 
 export const markFile = 'ha-wrote';
 
 export interface Mark {
-  /** The epoch of the last promotion. 0 for a database that ha has never promoted. */
+  /** The epoch of the last promotion, or 0 if ha has never promoted this database. */
   readonly epoch: number;
-  /** The first timeline that this copy has begun since it last followed. 0 if none is known. */
+  /** The first timeline that this data has started since it was last a standby, or 0 if unknown. */
   readonly timeline: number;
-  /** True if it may have confirmed commits that no other copy has. */
+  /** True if this primary may have acknowledged commits that no standby has. */
   readonly isAlone: boolean;
-  /** True if it was promoted by force, so that other copies may have commits that it lacks. */
+  /** True if it was promoted with `--force`, so other replicas may have commits that it lacks. */
   readonly isForced: boolean;
 }
 
+/** The marker for an existing database that ha takes over and has not promoted yet. */
 export const newcomer: Mark = {epoch: 0, timeline: 0, isAlone: true, isForced: false};
 
-/** The length is fixed, so that the file is overwritten in place, also on a full disk. */
+/**
+ * Formats the marker. The text has a fixed length so that the file can be overwritten in place,
+ * which works even on a full disk.
+ */
 export function markText({epoch, timeline, isAlone, isForced}: Mark): string {
   const words = [epoch, timeline, isAlone ? 'alone' : 'shared', isForced ? 'forced' : 'proved'];
   return `${words.join(' ').padEnd(47)}\n`;
 }
 
-/** What the text does not say is taken so that data is kept. A script wrote only the epoch. */
+/**
+ * Parses the marker, and returns null if the file is missing or empty. The script of earlier
+ * releases wrote only the epoch, so missing fields get the defaults that preserve the most data.
+ */
 export function readMark(text: string | null): Mark | null {
   if (text === null || text === '') return null;
   const [epoch, timeline, company, ground] = text.trim().split(' ');

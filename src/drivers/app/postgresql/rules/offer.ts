@@ -1,7 +1,8 @@
 /**
- * What a server offers to its clients, apart from the data. Each node asks its own server, and the
- * primary leaves its answer in a file for the standbys. So the role of the copies needs no further
- * right, and no secret leaves a node.
+ * Compares what a standby and the primary offer their clients apart from the data, such as
+ * authentication rules, settings, libraries and certificates. Each node queries only its own
+ * server, and the primary publishes its result in a file that the standbys read. That way the
+ * replication role needs no additional privileges, and no secret leaves a node.
  */
 
 import {
@@ -14,26 +15,32 @@ import {
 import {isOn, listIn, valueIn, type Settings} from '../config/loading.ts';
 import {often} from './look.ts';
 
+/** The facts about one server that are compared. */
 export interface Offer {
   readonly rules: readonly Rule[];
-  /** The lines of pg_ident.conf that these rules use. */
+  /** The lines of pg_ident.conf to which these rules refer. */
   readonly maps: readonly string[];
   readonly settings: Readonly<Record<string, string>>;
-  /** The names of the settings that applications have made up. */
+  /** The names of the custom settings that applications have defined. */
   readonly custom: readonly string[];
-  /** The files in its folders of libraries. */
+  /** The names of the files in the server's library directories. */
   readonly libraries: readonly string[];
-  /** The version of each library that sorts text: `c` for the C library, and `i` for ICU. */
+  /** The version of each collation provider, with the key `c` for the C library and `i` for ICU. */
   readonly sorting: Readonly<Record<string, string | null>>;
-  /** The addresses of the service for which its certificate is valid. Null if it has none valid. */
+  /**
+   * The service addresses for which the server's certificate is valid, or null if it has no valid
+   * certificate.
+   */
   readonly certified: readonly string[] | null;
-  /** The addresses of its node. */
+  /** The addresses of the server's node. */
   readonly addresses: readonly string[];
 }
 
-/** Neither a backup nor a rewind copies this folder. */
+/** The file in which the primary publishes its facts. Backups and pg_rewind skip this directory. */
 export const offerFile = 'pg_stat_tmp/ha-offer';
-/** It changes with the form of `Offer`, and with each start of the server. */
+/**
+ * Identifies the format of the file and the server's start time, so that a stale file is ignored.
+ */
 const stamp = `'1 ' || extract(epoch from pg_postmaster_start_time())`;
 
 export function publishCommand(data: string, base64: string): string {
@@ -44,9 +51,9 @@ const textOf = (path: string): string =>
   `encode(pg_read_binary_file(${path}, 0, 2000000, true), 'escape')`;
 
 export interface Published {
-  /** Null if the primary has left none, as with release 0.3. */
+  /** The primary's encoded facts, or null if it has published none, as with release 0.3. */
   readonly base64: string | null;
-  /** Grows with the rows that were added to each database. */
+  /** The number of rows that have been inserted into each database, by its OID. */
   readonly inserts: Readonly<Record<string, number>>;
 }
 
@@ -56,18 +63,21 @@ export const publishedCommand = `${often}select jsonb_build_object(
   from ${textOf(`'${offerFile}'`)} found`;
 
 export interface Facts extends Pick<Offer, 'sorting'> {
-  /** A line that does not load has no type. */
+  /** The rules of pg_hba.conf. A line that does not load has no type. */
   readonly rules: readonly (Rule | (Pick<Rule, 'file' | 'line'> & {readonly type: null}))[];
   readonly ident: string | null;
   readonly certificate: string | null;
   readonly libraryFolder: string;
-  /** `stamp` changes a few minutes after a function was made there. */
+  /** The databases. `stamp` changes within a few minutes after a function is created in one. */
   readonly databases: readonly {oid: string; name: string; stamp: string | null}[];
 }
 
 const sortsByLocale = (name: string): string => `${name} !~ '^(C|POSIX)([.]|$)'`;
 
-/** An error of a rule, and its other options, may have a password in them. */
+/**
+ * The query for `Facts`. It omits a rule's error text and its other options, because they may
+ * contain a password.
+ */
 export const factsCommand = `select jsonb_build_object(
   'rules', array(select jsonb_build_object('line', line_number, 'type', type,
     'file', coalesce(to_jsonb(rule) ->> 'file_name', current_setting('hba_file')),
@@ -89,7 +99,7 @@ export const factsCommand = `select jsonb_build_object(
     'stamp', (pg_stat_file('base/' || oid || '/' || 'pg_proc'::regclass::oid, true)).modification)
     from pg_database where datallowconn and not datistemplate))`;
 
-/** What one database needs of its host. */
+/** The libraries and collation providers that one database needs from its host. */
 export interface Needs {
   readonly libraries: readonly string[];
   readonly sorting: readonly string[];
@@ -97,14 +107,16 @@ export interface Needs {
 
 export interface Database {
   readonly name: string;
-  /** If it changes, the database is asked again. */
+  /** The database is queried again whenever this value changes. */
   readonly stamp: string;
-  /** The same, but only for a check that is wary. */
+  /**
+   * The number of inserted rows. A change causes a new query only in a thorough check (`isWary`).
+   */
   readonly inserts: number;
 }
 
 export interface Needing extends Database {
-  /** A text says why it does not open. */
+  /** The database's needs, or the error text if it cannot be opened. */
   readonly needs: Needs | string;
   readonly atMs: number;
 }
@@ -118,6 +130,7 @@ export const needsCommand = `select jsonb_build_object(
       where oid in (select unnest(indcollation::oid[]) from pg_index)
         and (collprovider = 'i' or collprovider = 'c' and ${sortsByLocale('collcollate')})))`;
 
+/** Returns true if a standby with the value `own` can serve clients that rely on `primary`. */
 type Serves = (own: string, primary: string) => boolean;
 
 const plain = (value: string): string => value.toLowerCase().replaceAll(/^etc\/|[\s"]/g, '');
@@ -125,7 +138,10 @@ const isSame: Serves = (own, primary) => plain(own) === plain(primary);
 const archives = (mode: string): boolean => isOn(mode) || plain(mode) === 'always';
 const hasAll: Serves = (own, primary) => listIn(primary).every((one) => listIn(own).includes(one));
 
-/** Clients fail, or get other results, if these differ. Memory and timeouts may follow the node. */
+/**
+ * The settings whose difference would make clients fail or get different results. Memory sizes and
+ * timeouts are not compared, because they may legitimately differ between nodes.
+ */
 const compared: Readonly<Record<string, Serves>> = {
   ssl: (own, primary) => isOn(own) || !isOn(primary),
   wal_level: (own, primary) => plain(own) === 'logical' || plain(primary) !== 'logical',
@@ -169,7 +185,10 @@ export interface Pair {
   readonly leader: string;
 }
 
-/** Null if the standby would let in the clients of the primary, and the primary as its standby. */
+/**
+ * Returns an error text if the standby would authenticate the primary's clients differently, or
+ * null.
+ */
 export function admissionFault({own, primary, leader}: Pair, insiders: Insiders): string | null {
   const rule = unmatchedRule(primary.rules, own.rules, insiders);
   if (rule !== undefined) {
@@ -181,12 +200,14 @@ export function admissionFault({own, primary, leader}: Pair, insiders: Insiders)
   return `its pg_ident.conf lacks the line "${map}" of ${leader}: add it, and reload`;
 }
 
+/** Returns an error text if the current primary could not connect here as a standby, or null. */
 export function followerFault({own, primary, leader}: Pair, role: string): string | null {
   const lines = linesForCopies(own.rules, role, primary.addresses);
   if (lines.length === 0) return null;
   return `${leader} could not follow it: add "${lines.join('" and "')}" to its pg_hba.conf`;
 }
 
+/** Returns an error text if the standby's settings or certificate fall short of the primary's. */
 export function settingsFault({own, primary, leader}: Pair, hasName: (name: string) => boolean) {
   for (const [name, serves] of Object.entries(compared)) {
     const [here, there] = [own.settings[name], primary.settings[name]];
@@ -203,7 +224,10 @@ export function settingsFault({own, primary, leader}: Pair, hasName: (name: stri
   return name === undefined ? null : `its certificate is not valid for ${name}: ${remedy}`;
 }
 
-/** An index that was sorted by another version of the library may miss rows. */
+/**
+ * Returns an error text if a collation provider has different versions on the two nodes. An index
+ * that was built with another version can miss rows.
+ */
 export function sortingFault({own, primary, leader}: Pair, {sorting}: Needs): string | null {
   for (const provider of sorting) {
     const [here, there] = [own.sorting[provider] ?? null, primary.sorting[provider] ?? null];

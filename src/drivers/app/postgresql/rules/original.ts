@@ -1,30 +1,37 @@
 /**
- * Decides whether data that ha has never used is the database of the service. The servers can not
- * be asked for that, because they lack the role of ha. So each daemon tells what its files say.
+ * Decides whether a data directory that ha has never managed is the service's authoritative
+ * database (the "original"), and may therefore become the primary. The other servers cannot be
+ * queried for this, because ha's replication role does not exist yet. Instead, each daemon reports
+ * what its own files show.
  */
 
 import {choice, count, flag, object, orNull, text} from '../../../../base/common/fields.ts';
 import type {Field} from '../../../../base/common/fields.ts';
 
+/** What a node's files show about its data directory. */
 export interface Stored {
   readonly system: string;
-  /** `unsignalled`: it ran last as a standby, but has no `standby.signal` now. */
+  /**
+   * `unsignalled` means that the data last ran as a standby, but has no `standby.signal` now.
+   * `marked` means that it has ha's primary marker.
+   */
   readonly kind: 'standby' | 'unsignalled' | 'primary' | 'marked';
   readonly timeline: number;
   readonly checkpoint: number;
-  /** It has WAL up to here for sure. */
+  /** The position up to which the data is certain to have WAL. */
   readonly position: number;
-  /** True after a clean shutdown, when little follows `position`. */
+  /** True after a clean shutdown, in which case very little WAL follows `position`. */
   readonly isClean: boolean;
-  /** True if a server runs on it that ha has not started. */
+  /** True if a server that ha has not started is running on this data. */
   readonly isForeign: boolean;
 }
 
-/** `stored` is null if the node has no database. */
+/** One daemon's report to the other nodes. `stored` is null if that node has no database. */
 export interface Told {
   readonly stored: Stored | null;
 }
 
+/** Validates a report that has arrived from another node. */
 export const told: Field<Told> = object({
   stored: orNull(
     object({
@@ -39,27 +46,28 @@ export const told: Field<Told> = object({
   ),
 });
 
+/** The local data directory's claim to be the original, with the other nodes' reports. */
 export interface Claim {
   readonly node: string;
-  /** The first of `nodes`. */
+  /** The first node in the service's `nodes`. */
   readonly first: string;
-  /** Who ran the service last. Null before its first start. */
+  /** The node that ran the service last, or null before its first start. */
   readonly writer: string | null;
   readonly own: Stored;
-  /** Null for a node that does not tell. */
+  /** The other nodes' reports, with null for a node that has not answered. */
   readonly others: ReadonlyMap<string, Told | null>;
 }
 
 export interface Objection {
   readonly detail: string;
-  /** True if it may end within moments. */
+  /** True if the objection may go away shortly, so that waiting is worthwhile. */
   readonly passes?: true;
 }
 
-/** More than the record of a shutdown checkpoint, which is the last one in the WAL. */
+/** An upper bound on the size of a shutdown checkpoint record, which is the last one in the WAL. */
 const lastRecordBytes = 256;
 
-/** Null if `own` is the original. */
+/** Returns the reason why the local data cannot be taken as the original, or null if it can. */
 export function objectionTo(claim: Claim): Objection | null {
   const {node, first, writer, own, others} = claim;
   if (writer !== null && writer !== node) return {detail: `${writer} wrote last`};
@@ -70,7 +78,7 @@ export function objectionTo(claim: Claim): Objection | null {
     if (detail !== null) return {detail: `${other.name} ${detail}`};
   }
   const kin = copies.filter(({system}) => system === own.system);
-  // Whatever has started that server may yet promote it.
+  // Whatever started that server, such as another cluster manager, might still promote it.
   const running = kin.find(({isForeign}) => isForeign);
   if (running !== undefined) {
     const detail = `PostgreSQL on ${running.name} runs without ha: stop it, and disable its unit`;
@@ -81,16 +89,20 @@ export function objectionTo(claim: Claim): Objection | null {
   const hasStandby = kin.some(({kind}) => kind === 'standby');
   if (silent !== undefined && (writer === null || !hasStandby))
     return {detail: `${silent} does not tell what it has`, passes: true};
-  // Without one it may be the empty database of a package.
+  // A database without a standby might just be the empty one that a package has created.
   return hasStandby ? null : {detail: 'no other node has a standby of it'};
 }
 
+/**
+ * Returns the reason why `other` could be the original instead of `own`, or null. `isPresumed` is
+ * true on the first of `nodes` before the service has ever run.
+ */
 function rivalry(own: Stored, other: Stored, isPresumed: boolean): string | null {
   if (other.kind === 'marked') return 'has the data that ha has used as the primary';
   if (other.system !== own.system)
     return other.kind === 'standby' ? 'has a standby of another database' : null;
   if (other.kind === 'primary') {
-    // Machines that were cloned have the same empty database.
+    // Machines that were cloned from one image have the same empty database.
     const isClone = isPresumed && own.kind === 'primary' && own.timeline === other.timeline;
     return isClone ? null : 'has run this database as a primary';
   }

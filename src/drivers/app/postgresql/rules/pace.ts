@@ -1,31 +1,39 @@
 /**
- * Judges each standby by what it confirms, however it fails: its node, its network, its server or
- * its disk. Times are those of the monotonic clock.
+ * Detects standbys that are stuck or flapping. A standby is judged only by the WAL that it
+ * acknowledges, so it does not matter whether its node, network, server or disk has failed. All
+ * times are from the monotonic clock.
  */
 
 import {standbyOf, type Followed} from './look.ts';
 
-/** How often the primary is asked. */
+/** The interval at which the primary is polled. */
 export const watchMs = 1_000;
-/** A standby that lacks WAL, and confirms none for so long, is stuck. */
+/** A standby that is behind and acknowledges no WAL for this long is stuck. */
 const stillMs = 1_300;
-/** For how long a standby must be well before it is awaited, by the number of its last losses. */
+/**
+ * How long a standby must be healthy before it becomes synchronous again (its probation), indexed
+ * by the number of times that it was recently lost.
+ */
 const trialsMs = [0, 0, 10_000, 30_000, 60_000];
+/** A loss no longer counts after this time. */
 const forgetMs = 300_000;
 
+/** The progress of one standby, as its primary sees it. */
 export interface Pace {
   readonly position: number;
-  /** Since when it lacks WAL at that position. */
+  /** Since when the standby has been behind without advancing, or null if it is not behind. */
   readonly stillSinceMs: number | null;
   readonly isStuck: boolean;
-  /** Since when it streams, and was not stuck. */
+  /** Since when the standby has been streaming without getting stuck. */
   readonly wellSinceMs: number | null;
-  /** When commits have stopped waiting for it. */
+  /** The most recent times at which it was removed from the synchronous standbys. */
   readonly lostMs: readonly number[];
   readonly seenMs: number;
 }
 
-/** Undefined until the node has streamed. */
+/**
+ * Updates a standby's progress from the primary's status. Returns undefined until it has streamed.
+ */
 export function paceOf(
   before: Pace | undefined,
   [primary, node]: readonly [Followed, string],
@@ -34,7 +42,8 @@ export function paceOf(
   const one = standbyOf(primary, node);
   if (before === undefined && one?.streams !== true) return undefined;
   const position = one?.position ?? 0;
-  // After a pause of this machine the standby has had no chance to answer.
+  // A long interval between two polls means that this machine was paused. The standby had no chance
+  // to respond in that time, so the clock restarts.
   const goesOn = before?.position === position && nowMs - before.seenMs < 2 * watchMs;
   const owes = one !== undefined && position < primary.position;
   const stillSinceMs = owes ? ((goesOn ? before.stillSinceMs : null) ?? nowMs) : null;
@@ -50,7 +59,9 @@ export function paceOf(
   };
 }
 
-/** How soon the next look can tell something new. */
+/**
+ * Returns the delay until the next poll, which comes early if a standby is about to count as stuck.
+ */
 export function pauseMs(paces: Iterable<Pace>, nowMs: number): number {
   const dues = [...paces].map(({stillSinceMs, isStuck}) =>
     stillSinceMs === null || isStuck ? Infinity : stillSinceMs + stillMs - nowMs,
@@ -58,22 +69,28 @@ export function pauseMs(paces: Iterable<Pace>, nowMs: number): number {
   return Math.max(1, Math.min(watchMs, ...dues));
 }
 
+/** Records that the standby has been removed from the synchronous standbys. */
 export function withLoss(pace: Pace, nowMs: number): Pace {
   return {...pace, wellSinceMs: null, lostMs: [...pace.lostMs, nowMs].slice(1 - trialsMs.length)};
 }
 
 /**
- * Each loss holds the commits up. So a standby that comes and goes must first show that it stays.
+ * Returns the length of the standby's probation. Every loss of a synchronous standby stalls
+ * commits, so a flapping standby must first show that it is stable.
  */
 export function trialMs({lostMs}: Pace, nowMs: number): number {
   return trialsMs[lostMs.filter((ms) => nowMs - ms < forgetMs).length]!;
 }
 
+/** Returns true if the standby is still on probation, and so must not become synchronous yet. */
 export function isOnTrial(pace: Pace, nowMs: number): boolean {
   return nowMs - (pace.wellSinceMs ?? nowMs) < trialMs(pace, nowMs);
 }
 
-/** `primary` may be newer than the pace. */
+/**
+ * Returns true if the standby is stuck. `primary` may be newer than `pace`, so this also checks
+ * that the standby has not advanced since.
+ */
 export function hangs(pace: Pace | undefined, primary: Followed, node: string): boolean {
   return pace?.isStuck === true && standbyOf(primary, node)?.position === pace.position;
 }

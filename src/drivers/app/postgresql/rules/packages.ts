@@ -1,6 +1,9 @@
-/** What the files and settings of the packages ask of a start. */
+/**
+ * Derives the environment and the directories that a server needs from the settings and files of
+ * the distribution packages. surroundings.ts uses this to prepare a start.
+ */
 
-/** The lines `NAME = value` of Debian's `environment` and `pg_ctl.conf`. */
+/** Parses the `NAME = value` lines of Debian's files `environment` and `pg_ctl.conf`. */
 export function assignmentsIn(text: string): Readonly<Record<string, string>> {
   const line =
     /^[ \t]*([A-Za-z_]\w*)(?:[ \t]*=[ \t]*|[ \t]+)(?:'((?:[^'\\\n]|\\.|'')*)'|([^\s#']+))/gm;
@@ -12,7 +15,10 @@ export function assignmentsIn(text: string): Readonly<Record<string, string>> {
   );
 }
 
-/** A script for sh. A unit with `User=` sets the first three too. */
+/**
+ * Returns a shell script that exports the variables. It also sets HOME, USER and LOGNAME, as a
+ * systemd unit with `User=` would.
+ */
 export function exportsOf(user: string, variables: Readonly<Record<string, string>>): string {
   const lines = Object.entries({USER: user, LOGNAME: user, ...variables}).map(
     ([name, value]) => `export ${name}='${value.replaceAll("'", String.raw`'\''`)}'`,
@@ -20,18 +26,24 @@ export function exportsOf(user: string, variables: Readonly<Record<string, strin
   return [`HOME=~${user}; export HOME`, ...lines].join('\n');
 }
 
-/** The server works in its data directory. A name with `@` is that of an abstract socket. */
+/**
+ * Resolves a socket directory against the data directory, which is the server's working directory.
+ * A name that starts with `@` is an abstract socket, and is returned unchanged.
+ */
 export const placeOf = (folder: string, data: string): string =>
   /^[/@]/.test(folder) ? folder : `${data}/${folder}`;
 
-/** The places that `unix_socket_directories` names. */
+/** Parses `unix_socket_directories` into a list of resolved locations. */
 export function socketsIn(setting: string, data: string): readonly string[] {
   return [...setting.matchAll(/"((?:[^"]|"")*)"|[^,\s][^,]*/g)].map(([plain, quoted]) =>
     placeOf(quoted?.replaceAll('""', '"') ?? plain.trim(), data),
   );
 }
 
-/** The folders that the server expects, with their modes. Its own in the data directory exist. */
+/**
+ * Returns the directories that must exist before the server starts, with their modes. Relative
+ * paths are omitted, because they are inside the data directory and already exist.
+ */
 export function foldersOf(
   named: Readonly<Record<'common' | 'statistics' | 'pidFile', string>>,
   sockets: readonly string[],

@@ -1,6 +1,7 @@
 /**
- * Compares the WAL of the copies while there is no primary. The record says which of them count
- * (base/common/copy-record.ts). A position says something only beside the same history.
+ * Decides whether the local replica may be promoted, by comparing the replicas' WAL while there is
+ * no primary. The replication record (base/common/copy-record.ts) says which replicas may have
+ * acknowledged commits. Two WAL positions are comparable only if their timeline histories agree.
  */
 
 import {isCoveredBy, type CopyRecord} from '../../../../base/common/copy-record.ts';
@@ -8,26 +9,28 @@ import type {NodeName} from '../../../../base/common/ids.ts';
 import {isPrefix, type Copy} from './following.ts';
 import {strangeness, type Look} from './look.ts';
 
+/** The local replica, together with everything that the decision about its promotion needs. */
 export interface Candidate {
   readonly node: NodeName;
   readonly nodes: readonly NodeName[];
   readonly own: Copy;
-  /** The other servers that answer. */
+  /** The status of each other server that has responded. */
   readonly others: ReadonlyMap<NodeName, Look>;
   readonly record: CopyRecord | undefined;
-  /** False if no node knows of a start of the service. */
+  /** False if no node knows of any earlier start of the service. */
   readonly hasRun: boolean;
-  /** True if it has followed a primary outside of ha, and has not caught up since. */
+  /** True if this standby used to follow a primary outside of ha, and has not caught up since. */
   readonly isAdopted?: boolean;
 }
 
+/** A reason to refuse a promotion. */
 export interface Doubt {
-  /** Only `outdated` yields to `--force`. */
+  /** `--force` overrides only `outdated`. */
   readonly code: 'outdated' | 'mismatch' | 'held-elsewhere';
   readonly detail: string;
 }
 
-/** Null if the copy may be promoted. */
+/** Returns the reason why the local replica must not be promoted, or null if it may be. */
 export function doubtAbout(candidate: Candidate): Doubt | null {
   const {own, others, record} = candidate;
   for (const [name, other] of others) {
@@ -47,8 +50,9 @@ export function doubtAbout(candidate: Candidate): Doubt | null {
 }
 
 /**
- * True if a primary that was shut down may go on in its timeline. Otherwise another copy may have
- * other WAL at the same positions, and only a new timeline tells the two apart.
+ * Returns true if a cleanly shut down primary may restart on its current timeline. If it may not,
+ * another replica could have different WAL at the same positions, and only a new timeline tells the
+ * two apart. `isBlind` is set for a forced start while some nodes are down.
  */
 export function keepsTimeline(candidate: Candidate, isBlind: boolean): boolean {
   const {own, others} = candidate;
@@ -59,7 +63,9 @@ export function keepsTimeline(candidate: Candidate, isBlind: boolean): boolean {
   );
 }
 
-/** The nodes that may have confirmed commits which this copy lacks. */
+/**
+ * Returns the nodes that, by the record, may have acknowledged commits which this replica lacks.
+ */
 function unmatched(candidate: Candidate, record: CopyRecord): readonly NodeName[] {
   const {node, own, others} = candidate;
   const {writer, copies} = record;
@@ -69,31 +75,39 @@ function unmatched(candidate: Candidate, record: CopyRecord): readonly NodeName[
   const isPassed = (name: NodeName): boolean => {
     const other = others.get(name);
     if (other?.isSettled !== true || isFormer(record, node, own)) return name === node;
-    // A copy that has not followed the writer yet has nothing of its timeline.
+    // A standby that has not started following the last primary has no WAL from its timeline.
     if (copies.includes(node) && other.timeline < own.timeline) return true;
     return other.position <= own.position && isPrefix(other, own);
   };
-  // A record of version 0 stems from release 0.3, which did not tell for which standby it waited.
+  // A record of version 0 comes from release 0.3, which did not report which standby it waited for.
   const acks = record.version === 0 ? Math.min(1, record.acks) : record.acks;
   if (isPassed(writer) || isCoveredBy({copies, acks}, copies.filter(isPassed))) return [];
   return [writer, ...copies].filter((name) => !isPassed(name));
 }
 
-/** True if a standby has replayed more of this writer's WAL than it has, as after a restore. */
+/**
+ * Returns true if a standby has replayed more of the last primary's WAL than that primary itself
+ * still has. This happens when the primary's data has been restored from a backup.
+ */
 function isCut(own: Copy, other: Look): boolean {
-  // Its promotion was cut short. It was complete then, so what the other has more is unconfirmed.
+  // The local promotion was interrupted. This replica had every acknowledged commit at that time,
+  // so any additional WAL on the other node was never acknowledged.
   if ((own.mark?.timeline ?? 0) > own.timeline) return false;
   return other.mark === null && other.applied > own.position && isPrefix(own, other);
 }
 
-/** It has written before the writer, and has not followed it. Its timeline may be a twin. */
+/**
+ * Returns true if `node` was a primary before the last primary, and has not followed it since. Its
+ * timeline may have the same number as the last primary's, but different contents.
+ */
 function isFormer({writer}: CopyRecord, node: NodeName, {mark}: Copy): boolean {
   return node !== writer && mark !== null;
 }
 
 /**
- * The furthest copy of the record that continues the WAL of this one. A standby fetches the rest
- * from it, so that any of them can take over. A copy that has written keeps its WAL as it is.
+ * Returns the node from which this standby can stream the WAL that it lacks. That is the most
+ * advanced node in the record whose WAL continues the local WAL. Catching up in this way allows any
+ * standby to take over. A former primary gets no source, because its WAL must stay unchanged.
  */
 export function sourceFor({own, others, record}: Candidate): NodeName | undefined {
   if (record === undefined || own.mark !== null) return undefined;
@@ -107,7 +121,10 @@ export function sourceFor({own, others, record}: Candidate): NodeName | undefine
   return further.toSorted((one, other) => order(others.get(one)!, others.get(other)!))[0];
 }
 
-/** Its position, without what lies beyond the fork of a later timeline. */
+/**
+ * Returns this replica's promotion score. The score is its WAL position, not counting WAL beyond
+ * the point at which a later timeline has forked off.
+ */
 export function scoreOf({own, others}: Candidate): number {
   const forks = [...others.values()].flatMap(({history}) =>
     history.filter(({timeline}) => timeline === own.timeline),
@@ -115,19 +132,27 @@ export function scoreOf({own, others}: Candidate): number {
   return Math.min(own.position, ...forks.map(({end}) => end));
 }
 
-/** Before the first record, only the last writer is promoted, once it has seen all other copies. */
+/**
+ * Returns the nodes that may be ahead of this one while there is no replication record yet. In that
+ * case only the last primary may be promoted, and only after it has seen all other replicas.
+ */
 function unrecorded(candidate: Candidate): readonly NodeName[] {
   const {node, nodes, own, others} = candidate;
   if (isFirstStart(candidate)) return [];
   return nodes.filter((name) => name !== node && !wroteAfter(own, others.get(name)));
 }
 
-/** The other nodes have no copy yet that could answer. */
+/**
+ * Returns true for the service's very first start, when the other nodes have no replica to query.
+ */
 export function isFirstStart({own, others, hasRun}: Candidate): boolean {
   return own.mark?.epoch === 0 && !hasRun && others.size === 0;
 }
 
-/** Epochs begin anew if all nodes lose their state, so the WAL must not contradict them. */
+/**
+ * Returns true if `own` was the primary more recently than `other`. The markers' epochs decide, but
+ * the WAL must agree with them, because epochs restart from zero if all nodes lose their state.
+ */
 function wroteAfter(own: Copy, other: Look | undefined): boolean {
   if (own.mark === null || other === undefined) return false;
   if (own.mark.epoch <= (other.mark?.epoch ?? -1)) return false;

@@ -1,10 +1,16 @@
-/** The configuration with which the server runs: defaults, the user's file, and what ha decides. */
+/**
+ * Generates and parses the configuration file with which ha runs the server. That file consists of
+ * ha's defaults, an include of the user's file, and the settings that ha controls.
+ */
 
 import type {Quorum} from '../../../../base/common/copy-record.ts';
 import {nodeName} from '../../../../base/common/ids.ts';
 import type {PostgresqlResource} from '../type.ts';
 
-/** A standby needs each of these as high as its primary has it. With its name in pg_controldata. */
+/**
+ * The limits that must be at least as high on a standby as on its primary. Each one is mapped to
+ * its name in the output of pg_controldata.
+ */
 export const sharedLimits = {
   max_connections: 'max_connections',
   max_worker_processes: 'max_worker_processes',
@@ -14,8 +20,9 @@ export const sharedLimits = {
 } as const;
 
 /**
- * For the command line of a standby, which overrules all files. A backup tool leaves lines behind
- * with which it would promote itself, pause or end. Version 16 has no file that promotes any more.
+ * Returns the settings for a standby's command line, where they override all files. Backup tools
+ * leave settings behind that would make a standby promote itself, pause or shut down. `hasTrigger`
+ * is false from version 16 on, which has removed `promote_trigger_file`.
  */
 export function overruling(hasTrigger: boolean): readonly string[] {
   const targets = ['', '_lsn', '_name', '_time', '_xid'].map((one) => `recovery_target${one}=`);
@@ -23,39 +30,46 @@ export function overruling(hasTrigger: boolean): readonly string[] {
   return [...targets, ...trigger, 'recovery_target_timeline=latest', 'hot_standby=on'];
 }
 
+/** The variable inputs of the generated file, chiefly the synchronous standbys and the upstream. */
 export interface Course {
+  /** The synchronous standbys, and how many of them must acknowledge a commit. */
   readonly awaited: Quorum;
-  /** The node whose WAL it fetches. */
+  /** The node from which this server streams WAL. */
   readonly follows?: string;
-  /** The address at which it does. Default: `hostOf`. */
+  /** The address at which it connects to that node. The default is the result of `hostOf`. */
   readonly via?: string;
-  /** A standby without a primary may sleep for one interval before it heeds its promotion. */
+  /**
+   * Set during a promotion, to shorten `wal_retrieve_retry_interval`. A standby without a primary
+   * may sleep for that interval before it notices the promotion request.
+   */
   readonly isPromoting?: true;
-  /** True if there are logical slots that ask to survive a failover. Only from version 17 on. */
+  /** True if there are logical slots with the `failover` option, which requires version 17. */
   readonly hasFailoverSlots?: boolean;
-  /** `wal_sender_timeout`, as the user's files have it. */
+  /** The value of `wal_sender_timeout` in the user's files. */
   readonly senderTimeoutMs?: number | null;
   readonly copies?: Copies;
 }
 
-/** The paths of the copies of the files that the service names: see `copyNames`. */
+/** The paths of the server's copies of the managed files. config/carried.ts defines their names. */
 export type Copies = Readonly<Partial<Record<'both' | 'hba' | 'ident', string>>>;
 
+/** The facts about the local node that are needed to generate the settings. */
 export interface Site {
   readonly resource: PostgresqlResource;
   readonly node: string;
-  /** Has the settings and the password. */
+  /** The runtime directory, which holds the generated settings and the password file. */
   readonly folder: string;
   hostOf(node: string): string;
 }
 
 const senderTimeoutMsDefault = 60_000;
 
+/** Returns the contents of the generated `postgresql.conf`. */
 export function settingsText(site: Site, course: Course): string {
   const {awaited, follows, via, isPromoting, hasFailoverSlots, senderTimeoutMs} = course;
   const {data, port, configFile, carried} = site.resource;
   const {both, hba, ident} = course.copies ?? {};
-  // Only for this connection, and only if the user has chosen none.
+  // The timeout is shortened only for this connection, and only if the user has left the default.
   const isChosen = (senderTimeoutMs ?? senderTimeoutMsDefault) !== senderTimeoutMsDefault;
   const own = `application_name=${site.node}${isChosen ? '' : ' options=--wal_sender_timeout=10s'}`;
   const beside = configFile.slice(0, configFile.lastIndexOf('/'));
@@ -65,9 +79,9 @@ export function settingsText(site: Site, course: Course): string {
     listen_addresses: '*',
     max_wal_senders: 32,
     max_replication_slots: 32,
-    // On a primary they would hold for its subscriptions.
+    // These are set only on a standby, because on a primary they would affect its subscriptions.
     ...(follows !== undefined && {wal_receiver_timeout: '10s', wal_receiver_status_interval: '1s'}),
-    // The last value counts, so the user may change those above.
+    // The last value of a setting wins, so the user's file can override the settings above.
     include: both ?? configFile,
     ...(hba !== undefined && {hba_file: hba}),
     ...(ident !== undefined && {ident_file: ident}),
@@ -81,7 +95,8 @@ export function settingsText(site: Site, course: Course): string {
     ...(hasFailoverSlots === true && {
       sync_replication_slots: 'on',
       hot_standby_feedback: 'on',
-      // A consumer gets only what each copy has that could be promoted, and waits for no other.
+      // A logical consumer then receives a change only after every promotable standby has it, and
+      // does not wait for any other standby.
       synchronized_standby_slots: awaited.copies.map(slotOf).join(','),
     }),
   }).map(([name, value]) => `${name} = '${String(value).replaceAll(/['\\]/g, '$&$&')}'\n`);
@@ -90,11 +105,13 @@ export function settingsText(site: Site, course: Course): string {
   return `# Written by ha. Your settings belong in ${yours}.\n${source}${lines.join('')}`;
 }
 
-/** The address at which these settings follow that node. Null if they do not follow it. */
+/**
+ * Returns the address at which these settings stream from `node`, or null if they do not follow it.
+ */
 export function sourceIn(settings: string, {resource}: Site, node: string): string | null {
   const [, host = null] = /^primary_conninfo = 'host=(\S+) /m.exec(settings) ?? [];
   const [, followed] = /^# It follows (.*)/m.exec(settings) ?? [];
-  // peer 0.4: its files do not name the node.
+  // peer 0.4: the files that it generates do not name the upstream node, so the address decides.
   const isThat = followed === undefined ? host === resource.addresses.get(node) : followed === node;
   return isThat ? host : null;
 }
@@ -102,21 +119,26 @@ export function sourceIn(settings: string, {resource}: Site, node: string): stri
 export const hasFailoverSlotsIn = (settings: string): boolean =>
   /^sync_replication_slots /m.test(settings);
 
+/** Returns the libpq connection string with which the replication user connects to `node`. */
 export function connectionTo(site: Site, node: string, host = site.hostOf(node)): string {
   const {resource, folder} = site;
   const {port, replicationUser} = resource;
   const login = `user=${replicationUser} passfile=${folder}/pgpass dbname=postgres`;
-  // A copy must not wait for hours if its source loses its power.
+  // Without keepalives, a replica would wait for hours if its source lost power.
   const patience = 'connect_timeout=2 keepalives_idle=5 keepalives_interval=2 keepalives_count=5';
   return `host=${host} port=${port} ${login} ${patience}`;
 }
 
-/** Without `ANY` a standby of release 0.3 sees that it is awaited. */
+/**
+ * Formats a quorum as a value of `synchronous_standby_names`. `ANY` is omitted if all standbys must
+ * acknowledge, because only then can a standby of release 0.3 see that it is synchronous.
+ */
 export function namesOf({copies, acks}: Quorum): string {
   const list = copies.map((one) => `"${one}"`).join(', ');
   return acks === 0 ? '' : `${acks < copies.length ? 'ANY ' : ''}${acks} (${list})`;
 }
 
+/** Parses the synchronous standbys from the generated settings. */
 export function awaitedIn(settings: string): Quorum {
   const [, acks = 0, list = ''] =
     /^synchronous_standby_names = '(?:ANY )?(\d+) (.*)/m.exec(settings) ?? [];
@@ -124,7 +146,10 @@ export function awaitedIn(settings: string): Quorum {
   return {copies, acks: Number(acks)};
 }
 
-/** The name of a slot has only small letters, digits and `_`. */
+/**
+ * Returns the name of a node's replication slot. Slot names allow only lower-case letters, digits
+ * and `_`, so other characters are encoded in hexadecimal.
+ */
 export function slotOf(node: string): string {
   return `ha_${node.replaceAll(/[^a-z0-9]/g, (one) => `_${one.charCodeAt(0).toString(16)}`)}`.slice(
     0,

@@ -1,31 +1,39 @@
-/** What an SQLSTATE says of a server. Its words follow `lc_messages`, so they decide nothing. */
+/**
+ * Classifies PostgreSQL errors by their SQLSTATE. The message text depends on `lc_messages`, so no
+ * decision is based on it.
+ */
 
 export const states = {
   notUnderstood: '08P01',
   notAdmitted: '28000',
   wrongPassword: '28P01',
   tooMany: '53300',
-  /** It starts, recovers or shuts down. */
+  /** The server is starting up, recovering or shutting down (`cannot_connect_now`). */
   notNow: '57P03',
 } as const;
 
-/** True if the session has ended with this error, or with no word of the server. */
+/** Returns true if the error ends the session. A null state means that the server sent no error. */
 export function endsSession(state: string | null): boolean {
   return state === null || state.startsWith('57P');
 }
 
-/** True for an error of the system below the server, or for damage. A refusal is neither. */
+/**
+ * Returns true for a system error (class 58, such as an I/O error) or an internal error (class XX,
+ * such as corruption). A rejected login is neither.
+ */
 export function isDamage(state: string): boolean {
   return /^(?:58|XX)/.test(state);
 }
 
-/** True if a server that runs does not let ha in. `3D000`: the database is missing. */
+/**
+ * Returns true if a running server rejects ha's login. `3D000` means that the database is missing.
+ */
 export function isRefusal(state: string | null): boolean {
   const {notUnderstood, notAdmitted, wrongPassword, tooMany} = states;
   return [notUnderstood, notAdmitted, wrongPassword, tooMany, '3D000'].includes(state ?? '');
 }
 
-/** What lets ha in again on the socket. */
+/** Returns advice for the operator on how to let ha log in again on the Unix socket. */
 export function remedyFor(state: string, user: string): string {
   if (state === states.tooMany) return 'raise max_connections and max_wal_senders';
   if (!/^(?:08|28)/.test(state)) return 'ha needs the database postgres';

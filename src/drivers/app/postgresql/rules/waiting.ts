@@ -1,6 +1,7 @@
 /**
- * Decides for which standbys the commits of the primary wait, and in which order that changes
- * together with the record: see base/common/copy-record.ts.
+ * Chooses the primary's synchronous standbys. It also orders each change of them relative to the
+ * change of the replication record, so that the record never promises more than is true.
+ * base/common/copy-record.ts describes that protocol.
  */
 
 import {allOf, implies, type Quorum} from '../../../../base/common/copy-record.ts';
@@ -8,53 +9,66 @@ import type {NodeName} from '../../../../base/common/ids.ts';
 import {isInStep, standbyOf, type Followed, type Look} from './look.ts';
 import {namesOf} from './settings.ts';
 
+/** The quorum of a primary without synchronous standbys. */
 export const nobody = allOf([]);
 
-/** What must be known of a primary to decide for whom it waits. */
+/** The part of a primary's status that is needed to choose its synchronous standbys. */
 export type Steered = Followed & Pick<Look, 'names' | 'commitLevel' | 'mark'>;
 
+/** What the cluster knows about the primary's peers. */
 export interface Company {
-  /** Those for which a commit may wait. */
+  /** The nodes that are eligible as synchronous standbys. */
   readonly others: readonly NodeName[];
+  /** The current synchronous standbys. */
   readonly awaited: readonly NodeName[];
   readonly living: readonly NodeName[];
-  /** Proved off, or shut down, whatever their connections say. */
+  /** The nodes that are known to be powered off or shut down, even if they still seem connected. */
   readonly out: readonly NodeName[];
-  /** The position of the primary at its last probe. */
+  /** The primary's WAL position at the previous probe. */
   readonly earlier: number;
-  /** True if each standby must have each commit. */
+  /** True if every synchronous standby must acknowledge every commit. */
   readonly needsAll: boolean;
 }
 
-/** Commits would stall if they waited for a standby that lacks more. */
+/** A standby that lags by more than this is not made synchronous, because commits would stall. */
 const lagBytesMax = 16 * 2 ** 20;
 
-/** All but one confirm. So the loss of one delays nothing, and any two together have all. */
+/**
+ * Returns the quorum that commits should wait for. With several standbys, all but one must
+ * acknowledge, so losing one standby delays no commit, and any two together have every commit.
+ */
 export function toAwait(primary: Steered, company: Company): Quorum {
   const {others, awaited, living, out, earlier, needsAll} = company;
   const streaming = others.filter((node) => {
     const one = standbyOf(primary, node);
     if (out.includes(node) || one?.streams !== true) return false;
-    // The connection of a node without power looks well for a while.
+    // The connection of a node that has lost power looks healthy for a while, so an unreachable
+    // node is kept only while it keeps advancing.
     if (!living.includes(node)) return awaited.includes(node) && one.position >= earlier;
     return awaited.includes(node) || primary.position - one.position <= lagBytesMax;
   });
-  // A takeover would have to switch a silent node off, and could then not compare its copy.
+  // Reachable nodes are preferred. A takeover would have to fence an unreachable node, and could
+  // then no longer compare WAL positions with it.
   const heard = streaming.filter((node) => living.includes(node));
   const copies = heard.length > 0 ? heard : streaming;
   return needsAll || copies.length < 2 ? allOf(copies) : {copies, acks: copies.length - 1};
 }
 
 export interface Waiting {
-  /** What `synchronous_standby_names` says. */
+  /** The quorum in `synchronous_standby_names`. */
   readonly awaited: Quorum;
-  /** What is known to hold for each commit so far. It becomes `awaited` when that was measured. */
+  /**
+   * The quorum that is known to have every commit so far. It catches up with `awaited` once the
+   * standbys' positions have been verified.
+   */
   readonly shown: Quorum;
 }
 
 /**
- * One step towards `wanted`, and what to report for the next record. `granted` is the record, if
- * no node can act on an older one any more.
+ * Takes one step from the current quorum towards `wanted`, and returns in `told` what to report for
+ * the next record. The quorum may be tightened at any time, but relaxed only as far as `granted`
+ * allows. `granted` is the current record, and is undefined while any node could still act on an
+ * older one.
  */
 export function stepToward(
   wanted: Quorum,
@@ -66,7 +80,9 @@ export function stepToward(
   return {awaited: next, shown: common(shown, next), told: common(shown, wanted)};
 }
 
-/** What holds for commits of which some were confirmed by `one`, and the rest by `other`. */
+/**
+ * Returns a quorum that holds if some commits were acknowledged by `one`, and the rest by `other`.
+ */
 function common(one: Quorum, other: Quorum): Quorum {
   if (implies(one, other)) return other;
   if (implies(other, one)) return one;
@@ -74,13 +90,16 @@ function common(one: Quorum, other: Quorum): Quorum {
   return {copies, acks: Math.min(one.acks, other.acks)};
 }
 
-/** Names a setting with which commits do not wait as ha has ordered. Null if there is none. */
+/**
+ * Returns the name of a setting that keeps commits from waiting for `awaited`, or null if they wait
+ * as ha has configured.
+ */
 export function overridden(primary: Steered, awaited: Quorum): string | null {
   if (primary.names !== namesOf(awaited)) return 'synchronous_standby_names';
   return ['on', 'remote_apply'].includes(primary.commitLevel) ? null : 'synchronous_commit';
 }
 
-/** True if enough standbys get each commit, and have all up to `position`. */
+/** Returns true if enough synchronous standbys are streaming, and have the WAL up to `position`. */
 export function isCovered(primary: Look, awaited: Quorum, position = 0): boolean {
   if (awaited.acks === 0 || overridden(primary, awaited) !== null) return false;
   return awaited.copies.filter((node) => isInStep(primary, node, position)).length >= awaited.acks;

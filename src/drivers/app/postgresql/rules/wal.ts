@@ -1,25 +1,33 @@
-/** Positions in the WAL, and the names of its files. */
+/** Arithmetic on WAL positions, and the names of WAL segment files. */
 
-/** As in PostgreSQL's access/xlog_internal.h. */
+/** The sizes of the WAL page headers, from PostgreSQL's access/xlog_internal.h. */
 const headBytes = {firstPage: 40, page: 24} as const;
 const addressOffset = 8;
 
+/** Formats a position in bytes as an LSN, such as `16/b374d848`. */
 export const lsnOf = (position: number): string =>
   `${Math.floor(position / 2 ** 32).toString(16)}/${(position % 2 ** 32).toString(16)}`;
 
+/** Returns the name of the segment file that holds `position` on the given timeline. */
 export function segmentName(timeline: number, position: number, segmentBytes: number): string {
   const place = [Math.floor(position / 2 ** 32), Math.floor((position % 2 ** 32) / segmentBytes)];
   const parts = [timeline, ...place].map((one) => one.toString(16).padStart(8, '0'));
   return parts.join('').toUpperCase();
 }
 
-/** The position that the page at `offset` gives as its own, in the byte order of this machine. */
+/**
+ * Returns the WAL address in the header of the page at `offset`, or null if the data ends before
+ * it. The field is in this machine's byte order.
+ */
 export function pageAddressAt(bytes: Uint8Array, offset: number): number | null {
   const field = bytes.subarray(offset + addressOffset, offset + addressOffset + 8);
   return field.length < 8 ? null : Number(new BigUint64Array(Uint8Array.from(field).buffer)[0]);
 }
 
-/** A record goes on after the head of each page. A switch takes the rest of its segment. */
+/**
+ * Returns the position at which a WAL record ends. A record that spans pages continues after each
+ * page header, and a switch record takes up the rest of its segment.
+ */
 export function endOfRecord(
   {start, bytes, isSwitch}: {start: number; bytes: number; isSwitch: boolean},
   {pageBytes, segmentBytes}: {readonly pageBytes: number; readonly segmentBytes: number},
