@@ -59,8 +59,8 @@ export async function admit(server: Server, isStart = false): Promise<Admitted> 
   const isNew = await isNewcomer(server);
   const remedy = 'if it is not needed, move it away, and a copy is fetched';
   if (!(primary instanceof Trouble)) {
-    const strange = strangeness({system, major}, primary, leader!);
-    if (strange !== null) throw new Trouble('mismatch', `${data} ${strange}; ${remedy}`);
+    const mismatch = strangeness({system, major}, primary, leader!);
+    if (mismatch !== null) throw new Trouble('mismatch', `${data} ${mismatch}; ${remedy}`);
   } else if (isNew) await demandOriginal(server, isStart);
   if (leader === null && (await awaitsRecovery(server))) {
     const why = 'ha would replay past its target: finish that recovery first, or remove the file';

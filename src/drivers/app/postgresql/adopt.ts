@@ -26,7 +26,7 @@ const ownSetting = /^\s*(primary_conninfo|primary_slot_name|synchronous_standby_
  * How long a start waits for the operator to stop the other servers, or for their daemons to
  * answer.
  */
-const passesMs = 30_000;
+const transientWaitMs = 30_000;
 
 /** Returns this node's report on its data directory, which the other nodes request. */
 export async function tellStored(server: Server): Promise<Told & {readonly raised?: string}> {
@@ -83,7 +83,7 @@ export async function demandOriginal(server: Server, isStart: boolean): Promise<
   const ask = async (other: (typeof others)[number]) =>
     [other, readOrNull(told, await host.dataOn?.(other, name, resource.rid))] as const;
   let objection = null as Objection | null;
-  await server.until(isStart ? Math.min(passesMs, server.restMs / 2) : 0, async () => {
+  await server.until(isStart ? Math.min(transientWaitMs, server.restMs / 2) : 0, async () => {
     const answers = new Map(await Promise.all(others.map(ask)));
     objection = objectionTo({
       node,

@@ -29,7 +29,7 @@ export async function candidateOf(server: Server, here: Postmaster | null): Prom
     const look = await server.look(name).catch(asTrouble);
     return look instanceof Trouble ? [] : [[name, look] as const];
   });
-  const [own, ...others] = await Promise.all([settledLook(server, here), ...answers]);
+  const [own, ...others] = await Promise.all([settledStatus(server, here), ...answers]);
   const found = {
     node,
     nodes: context.service.nodes,
@@ -40,19 +40,19 @@ export async function candidateOf(server: Server, here: Postmaster | null): Prom
     isAdopted: own.mark === null && (await isAdopted(server)),
   };
   const source = sourceFor(found);
-  if (source === undefined || here === null) return whole(found);
-  await fetchRest(server, here, source, found).catch(asTrouble);
-  return whole({...found, own: await ownCopy(server, here)});
+  if (source === undefined || here === null) return requireConsistent(found);
+  await catchUpFrom(server, here, source, found).catch(asTrouble);
+  return requireConsistent({...found, own: await ownCopy(server, here)});
 }
 
 /** Returns the candidate, or throws if the local replica has not reached a consistent state. */
-function whole(candidate: Candidate): Candidate {
+function requireConsistent(candidate: Candidate): Candidate {
   if (isOpen(candidate.own) || candidate.own.isSettled) return candidate;
   throw new Trouble('outdated', 'this copy is not consistent yet: it needs WAL from a primary');
 }
 
 /** Returns the local status, after waiting briefly for the replay of the local WAL to finish. */
-async function settledLook(server: Server, here: Postmaster | null): Promise<Copy> {
+async function settledStatus(server: Server, here: Postmaster | null): Promise<Copy> {
   let own: Copy | undefined;
   await server.until(
     settlesMs,
@@ -62,20 +62,20 @@ async function settledLook(server: Server, here: Postmaster | null): Promise<Cop
 }
 
 /** Streams the missing WAL from `source`, unless it arrives by itself. */
-async function fetchRest(
+async function catchUpFrom(
   server: Server,
   here: Postmaster,
   source: NodeName,
   {others}: Candidate,
 ): Promise<void> {
   const {position, timeline} = others.get(source)!;
-  const isLevel = async (): Promise<boolean> => {
+  const hasCaughtUp = async (): Promise<boolean> => {
     const own = await ownCopy(server, here);
     return own.position >= position && own.timeline >= timeline;
   };
-  if (await server.until(arrivesMs, isLevel)) return;
+  if (await server.until(arrivesMs, hasCaughtUp)) return;
   await server.sql(source, renewSlots([server.node]));
   writeSettings(server, {awaited: allOf(server.others), follows: source});
   reload(here);
-  await server.until(fetchMs, isLevel);
+  await server.until(fetchMs, hasCaughtUp);
 }

@@ -21,7 +21,7 @@ const workMs = 45_000;
 const againMs = 30_000;
 
 /** Returns the contents of the managed files in the active configuration. */
-const inForce = ({host, resource}: Server): Carried | undefined =>
+const activeContents = ({host, resource}: Server): Carried | undefined =>
   host.inForce?.().databases?.get(resource.data)?.carried;
 
 /** Returns the hosts from which the nodes connect. A configured `address` may be a host name. */
@@ -50,7 +50,7 @@ export function carryApart(server: Server): Promise<void> {
   const state = memory.carrying;
   if (resource.carried === undefined) state.fault = null;
   if (resource.carried === undefined) return state.work;
-  const texts = inForce(server);
+  const texts = activeContents(server);
   const key = [folder, resource.replicationUser, ...hostsOf(server)].join(' ');
   if (texts === state.texts && key === state.key && performance.now() < state.dueMs)
     return state.work;
@@ -87,7 +87,7 @@ export async function carryNow(server: Server): Promise<void> {
 async function carry(server: Server, texts: Carried | undefined): Promise<string | null> {
   const state = server.memory.carrying;
   const sources = await sourcesOf(server);
-  const former = await goodOf(server);
+  const former = await lastValidContents(server);
   if (texts === undefined || isDeepStrictEqual(texts, former)) {
     if (former !== null) await install(server, former, sources);
     return null;
@@ -101,7 +101,7 @@ async function carry(server: Server, texts: Carried | undefined): Promise<string
     return `${faults[0]}${former === null ? '' : '; PostgreSQL keeps the former files'}`;
   }
   await install(server, texts, sources);
-  await keep(server, texts);
+  await saveValidContents(server, texts);
   return null;
 }
 
@@ -128,7 +128,7 @@ async function install(server: Server, texts: Carried, sources: readonly string[
 }
 
 /** Returns the path in the state directory at which the last valid contents are saved. */
-function keptFile({host, resource}: Server): string | null {
+function savedContentsPath({host, resource}: Server): string | null {
   const folder = host.environment?.['HA_STATE'];
   return folder === undefined ? null : `${folder}/postgresql${resource.data.replaceAll('/', '-')}`;
 }
@@ -136,16 +136,16 @@ function keptFile({host, resource}: Server): string | null {
 /**
  * Returns the last contents that PostgreSQL has accepted, from memory or from the state directory.
  */
-async function goodOf(server: Server): Promise<Carried | null> {
-  const [{good}, path] = [server.memory.carrying, keptFile(server)];
+async function lastValidContents(server: Server): Promise<Carried | null> {
+  const [{good}, path] = [server.memory.carrying, savedContentsPath(server)];
   if (good !== null || path === null) return good;
   const read = onDisk(path, async () => JSON.parse(await readFile(path, 'utf8')) as Carried);
   return read.catch(() => null); // The files are then checked again.
 }
 
 /** Saves valid contents in the state directory. A failure is only logged. */
-async function keep(server: Server, texts: Carried): Promise<void> {
-  const path = keptFile(server);
+async function saveValidContents(server: Server, texts: Carried): Promise<void> {
+  const path = savedContentsPath(server);
   if (path === null) return;
   await onDisk(`write ${path}`, async () => {
     await writeFile(`${path}.new`, JSON.stringify(texts), {mode: 0o600, flush: true});
@@ -160,7 +160,7 @@ async function keep(server: Server, texts: Carried): Promise<void> {
 export async function tryCarried(server: Server, texts: Carried = {}): Promise<Tried> {
   const state = server.memory.carrying;
   await state.work;
-  const former = await goodOf(server);
+  const former = await lastValidContents(server);
   if (isDeepStrictEqual(texts, former)) return {faults: [], restart: null};
   const faults = await faultsOf(server, texts, await sourcesOf(server)).catch((error: unknown) => [
     `PostgreSQL could not check the files of ${server.resource.rid}: ${asTrouble(error).message}`,

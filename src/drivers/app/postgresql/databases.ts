@@ -36,13 +36,21 @@ export async function needsOfDatabases(
   const askedAt = ({name}: Database): number => known.get(name)?.atMs ?? 0;
   for (const one of databases.filter(isDue).sort((a, b) => askedAt(a) - askedAt(b))) {
     if (performance.now() - sinceMs > spentMsMax) break;
-    known.set(one.name, {...one, needs: await ask(server, here, one), atMs: performance.now()});
+    known.set(one.name, {
+      ...one,
+      needs: await queryNeeds(server, here, one),
+      atMs: performance.now(),
+    });
   }
   memory.databases = databases.flatMap(({name}) => known.get(name) ?? []);
   return memory.databases;
 }
 
-async function ask(server: Server, here: Postmaster, {name}: Database): Promise<Needs | string> {
+async function queryNeeds(
+  server: Server,
+  here: Postmaster,
+  {name}: Database,
+): Promise<Needs | string> {
   const answer = await server.sql({...here, database: name}, [needsCommand]).catch(asTrouble);
   if (!(answer instanceof Trouble)) return JSON.parse(answer) as Needs;
   if (answer.state === null) throw answer;

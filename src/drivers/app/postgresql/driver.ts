@@ -60,7 +60,7 @@ interface PostgresqlDriver extends DefinedDriver<PostgresqlResource> {
 }
 
 /** The time limits of those calls. A hand-back may spend half of its limit waiting for the stop. */
-const askedMs = {stored: 5_000, handBack: 100_000, files: 45_000};
+const callLimitMs = {stored: 5_000, handBack: 100_000, files: 45_000};
 
 export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
   const memories = new Map<string, Memory>();
@@ -91,12 +91,12 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
     },
     async start(act) {
       const server = serverOf(act);
-      const outcome = await change(server, partOf(act.resource).start);
+      const outcome = await runAction(server, partOf(act.resource).start);
       const failure = outcome.kind === 'done' ? null : outcome.detail;
       if (act.resource.part === 'instance') server.memory.failure = failure;
       return outcome;
     },
-    stop: (act) => change(serverOf(act), partOf(act.resource).stop),
+    stop: (act) => runAction(serverOf(act), partOf(act.resource).stop),
   });
   const close = (): void => {
     for (const memory of memories.values()) memory.close();
@@ -110,13 +110,13 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
     ...driver,
     close,
     async stored(...asked) {
-      const told = await tellStored(serverFor(askedMs.stored, ...asked)).catch(asTrouble);
+      const told = await tellStored(serverFor(callLimitMs.stored, ...asked)).catch(asTrouble);
       return told instanceof Trouble ? null : told;
     },
-    tryFiles: (texts, ...asked) => tryCarried(serverFor(askedMs.files, ...asked), texts),
-    useFiles: (...asked) => void carryApart(serverFor(askedMs.files, ...asked)),
+    tryFiles: (texts, ...asked) => tryCarried(serverFor(callLimitMs.files, ...asked), texts),
+    useFiles: (...asked) => void carryApart(serverFor(callLimitMs.files, ...asked)),
     async handBack(isDry, ...asked) {
-      const end = await handBack(serverFor(askedMs.handBack, ...asked), isDry).catch(asTrouble);
+      const end = await handBack(serverFor(callLimitMs.handBack, ...asked), isDry).catch(asTrouble);
       return end instanceof Trouble ? {role: 'refused', text: end.message} : end;
     },
   };
@@ -146,7 +146,10 @@ function withRefusal({memory, leader, context}: Server, found: Readiness): Readi
  * Runs a start or a stop, and converts its result to an outcome. The background work of the probes
  * is cancelled before and after it. A failure counts as a refusal if nothing was changed yet.
  */
-async function change(server: Server, work: (server: Server) => Promise<string>): Promise<Untimed> {
+async function runAction(
+  server: Server,
+  work: (server: Server) => Promise<string>,
+): Promise<Untimed> {
   const {memory} = server;
 
   memory.interrupt();
@@ -220,10 +223,11 @@ async function probe(server: Server): Promise<ProbeOutcome> {
       : broken(foreignText);
   // The query is skipped just before a promotion, because clients are waiting and the promotion
   // queries the server anyway.
-  const isNext = server.context.roles?.promoting === server.node && run.silence === null;
-  if (isNext) return answer('up', 'PostgreSQL runs');
+  const isAboutToBePromoted =
+    server.context.roles?.promoting === server.node && run.silence === null;
+  if (isAboutToBePromoted) return answer('up', 'PostgreSQL runs');
   const own = await ownCopy(server, here, ownLook).catch(asTrouble);
-  if (own instanceof Trouble) return followUnasked(server, here, own);
+  if (own instanceof Trouble) return followDespiteRejection(server, here, own);
   if (isOpen(own)) await checkEntry(server, here, own);
   else if (closureOf(server) === 'stuck') return broken(stuckText);
   const restart = isOpen(own) && pendingRestart(here, own);
@@ -238,7 +242,7 @@ async function probe(server: Server): Promise<ProbeOutcome> {
       ...answer('up', `${title}, primary`),
       ...restart,
       role: 'primary',
-      replica: {...onTrial(server), ...pending, ...commitsWait(server, own)},
+      replica: {...probationWarning(server), ...pending, ...commitsWait(server, own)},
     };
   }
   if (leader !== null && memory.mending !== null) return broken(memory.mending.why);
@@ -259,7 +263,7 @@ async function probe(server: Server): Promise<ProbeOutcome> {
  * The cause of the rejection may be in the replicated data, such as a role's attributes, in which
  * case the primary's WAL will fix it.
  */
-async function followUnasked(
+async function followDespiteRejection(
   server: Server,
   here: Postmaster,
   why: Trouble,
@@ -280,7 +284,7 @@ function pendingRestart(here: Postmaster, own: Look): {pendingRestart: string} |
  * The times within which a new replication record normally releases the waiting commits. They are
  * counted from the record's proposal, and from when a probe first saw the wait.
  */
-const freedMs = {proposed: 600, seen: 2_500};
+const releaseMs = {proposed: 600, seen: 2_500};
 
 /**
  * Reports that commits are blocked by a standby. Every commit waits briefly, so a wait is reported
@@ -290,8 +294,8 @@ function commitsWait({memory: {run}, others}: Server, own: Look): {commitsWait: 
   const [since, nowMs] = [own.waitsSince, performance.now()];
   if (since !== run.waiting?.since) run.waiting = since === null ? null : {since, seenMs: nowMs};
   if (!run.waiting) return null;
-  const proposedMs = (run.proposedMs ?? Infinity) + freedMs.proposed;
-  if (nowMs < Math.min(proposedMs, run.waiting.seenMs + freedMs.seen)) return null;
+  const proposedMs = (run.proposedMs ?? Infinity) + releaseMs.proposed;
+  if (nowMs < Math.min(proposedMs, run.waiting.seenMs + releaseMs.seen)) return null;
   const slow = others.filter(
     (node) =>
       own.names.includes(`"${node}"`) && (standbyOf(own, node)?.position ?? 0) < own.position,
@@ -300,7 +304,7 @@ function commitsWait({memory: {run}, others}: Server, own: Look): {commitsWait: 
 }
 
 /** Returns a warning if a flapping standby is on probation (see rules/pace.ts). */
-function onTrial({memory: {run}, others}: Server): {warning: string} | null {
+function probationWarning({memory: {run}, others}: Server): {warning: string} | null {
   const nowMs = performance.now();
   for (const node of others) {
     const pace = run.paces?.get(node);

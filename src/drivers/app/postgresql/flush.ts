@@ -10,7 +10,7 @@ import type {Look} from './rules/look.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 
 /** How long a probe waits for a test write. */
-const soonMs = 1_000;
+const briefWaitMs = 1_000;
 /**
  * How long to wait for the WAL writer, which flushes within `wal_writer_delay` (200 ms by default).
  */
@@ -19,7 +19,7 @@ const writerMs = 3_000;
  * A test write has practically no timeout, so a second one never joins one that hangs in the
  * kernel.
  */
-const trialMs = 86_400_000;
+const testWriteMs = 86_400_000;
 
 export interface Stall {
   readonly why: string;
@@ -48,26 +48,26 @@ export async function tryFlush(server: Server, here: Postmaster, own: Look): Pro
   const {run} = server.memory;
   const kind = run.trial || !run.flow ? null : trialFor(own, run.flow, performance.now());
   if (kind === null) return;
-  const countAnew = (): void => {
+  const restartClock = (): void => {
     run.flow = {position: run.flow!.position, sinceMs: performance.now(), probes: 1};
   };
-  countAnew();
-  run.trial = trial(server.apart(trialMs), here, kind === 'commit' ? own.position : null)
+  restartClock();
+  run.trial = testWrite(server.apart(testWriteMs), here, kind === 'commit' ? own.position : null)
     .catch(asTrouble)
     .then((end) => {
       run.trialFault = end instanceof Trouble ? `a trial write has failed: ${end.message}` : null;
       run.trial = null;
-      countAnew();
+      restartClock();
     });
   // Waiting here means that the next status query normally finds the connection idle.
-  await Deadline.in(soonMs).race(run.trial);
+  await Deadline.in(briefWaitMs).race(run.trial);
 }
 
 /**
  * Performs the test write. Unless `position` is null, it returns only once the WAL has been flushed
  * beyond that position.
  */
-async function trial(server: Server, here: Postmaster, position: number | null): Promise<void> {
+async function testWrite(server: Server, here: Postmaster, position: number | null): Promise<void> {
   const ask = (command: string): Promise<string> =>
     server.sql(here, [command], {withinMs: Infinity, isLong: false});
   // The data may be on a different disk than the WAL. Backups skip files whose name starts like

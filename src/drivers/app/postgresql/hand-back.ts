@@ -49,8 +49,8 @@ export async function handBack(server: Server, isDry: boolean): Promise<HandedBa
   // A former primary may have commits that no other node has, so it gets no upstream.
   const isFollower = role === 'standby' && !(await hasFile(server, markFile));
   const source = isFollower ? (server.lastRun?.node ?? null) : null;
-  const files = await keepFiles(server);
-  const names = await keepSettings(server, source);
+  const files = await persistManagedFiles(server);
+  const names = await persistSettings(server, source);
   await dropSlots(server);
   // The marker is removed last. If a crash comes in between, it still shows that this was the
   // primary.
@@ -78,7 +78,7 @@ async function roleOf(server: Server): Promise<'primary' | 'standby' | 'none'> {
  * Copies the managed files to where the system's own start reads them. Returns a text for the
  * report.
  */
-async function keepFiles(server: Server): Promise<string> {
+async function persistManagedFiles(server: Server): Promise<string> {
   const {carried, configFile} = server.resource;
   if (carried === undefined) return '';
   await carryNow(server);
@@ -105,7 +105,7 @@ async function keepFiles(server: Server): Promise<string> {
  * Appends to `postgresql.auto.conf` the settings that the server would lack without ha's generated
  * file. Returns their names.
  */
-async function keepSettings(server: Server, source: string | null): Promise<readonly string[]> {
+async function persistSettings(server: Server, source: string | null): Promise<readonly string[]> {
   const {data, configFile} = server.resource;
   writeSettings(server, {awaited: nobody});
   const wanted = new Map([['synchronous_standby_names', '']]);
@@ -120,7 +120,7 @@ async function keepSettings(server: Server, source: string | null): Promise<read
   for (const [name, value] of wanted) {
     if (value === (await settingOf(server, name, configFile))) wanted.delete(name);
   }
-  if (source !== null) wanted.set('primary_conninfo', await lastingConnection(server, source));
+  if (source !== null) wanted.set('primary_conninfo', await standaloneConninfo(server, source));
   const lines = [...wanted].map(([name, value]) => `${name} = ${quoted(value, '$&$&')}\n`);
   const script =
     'umask 077 && touch "$1" && cat "$1" - >"$1.new" && sync "$1.new" && mv "$1.new" "$1"';
@@ -136,7 +136,7 @@ const quoted = (text: string, escape: string): string => `'${text.replaceAll(/['
  * Returns a `primary_conninfo` that includes the password, because `pgpass` does not survive a
  * reboot.
  */
-async function lastingConnection(server: Server, source: string): Promise<string> {
+async function standaloneConninfo(server: Server, source: string): Promise<string> {
   const {port, replicationUser} = server.resource;
   const password = quoted(await passPassword(server), String.raw`\$&`);
   const login = `user=${replicationUser} password=${password} application_name=${server.node}`;

@@ -30,12 +30,12 @@ export function ownLook(server: Server, here: Postmaster): Promise<Look> {
   const {run} = server.memory;
   const nowMs = performance.now();
   if (!run.look || nowMs - run.look.sinceMs > roundMs)
-    run.look = {sinceMs: nowMs, seen: lookNow(server, here)};
+    run.look = {sinceMs: nowMs, seen: queryStatus(server, here)};
   return run.look.seen;
 }
 
 /** Queries the status. While the server is not accepting connections, it tracks the recovery. */
-async function lookNow(server: Server, here: Postmaster): Promise<Look> {
+async function queryStatus(server: Server, here: Postmaster): Promise<Look> {
   const {run} = server.memory;
   // A smart shutdown would wait for ha's idle connections.
   if (here.isStopping) server.hangUp(here);
@@ -45,7 +45,7 @@ async function lookNow(server: Server, here: Postmaster): Promise<Look> {
     return seen;
   }
   if (seen.state === states.notNow) {
-    const [work, nowMs] = [await workOf(server, here), performance.now()];
+    const [work, nowMs] = [await recoveryProgress(server, here), performance.now()];
     const {sinceMs = nowMs, workedMs = nowMs} = run.closed ?? {};
     const hasWorked = work === null || work !== run.closed?.work;
     run.closed = {sinceMs, work, workedMs: hasWorked ? nowMs : workedMs};
@@ -57,7 +57,7 @@ async function lookNow(server: Server, here: Postmaster): Promise<Look> {
  * Returns a fingerprint that changes while a recovery makes progress. Returns null if no recovery
  * is running, or if it is waiting for the disk or for WAL.
  */
-async function workOf(server: Server, here: Postmaster): Promise<string | null> {
+async function recoveryProgress(server: Server, here: Postmaster): Promise<string | null> {
   const {processes} = system;
   const {isWaiting, restorer} = await recoveryOf(here);
   // Only a standby can be waiting for WAL. A primary in crash recovery already has all of its WAL.
@@ -91,17 +91,17 @@ export async function checkEntry(server: Server, here: Postmaster, own: Look): P
   const nowMs = performance.now();
   const entry = (memory.entry ??= {dueMs: nowMs + knockMs, rules: own.rules});
   const isDue = nowMs >= entry.dueMs;
-  let isDoubted = hasNewRules(entry.rules, own.rules) || (isDue && memory.refusal !== null);
+  let needsLogin = hasNewRules(entry.rules, own.rules) || (isDue && memory.refusal !== null);
   let isDeaf = false;
-  if (isDue && !isDoubted && here.address !== null) {
-    const heard = await knock({host: here.address, port: here.port}, server.context.signal);
-    if (heard === 'refused') {
+  if (isDue && !needsLogin && here.address !== null) {
+    const reaction = await knock({host: here.address, port: here.port}, server.context.signal);
+    if (reaction === 'refused') {
       memory.refusal = 'PostgreSQL can start no process for a new client: see its log';
       return;
     }
-    isDoubted = isDeaf = heard === 'silent';
+    needsLogin = isDeaf = reaction === 'silent';
   }
-  if (isDoubted) {
+  if (needsLogin) {
     const how = {isFresh: true, ...(isDeaf && {withinMs: loginMs})} as const;
     const end = await server.sql(here, [], how).catch(asTrouble);
     memory.run.isDeaf = isDeaf && end instanceof Trouble && end.code === 'timed-out';
@@ -137,14 +137,15 @@ export async function silenceOf(
   }
   const {sinceMs = beganMs, probes = 0} = run.silence ?? {};
   run.silence = {sinceMs, probes: probes + 1};
-  if (trouble.code === 'timed-out' && run.isDeaf !== true) run.isDeaf = await takesNobody(server);
+  if (trouble.code === 'timed-out' && run.isDeaf !== true)
+    run.isDeaf = await ignoresConnections(server);
   const limitMs = (run.isDeaf === true ? 1 : 2) * postgresqlHangMs;
   if (probes + 1 >= silentProbesMin && performance.now() - sinceMs >= limitMs) return 'hangs';
   return run.isDeaf === true ? 'silent' : 'brief';
 }
 
 /** Returns true if the postmaster does not react to a new TCP connection. */
-async function takesNobody(server: Server): Promise<boolean> {
+async function ignoresConnections(server: Server): Promise<boolean> {
   const here = await findPostmaster(server).catch(() => null);
   if (here?.address == null) return false;
   return (await knock({host: here.address, port: here.port}, server.context.signal)) === 'silent';

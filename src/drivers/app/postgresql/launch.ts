@@ -34,7 +34,7 @@ export async function launch(server: Server, asked: readonly string[] = []): Pro
   await removeShortFiles(server);
   let settings = asked;
   let started = await launchWith(server, settings);
-  for (const remedy of [raised, archiveless]) {
+  for (const remedy of [limitsToRaise, archiveBypass]) {
     if (!(started instanceof Trouble)) return started;
     const more = await remedy(server).catch(() => []);
     if (more.length === 0) continue;
@@ -58,7 +58,7 @@ class Unexplained extends Trouble {}
  * Returns the limits that must be raised, because a standby does not start with lower limits than
  * its last primary had.
  */
-async function raised(server: Server): Promise<readonly string[]> {
+async function limitsToRaise(server: Server): Promise<readonly string[]> {
   if (!(await hasFile(server, 'standby.signal'))) return [];
   const needed = (await readControl(server)).limits.map(async ([name, least]) =>
     Number(await settingOf(server, name)) < least ? [`${name}=${least}`] : [],
@@ -70,7 +70,7 @@ async function raised(server: Server): Promise<readonly string[]> {
  * Returns the setting that turns off a standby's `restore_command`, if it has one. The archive may
  * hang, or may contain a timeline that has diverged from this replica.
  */
-async function archiveless(server: Server): Promise<readonly string[]> {
+async function archiveBypass(server: Server): Promise<readonly string[]> {
   if (!(await hasFile(server, 'standby.signal'))) return [];
   return (await settingOf(server, 'restore_command')) === '' ? [] : [withoutArchive];
 }
@@ -87,7 +87,7 @@ async function launchWith(
   const {logFile, options: usual, how} = await surround(server);
   const [isStandby, hasTrigger, log] = await Promise.all([
     hasFile(server, 'standby.signal'),
-    knowsTrigger(server),
+    supportsTriggerFile(server),
     onDisk(`stat ${logFile}`, () => stat(logFile)),
   ]);
   const own = [`config_file=${settingsFile(server)}`, ...(isStandby ? overruling(hasTrigger) : [])];
@@ -96,18 +96,18 @@ async function launchWith(
   const words = ['-sw', '-D', resource.data, '-l', logFile, '-t', seconds, '-o', options];
   // pg_ctl waits until the server accepts connections. It can be aborted without affecting the
   // server.
-  const enough = new AbortController();
-  const signal = AbortSignal.any([context.signal, enough.signal]);
+  const stopWaiting = new AbortController();
+  const signal = AbortSignal.any([context.signal, stopWaiting.signal]);
   const starter = new Server({host, resource, context: {...context, signal}}, server.memory);
   const started = starter
     .program('pg_ctl', ['start', ...usual, ...words], {...how, action: 'start'})
     .catch(asTrouble)
-    .finally(() => enough.abort());
+    .finally(() => stopWaiting.abort());
   const first = await Promise.race([
     started,
-    isStandby ? watch(starter).catch(() => started) : started,
+    isStandby ? watchStartup(starter).catch(() => started) : started,
   ]);
-  enough.abort();
+  stopWaiting.abort();
   await started;
   if (first === hangs) {
     await halt(server);
@@ -128,7 +128,7 @@ const closed = Symbol('closed');
  * Watches a starting standby, and resolves when it is pointless to keep waiting for it to accept
  * connections.
  */
-async function watch(server: Server): Promise<typeof hangs | typeof closed> {
+async function watchStartup(server: Server): Promise<typeof hangs | typeof closed> {
   const isStuck = restoreWatch(server);
   const sinceMs = performance.now();
   let [busyMs, isHanging] = [sinceMs, false];
@@ -159,7 +159,7 @@ export function restoreWatch({leader}: Server): (restorer: number | null) => boo
 }
 
 /** Returns true if this version has the setting `promote_trigger_file`. */
-async function knowsTrigger(server: Server): Promise<boolean> {
+async function supportsTriggerFile(server: Server): Promise<boolean> {
   return Number.parseInt((await dataFile(server, 'PG_VERSION')) ?? '', 10) < 16;
 }
 

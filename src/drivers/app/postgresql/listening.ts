@@ -50,21 +50,21 @@ export async function listeningFault(
     return true;
   });
   if (fault !== null) return null;
-  const hears = ({bytes}: IpAddress): boolean =>
+  const listensOn = ({bytes}: IpAddress): boolean =>
     bound.has(hexOf(bytes)) || bound.has('00'.repeat(bytes.length));
   const wanted = serviceAddresses(server);
-  const deaf: string[] = [];
+  const unbound: string[] = [];
   for (const text of wanted) {
     const address = parseAddress(text) ?? (await resolved(text));
-    if (address !== null && !hears(address)) deaf.push(text);
+    if (address !== null && !listensOn(address)) unbound.push(text);
   }
   // If the service also has a pooler or an application, clients may connect to that instead.
   const isAlone = server.context.service.resources.every(
     ({type}) => type === 'app.postgresql' || !['app', 'container'].includes(familyOf(type)),
   );
   const missed =
-    deaf.find((text) => listIn(setting).includes(text)) ??
-    (isAlone && deaf.length === wanted.length ? deaf[0] : undefined) ??
+    unbound.find((text) => listIn(setting).includes(text)) ??
+    (isAlone && unbound.length === wanted.length ? unbound[0] : undefined) ??
     (server.others.length > 0 && [...bound].every((one) => loopbacks.has(one))
       ? 'the network'
       : undefined);

@@ -31,7 +31,7 @@ const commands = settingsCommands([
 /** A reload reaches an open session within this time. */
 const reloadMs = 2_000;
 
-async function ask(server: Server, here: Postmaster): Promise<Settings> {
+async function querySettings(server: Server, here: Postmaster): Promise<Settings> {
   const [rows, inForce] = (await server.sql(here, commands)).split('\n');
   return JSON.parse(`{"rows": ${rows}, "inForce": ${inForce}}`) as Settings;
 }
@@ -46,22 +46,22 @@ export async function checkedSettings(
 ): Promise<{readonly settings: Settings; readonly fault: string | null}> {
   const own = settingsFile(server);
   if (await endStandIn(server)) reload(here);
-  let settings = await ask(server, here);
-  const isHeeded = (): boolean => unheeded(settings, own).length === 0;
+  let settings = await querySettings(server, here);
+  const isApplied = (): boolean => unheeded(settings, own).length === 0;
   let fault = loadingFault(settings, own);
-  if (!isHeeded() && (fault === null || (await beginStandIn(server, settings)))) {
+  if (!isApplied() && (fault === null || (await beginStandIn(server, settings)))) {
     server.heedCancel();
     reload(here);
     await server.until(reloadMs, async () => {
-      settings = await ask(server, here);
-      return isHeeded();
+      settings = await querySettings(server, here);
+      return isApplied();
     });
   }
   if (existsSync(standInFile(server)))
     fault ??=
       `${server.resource.configFile}, or a file that it includes, does not load, so PostgreSQL ` +
       `runs with the settings in ${standInFile(server)}: correct the line that its log names`;
-  if (!isHeeded()) fault ??= `a reload has not changed ${unheeded(settings, own).join(', ')}`;
+  if (!isApplied()) fault ??= `a reload has not changed ${unheeded(settings, own).join(', ')}`;
   return {settings, fault};
 }
 

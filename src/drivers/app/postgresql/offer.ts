@@ -162,11 +162,11 @@ export async function shortfall(server: Server, here: Postmaster): Promise<strin
   const role = resource.replicationUser;
   const hosts = [...resource.addresses].flat().concat(pair.own.addresses, primary.addresses);
   // pg_hba.conf is compared only within a site, because the other site has different clients.
-  const isNear = !isAcross(context.service, node, leader);
+  const isSameSite = !isAcross(context.service, node, leader);
   // With `hba_file` all nodes have the same file, which differs only while they are loading it.
   const mayDiffer = resource.carried?.hba === undefined;
   const fault =
-    (isNear && mayDiffer ? admissionFault(pair, {role, hosts}) : null) ??
+    (isSameSite && mayDiffer ? admissionFault(pair, {role, hosts}) : null) ??
     followerFault(pair, role) ??
     settingsFault(pair, (name) => found.settings.rows.some((row) => row.name === name));
   if (fault !== null) return fault;
@@ -181,7 +181,7 @@ export async function shortfall(server: Server, here: Postmaster): Promise<strin
     inserts: inserts[oid] ?? 0,
   }));
   for (const one of await needsOfDatabases(server, here, databases, isWary)) {
-    const why = await unmet(one, pair, found.folders);
+    const why = await unmetNeed(one, pair, found.folders);
     if (why !== null) return `the database ${one.name} ${why}`;
   }
   return null;
@@ -202,7 +202,7 @@ function offerIn(base64: string | null): Offer | null {
 /**
  * Returns what this host lacks for one database (a locale, library or collation version), or null.
  */
-async function unmet({needs}: Needing, pair: Pair, folders: readonly string[]) {
+async function unmetNeed({needs}: Needing, pair: Pair, folders: readonly string[]) {
   if (typeof needs === 'string')
     return `does not open there: install its locale, and restart PostgreSQL (${needs})`;
   const {libraries} = pair.primary;

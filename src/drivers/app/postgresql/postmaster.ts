@@ -40,7 +40,7 @@ export async function findPostmaster(server: Server): Promise<Postmaster | null>
   const [first = '', data, , port, folder = '', listens = '', , status = ''] = lines;
   if (!/^[1-9]\d{0,9}$/.test(first)) return null;
   const pid = Number(first);
-  if (!(await lives(pid))) return null;
+  if (!(await isAlive(pid))) return null;
   const words = (await system.processes.wordsOf(pid)) ?? [];
   if (!/(?:^|\/)post(?:gres|master)$/.test(words[0] ?? '')) return null;
   const named = words.includes('-D') ? (words[words.indexOf('-D') + 1] ?? '') : '';
@@ -52,7 +52,7 @@ export async function findPostmaster(server: Server): Promise<Postmaster | null>
   return {pid, port: Number(port), socket, address, isStopping, isOurs};
 }
 
-async function lives(pid: number): Promise<boolean> {
+async function isAlive(pid: number): Promise<boolean> {
   const facts = await system.processes.factsOf(pid);
   return facts !== null && exists(facts);
 }
@@ -87,7 +87,7 @@ export interface Recovery {
 
 /** Derives a standby's recovery state from its process titles, which are never translated. */
 export async function recoveryOf({pid}: Postmaster): Promise<Recovery> {
-  const titles = await titlesBelow(pid);
+  const titles = await childTitles(pid);
   const [startup] = titles.find(([, text]) => / startup\b/.test(text)) ?? [];
   const [restorer = null] = startup === undefined ? [] : await system.processes.childrenOf(startup);
   const receives = titles.some(([, text]) => / walreceiver\b/.test(text));
@@ -97,7 +97,7 @@ export async function recoveryOf({pid}: Postmaster): Promise<Recovery> {
   return {isWaiting, receives, restorer};
 }
 
-async function titlesBelow(pid: number): Promise<readonly (readonly [number, string])[]> {
+async function childTitles(pid: number): Promise<readonly (readonly [number, string])[]> {
   const titleOf = async (child: number) =>
     [child, (await system.processes.wordsOf(child))?.join(' ') ?? ''] as const;
   return Promise.all((await system.processes.childrenOf(pid)).map(titleOf));
@@ -110,7 +110,7 @@ async function titlesBelow(pid: number): Promise<readonly (readonly [number, str
 export async function halt(server: Server): Promise<void> {
   const found = await findPostmaster(server);
   server.isTouched = true;
-  if (found !== null) await end(server, found.pid);
+  if (found !== null) await terminate(server, found.pid);
   const left = await survivorsOf(server);
   if (left !== null) throw new Trouble('timed-out', left);
   server.memory.isPromoting = false;
@@ -122,7 +122,7 @@ export async function halt(server: Server): Promise<void> {
  * the whole stop timeout.
  */
 export async function survivorsOf({memory}: Server): Promise<string | null> {
-  const living = await Promise.all(memory.killed.map(lives));
+  const living = await Promise.all(memory.killed.map(isAlive));
   memory.killed = memory.killed.filter((_, at) => living[at]);
   if (memory.killed.length === 0) return null;
   return `PostgreSQL (process ${memory.killed.join(', ')}) hangs on its disk, and does not end`;
@@ -132,7 +132,7 @@ export async function survivorsOf({memory}: Server): Promise<string | null> {
  * Escalates from a fast shutdown (SIGINT) to an immediate one (SIGQUIT) and then to SIGKILL. It
  * starts with SIGQUIT if the server cannot commit, and with SIGKILL if the server hangs.
  */
-async function end(server: Server, pid: number): Promise<void> {
+async function terminate(server: Server, pid: number): Promise<void> {
   const steps = [
     ['INT', cleanStopMs],
     ['QUIT', quickStopMs],
@@ -146,13 +146,14 @@ async function end(server: Server, pid: number): Promise<void> {
     server.context.log(`sending SIG${signal} to PostgreSQL (process ${pid})`);
     // An error is ignored, because the process may just have exited. Only its absence matters.
     await server.run(['sh', '-c', `kill -s ${signal} ${pids.join(' ')}`]).catch(asTrouble);
-    const isOver = async () => !(await Promise.all(pids.map(lives))).includes(true);
+    const isOver = async () => !(await Promise.all(pids.map(isAlive))).includes(true);
     const dueMs = signal === 'INT' ? performance.now() + graceMs : Infinity;
     await server.until(
       Math.min(withinMs, server.restMs / 2),
       async () =>
         (await isOver()) ||
-        (performance.now() >= dueMs && (await hasDelivered(server, pid).catch(() => false))),
+        (performance.now() >= dueMs &&
+          (await hasSentShutdownCheckpoint(server, pid).catch(() => false))),
     );
     if (await isOver()) return;
   }
@@ -164,10 +165,10 @@ async function end(server: Server, pid: number): Promise<void> {
  * WAL sender is left. The server is then waiting only for the archiver or for other receivers, and
  * can be terminated. Its data stays cleanly shut down, and keeps the WAL that they lack.
  */
-async function hasDelivered(server: Server, pid: number): Promise<boolean> {
+async function hasSentShutdownCheckpoint(server: Server, pid: number): Promise<boolean> {
   const {state, checkpoint} = await readControl(server);
   if (!state.startsWith('shut down')) return false;
-  if (!(await titlesBelow(pid)).some(([, text]) => / walsender\b/.test(text))) return true;
+  if (!(await childTitles(pid)).some(([, text]) => / walsender\b/.test(text))) return true;
   const heir = server.context.roles?.heir;
   return heir !== undefined && (await server.look(heir)).position > checkpoint;
 }

@@ -39,7 +39,7 @@ import {watchPrimary} from './watch.ts';
  * How long a probe waits for a checkpoint or a standby. If that is not enough, the next one
  * continues.
  */
-const soonMs = 1_000;
+const briefWaitMs = 1_000;
 const checkpointMs = 3_600_000;
 const standby = answer('down', 'this copy is a standby');
 
@@ -47,7 +47,7 @@ const standby = answer('down', 'this copy is a standby');
 export async function probePrimary(server: Server): Promise<ProbeOutcome> {
   const {memory} = server;
   const {run} = memory;
-  const leading = server.apart(server.restMs);
+  const background = server.apart(server.restMs);
   const here = await findPostmaster(server);
   if (here === null) return answer('down', 'PostgreSQL does not run');
   if (!here.isOurs && (await isNewcomer(server))) return answer('unknown', foreignText, 'busy');
@@ -59,7 +59,7 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
   if (!here.isOurs) memory.hangUp();
   if (own instanceof Trouble || !own.writes) {
     if (await seemsStandby(server)) return standby;
-    if (own instanceof Trouble) return unseen(leading, here, own);
+    if (own instanceof Trouble) return probeWithoutStatus(background, here, own);
     return {...answer('unknown', 'its promotion has not ended', 'busy'), broken: true};
   }
   if (!here.isOurs || own.mark === null) {
@@ -68,22 +68,22 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
     return {...answer('up', 'this copy writes, but ha has not promoted it'), quorum: nobody};
   }
   const full = await fullDisk(server, own.segmentBytes);
-  if (!mayLead(server)) return answer('up', 'this copy writes');
+  if (!mayManageReplication(server)) return answer('up', 'this copy writes');
   const stall = stallIn(server, own);
-  const hasHeir = (): boolean => (run.told?.acks ?? 0) > 0;
-  if (full !== null && hasHeir() && run.hasAskedToMove !== true) {
+  const hasSyncStandby = (): boolean => (run.told?.acks ?? 0) > 0;
+  if (full !== null && hasSyncStandby() && run.hasAskedToMove !== true) {
     // The move is requested before the quorum is adjusted. If the full disk crashes the server now,
     // the standbys lose their connections, and they must not be dropped from the record for that.
     run.hasAskedToMove = true;
     if (overridden(own, awaitedIn(readSettings(server))) === null) return unfit(full);
   }
   run.hasAskedToMove = full !== null;
-  if (stall?.hasFailed === true) return useless(server, stall.why);
+  if (stall?.hasFailed === true) return cannotCommit(server, stall.why);
   memory.isUseless = false;
-  const found = await alone(server, () => lead(leading, here, own));
+  const found = await exclusively(server, () => manageReplication(background, here, own));
   const word = {quorum: run.told ?? nobody};
-  await tryFlush(leading, here, own);
-  if (full !== null && hasHeir()) return {...unfit(full), ...word};
+  await tryFlush(background, here, own);
+  if (full !== null && hasSyncStandby()) return {...unfit(full), ...word};
   if (found instanceof Trouble)
     return {...answer('up', found.message, found.code), ...word, impaired: true};
   const fault = full ?? stall?.why;
@@ -91,13 +91,13 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
 }
 
 /** Returns true if this node owns the service, and no action or other probe is changing it. */
-function mayLead({context: {roles}, node, memory}: Server): boolean {
+function mayManageReplication({context: {roles}, node, memory}: Server): boolean {
   const isOwner = roles?.primary === node || roles?.promoting === node;
   return isOwner && memory.actions === 0 && memory.run.isLeading !== true;
 }
 
 /** Runs `work` while other probes are kept from changing the primary's settings. */
-function alone<Value>(
+function exclusively<Value>(
   {memory: {run}}: Server,
   work: () => Promise<Value>,
 ): Promise<Value | Trouble> {
@@ -112,7 +112,7 @@ function alone<Value>(
  * Reports a primary that cannot commit. The service moves if a standby can take over, and otherwise
  * stays, with an alarm.
  */
-function useless({memory}: Server, why: string): ProbeOutcome {
+function cannotCommit({memory}: Server, why: string): ProbeOutcome {
   memory.isUseless = true;
   return unfit(why);
 }
@@ -122,13 +122,19 @@ function useless({memory}: Server, why: string): ProbeOutcome {
  * standbys are still adjusted. A server that does not respond at all is judged by the instance's
  * probe.
  */
-async function unseen(server: Server, here: Postmaster, trouble: Trouble): Promise<ProbeOutcome> {
+async function probeWithoutStatus(
+  server: Server,
+  here: Postmaster,
+  trouble: Trouble,
+): Promise<ProbeOutcome> {
   if (trouble.state === states.notNow && closureOf(server) === 'long')
-    return useless(server, trouble.message);
+    return cannotCommit(server, trouble.message);
   if (!isRefusal(trouble.state) || (await hasFile(server, 'standby.signal'))) throw trouble;
   const writes = answer('up', 'this copy writes, but does not admit ha', 'degraded');
-  if (!here.isOurs || !mayLead(server)) return writes;
-  await alone(server, async () => steer(server, here, await guessed(server)));
+  if (!here.isOurs || !mayManageReplication(server)) return writes;
+  await exclusively(server, async () =>
+    adjustSyncStandbys(server, here, await estimateStatus(server)),
+  );
   const {told} = server.memory.run;
   return {...writes, ...(told && {quorum: told})};
 }
@@ -137,7 +143,7 @@ async function unseen(server: Server, here: Postmaster, trouble: Trouble): Promi
  * Estimates the primary's status by querying its synchronous standbys. That is enough to stop
  * waiting for a standby that is gone, but it never adds a new one.
  */
-async function guessed(server: Server): Promise<Steered> {
+async function estimateStatus(server: Server): Promise<Steered> {
   const awaited = awaitedIn(readSettings(server));
   const living = awaited.copies.filter((node) => server.context.roles?.living.includes(node));
   const standbys = living.map(async (node) => {
@@ -159,7 +165,7 @@ const unfit = (detail: string): ProbeOutcome => ({
  * Moves `synchronous_standby_names` one step towards the desired quorum. Returns the quorum that is
  * now configured (`awaited`) and the desired one (`wanted`).
  */
-async function steer(
+async function adjustSyncStandbys(
   server: Server,
   here: Postmaster,
   first: Steered,
@@ -167,13 +173,13 @@ async function steer(
   const {context} = server;
   const {run} = server.memory;
   const before = awaitedIn(readSettings(server));
-  const wanted = wantedBy(server, first, before);
-  const isHeeded = overridden(first, before) === null;
-  const shown = isHeeded ? (run.shown ?? recorded(server, before)) : nobody;
+  const wanted = desiredQuorum(server, first, before);
+  const isApplied = overridden(first, before) === null;
+  const shown = isApplied ? (run.shown ?? recordedQuorum(server, before)) : nobody;
   const {awaited, ...known} = stepToward(wanted, {awaited: before, shown}, context.record);
   Object.assign(run, known, {position: first.position});
   run.proposedMs = isSameQuorum(awaited, wanted) ? null : (run.proposedMs ?? performance.now());
-  if (!isHeeded || before.acks === 0) run.barrier = null;
+  if (!isApplied || before.acks === 0) run.barrier = null;
   for (const node of before.copies.filter((one) => !awaited.copies.includes(one))) {
     const pace = run.paces?.get(node);
     if (pace !== undefined) run.paces!.set(node, withLoss(pace, performance.now()));
@@ -181,7 +187,7 @@ async function steer(
   // A node that was shut down or powered off returns by booting, which does not count as flapping.
   for (const node of context.roles?.out ?? []) run.paces?.delete(node);
   // The marker must be on disk BEFORE the primary acknowledges a commit that no standby has.
-  if (awaited.acks === 0 || !isHeeded) await changeMark(server, first, {isAlone: true});
+  if (awaited.acks === 0 || !isApplied) await changeMark(server, first, {isAlone: true});
   if (writeSettings(server, {awaited}) || first.names !== namesOf(awaited)) reload(here);
   return {awaited, wanted};
 }
@@ -190,29 +196,29 @@ async function steer(
  * Performs the primary's periodic duties, and returns a description of its replication. It adjusts
  * the synchronous standbys, and maintains the replication role, the slots and the archive.
  */
-async function lead(server: Server, here: Postmaster, first: Look): Promise<string> {
+async function manageReplication(server: Server, here: Postmaster, first: Look): Promise<string> {
   const {others, context} = server;
   const {run} = server.memory;
   const told = run.told;
   watchPrimary(server, here);
-  const {awaited, wanted} = await steer(server, here, first);
+  const {awaited, wanted} = await adjustSyncStandbys(server, here, first);
   const dead = (context.roles?.out ?? []).filter((node) => standbyOf(first, node) !== undefined);
   if (dead.length > 0) await server.sql(here, dead.map(disconnect));
   let own = first;
   const isLoaded = (): boolean => own.names === namesOf(awaited);
   if (!isLoaded())
-    await server.until(soonMs, async () => ((own = await server.look(here)), isLoaded()));
-  const isServed = isSameQuorum(awaited, wanted) && isCovered(own, awaited);
-  if (isServed) await share(server, here, own, awaited);
+    await server.until(briefWaitMs, async () => ((own = await server.look(here)), isLoaded()));
+  const isQuorumActive = isSameQuorum(awaited, wanted) && isCovered(own, awaited);
+  if (isQuorumActive) await confirmQuorum(server, here, own, awaited);
   // pg_rewind needs a checkpoint on the new timeline. It is postponed while commits are blocked,
   // because it would delay the change of settings that releases them.
-  if ((isServed || awaited.acks === 0) && own.checkpointTimeline !== own.timeline)
+  if ((isQuorumActive || awaited.acks === 0) && own.checkpointTimeline !== own.timeline)
     run.checkpoint ??= run.barrier ?? checkpoint(server, here);
   await keepRole(server, here, own);
   // Commits are blocked until this report is in the record, so the upkeep is left to the next
   // probe.
-  const isNews = told === undefined || !isSameQuorum(told, run.told!);
-  if (isNews && !isSameQuorum(awaited, wanted)) return 'commits wait for a new record';
+  const isNewReport = told === undefined || !isSameQuorum(told, run.told!);
+  if (isNewReport && !isSameQuorum(awaited, wanted)) return 'commits wait for a new record';
   // An unchanged status needs no upkeep, except that the archiver progresses without changing it.
   if (own !== run.tended || archiveSlot in own.slots) await keepPrimary(server, here, own);
   run.tended = own;
@@ -231,7 +237,7 @@ async function lead(server: Server, here: Postmaster, first: Look): Promise<stri
 }
 
 /** Returns the quorum that commits should wait for, leaving out stuck and flapping standbys. */
-function wantedBy(server: Server, own: Steered, awaited: Quorum): Quorum {
+function desiredQuorum(server: Server, own: Steered, awaited: Quorum): Quorum {
   const {service, roles} = server.context;
   // peer 0.4: a peer may run 0.3, which takes over only if every standby has every commit.
   const isMixed = roles?.isMixed === true;
@@ -259,7 +265,7 @@ function wantedBy(server: Server, own: Steered, awaited: Quorum): Quorum {
  * Returns the quorum that the record guarantees, which is the starting point for a new daemon or a
  * new primary. It is empty if the record is another primary's, or if `awaited` does not imply it.
  */
-function recorded({context, node}: Server, awaited: Quorum): Quorum {
+function recordedQuorum({context, node}: Server, awaited: Quorum): Quorum {
   const record = context.roles?.record;
   if (record?.writer !== node || !implies(awaited, record)) return nobody;
   return {copies: record.copies, acks: record.acks};
@@ -279,13 +285,18 @@ function disconnect(node: string): string {
  * for the record. The quorum has every commit once its standbys have received all WAL that was
  * written before commits began to wait for them.
  */
-async function share(server: Server, here: Postmaster, own: Look, awaited: Quorum): Promise<void> {
+async function confirmQuorum(
+  server: Server,
+  here: Postmaster,
+  own: Look,
+  awaited: Quorum,
+): Promise<void> {
   const {run} = server.memory;
   const shown = run.shown ?? nobody;
   if (!implies(shown, awaited)) {
     if (shown.acks === 0 && !(await passBarrier(server, here))) return;
     let end: number | undefined;
-    const hasAll = await server.until(soonMs, async () => {
+    const hasAll = await server.until(briefWaitMs, async () => {
       const now = await server.look(here);
       return isCovered(now, awaited, (end ??= now.position));
     });
@@ -304,7 +315,7 @@ async function share(server: Server, here: Postmaster, own: Look, awaited: Quoru
 async function passBarrier(server: Server, here: Postmaster): Promise<boolean> {
   const {run} = server.memory;
   run.barrier ??= checkpoint(server, here);
-  const isPassed = await Deadline.in(soonMs).race(run.barrier, null);
+  const isPassed = await Deadline.in(briefWaitMs).race(run.barrier, null);
   if (isPassed === false) run.barrier = null;
   return isPassed === true;
 }

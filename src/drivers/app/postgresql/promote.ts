@@ -27,7 +27,7 @@ import {shortFiles} from './timelines.ts';
 /** The longest time for which the checkpoint before a shutdown may delay it. */
 const checkpointMs = 10_000;
 /** A promotion that takes longer than this may be blocked by something. */
-const usualMs = 250;
+const normalPromotionMs = 250;
 /**
  * Terminates the active sessions if they are blocking WAL replay. Replay would otherwise wait for
  * as long as the user's settings allow, which may be forever.
@@ -60,7 +60,7 @@ export async function promote(server: Server): Promise<string> {
     throw new Trouble(doubt.code, doubt.detail);
   }
   const gone: readonly string[] = [...(context.gone ?? []), ...(context.roles?.out ?? [])];
-  const goesOn = here === null && keepsTimeline(candidate, isForced && gone.length > 0);
+  const staysOnTimeline = here === null && keepsTimeline(candidate, isForced && gone.length > 0);
   // A restart in place can happen while the record is changing, and then no record is passed. In
   // that case commits wait for all standbys, until the next probe relaxes the quorum.
   const awaited = context.record ?? allOf(server.others);
@@ -68,12 +68,12 @@ export async function promote(server: Server): Promise<string> {
   memory.resting = memory.mending = null;
   await writeMark(server, {
     epoch: Math.max(1, context.epoch),
-    timeline: own.mark?.timeline || (goesOn ? 0 : own.timeline + 1),
+    timeline: own.mark?.timeline || (staysOnTimeline ? 0 : own.timeline + 1),
     isAlone: awaited.acks === 0 || own.mark?.isAlone === true,
     isForced: isForced || own.mark?.isForced === true,
   });
-  writeSettings(server, {awaited, ...(!goesOn && {isPromoting: true})});
-  if (goesOn) await goOn(server);
+  writeSettings(server, {awaited, ...(!staysOnTimeline && {isPromoting: true})});
+  if (staysOnTimeline) await restartAsPrimary(server);
   else await endRecovery(server, here ?? (await launch(server)), own);
   if (isOpen(own) && own.isRaised && gone.length === 0) {
     // A limit that was raised for the standby can only be lowered by a restart as the primary. A
@@ -85,17 +85,17 @@ export async function promote(server: Server): Promise<string> {
 }
 
 /** Starts a cleanly shut down primary as the primary again, without recovery or a new timeline. */
-async function goOn(server: Server): Promise<void> {
+async function restartAsPrimary(server: Server): Promise<void> {
   const signals = ['standby', 'recovery'].map((one) => `${server.resource.data}/${one}.signal`);
   await server.run(['rm', '-f', ...signals], {action: 'start'});
-  await keepWal(server, await launch(server));
+  await createPeerSlots(server, await launch(server));
 }
 
 /**
  * Creates the slots that retain the WAL which the other replicas need. A failure is ignored,
  * because each standby also creates its own slot.
  */
-async function keepWal(server: Server, here: Postmaster): Promise<void> {
+async function createPeerSlots(server: Server, here: Postmaster): Promise<void> {
   await server.sql(here, renewSlots(server.others)).catch(asTrouble);
 }
 
@@ -108,18 +108,21 @@ async function endRecovery(server: Server, first: Postmaster, own: Copy): Promis
   reload(here);
   // If the server accepts connections, the slots are created BEFORE the promotion, because the
   // promotion's checkpoint removes WAL.
-  const [short] = await Promise.all([shortFiles(server), isOpen(own) && keepWal(server, here)]);
+  const [short] = await Promise.all([
+    shortFiles(server),
+    isOpen(own) && createPeerSlots(server, here),
+  ]);
   if (short.length > 0) {
     await halt(server);
     here = await launch(server);
   }
-  if (!(await promoted(server, here))) {
+  if (!(await requestPromotion(server, here))) {
     server.context.log('restore_command hangs, so the promotion goes on without the archive');
     await halt(server);
     here = await launch(server, [withoutArchive]);
-    await promoted(server, here);
+    await requestPromotion(server, here);
   }
-  if (!isOpen(own)) await keepWal(server, here);
+  if (!isOpen(own)) await createPeerSlots(server, here);
 }
 
 /**
@@ -127,20 +130,20 @@ async function endRecovery(server: Server, first: Postmaster, own: Copy): Promis
  * request also ends a paused or delayed replay. This polls instead of waiting in an SQL statement,
  * because replay could in turn be waiting for that statement.
  */
-async function promoted(server: Server, here: Postmaster): Promise<boolean> {
+async function requestPromotion(server: Server, here: Postmaster): Promise<boolean> {
   const {memory, resource} = server;
   const isRecovering = (): Promise<boolean> => hasFile(server, 'standby.signal');
   memory.isPromoting = true;
-  const order = ['sh', '-c', ': >"$1/promote" && kill -s USR1 "$2"', 'sh'];
+  const request = ['sh', '-c', ': >"$1/promote" && kill -s USR1 "$2"', 'sh'];
   if (await isRecovering())
-    await server.run([...order, resource.data, `${here.pid}`], {action: 'start'});
+    await server.run([...request, resource.data, `${here.pid}`], {action: 'start'});
   const [sinceMs, isStuck] = [performance.now(), restoreWatch(server)];
   let hangs = false;
   const hasEnded = await server.until(Infinity, async () => {
     if ((await findPostmaster(server)) === null)
       throw new Trouble('exited', `PostgreSQL has ended in its promotion; see ${resource.logFile}`);
-    if (!(await isRecovering())) return writes(server, here);
-    if (performance.now() - sinceMs < usualMs) return false;
+    if (!(await isRecovering())) return acceptsWrites(server, here);
+    if (performance.now() - sinceMs < normalPromotionMs) return false;
     await server.sql(here, [endReaders, endSlotSync]).catch(asTrouble);
     return (hangs = isStuck((await recoveryOf(here)).restorer));
   });
@@ -150,7 +153,7 @@ async function promoted(server: Server, here: Postmaster): Promise<boolean> {
 }
 
 /** Returns true if the server responds and has left recovery. */
-async function writes(server: Server, here: Postmaster): Promise<boolean> {
+async function acceptsWrites(server: Server, here: Postmaster): Promise<boolean> {
   const answer = await server
     .sql(here, ['select 1 where not pg_is_in_recovery()'])
     .catch(asTrouble);

@@ -55,7 +55,7 @@ export class Route {
     const hosts = this.#hosts().toSorted(
       (one, other) => Number(other === this.#proved) - Number(one === this.#proved),
     );
-    const calls = new Calls(hosts, place.port, signal);
+    const calls = new Dialer(hosts, place.port, signal);
     const errors: unknown[] = [];
     let found: Session | undefined;
     for (const host of hosts) {
@@ -66,16 +66,16 @@ export class Route {
         if (hosts.length === 1 || (await this.#admitsCopy({...place, host}, signal))) break;
       } catch (error) {
         errors.push(error);
-        if (signal.aborted || !mayDiffer(stateOf(error))) break;
+        if (signal.aborted || !mayWorkElsewhere(stateOf(error))) break;
       }
     }
     calls.end();
     if (found !== undefined) return found;
     // If an address has worked before, its error is reported. A rejection on a network that has
     // never worked says nothing about it.
-    const told = errors.filter((one) => stateOf(one) !== null);
-    const final = told.find((one) => !mayDiffer(stateOf(one)));
-    throw final ?? (hosts[0] === this.#proved ? errors[0] : (told[0] ?? errors[0]));
+    const serverErrors = errors.filter((one) => stateOf(one) !== null);
+    const final = serverErrors.find((one) => !mayWorkElsewhere(stateOf(one)));
+    throw final ?? (hosts[0] === this.#proved ? errors[0] : (serverErrors[0] ?? errors[0]));
   }
 
   async #logIn(place: Remote, kind: Kind, signal: AbortSignal, call: Promise<Socket>) {
@@ -96,7 +96,7 @@ export class Route {
     try {
       (await Session.open(place, 'physical', signal)).close();
     } catch (error) {
-      return signal.aborted || !mayDiffer(stateOf(error));
+      return signal.aborted || !mayWorkElsewhere(stateOf(error));
     }
     [this.#proved, this.#isDoubted] = [place.host, false];
     return true;
@@ -104,14 +104,14 @@ export class Route {
 }
 
 /** Returns true if the same login might succeed at another address of the same server. */
-const mayDiffer = (state: string | null): boolean =>
+const mayWorkElsewhere = (state: string | null): boolean =>
   state === null || (isRefusal(state) && state !== states.tooMany);
 
 /**
  * Dials a node's addresses with overlapping attempts, so that a node that is powered off does not
  * cost one timeout per address.
  */
-class Calls {
+class Dialer {
   readonly #port: number;
   readonly #signal: AbortSignal;
   readonly #enough = new AbortController();

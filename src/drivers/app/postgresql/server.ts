@@ -56,13 +56,14 @@ interface LocalTarget {
   readonly database?: string;
 }
 
-interface How extends Pick<Call, 'input' | 'hidden' | 'before' | 'environment'> {
+interface RunOptions extends Pick<Call, 'input' | 'hidden' | 'before' | 'environment'> {
   /** Set for a call that is part of a start or a stop, so that it is logged and recorded. */
   readonly action?: 'start' | 'stop';
   readonly withinMs?: number;
 }
 
-type Asking = Omit<How, 'input'> & Partial<Pick<Question, 'kind' | 'isFresh' | 'isLong'>>;
+type QueryOptions = Omit<RunOptions, 'input'> &
+  Partial<Pick<Question, 'kind' | 'isFresh' | 'isLong'>>;
 
 /** The default timeout of a query. A server that takes longer counts as unresponsive. */
 export const answerMs = 4_000;
@@ -179,12 +180,15 @@ export class Server implements Site {
   }
 
   /** Runs one of PostgreSQL's programs, and returns its standard output. */
-  program(name: string, words: readonly string[], how: How = {}): Promise<string> {
+  program(name: string, words: readonly string[], how: RunOptions = {}): Promise<string> {
     return this.run([`${this.resource.programs}/${name}`, ...words], how);
   }
 
   /** Runs a command as the database user, and returns its standard output. Throws if it fails. */
-  async run(argv: readonly string[], {withinMs = Infinity, ...how}: How = {}): Promise<string> {
+  async run(
+    argv: readonly string[],
+    {withinMs = Infinity, ...how}: RunOptions = {},
+  ): Promise<string> {
     const {host, resource} = this;
     const before = await this.asUser();
     const step = stepOf({host, resource, context: this.context}, withinMs);
@@ -201,7 +205,7 @@ export class Server implements Site {
    * Runs SQL commands, and returns one line per row, with `|` between the values. Connections are
    * reused, so the effect of a reload becomes visible only after a moment.
    */
-  async sql(target: Target, commands: readonly string[], how: Asking = {}): Promise<string> {
+  async sql(target: Target, commands: readonly string[], how: QueryOptions = {}): Promise<string> {
     const {withinMs = answerMs, hidden = [], kind, isFresh, isLong = withinMs > answerMs} = how;
     const hide = (text: string): string =>
       printable(
@@ -213,9 +217,9 @@ export class Server implements Site {
     const where = `PostgreSQL${typeof target === 'string' ? ` on ${target}` : ''}`;
     const troubleOf = (error: Error): Trouble => {
       const state = stateOf(error);
-      const isMendable = typeof target !== 'string' && isRefusal(state);
-      const remedy = isMendable ? `; ${remedyFor(state!, this.resource.user)}` : '';
-      const text = `${where}${isMendable ? ' does not admit ha' : ''}: ${hide(error.message)}`;
+      const hasRemedy = typeof target !== 'string' && isRefusal(state);
+      const remedy = hasRemedy ? `; ${remedyFor(state!, this.resource.user)}` : '';
+      const text = `${where}${hasRemedy ? ' does not admit ha' : ''}: ${hide(error.message)}`;
       return new Trouble(codeFor(error), text + remedy, state);
     };
     const end = new AbortController();
@@ -224,8 +228,8 @@ export class Server implements Site {
     const asked = this.#sessionsTo(target).ask(question).catch(troubleOf);
     const answer = await deadline.race(asked, null, this.context.signal);
     if (typeof answer === 'string') return answer;
-    const isBarred = typeof target === 'string' && answer?.state === states.notAdmitted;
-    if (isBarred && (await this.#findsIdentity())) return this.sql(target, commands, how);
+    const isRejected = typeof target === 'string' && answer?.state === states.notAdmitted;
+    if (isRejected && (await this.#findsIdentity())) return this.sql(target, commands, how);
     if (answer !== null) throw answer;
     end.abort();
     this.heedCancel();
@@ -293,7 +297,7 @@ export class Server implements Site {
             node: this.#routeKey(target),
             route: this.routeTo(target),
             port,
-            password: () => passedPassword(this.folder),
+            password: () => readPgpass(this.folder),
             identity: () => this.memory.identity,
           }
         : {user, path: `${target.socket}/.s.PGSQL.${target.port}`};
@@ -325,7 +329,7 @@ function codeFor(error: Error): OutcomeCode {
  * Reads the replication password from the `pgpass` file that PostgreSQL's programs also use. That
  * file is on a memory file system, so a synchronous read cannot block.
  */
-function passedPassword(folder: string): string {
+function readPgpass(folder: string): string {
   const [, text = ''] = /^(?:\*:){4}(.*)/.exec(readFileSync(`${folder}/pgpass`, 'utf8')) ?? [];
   return text.replaceAll(/\\(.)/g, '$1');
 }

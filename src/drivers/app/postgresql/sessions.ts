@@ -62,7 +62,7 @@ export class Sessions {
     const answers: string[] = [];
     // Such a session is not reused, because the next query must not inherit a setting or a
     // transaction.
-    const isSpoilt = commands.some((one) => /^\s*(?:set|begin)\b/i.test(one));
+    const changesSession = commands.some((one) => /^\s*(?:set|begin)\b/i.test(one));
     try {
       for (const command of commands) answers.push(await session.ask(command, signal));
     } catch (error) {
@@ -74,7 +74,7 @@ export class Sessions {
       if (kept === undefined || answers.length > 0 || signal.aborted) throw error;
       return await this.#askNow(question);
     } finally {
-      if (isSpoilt) session.close();
+      if (changesSession) session.close();
       this.#keep(session);
     }
     return answers.join('');
@@ -113,9 +113,9 @@ export class Sessions {
     this.#free = [...this.#free, session].filter((one) => one.isOpen);
     if (this.#free.length <= freeMax) return;
     // The connection that is closed is a duplicate, so that one of each kind remains.
-    const isTwin = (one: Session, at: number): boolean =>
+    const isDuplicate = (one: Session, at: number): boolean =>
       this.#free.findLastIndex(({kind}) => kind === one.kind) > at;
-    this.#free.find(isTwin)!.close();
+    this.#free.find(isDuplicate)!.close();
   }
 
   /**

@@ -42,10 +42,10 @@ const namesMax = 5;
 /**
  * The prefix of the placeholder slots. The double underscore sets them apart from the nodes' slots.
  */
-const keeperPrefix = 'ha__kept_';
-const isKeeper = ({name}: Slot): boolean => name.startsWith(keeperPrefix);
-const keeperOf = ({name}: Slot): string =>
-  keeperPrefix + createHash('sha256').update(name).digest('hex').slice(0, 16);
+const placeholderPrefix = 'ha__kept_';
+const isPlaceholder = ({name}: Slot): boolean => name.startsWith(placeholderPrefix);
+const placeholderOf = ({name}: Slot): string =>
+  placeholderPrefix + createHash('sha256').update(name).digest('hex').slice(0, 16);
 
 /** Returns the local synchronized copy of a slot, if there is a usable one. */
 const copyOf = ({name}: Slot, own: readonly Slot[]): Slot | undefined =>
@@ -64,15 +64,15 @@ export async function makeWayForCopies(
   own: readonly Slot[],
   wanted: readonly Slot[],
 ): Promise<void> {
-  const awaited = wanted.filter((one) => one.isLasting && !copyOf(one, own)).map(keeperOf);
+  const awaited = wanted.filter((one) => one.isLasting && !copyOf(one, own)).map(placeholderOf);
   const isWanted = ({name}: Slot): boolean => wanted.some((one) => one.name === name);
   const stale = own.filter((one) => one.failsOver && !one.isSynced && isWanted(one));
   for (const one of stale.filter(({isLasting}) => isLasting)) {
-    const keep = `select pg_copy_logical_replication_slot('${one.name}', '${keeperOf(one)}')`;
+    const keep = `select pg_copy_logical_replication_slot('${one.name}', '${placeholderOf(one)}')`;
     // If this fails, the synchronized copy merely arrives later, and until then a switchover warns.
     await server.sql(here, [keep]).catch(asTrouble);
   }
-  const done = own.filter((one) => isKeeper(one) && !awaited.includes(one.name));
+  const done = own.filter((one) => isPlaceholder(one) && !awaited.includes(one.name));
   const names = [...stale, ...done].map(({name}) => name);
   await dropSlots(server, here, names);
 }
@@ -87,17 +87,17 @@ export async function lostSlots(
   {major}: Look,
 ): Promise<string | null> {
   const all = await slotsOn(server, server.leader!);
-  const wanted = all.filter((one) => one.isLasting && !isKeeper(one));
+  const wanted = all.filter((one) => one.isLasting && !isPlaceholder(one));
   const copied = wanted.filter(({failsOver}) => failsOver);
   let own: readonly Slot[] = [];
-  const isLevel = async (): Promise<boolean> => {
+  const hasCaughtUp = async (): Promise<boolean> => {
     own = await slotsOn(server, here);
     return copied.every((one) => (copyOf(one, own)?.confirmed ?? -1) >= (one.confirmed ?? 0));
   };
-  if (copied.length > 0 && !(await isLevel()) && server.context.isForMove === true) {
+  if (copied.length > 0 && !(await hasCaughtUp()) && server.context.isForMove === true) {
     // The reload wakes the slot sync worker, which otherwise sleeps for up to 30 s.
     reload(here);
-    await server.until(copiesMs, isLevel);
+    await server.until(copiesMs, hasCaughtUp);
   }
   const lost = wanted.filter((one) => !copied.includes(one) || !copyOf(one, own));
   if (lost.length === 0) return null;

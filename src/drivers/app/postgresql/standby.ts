@@ -27,9 +27,9 @@ import {logOf} from './surroundings.ts';
 import {keepStandby, noteSenderTimeout} from './upkeep.ts';
 
 /** How long a check waits for a promotion, for a connection, or for the last bytes of WAL. */
-const soonMs = 1_000;
+const briefWaitMs = 1_000;
 /** How long a former primary may take to come back as a standby. */
-const returnsMs = 15_000;
+const rejoinMs = 15_000;
 /** A standby that can reach the primary but does not advance for this long counts as damaged. */
 const stuckMs = 60_000;
 
@@ -55,10 +55,10 @@ async function follow(server: Server, here: Postmaster, own: Copy): Promise<void
   const leader = server.leader!;
   // If the password cannot be read, the `pgpass` file that was written earlier may still work.
   await passPassword(server).catch(asTrouble);
-  const primary = await lookUntil(server, ({writes}) => writes);
+  const primary = await pollPrimary(server, ({writes}) => writes);
   if (!primary.writes || strangeness(own, primary, leader) !== null) return;
   server.heedCancel();
-  memory.mending = mendingFor(own, primary) ?? whenStuck(server, own, primary);
+  memory.mending = mendingFor(own, primary) ?? repairIfStuck(server, own, primary);
   if (memory.mending !== null) return;
   if (own.mark !== null) await removeMark(server);
   const hasSlot = typeof primary.slots[slotOf(node)] === 'number';
@@ -67,23 +67,23 @@ async function follow(server: Server, here: Postmaster, own: Copy): Promise<void
   const via = await streamAddress(server, own, primary);
   const isNew = writeSettings(server, {awaited: allOf(server.others), follows: leader, via});
   if (isNew || !own.receives) reload(here);
-  await measure(
+  await measureLag(
     server,
     own,
-    isNew ? await lookUntil(server, (one) => streamsTo(one, node)) : primary,
+    isNew ? await pollPrimary(server, (one) => streamsTo(one, node)) : primary,
   );
   if (isOpen(own)) await keepStandby(server, here, own, primary);
 }
 
 /** Polls the primary until `isWanted` is true or the time is up, and returns its last status. */
-async function lookUntil(server: Server, isWanted: (look: Look) => boolean): Promise<Look> {
+async function pollPrimary(server: Server, isWanted: (look: Look) => boolean): Promise<Look> {
   let look: Look | undefined;
-  await server.until(soonMs, async () => isWanted((look = await server.look(server.leader!))));
+  await server.until(briefWaitMs, async () => isWanted((look = await server.look(server.leader!))));
   return look!;
 }
 
 /** Asks for a new clone if the standby has been behind without advancing for `stuckMs`. */
-function whenStuck({memory: {run}}: Server, own: Copy, primary: Look): Mending | null {
+function repairIfStuck({memory: {run}}: Server, own: Copy, primary: Look): Mending | null {
   const {position} = own;
   if (own.isPaused || !own.hasAsked || position >= primary.position) run.stuck = null;
   else if (run.stuck?.position !== position) run.stuck = {position, sinceMs: performance.now()};
@@ -95,14 +95,15 @@ function whenStuck({memory: {run}}: Server, own: Copy, primary: Look): Mending |
  * Records the replication lag. Returns true if this standby has caught up and is synchronous. A
  * standby that is configured as asynchronous only needs to have caught up.
  */
-async function measure(server: Server, own: Copy, primary: Look): Promise<boolean> {
+async function measureLag(server: Server, own: Copy, primary: Look): Promise<boolean> {
   const {memory, node} = server;
   const isAwaitable = server.mayAwait(server.leader!);
   const follows = (look: Look, position = 0): boolean =>
     isAwaitable ? isInStep(look, node, position) : streamsTo(look, node, position);
   // The primary keeps writing, so the test is whether the standby soon reaches this position.
   const hasAll = (look: Look): boolean => look.writes && follows(look, primary.position);
-  const isWhole = hasAll(primary) || (follows(primary) && hasAll(await lookUntil(server, hasAll)));
+  const isWhole =
+    hasAll(primary) || (follows(primary) && hasAll(await pollPrimary(server, hasAll)));
   server.heedCancel();
   const position = standbyOf(primary, node)?.position ?? own.position;
   memory.run.lagBytes = isWhole ? 0 : Math.max(0, primary.position - position);
@@ -118,12 +119,16 @@ export async function readiness(server: Server): Promise<Readiness> {
   const here = await findPostmaster(server);
   if (here === null && !rests(server)) {
     await admit(server);
-    return {...unknown('PostgreSQL does not run there yet'), bars: true, ...(await ended(server))};
+    return {
+      ...unknown('PostgreSQL does not run there yet'),
+      bars: true,
+      ...(await scoreAfterShutdown(server)),
+    };
   }
   if (here?.isOurs === false) return {...notReady(foreignText), bars: true};
   if (here !== null && server.leader !== null)
-    return besidePrimary(server.apart(server.restMs), here);
-  const candidate = await compared(server, here);
+    return readinessWithPrimary(server.apart(server.restMs), here);
+  const candidate = await collectCandidate(server, here);
   const {own, record} = candidate;
   const doubt = own.writes ? null : doubtAbout(candidate);
   const grows = own.isSettled ? mayStillGrow(server, candidate) : !own.writes;
@@ -139,14 +144,14 @@ export async function readiness(server: Server): Promise<Readiness> {
   // There is no primary to compare with now, so the last warning is repeated. Another standby may
   // be able to serve more of the clients.
   const warning = own.mark === null && !grows ? server.memory.warning : null;
-  return {...((await unfitness(server, own)) ?? warning ?? found), ...measured};
+  return {...((await localObstacle(server, own)) ?? warning ?? found), ...measured};
 }
 
 /**
  * Returns the score of the last primary after a clean shutdown. Its final WAL position is read from
  * its files, because the standbys cannot query a server that is stopped.
  */
-async function ended(server: Server): Promise<Pick<Readiness, 'score'>> {
+async function scoreAfterShutdown(server: Server): Promise<Pick<Readiness, 'score'>> {
   if (server.leader !== null || server.context.roles?.record?.writer !== server.node) return {};
   const {isClean, position} = await storedCopy(server);
   return isClean ? {score: position} : {};
@@ -156,9 +161,9 @@ async function ended(server: Server): Promise<Pick<Readiness, 'score'>> {
  * Collects the status of all replicas. In a switchover to an asynchronous site, the former primary
  * may be the only one that can show that nothing is lost, so this waits for it to return.
  */
-async function compared(server: Server, here: Postmaster | null): Promise<Candidate> {
+async function collectCandidate(server: Server, here: Postmaster | null): Promise<Candidate> {
   let candidate: Candidate | undefined;
-  await server.until(Math.min(returnsMs, server.restMs / 2), async () => {
+  await server.until(Math.min(rejoinMs, server.restMs / 2), async () => {
     candidate = await candidateOf(server, here);
     const writer = candidate.record?.writer;
     if (writer === undefined || server.mayAwait(writer)) return true;
@@ -179,7 +184,7 @@ function mayStillGrow(server: Server, {node, own, others, record}: Candidate): b
 }
 
 /** Returns "not ready" if the disk is full or read-only, or if replay is paused. */
-async function unfitness(server: Server, own: Copy): Promise<Readiness | null> {
+async function localObstacle(server: Server, own: Copy): Promise<Readiness | null> {
   const full = await fullDisk(server, own.segmentBytes);
   if (full !== null) return notReady(full);
   if (!own.isPaused) return null;
@@ -191,7 +196,7 @@ async function unfitness(server: Server, own: Copy): Promise<Readiness | null> {
 }
 
 /** Checks the readiness of a standby while another node is the primary. */
-async function besidePrimary(server: Server, here: Postmaster): Promise<Readiness> {
+async function readinessWithPrimary(server: Server, here: Postmaster): Promise<Readiness> {
   const leader = server.leader!;
   await server.memory.run.following;
   const own = await ownCopy(server, here, ownLook);
@@ -200,12 +205,12 @@ async function besidePrimary(server: Server, here: Postmaster): Promise<Readines
     // If the failed connection makes this standby miss commits, the primary reports that.
     return unknown(whyUncompared(server, primary));
   }
-  const strange = strangeness(own, primary, leader);
-  if (strange !== null) return notReady(`its copy ${strange}`);
+  const mismatch = strangeness(own, primary, leader);
+  if (mismatch !== null) return notReady(`its copy ${mismatch}`);
   const mending = mendingFor(own, primary);
   if (mending !== null) return notReady(mending.why);
-  const isWhole = await measure(server, own, primary);
-  const unfit = await unfitness(server, own);
+  const isWhole = await measureLag(server, own, primary);
+  const unfit = await localObstacle(server, own);
   if (unfit !== null) return unfit;
   const bytes = isWhole ? 0 : (server.memory.run.lagBytes ?? 0);
   const copy = {writer: leader, isWhole: true, lacks: {bytes}};
@@ -213,12 +218,12 @@ async function besidePrimary(server: Server, here: Postmaster): Promise<Readines
     // A faulty settings file may have kept the server from loading its new `primary_conninfo`.
     const checked = await checkedSettings(server, here).catch(asTrouble);
     const fault = checked instanceof Trouble ? null : checked.fault;
-    return copyReadiness(copy, 'cut', {why: fault ?? (await whyCut(server))});
+    return copyReadiness(copy, 'cut', {why: fault ?? (await whyNotStreaming(server))});
   }
   if (bytes > 0) return copyReadiness(copy, 'flowing');
   if (!isWhole)
     return {word: 'behind', detail: `commits on ${leader} do not wait for its copy yet`, copy};
-  const hindrance = await forClients(server, here).catch(asTrouble);
+  const hindrance = await clientObstacle(server, here).catch(asTrouble);
   if (hindrance instanceof Trouble)
     return {...unknown(`it is not known whom it would serve: ${hindrance.message}`), copy};
   if (hindrance !== null) return {...hindrance, copy};
@@ -240,7 +245,7 @@ function whyUncompared({leader, resource}: Server, {state, message}: Trouble): s
 }
 
 /** Returns the reason why the standby is not streaming, which only its log reveals. */
-async function whyCut(server: Server): Promise<string> {
+async function whyNotStreaming(server: Server): Promise<string> {
   const logFile = await logOf(server);
   const error = streamErrorIn(await server.run(['tail', '-n', '30', logFile]).catch(() => ''));
   return error === null ? `see ${logFile}` : printable(error, 300);
@@ -252,7 +257,7 @@ async function whyCut(server: Server): Promise<string> {
  * otherwise only a warning. A failover to this node remains possible, and read-only clients stay
  * here.
  */
-async function forClients(server: Server, here: Postmaster): Promise<Readiness | null> {
+async function clientObstacle(server: Server, here: Postmaster): Promise<Readiness | null> {
   const lack = await shortfall(server, here);
   const found = lack === null ? await slowReplay(server, here) : notReady(lack);
   const warning = found?.word === 'not-ready' ? {...found, isMendedByMove: true as const} : null;

@@ -35,7 +35,7 @@ import {connectionTo} from './rules/settings.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 import {endUnusedServer, isUnusedServer, prepareNode} from './unused.ts';
 
-const outgrown: Mending = {way: 'keep', why: 'the primary has a newer major version'};
+const upgradeRepair: Mending = {way: 'keep', why: 'the primary has a newer major version'};
 const logged = {action: 'start'} as const;
 /** A promotion that is in progress usually finishes within this time. */
 const promotionMs = 1_000;
@@ -54,9 +54,9 @@ export async function startInstance(server: Server): Promise<string> {
   server.isTouched = true;
   const isUnused = (await prepareNode(server, data !== 'none')) || data === 'unused';
   await endStandIn(server);
-  if (isUnused) return fetchCopy(server, leader!, `unused-${dateNow()}`);
-  if (data === 'none') return fetchCopy(server, leader!, 'old');
-  if (data === 'outgrown') return mend(server, leader!, outgrown);
+  if (isUnused) return cloneStandby(server, leader!, `unused-${dateNow()}`);
+  if (data === 'none') return cloneStandby(server, leader!, 'old');
+  if (data === 'outgrown') return repairReplica(server, leader!, upgradeRepair);
   await dropFormerSettings(server);
   if (data === 'newcomer') await writeMark(server, newcomer);
   await signalStandby(server);
@@ -68,10 +68,10 @@ export async function startInstance(server: Server): Promise<string> {
     return restingText;
   }
   const primary = await primaryFor(server, own);
-  const mending = primary && ((await needs(server, own, primary)) ?? memory.mending);
+  const mending = primary && ((await repairNeeded(server, own, primary)) ?? memory.mending);
   memory.mending = null;
-  if (mending) return mend(server, server.leader!, mending);
-  const source = primary === null ? await levelHeir(server, own) : server.leader;
+  if (mending) return repairReplica(server, server.leader!, mending);
+  const source = primary === null ? await caughtUpTarget(server, own) : server.leader;
   if (source !== null) await follow(server, own, source);
   await launch(server);
   return 'PostgreSQL runs as a standby';
@@ -97,7 +97,7 @@ async function primaryFor(server: Server, {system}: Stored): Promise<Look | null
  * lacks, a `restore_command` may still supply it, so the standby is given a try. The probe notices
  * if that fails.
  */
-async function needs(server: Server, own: Stored, primary: Look): Promise<Mending | null> {
+async function repairNeeded(server: Server, own: Stored, primary: Look): Promise<Mending | null> {
   const isBehind = own.position < primary.oldest;
   const hasAsked = isBehind && (await settingOf(server, 'restore_command')) === '';
   return mendingFor({...own, hasAsked}, primary);
@@ -108,7 +108,7 @@ async function needs(server: Server, own: Stored, primary: Look): Promise<Mendin
  * node then follows it even before its promotion, because the new primary's commits will wait for
  * this standby.
  */
-async function levelHeir(server: Server, own: Stored): Promise<string | null> {
+async function caughtUpTarget(server: Server, own: Stored): Promise<string | null> {
   const {heir, record} = server.context.roles ?? {};
   // Following removes the primary marker. Without a record, or after a forced start, that marker is
   // still needed if the switchover fails.
@@ -128,7 +128,7 @@ async function follow(server: Server, own: Stored, source: string): Promise<void
 }
 
 /** Rewinds or clones the replica, and starts it. A failed rewind falls back to a clone. */
-async function mend(server: Server, leader: string, {way, why}: Mending): Promise<string> {
+async function repairReplica(server: Server, leader: string, {way, why}: Mending): Promise<string> {
   server.context.log(why);
   if (way === 'rewind') {
     await awaitCheckpoint(server);
@@ -138,7 +138,7 @@ async function mend(server: Server, leader: string, {way, why}: Mending): Promis
       `the rewind has not helped: ${left instanceof Trouble ? left.message : left.why}`,
     );
   }
-  return fetchCopy(server, leader, way === 'keep' ? `kept-${dateNow()}` : 'old');
+  return cloneStandby(server, leader, way === 'keep' ? `kept-${dateNow()}` : 'old');
 }
 
 const dateNow = (): string => new Date().toISOString().replaceAll(/:|\..*/g, '');
@@ -181,7 +181,7 @@ async function rewind(server: Server, leader: string): Promise<Mending | null> {
     words.push('--restore-target-wal');
   }
   await server.program('pg_rewind', words, logged);
-  await takeIntoUse(server, old, leader);
+  await activateDataDirectory(server, old, leader);
   return mendingFor(await storedCopy(server), await askLeader(server));
 }
 
@@ -210,7 +210,7 @@ const locationsCommand = `select pg_tablespace_location(oid) from pg_tablespace
  * Clones a new standby from the user's backup or from the primary, and starts it. The existing data
  * directory is renamed with the suffix `aside`, but only once the clone is complete.
  */
-async function fetchCopy(server: Server, leader: string, aside: string): Promise<string> {
+async function cloneStandby(server: Server, leader: string, aside: string): Promise<string> {
   const {data} = server.resource;
   const fresh = `${data}.new`;
   server.memory.mending = null;
@@ -231,13 +231,13 @@ async function fetchCopy(server: Server, leader: string, aside: string): Promise
     await move(server, data, `${data}.${aside}`);
   } else if (await hasFile(server, '.')) await server.run(['rmdir', data], logged);
   await givePlaces(server, major);
-  await takeIntoUse(server, fresh, leader);
+  await activateDataDirectory(server, fresh, leader);
   const former = hasOld ? `; the former one is in ${data}.${aside}` : '';
   return `a copy was fetched from ${leader}${former}`;
 }
 
 /** Renames a rewound or cloned directory to the data directory, and starts it as a standby. */
-async function takeIntoUse(server: Server, copy: string, leader: string): Promise<void> {
+async function activateDataDirectory(server: Server, copy: string, leader: string): Promise<void> {
   // The primary's marker was copied along with its data.
   await removeMark(server, copy);
   await move(server, copy, server.resource.data);

@@ -13,7 +13,7 @@ import {assignmentsIn, exportsOf, foldersOf, socketsIn} from './rules/packages.t
 import {asTrouble, type Server} from './server.ts';
 
 /** The options for `server.run` that give a command the server's environment. */
-interface Manner {
+interface LaunchOptions {
   readonly before: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
 }
@@ -22,7 +22,7 @@ export interface Surroundings {
   readonly logFile: string;
   /** The user's options for `pg_ctl start`. ha's own come after them, and so take precedence. */
   readonly options: readonly string[];
-  readonly how: Manner;
+  readonly how: LaunchOptions;
 }
 
 const {scoreFile = '/dev/null'} = system.runningAs;
@@ -30,9 +30,9 @@ const {scoreFile = '/dev/null'} = system.runningAs;
  * A command prefix that protects the postmaster from the OOM killer. If the postmaster were killed,
  * all sessions would end, and nothing would restart them.
  */
-const spared = ['sh', '-c', `{ echo -900 >${scoreFile}; } 2>/dev/null; exec "$@"`, 'sh'];
+const oomProtection = ['sh', '-c', `{ echo -900 >${scoreFile}; } 2>/dev/null; exec "$@"`, 'sh'];
 /** These variables make the postmaster restore the normal OOM score in each of its children. */
-const unspared = {PG_OOM_ADJUST_FILE: scoreFile, PG_OOM_ADJUST_VALUE: '0'};
+const oomResetVariables = {PG_OOM_ADJUST_FILE: scoreFile, PG_OOM_ADJUST_VALUE: '0'};
 
 /**
  * ha needs a Unix socket. If the user has configured none, it is put in the data directory, which
@@ -60,14 +60,14 @@ export async function surround(server: Server): Promise<Surroundings> {
   // Without this, the first probe would change `primary_conninfo`, and so restart streaming.
   if (timeout !== '') server.memory.senderTimeoutMs = Number(timeout);
   adjustSettings(server);
-  const how = await withVariables(server, {...unspared, LANG: language || 'C', ...own});
+  const how = await withVariables(server, {...oomResetVariables, LANG: language || 'C', ...own});
   return {
     logFile,
     options: [
       ...((await named) === '' ? ['-o', `-k ${inData}`] : []),
       ...(control['pg_ctl_options']?.match(/\S+/g) ?? []),
     ],
-    how: {...how, before: [...spared, ...how.before]},
+    how: {...how, before: [...oomProtection, ...how.before]},
   };
 }
 
@@ -75,7 +75,7 @@ export async function surround(server: Server): Promise<Surroundings> {
  * Returns the options for a user's command that needs the server's environment, for example for the
  * archive's credentials.
  */
-export async function likeServer(server: Server): Promise<Manner> {
+export async function likeServer(server: Server): Promise<LaunchOptions> {
   return withVariables(server, await debianFile(server, 'environment'));
 }
 
@@ -83,7 +83,10 @@ export async function likeServer(server: Server): Promise<Manner> {
  * Returns the options that set the variables AFTER the switch to the database user. One of them
  * could be LD_PRELOAD, which must not affect a root process.
  */
-async function withVariables(server: Server, variables: Manner['environment']): Promise<Manner> {
+async function withVariables(
+  server: Server,
+  variables: LaunchOptions['environment'],
+): Promise<LaunchOptions> {
   const script = 'eval "unset HA_EXPORTS LC_ALL; $HA_EXPORTS"; exec "$@"';
   return {
     before: [...(await server.asUser()), 'sh', '-c', script, 'sh'],
@@ -92,7 +95,7 @@ async function withVariables(server: Server, variables: Manner['environment']): 
 }
 
 /** Reads the assignments in one of Debian's files next to `config_file`, if that file exists. */
-async function debianFile(server: Server, name: string): Promise<Manner['environment']> {
+async function debianFile(server: Server, name: string): Promise<LaunchOptions['environment']> {
   const path = `${dirname(server.resource.configFile)}/${name}`;
   if ((await onDisk(`stat ${path}`, () => stat(path))) === null) return {};
   return assignmentsIn(await server.run(['cat', path]));

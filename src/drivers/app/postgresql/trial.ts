@@ -31,19 +31,22 @@ export async function faultsOf(
     return missing.map((kind) => `${carried[kind]} can not be read; ${remedy}`);
   }
   const faults = await inScratch(server, texts, async (folder) => {
-    const [loading, read] = [await loadingFaults(server, folder, texts), await ask(server, folder)];
+    const [loading, read] = [
+      await loadingFaults(server, folder, texts),
+      await parseInScratchCluster(server, folder),
+    ];
     const entries = entriesIn(carried.settings ?? '', texts.settings ?? '');
     const rules = read.rules.map((rule) => ({...rule, file: carried.hba ?? ''}));
     // The text after a colon is dropped, because it may contain a password.
-    const told = (file: string | undefined, {line, error}: Failure): string =>
+    const describe = (file: string | undefined, {line, error}: Failure): string =>
       `${file}:${line}: ${error.replace(/: .*/, '').replaceAll(`${folder}/`, '')}`;
     return [
       ...loading,
       ...unfitSettings(server.resource, entries),
       ...(await missingFiles(entries, read.libraryFolder)),
-      ...read.hba.map((one) => told(carried.hba, one)),
+      ...read.hba.map((one) => describe(carried.hba, one)),
       ...lockOuts(rules, {user, role, sources}),
-      ...(read.ident ?? shortLines(texts.ident ?? '')).map((one) => told(carried.ident, one)),
+      ...(read.ident ?? shortLines(texts.ident ?? '')).map((one) => describe(carried.ident, one)),
     ];
   });
   return faults.map((one) => printable(one, 400));
@@ -94,7 +97,7 @@ interface Read {
 }
 
 /** Creates the scratch cluster, and has it parse the two authentication files. */
-async function ask(server: Server, folder: string): Promise<Read> {
+async function parseInScratchCluster(server: Server, folder: string): Promise<Read> {
   const data = `${folder}/data`;
   const plain = ['--no-sync', '--no-locale', '-E', 'SQL_ASCII', '--wal-segsize=1'];
   await server.program('initdb', [...plain, '-D', data]);

@@ -15,12 +15,12 @@ import type {Server, Target} from './server.ts';
 import {makeWayForCopies, slotsOn, type Slot} from './slots.ts';
 
 /** Lists a server's slots if it supports failover slots, which requires version 17. */
-const laterSlots = async (server: Server, target: Target, {major}: Look) =>
+const slotsIfFailoverCapable = async (server: Server, target: Target, {major}: Look) =>
   major < 17 ? [] : slotsOn(server, target);
 
 /** Performs the maintenance on the primary. */
 export async function keepPrimary(server: Server, here: Postmaster, own: Look): Promise<void> {
-  const slots = await laterSlots(server, here, own);
+  const slots = await slotsIfFailoverCapable(server, here, own);
   const hasFailoverSlots = slots.some(({failsOver}) => failsOver);
   if (adjustSettings(server, {hasFailoverSlots})) reload(here);
   await makeWayForCopies(server, here, slots, []);
@@ -40,14 +40,16 @@ export async function keepStandby(
   await prepareSlots(server, here, own, primary);
   await holdSlot(server, here, own, [archiveSlot, primary.slots[archiveSlot] ?? null]);
   await noteGap(server, here, own, primary);
-  const wanted = (await laterSlots(server, server.leader!, primary)).filter((one) => one.failsOver);
+  const wanted = (await slotsIfFailoverCapable(server, server.leader!, primary)).filter(
+    (one) => one.failsOver,
+  );
   const slots = await slotsOn(server, here);
   await makeWayForCopies(server, here, slots, wanted);
   // Slot synchronization stays on while a synchronized slot remains, because only PostgreSQL itself
   // can drop the copy of a slot that is gone from the primary.
   const hasFailoverSlots = wanted.length > 0 || slots.some(({isSynced}) => isSynced);
   if (adjustSettings(server, {hasFailoverSlots})) reload(here);
-  server.memory.run.warning = leftBehind(server, own, slots);
+  server.memory.run.warning = abandonedSlotWarning(server, own, slots);
   await dropFormerSlots(server, here, own);
 }
 
@@ -55,7 +57,11 @@ export async function keepStandby(
  * Returns a warning if one of the user's idle slots on this standby retains more than `slot_limit`.
  * Its consumer has moved on to the new primary, so nothing will ever advance it.
  */
-function leftBehind({others, resource}: Server, own: Look, slots: readonly Slot[]): string | null {
+function abandonedSlotWarning(
+  {others, resource}: Server,
+  own: Look,
+  slots: readonly Slot[],
+): string | null {
   const ours = new Set([archiveSlot, ...others.map(slotOf)]);
   const idle = slots.filter(
     ({name, isActive, isSynced}) => !ours.has(name) && !isActive && !isSynced,

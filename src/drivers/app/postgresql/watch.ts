@@ -21,7 +21,7 @@ const orphanMs = 60_000;
  * A full probe runs at least this often, to check what the status query does not show: the disk,
  * the files, and whether new connections are accepted.
  */
-const thoroughMs = 5_000;
+const fullProbeMs = 5_000;
 
 /**
  * Starts or extends the polling, and must be called by every probe of the primary. The polling ends
@@ -32,7 +32,7 @@ export function watchPrimary(server: Server, here: Postmaster): void {
   const {run} = memory;
   const isOn = run.watch !== undefined;
   const untilMs = performance.now() + server.context.service.monitorMs + orphanMs;
-  run.watch = {untilMs, pid: here.pid, look: () => lookAt(server.apart(answerMs), here)};
+  run.watch = {untilMs, pid: here.pid, look: () => pollOnce(server.apart(answerMs), here)};
   if (isOn) return;
   const isWanted = (): boolean => run === memory.run && performance.now() < run.watch!.untilMs;
   const watch = async (): Promise<void> => {
@@ -48,7 +48,7 @@ export function watchPrimary(server: Server, here: Postmaster): void {
 /**
  * Polls once, and updates the progress of each standby. Returns false if the server is no primary.
  */
-async function lookAt(server: Server, here: Postmaster): Promise<boolean> {
+async function pollOnce(server: Server, here: Postmaster): Promise<boolean> {
   const {run} = server.memory;
   const own = await ownLook(server, here);
   if (!own.writes) return false;
@@ -56,14 +56,14 @@ async function lookAt(server: Server, here: Postmaster): Promise<boolean> {
     const pace = paceOf(run.paces?.get(node), [own, node], performance.now());
     if (pace !== undefined) (run.paces ??= new Map()).set(node, pace);
   }
-  const isHeldUp = server.others.some((node) => holdsUp(server, own, node));
+  const isHeldUp = server.others.some((node) => blocksCommits(server, own, node));
   // A probe is also requested when a wait that was reported has ended.
-  if (own.waits ? isHeldUp : Boolean(run.waiting)) askProbe(server);
+  if (own.waits ? isHeldUp : Boolean(run.waiting)) requestProbe(server);
   return true;
 }
 
 /** Returns true if `node` is a synchronous standby that is disconnected or stuck. */
-function holdsUp({memory: {run, course}}: Server, own: Look, node: string): boolean {
+function blocksCommits({memory: {run, course}}: Server, own: Look, node: string): boolean {
   if (course?.awaited.copies.some((one) => one === node) !== true) return false;
   return standbyOf(own, node)?.streams !== true || hangs(run.paces?.get(node), own, node);
 }
@@ -72,7 +72,7 @@ function holdsUp({memory: {run, course}}: Server, own: Look, node: string): bool
  * Requests an immediate probe of both resources. The instance is included because its probe is the
  * one that reports waiting commits.
  */
-function askProbe({host, resource, context}: Server): void {
+function requestProbe({host, resource, context}: Server): void {
   for (const rid of [resource.rid, resourceId(promotedBy(resource.rid)!)])
     host.held?.checkNow({resource: {rid}, context});
 }
@@ -90,7 +90,7 @@ export async function unlessCalm(
   const calm = (run.calm ??= new Map());
   const [last, nowMs] = [calm.get(resource.rid), performance.now()];
   const grounds = JSON.stringify([context.roles, context.record]);
-  if (context.regular === true && last?.grounds === grounds && nowMs - last.atMs < thoroughMs) {
+  if (context.regular === true && last?.grounds === grounds && nowMs - last.atMs < fullProbeMs) {
     const isFresh = run.look && nowMs - run.look.sinceMs < 1.5 * watchMs;
     // A query that is still pending may be hanging. It is left to the probe, which measures that
     // time.

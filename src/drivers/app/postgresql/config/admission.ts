@@ -68,7 +68,7 @@ const hasDatabase = ({databases}: Rule, name: string): boolean =>
   databases.includes(name) || (name !== 'replication' && databases.includes('all'));
 
 /** Returns true if the rule matches the client. */
-function fits(rule: Parsed, {channel, database, user, from}: Client): boolean {
+function matches(rule: Parsed, {channel, database, user, from}: Client): boolean {
   if (channels[rule.type]?.includes(channel) !== true || !hasDatabase(rule, database)) return false;
   if (!rule.users.includes(user) && !rule.users.includes('all')) return false;
   if (rule.network !== null && from.network !== null) return isWithin(from.network, rule.network);
@@ -110,13 +110,13 @@ export function unmatchedRule(
   standby: readonly Rule[],
   insiders: Insiders,
 ): Rule | undefined {
-  const sense = (rule?: Rule): string => JSON.stringify({...rule, file: '', line: 0});
+  const meaningOf = (rule?: Rule): string => JSON.stringify({...rule, file: '', line: 0});
   const [theirs, own] = [primary.map(parsed), standby.map(parsed)];
-  const first = primary.findIndex((rule, at) => sense(rule) !== sense(standby[at]));
+  const first = primary.findIndex((rule, at) => meaningOf(rule) !== meaningOf(standby[at]));
   if (first === -1) return undefined;
   for (const client of [...theirs.slice(first), ...own.slice(first)].flatMap(clientsOf)) {
     if (isInsider(client, insiders)) continue;
-    const [there, here] = [theirs, own].map((rules) => rules.find((one) => fits(one, client)));
+    const [there, here] = [theirs, own].map((rules) => rules.find((one) => matches(one, client)));
     if (there !== undefined && there.method !== (here?.method ?? 'reject')) return there;
   }
   return undefined;
@@ -191,7 +191,7 @@ export function lockOuts(rules: readonly Rule[], {user, role, sources}: Logins):
   const from = (address: string | null, mask: string | null): Parsed =>
     parsed({file: '', line: 0, type: '', databases: [], users: [], address, mask, method: ''});
   const rejecting = (client: Client): Rule | undefined => {
-    const first = all.find((rule) => fits(rule, client));
+    const first = all.find((rule) => matches(rule, client));
     return first?.method === 'reject' ? first : undefined;
   };
   const faults = new Map<Rule, string>();

@@ -85,7 +85,7 @@ const unfit = (message: string, hint: string): Fault => ({message, hint, isFatal
  * Returns a check for a limit on WAL senders or slots. The standbys need one each, and `spare` is
  * the additional number that backups and health checks use.
  */
-function enough(spare: number): Judge {
+function requireCapacity(spare: number): Judge {
   return (value, {addresses}) => {
     const needed = addresses.size - 1;
     const hint = 'Remove the line: ha then sets 32.';
@@ -113,8 +113,8 @@ const judges: Readonly<Record<string, Judge>> = {
         },
   wal_level: (value) =>
     /^minimal$/i.test(value) ? unfit('allows no standby', 'Remove the line.') : null,
-  max_wal_senders: enough(3),
-  max_replication_slots: enough(0),
+  max_wal_senders: requireCapacity(3),
+  max_replication_slots: requireCapacity(0),
   fsync: unsafe,
   unix_socket_directories: (value, {carried}) =>
     carried && value === '' ? unfit('locks out the check of ha', 'Remove the line.') : null,

@@ -122,8 +122,9 @@ export function stepOf(before: Backlog, archiver: Archiver, own: Look, nowMs: nu
     (rounds < roundsMax ? offer : givenUp).push(name);
     doubted.set(name, {rounds, since: null});
   }
-  const isNews = lastRefused !== null && refused !== before.refused && ready.includes(lastRefused);
-  if (isNews && timelineOf(lastRefused) < own.timeline) {
+  const isNewFailure =
+    lastRefused !== null && refused !== before.refused && ready.includes(lastRefused);
+  if (isNewFailure && timelineOf(lastRefused) < own.timeline) {
     setAside.push(lastRefused);
     doubted.set(lastRefused, {
       rounds: (doubted.get(lastRefused)?.rounds ?? 0) + 1,
@@ -138,9 +139,9 @@ export function stepOf(before: Backlog, archiver: Archiver, own: Look, nowMs: nu
   return {backlog: {doubted, refused, head}, setAside, offer, givenUp, needsProof, warning};
 }
 
-function warningOf({ready, lastRefused}: Archiver, stillMs: number): string | null {
+function warningOf({ready, lastRefused}: Archiver, stalledMs: number): string | null {
   const fails = lastRefused !== null && ready.includes(lastRefused);
-  if (stillMs < (fails ? failsMs : hangsMs)) return null;
+  if (stalledMs < (fails ? failsMs : hangsMs)) return null;
   const how = fails ? 'fails' : 'makes no progress';
   return `archiving of WAL ${how} at ${fails ? lastRefused : ready[0]}: see the log of PostgreSQL`;
 }

@@ -28,7 +28,7 @@ export type Copy = Pick<
 /** Returns true if this status came from a server that accepts queries, and not from its files. */
 export const isOpen = (copy: Copy): copy is Look => 'slots' in copy;
 
-interface Standing {
+interface NodeView {
   readonly node: NodeName;
   readonly others: readonly NodeName[];
   readonly context: {readonly roles?: Roles};
@@ -39,7 +39,7 @@ interface Standing {
  * started as a standby. Any recovery empties the unlogged tables, so this is done while the node is
  * likely to become the primary again. It rests until it or another node is promoted.
  */
-export function mayRest({mark}: Copy, {node, others, context: {roles}}: Standing): boolean {
+export function mayRest({mark}: Copy, {node, others, context: {roles}}: NodeView): boolean {
   if (mark === null || roles?.heir !== undefined) return false;
   const leader = roles?.primary ?? roles?.promoting ?? null;
   if (leader !== null) return leader === node;
@@ -65,13 +65,13 @@ export interface Mending {
  * must have been read before `primary`, or it could appear to be ahead.
  */
 export function mendingFor(own: Copy, primary: Look): Mending | null {
-  const isTwin = hasOwnTimeline(own, primary);
-  if (isTwin || isPastFork(own, primary)) {
+  const isDivergent = hasDivergentTimeline(own, primary);
+  if (isDivergent || isPastFork(own, primary)) {
     if (own.mark?.isAlone === true || primary.mark?.isForced === true) {
       return {way: 'keep', why: 'this copy may have confirmed commits that the primary lacks'};
     }
     const why = 'this copy has unconfirmed changes that the primary lacks';
-    return {way: isTwin ? 'fetch' : 'rewind', why};
+    return {way: isDivergent ? 'fetch' : 'rewind', why};
   }
   if (!own.hasAsked || own.position >= primary.oldest) return null;
   return {way: 'fetch', why: 'the primary no longer has the WAL that this copy lacks'};
@@ -79,7 +79,7 @@ export function mendingFor(own: Copy, primary: Look): Mending | null {
 
 /** Returns true if `other` has all the WAL that `own` has replayed. */
 export function isPrefix(own: Copy, other: Copy): boolean {
-  return !hasOwnTimeline(own, other) && !isPastFork(own, other);
+  return !hasDivergentTimeline(own, other) && !isPastFork(own, other);
 }
 
 /**
@@ -87,7 +87,7 @@ export function isPrefix(own: Copy, other: Copy): boolean {
  * number is. Two replicas that are promoted one after the other can choose the same timeline
  * number, and neither PostgreSQL nor pg_rewind can then tell that the timelines differ.
  */
-function hasOwnTimeline(own: Copy, primary: Copy): boolean {
+function hasDivergentTimeline(own: Copy, primary: Copy): boolean {
   const began = ({mark}: Copy): boolean =>
     mark !== null && mark.timeline > 0 && mark.timeline <= own.timeline;
   if (began(own) && began(primary)) return true;

@@ -6,7 +6,7 @@ import type {Look} from './look.ts';
  * A primary that cannot commit for this long fails over to a standby. The limit is generous because
  * the move itself takes several seconds.
  */
-const uselessMsMax = 30_000;
+const noCommitMsMax = 30_000;
 /** A recovery that makes no progress for this long is restarted. */
 const stuckMsMax = 60_000;
 /** A write that the disk has not completed after this long is reported. */
@@ -19,7 +19,7 @@ const probesMin = 3;
  * How long the flush position may stay unchanged before a test write is made. `idle` applies if all
  * WAL is flushed, and `owing` if some is not.
  */
-const restMs = {idle: 15_000, owing: 2_000};
+const testAfterMs = {idle: 15_000, owing: 2_000};
 
 /** Tracks a server that rejects connections because it is starting, recovering or shutting down. */
 export interface Closed {
@@ -34,7 +34,7 @@ export type Closure = 'brief' | 'long' | 'stuck';
 /** Classifies how long a server has been rejecting connections, and whether it is stuck. */
 export function closedFor({sinceMs, workedMs}: Closed, nowMs: number): Closure {
   if (nowMs - workedMs >= stuckMsMax) return 'stuck';
-  return nowMs - sinceMs >= uselessMsMax ? 'long' : 'brief';
+  return nowMs - sinceMs >= noCommitMsMax ? 'long' : 'brief';
 }
 
 /**
@@ -62,9 +62,9 @@ export interface Flow {
  */
 export function trialFor(own: Look, flow: Flow, nowMs: number): 'commit' | 'write' | null {
   // At a page boundary, the insert position is ahead by the page header even if the page is empty.
-  const owes = own.inserted > own.position + (own.position % 1_024 === 0 ? 40 : 0);
-  if (nowMs - flow.sinceMs < restMs[owes ? 'owing' : 'idle']) return null;
-  return owes || !own.archivesByTime ? 'commit' : 'write';
+  const hasUnflushedWal = own.inserted > own.position + (own.position % 1_024 === 0 ? 40 : 0);
+  if (nowMs - flow.sinceMs < testAfterMs[hasUnflushedWal ? 'owing' : 'idle']) return null;
+  return hasUnflushedWal || !own.archivesByTime ? 'commit' : 'write';
 }
 
 /**
@@ -73,5 +73,5 @@ export function trialFor(own: Look, flow: Flow, nowMs: number): 'commit' | 'writ
  */
 export function stallOf({sinceMs, probes}: Flow, nowMs: number): 'slow' | 'stalled' | null {
   if (probes < probesMin || nowMs - sinceMs < slowMs) return null;
-  return nowMs - sinceMs < uselessMsMax ? 'slow' : 'stalled';
+  return nowMs - sinceMs < noCommitMsMax ? 'slow' : 'stalled';
 }

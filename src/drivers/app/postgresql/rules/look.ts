@@ -144,7 +144,7 @@ export function lookCommands(role: string | null): readonly string[] {
     'mayLogIn', (select rolcanlogin and datallowconn from pg_roles, pg_database
       where rolname = session_user and datname = current_database()))`;
   // PostgreSQL leaves `pending_restart` set if a setting's line was added and then removed again.
-  const isWanted = `and (source <> 'default'
+  const isStillConfigured = `and (source <> 'default'
     or name in (select lower(name) from pg_file_settings))`;
   const facts = `select jsonb_build_object(
     'rules', ${role === null ? 'null' : rules},
@@ -181,7 +181,7 @@ export function lookCommands(role: string | null): readonly string[] {
     'replayedAgeMs', greatest(1, round(1000 * extract(epoch
       from now() - greatest(pg_last_xact_replay_timestamp(), checkpoint_time)))),
     'pending', array(select name from pg_settings where pending_restart
-      ${role === null ? '' : isWanted}
+      ${role === null ? '' : isStillConfigured}
       and not (source = 'command line' and (reads or name not in (${limitNames})))),
     'limits', limits, 'isRaised', raised, 'login', ${role === null ? 'null' : login})
     from pg_is_in_recovery() reads, pg_control_checkpoint(),

@@ -35,12 +35,12 @@ export function markText({epoch, timeline, isAlone, isForced}: Mark): string {
  */
 export function readMark(text: string | null): Mark | null {
   if (text === null || text === '') return null;
-  const [epoch, timeline, company, ground] = text.trim().split(' ');
+  const [epoch, timeline, sharing, basis] = text.trim().split(' ');
   const count = (word = ''): number => (/^\d{1,15}$/.test(word) ? Number(word) : 0);
   return {
     epoch: count(epoch),
     timeline: count(timeline),
-    isAlone: company !== 'shared',
-    isForced: ground === 'forced',
+    isAlone: sharing !== 'shared',
+    isForced: basis === 'forced',
   };
 }

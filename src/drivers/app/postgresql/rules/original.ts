@@ -74,21 +74,21 @@ export function objectionTo(claim: Claim): Objection | null {
   const isPresumed = writer === null && node === first;
   const copies = [...others].flatMap(([name, one]) => (one?.stored ? {name, ...one.stored} : []));
   for (const other of copies) {
-    const detail = rivalry(own, other, isPresumed);
+    const detail = competingClaim(own, other, isPresumed);
     if (detail !== null) return {detail: `${other.name} ${detail}`};
   }
-  const kin = copies.filter(({system}) => system === own.system);
+  const sameDatabase = copies.filter(({system}) => system === own.system);
   // Whatever started that server, such as another cluster manager, might still promote it.
-  const running = kin.find(({isForeign}) => isForeign);
+  const running = sameDatabase.find(({isForeign}) => isForeign);
   if (running !== undefined) {
     const detail = `PostgreSQL on ${running.name} runs without ha: stop it, and disable its unit`;
     return {detail, passes: true};
   }
   if (isPresumed) return null;
-  const [silent] = [...others].find(([, one]) => one === null) ?? [];
-  const hasStandby = kin.some(({kind}) => kind === 'standby');
-  if (silent !== undefined && (writer === null || !hasStandby))
-    return {detail: `${silent} does not tell what it has`, passes: true};
+  const [unanswered] = [...others].find(([, one]) => one === null) ?? [];
+  const hasStandby = sameDatabase.some(({kind}) => kind === 'standby');
+  if (unanswered !== undefined && (writer === null || !hasStandby))
+    return {detail: `${unanswered} does not tell what it has`, passes: true};
   // A database without a standby might just be the empty one that a package has created.
   return hasStandby ? null : {detail: 'no other node has a standby of it'};
 }
@@ -97,7 +97,7 @@ export function objectionTo(claim: Claim): Objection | null {
  * Returns the reason why `other` could be the original instead of `own`, or null. `isPresumed` is
  * true on the first of `nodes` before the service has ever run.
  */
-function rivalry(own: Stored, other: Stored, isPresumed: boolean): string | null {
+function competingClaim(own: Stored, other: Stored, isPresumed: boolean): string | null {
   if (other.kind === 'marked') return 'has the data that ha has used as the primary';
   if (other.system !== own.system)
     return other.kind === 'standby' ? 'has a standby of another database' : null;
@@ -106,9 +106,9 @@ function rivalry(own: Stored, other: Stored, isPresumed: boolean): string | null
     const isClone = isPresumed && own.kind === 'primary' && own.timeline === other.timeline;
     return isClone ? null : 'has run this database as a primary';
   }
-  const isFurther =
+  const isAhead =
     other.timeline > own.timeline ||
     other.checkpoint > own.checkpoint ||
     (own.isClean && other.position > own.position + lastRecordBytes);
-  return isFurther ? 'has more of its WAL' : null;
+  return isAhead ? 'has more of its WAL' : null;
 }

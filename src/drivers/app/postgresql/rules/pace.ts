@@ -9,12 +9,12 @@ import {standbyOf, type Followed} from './look.ts';
 /** The interval at which the primary is polled. */
 export const watchMs = 1_000;
 /** A standby that is behind and acknowledges no WAL for this long is stuck. */
-const stillMs = 1_300;
+const stuckAfterMs = 1_300;
 /**
  * How long a standby must be healthy before it becomes synchronous again (its probation), indexed
  * by the number of times that it was recently lost.
  */
-const trialsMs = [0, 0, 10_000, 30_000, 60_000];
+const probationsMs = [0, 0, 10_000, 30_000, 60_000];
 /** A loss no longer counts after this time. */
 const forgetMs = 300_000;
 
@@ -44,10 +44,10 @@ export function paceOf(
   const position = one?.position ?? 0;
   // A long interval between two polls means that this machine was paused. The standby had no chance
   // to respond in that time, so the clock restarts.
-  const goesOn = before?.position === position && nowMs - before.seenMs < 2 * watchMs;
-  const owes = one !== undefined && position < primary.position;
-  const stillSinceMs = owes ? ((goesOn ? before.stillSinceMs : null) ?? nowMs) : null;
-  const isStuck = stillSinceMs !== null && nowMs - stillSinceMs >= stillMs;
+  const isUnchanged = before?.position === position && nowMs - before.seenMs < 2 * watchMs;
+  const isBehind = one !== undefined && position < primary.position;
+  const stillSinceMs = isBehind ? ((isUnchanged ? before.stillSinceMs : null) ?? nowMs) : null;
+  const isStuck = stillSinceMs !== null && nowMs - stillSinceMs >= stuckAfterMs;
   const wellSinceMs = one?.streams === true && !isStuck ? (before?.wellSinceMs ?? nowMs) : null;
   return {
     position,
@@ -64,14 +64,18 @@ export function paceOf(
  */
 export function pauseMs(paces: Iterable<Pace>, nowMs: number): number {
   const dues = [...paces].map(({stillSinceMs, isStuck}) =>
-    stillSinceMs === null || isStuck ? Infinity : stillSinceMs + stillMs - nowMs,
+    stillSinceMs === null || isStuck ? Infinity : stillSinceMs + stuckAfterMs - nowMs,
   );
   return Math.max(1, Math.min(watchMs, ...dues));
 }
 
 /** Records that the standby has been removed from the synchronous standbys. */
 export function withLoss(pace: Pace, nowMs: number): Pace {
-  return {...pace, wellSinceMs: null, lostMs: [...pace.lostMs, nowMs].slice(1 - trialsMs.length)};
+  return {
+    ...pace,
+    wellSinceMs: null,
+    lostMs: [...pace.lostMs, nowMs].slice(1 - probationsMs.length),
+  };
 }
 
 /**
@@ -79,7 +83,7 @@ export function withLoss(pace: Pace, nowMs: number): Pace {
  * commits, so a flapping standby must first show that it is stable.
  */
 export function trialMs({lostMs}: Pace, nowMs: number): number {
-  return trialsMs[lostMs.filter((ms) => nowMs - ms < forgetMs).length]!;
+  return probationsMs[lostMs.filter((ms) => nowMs - ms < forgetMs).length]!;
 }
 
 /** Returns true if the standby is still on probation, and so must not become synchronous yet. */

@@ -35,13 +35,16 @@ export function doubtAbout(candidate: Candidate): Doubt | null {
   const {own, others, record} = candidate;
   for (const [name, other] of others) {
     if (other.writes) return {code: 'held-elsewhere', detail: `PostgreSQL on ${name} writes`};
-    const strange = strangeness(own, other, name);
-    if (strange !== null) return {code: 'mismatch', detail: `this copy ${strange}`};
+    const mismatch = strangeness(own, other, name);
+    if (mismatch !== null) return {code: 'mismatch', detail: `this copy ${mismatch}`};
   }
   if (candidate.isAdopted === true) {
     return {code: 'outdated', detail: 'this standby has not caught up since ha adopted it'};
   }
-  const ahead = record === undefined ? unrecorded(candidate) : unmatched(candidate, record);
+  const ahead =
+    record === undefined
+      ? nodesAheadWithoutRecord(candidate)
+      : nodesAheadByRecord(candidate, record);
   if (ahead.length === 0) return null;
   const named = ahead.map((name) =>
     others.has(name) ? name : `${name}, whose PostgreSQL does not answer`,
@@ -66,30 +69,31 @@ export function keepsTimeline(candidate: Candidate, isBlind: boolean): boolean {
 /**
  * Returns the nodes that, by the record, may have acknowledged commits which this replica lacks.
  */
-function unmatched(candidate: Candidate, record: CopyRecord): readonly NodeName[] {
+function nodesAheadByRecord(candidate: Candidate, record: CopyRecord): readonly NodeName[] {
   const {node, own, others} = candidate;
   const {writer, copies} = record;
   const source = sourceFor(candidate);
   if (source !== undefined) return [source];
-  if (node === writer) return [...others.keys()].filter((name) => isCut(own, others.get(name)!));
-  const isPassed = (name: NodeName): boolean => {
+  if (node === writer)
+    return [...others.keys()].filter((name) => hasLostWal(own, others.get(name)!));
+  const isNotAhead = (name: NodeName): boolean => {
     const other = others.get(name);
-    if (other?.isSettled !== true || isFormer(record, node, own)) return name === node;
+    if (other?.isSettled !== true || isEarlierPrimary(record, node, own)) return name === node;
     // A standby that has not started following the last primary has no WAL from its timeline.
     if (copies.includes(node) && other.timeline < own.timeline) return true;
     return other.position <= own.position && isPrefix(other, own);
   };
   // A record of version 0 comes from release 0.3, which did not report which standby it waited for.
   const acks = record.version === 0 ? Math.min(1, record.acks) : record.acks;
-  if (isPassed(writer) || isCoveredBy({copies, acks}, copies.filter(isPassed))) return [];
-  return [writer, ...copies].filter((name) => !isPassed(name));
+  if (isNotAhead(writer) || isCoveredBy({copies, acks}, copies.filter(isNotAhead))) return [];
+  return [writer, ...copies].filter((name) => !isNotAhead(name));
 }
 
 /**
  * Returns true if a standby has replayed more of the last primary's WAL than that primary itself
  * still has. This happens when the primary's data has been restored from a backup.
  */
-function isCut(own: Copy, other: Look): boolean {
+function hasLostWal(own: Copy, other: Look): boolean {
   // The local promotion was interrupted. This replica had every acknowledged commit at that time,
   // so any additional WAL on the other node was never acknowledged.
   if ((own.mark?.timeline ?? 0) > own.timeline) return false;
@@ -100,7 +104,7 @@ function isCut(own: Copy, other: Look): boolean {
  * Returns true if `node` was a primary before the last primary, and has not followed it since. Its
  * timeline may have the same number as the last primary's, but different contents.
  */
-function isFormer({writer}: CopyRecord, node: NodeName, {mark}: Copy): boolean {
+function isEarlierPrimary({writer}: CopyRecord, node: NodeName, {mark}: Copy): boolean {
   return node !== writer && mark !== null;
 }
 
@@ -111,14 +115,14 @@ function isFormer({writer}: CopyRecord, node: NodeName, {mark}: Copy): boolean {
  */
 export function sourceFor({own, others, record}: Candidate): NodeName | undefined {
   if (record === undefined || own.mark !== null) return undefined;
-  const further = [record.writer, ...record.copies].filter((name) => {
+  const sources = [record.writer, ...record.copies].filter((name) => {
     const other = others.get(name);
-    if (other === undefined || other.writes || isFormer(record, name, other)) return false;
+    if (other === undefined || other.writes || isEarlierPrimary(record, name, other)) return false;
     return other.system === own.system && other.position > own.position && isPrefix(own, other);
   });
   const order = (one: Look, other: Look): number =>
     other.timeline - one.timeline || other.position - one.position;
-  return further.toSorted((one, other) => order(others.get(one)!, others.get(other)!))[0];
+  return sources.toSorted((one, other) => order(others.get(one)!, others.get(other)!))[0];
 }
 
 /**
@@ -136,7 +140,7 @@ export function scoreOf({own, others}: Candidate): number {
  * Returns the nodes that may be ahead of this one while there is no replication record yet. In that
  * case only the last primary may be promoted, and only after it has seen all other replicas.
  */
-function unrecorded(candidate: Candidate): readonly NodeName[] {
+function nodesAheadWithoutRecord(candidate: Candidate): readonly NodeName[] {
   const {node, nodes, own, others} = candidate;
   if (isFirstStart(candidate)) return [];
   return nodes.filter((name) => name !== node && !wroteAfter(own, others.get(name)));

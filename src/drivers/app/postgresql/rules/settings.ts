@@ -70,12 +70,12 @@ export function settingsText(site: Site, course: Course): string {
   const {data, port, configFile, carried} = site.resource;
   const {both, hba, ident} = course.copies ?? {};
   // The timeout is shortened only for this connection, and only if the user has left the default.
-  const isChosen = (senderTimeoutMs ?? senderTimeoutMsDefault) !== senderTimeoutMsDefault;
-  const own = `application_name=${site.node}${isChosen ? '' : ' options=--wal_sender_timeout=10s'}`;
-  const beside = configFile.slice(0, configFile.lastIndexOf('/'));
+  const isCustom = (senderTimeoutMs ?? senderTimeoutMsDefault) !== senderTimeoutMsDefault;
+  const own = `application_name=${site.node}${isCustom ? '' : ' options=--wal_sender_timeout=10s'}`;
+  const configDirectory = configFile.slice(0, configFile.lastIndexOf('/'));
   const lines = Object.entries({
-    ...(hba === undefined && {hba_file: `${beside}/pg_hba.conf`}),
-    ...(ident === undefined && {ident_file: `${beside}/pg_ident.conf`}),
+    ...(hba === undefined && {hba_file: `${configDirectory}/pg_hba.conf`}),
+    ...(ident === undefined && {ident_file: `${configDirectory}/pg_ident.conf`}),
     listen_addresses: '*',
     max_wal_senders: 32,
     max_replication_slots: 32,
@@ -112,8 +112,9 @@ export function sourceIn(settings: string, {resource}: Site, node: string): stri
   const [, host = null] = /^primary_conninfo = 'host=(\S+) /m.exec(settings) ?? [];
   const [, followed] = /^# It follows (.*)/m.exec(settings) ?? [];
   // peer 0.4: the files that it generates do not name the upstream node, so the address decides.
-  const isThat = followed === undefined ? host === resource.addresses.get(node) : followed === node;
-  return isThat ? host : null;
+  const followsNode =
+    followed === undefined ? host === resource.addresses.get(node) : followed === node;
+  return followsNode ? host : null;
 }
 
 export const hasFailoverSlotsIn = (settings: string): boolean =>
@@ -125,8 +126,8 @@ export function connectionTo(site: Site, node: string, host = site.hostOf(node))
   const {port, replicationUser} = resource;
   const login = `user=${replicationUser} passfile=${folder}/pgpass dbname=postgres`;
   // Without keepalives, a replica would wait for hours if its source lost power.
-  const patience = 'connect_timeout=2 keepalives_idle=5 keepalives_interval=2 keepalives_count=5';
-  return `host=${host} port=${port} ${login} ${patience}`;
+  const timeouts = 'connect_timeout=2 keepalives_idle=5 keepalives_interval=2 keepalives_count=5';
+  return `host=${host} port=${port} ${login} ${timeouts}`;
 }
 
 /**

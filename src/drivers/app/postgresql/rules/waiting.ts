@@ -49,8 +49,8 @@ export function toAwait(primary: Steered, company: Company): Quorum {
   });
   // Reachable nodes are preferred. A takeover would have to fence an unreachable node, and could
   // then no longer compare WAL positions with it.
-  const heard = streaming.filter((node) => living.includes(node));
-  const copies = heard.length > 0 ? heard : streaming;
+  const reachable = streaming.filter((node) => living.includes(node));
+  const copies = reachable.length > 0 ? reachable : streaming;
   return needsAll || copies.length < 2 ? allOf(copies) : {copies, acks: copies.length - 1};
 }
 
@@ -75,15 +75,15 @@ export function stepToward(
   {awaited, shown}: Waiting,
   granted: Quorum | undefined,
 ): Waiting & {readonly told: Quorum} {
-  const isFree = implies(wanted, awaited) || (granted !== undefined && implies(wanted, granted));
-  const next = isFree ? wanted : awaited;
-  return {awaited: next, shown: common(shown, next), told: common(shown, wanted)};
+  const mayChange = implies(wanted, awaited) || (granted !== undefined && implies(wanted, granted));
+  const next = mayChange ? wanted : awaited;
+  return {awaited: next, shown: commonGuarantee(shown, next), told: commonGuarantee(shown, wanted)};
 }
 
 /**
  * Returns a quorum that holds if some commits were acknowledged by `one`, and the rest by `other`.
  */
-function common(one: Quorum, other: Quorum): Quorum {
+function commonGuarantee(one: Quorum, other: Quorum): Quorum {
   if (implies(one, other)) return other;
   if (implies(other, one)) return one;
   const copies = [...new Set([...one.copies, ...other.copies])];
