@@ -39,9 +39,7 @@ export const slotsOn = async (server: Server, target: Target): Promise<readonly 
 const copiesMs = 1_000;
 const namesMax = 5;
 
-/**
- * The prefix of the placeholder slots. The double underscore sets them apart from the nodes' slots.
- */
+/** The prefix of the placeholder slots. No node's slot can have such a name. */
 const placeholderPrefix = 'ha__kept_';
 const isPlaceholder = ({name}: Slot): boolean => name.startsWith(placeholderPrefix);
 const placeholderOf = ({name}: Slot): string =>

@@ -1,4 +1,7 @@
-/** `[app#N]` with `type = postgresql`: each node has a copy of a database, and one writes. */
+/**
+ * Defines the keys of `[app#N]` with `type = postgresql`, and reads such a section into a resource.
+ * Every node has a replica of the database, and one of them is the primary.
+ */
 
 import {key} from '../../../config/read/key.ts';
 import {
@@ -85,7 +88,7 @@ const keys = {
 interface Layout {
   readonly programs: string;
   readonly configFile: string;
-  /** Takes what the server prints. */
+  /** The file that receives the server's output. */
   readonly logFile: string;
 }
 
@@ -95,18 +98,20 @@ export type PostgresqlResource = Resource<
 > &
   Layout & {
     readonly slotLimit: number;
-    /** The paths of the files that `ha apply` carries. Absent if the section names none. */
+    /**
+     * The paths of the managed files, which `ha apply` distributes. Absent if the section has none.
+     */
     readonly carried?: Carried;
-    /** Set if commits wait only for the standbys at the site of the primary. */
+    /** Set if commits wait only for the standbys at the primary's site. */
     readonly staysOnSite?: true;
-    /** The `address` of each node of the service, or else its name. */
+    /** The `address` of each of the service's nodes, which defaults to the node's name. */
     readonly addresses: ReadonlyMap<string, string>;
-    /** The nodes that have their name as `address`, if there are any. */
+    /** The nodes whose `address` is explicitly set to their own name. Absent if there are none. */
     readonly byName?: readonly string[];
   };
 
 const slotLimitDefault = 4 * 2 ** 30;
-/** A start may have to fetch the whole database. */
+/** The minimum default start timeout, because a start may have to clone the whole database. */
 const startMsMin = 3_600_000;
 
 export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
@@ -119,7 +124,8 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
   ) {
     const {values, nodes, drpnodes = [], base, refuse} = reading;
     const data = settings.data.replace(/\/+$/, '');
-    // pg_ctl passes it through a shell, and copies are made beside it.
+    // The path is restricted because pg_ctl passes it through a shell, and clones are made next to
+    // it.
     if (!/^(?:\/[\w+@-][\w.+@-]*){2,}$/.test(data)) {
       const fault = mustBe('data', 'a plain path of two or more parts', settings.data);
       const hint = 'New copies are made beside it, so it needs a folder of its own: /srv/db/data.';
@@ -173,7 +179,7 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
   isPromotable: () => true,
 });
 
-/** The packages of Debian, those of PGDG for RHEL, and those of RHEL itself. */
+/** Derives the other paths from a data directory of Debian's, PGDG's or RHEL's packages. */
 function layoutOf(data: string): Partial<Layout> {
   const [, version, name] = /^\/var\/lib\/postgresql\/(\d+)\/([^/]+)$/.exec(data) ?? [];
   if (version !== undefined) {

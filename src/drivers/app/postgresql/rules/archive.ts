@@ -11,9 +11,7 @@
 
 import type {Look} from './look.ts';
 
-/**
- * The slot that retains unarchived WAL. The double underscore sets it apart from the nodes' slots.
- */
+/** The slot that retains unarchived WAL. No node's slot can have this name. */
 export const archiveSlot = 'ha__archive';
 
 /**
