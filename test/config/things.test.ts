@@ -143,6 +143,6 @@ test('the manual says what each type claims', () => {
     const live = fates.filter(({fate}) => fate === 'live').map(({key}) => `\`${key}\``);
     return [[`\`${type}\``, texts.join('; '), own[0]!.neutral ? 'all' : live.join(', ')]];
   });
-  const head = '| type | claims, for example | its own keys that take effect while it is up |';
+  const head = '| type | example of what it claims | keys that take effect without a restart |';
   expectTable('docs/reference/resources.md', head, rows);
 });

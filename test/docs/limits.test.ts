@@ -16,17 +16,18 @@ function shown({most, unit}: Row): string {
 }
 
 test.each([
-  ['cluster', 'cluster'],
-  ['files', 'files'],
-  ['service', 'service'],
-  ['running', 'at run time'],
+  ['cluster', 'Cluster'],
+  ['files', 'Files'],
+  ['service', 'Services'],
+  ['running', 'Daemon and commands'],
 ] as const)('the page has the limits of: %s', (chapter, title) => {
   const rows = Object.values(limits[chapter]).map((row) => [
     row.of,
     shown(row),
     row.beyond.startsWith('HA_') ? `\`${row.beyond}\`` : row.beyond,
   ]);
-  expectTable('docs/reference/limits.md', `| ${title} | limit | beyond it |`, rows);
+  const head = '| what is limited | limit | result of exceeding it |';
+  expectTable('docs/reference/limits.md', head, rows, `## ${title}\n`);
 });
 
 const {cluster, files, service} = limits;

@@ -100,7 +100,7 @@ test('each exception in the source of the checks belongs to a rule, and so is pr
 
 test('docs/reference/alarms.md has all that needs an operator', () => {
   const rows = holds.map(({what, why}) => [what.replaceAll(/\]\((?!#)/g, '](../'), why]);
-  expectTable('docs/reference/alarms.md', '| what lasts | why only an operator ends it |', rows);
+  expectTable('docs/reference/alarms.md', '| condition | why it needs an operator |', rows);
 });
 
 test('the manual has each code of an agent, with what a monitor says by it', () => {

@@ -30,7 +30,7 @@ const busy = 'Refused with exit code 109. Repeat the command later.';
  * has a maximum size, and must report what its sender has heard from each node on each link.
  */
 const cluster = table({
-  nodes: {most: 8, of: 'nodes of a cluster', beyond: tooMany},
+  nodes: {most: 8, of: 'nodes in a cluster', beyond: tooMany},
   heartbeats: {most: 8, of: '`[hb#N]` sections (network links plus disks)', beyond: tooMany},
   services: {most: 1_024, of: 'services', beyond: tooMany},
   nameChars: {
@@ -48,31 +48,31 @@ const cluster = table({
     of: "block number where a node's slot on a heartbeat disk begins (`slot`)",
     beyond: outOfRange,
   },
-  fenceLevels: {most: 9, of: 'levels of `[fence#NODE.LEVEL]`', beyond: outOfRange},
-  pingTargets: {most: 8, of: '`targets` of `[ping]`', beyond: 'HA_CONF_PING_TARGETS'},
-  endpoints: {most: 9, of: '`endpoints` of `[arbitrator#1]`', beyond: tooMany},
-  arrays: {most: 32, of: '`[array#NAME]`', beyond: tooMany},
-  webAddresses: {most: 8, of: 'addresses in `listen` of `[web]`', beyond: tooMany},
-  alerts: {most: 16, of: '`[alert#N]`', beyond: tooMany},
+  fenceLevels: {most: 9, of: 'fencing levels (`[fence#NODE.LEVEL]`)', beyond: outOfRange},
+  pingTargets: {most: 8, of: '`targets` in `[ping]`', beyond: 'HA_CONF_PING_TARGETS'},
+  endpoints: {most: 9, of: '`endpoints` in `[arbitrator#1]`', beyond: tooMany},
+  arrays: {most: 32, of: '`[array#NAME]` sections', beyond: tooMany},
+  webAddresses: {most: 8, of: '`listen` addresses in `[web]`', beyond: tooMany},
+  alerts: {most: 16, of: '`[alert#N]` sections', beyond: tooMany},
 });
 
 const files = table({
-  entries: {most: 8_192, of: 'entries of the configuration directory', beyond: tooMany},
+  entries: {most: 8_192, of: 'entries in the configuration directory', beyond: tooMany},
   fileBytes: {
     most: 512 * kib,
     unit: 'bytes',
     of: 'size of a file',
     beyond: 'HA_CONF_FILE_TOO_LARGE',
   },
-  lines: {most: 10_000, of: 'lines of a file', beyond: tooMany},
-  sections: {most: 512, of: 'sections of a file', beyond: tooMany},
+  lines: {most: 10_000, of: 'lines in a file', beyond: tooMany},
+  sections: {most: 512, of: 'sections in a file', beyond: tooMany},
   lineChars: {most: 2_048, of: 'characters in a line', beyond: 'HA_CONF_LINE_TOO_LONG'},
   valueChars: {
     most: 8_192,
     of: 'characters in a value, after joining continuation lines and expanding references',
     beyond: 'HA_CONF_VALUE_TOO_LONG',
   },
-  words: {most: 64, of: 'words of a command', beyond: badValue},
+  words: {most: 64, of: 'words in a command', beyond: badValue},
   references: {most: 20, of: 'nested references', beyond: 'HA_CONF_REFERENCE'},
   brackets: {most: 20, of: 'nested parentheses in an expression', beyond: 'HA_CONF_EXPRESSION'},
   findings: {
@@ -89,56 +89,56 @@ const files = table({
   },
   copiedFiles: {
     most: 256,
-    of: 'files and folders that `[sync#i0]` copies',
+    of: 'files and directories that `[sync#i0]` copies',
     beyond: 'HA_SYNC_UNREADABLE',
   },
   copiedDepth: {
     most: 4,
-    of: 'nested folders that `[sync#i0]` copies',
+    of: 'depth of the directories that `[sync#i0]` copies',
     beyond: 'HA_SYNC_UNREADABLE',
   },
   appliedBytes: {
     most: 16 * mib,
     unit: 'bytes',
-    of: 'total size of the files that `ha apply` carries',
+    of: 'total size of the files that `ha apply` distributes',
     beyond: 'The command fails, and nothing is changed.',
   },
   appliedFiles: {
     most: 16_384,
-    of: 'files and folders below the configuration directory, for `ha apply`',
+    of: 'files and directories below the configuration directory, for `ha apply`',
     beyond: 'The command fails, and nothing is changed.',
   },
   appliedDepth: {
     most: 8,
-    of: 'nested folders that `ha apply` carries',
+    of: 'depth of the directories that `ha apply` distributes',
     beyond: 'The command fails, and nothing is changed.',
   },
   generations: {
     most: 50,
     of: 'versions in `ha config history`',
-    beyond: 'The oldest is forgotten.',
+    beyond: 'The oldest version is deleted.',
   },
   historyBytes: {
     most: 32 * mib,
     unit: 'bytes',
-    of: 'total size of the different files in all versions',
-    beyond: 'The oldest versions are forgotten.',
+    of: 'total size of the distinct files in all versions',
+    beyond: 'The oldest versions are deleted.',
   },
 });
 
 const service = table({
-  resources: {most: 64, of: 'resources of a service', beyond: tooMany},
+  resources: {most: 64, of: 'resources in a service', beyond: tooMany},
   launchers: {most: 128, of: 'launchers in `NAME.d`', beyond: tooMany},
   conditions: {most: 64, of: 'conditions in a key such as `start_requires`', beyond: badValue},
-  scheduleChars: {most: 2_048, of: 'characters of a schedule', beyond: badValue},
-  scheduleEntries: {most: 32, of: 'entries of a schedule', beyond: badValue},
+  scheduleChars: {most: 2_048, of: 'characters in a schedule', beyond: badValue},
+  scheduleEntries: {most: 32, of: 'entries in a schedule', beyond: badValue},
   interfaceChars: {most: 15, of: 'characters in the name of an interface', beyond: badValue},
-  poolFolders: {most: 32, of: '`devs` of a ZFS pool', beyond: tooMany},
-  rawDevices: {most: 64, of: '`devs` of `type = raw`', beyond: tooMany},
-  arrayDisks: {most: 64, of: '`devs` of `type = md`', beyond: tooMany},
-  reservedDisks: {most: 64, of: '`devs` of a reservation', beyond: tooMany},
-  hastResources: {most: 64, of: 'HAST resources that are switched together', beyond: tooMany},
-  nfsClients: {most: 64, of: 'clients in `opts` of an NFS share', beyond: badValue},
+  poolFolders: {most: 32, of: 'entries in `devs` for a ZFS pool', beyond: tooMany},
+  rawDevices: {most: 64, of: 'devices in `devs` for `type = raw`', beyond: tooMany},
+  arrayDisks: {most: 64, of: 'devices in `devs` for `type = md`', beyond: tooMany},
+  reservedDisks: {most: 64, of: 'devices in `devs` for a SCSI reservation', beyond: tooMany},
+  hastResources: {most: 64, of: 'HAST resources that change their role together', beyond: tooMany},
+  nfsClients: {most: 64, of: 'clients in `opts` for an NFS share', beyond: badValue},
   iscsiClients: {most: 64, of: '`clients` of an iSCSI disk', beyond: badValue},
   iscsiPortals: {most: 16, of: '`portals` of an iSCSI disk', beyond: badValue},
   storedBytes: {
@@ -173,18 +173,20 @@ const running = table({
   },
   standingOrders: {
     most: 4_096,
-    of: 'freezes, stops and drains that stand at one time',
+    of: 'freezes, stops and drains that are in effect at the same time',
     beyond: 'Refused with exit code 109.',
   },
   liftedOrders: {
     most: 2_048,
-    of: 'lifted orders that the cluster remembers',
-    beyond: 'The oldest are forgotten. A node that has missed such a lift brings the order back.',
+    of: 'cancelled directives, such as freezes, that the cluster remembers',
+    beyond:
+      'The oldest are forgotten. A node that has missed one of these cancellations ' +
+      'reinstates the directive.',
   },
   whyChars: {
     most: 500,
-    of: 'characters of a reason (`--why`)',
-    beyond: 'The rest is cut off, with a message.',
+    of: 'characters in a reason (`--why`)',
+    beyond: 'The text is truncated, and a message says so.',
   },
   events: {
     most: 10_000,
@@ -204,8 +206,8 @@ const running = table({
   tasks: {most: 4, of: 'tasks that a node runs at the same time', beyond: 'The others wait.'},
   wakeConnections: {
     most: 50_000,
-    of: 'connections to the services of one node whose clients are woken after a takeover',
-    beyond: 'The other clients are not woken. The log and the journal say so.',
+    of: "connections to one node's services whose clients are made to reconnect after a takeover",
+    beyond: 'The other clients are not notified. The log and the journal say so.',
   },
   alertFaults: {
     most: 500,
@@ -250,18 +252,18 @@ const running = table({
     most: 64 * kib,
     unit: 'bytes',
     of: 'stored output of a script',
-    beyond: 'The middle is removed, with a note.',
+    beyond: 'The middle of the output is replaced by a note.',
   },
   journalFiles: {
     most: 8,
     of: 'journal files, about 8 MiB each',
-    beyond: 'The oldest is removed.',
+    beyond: 'The oldest file is deleted.',
   },
   frameBytes: {
     most: 1_200,
     unit: 'bytes',
     of: 'size of a network heartbeat',
-    beyond: 'It is dropped and counted as `oversized`.',
+    beyond: 'The heartbeat is dropped and counted as `oversized`.',
   },
   faults: {
     most: 32,

@@ -45,32 +45,39 @@ function lacksOnly({problem, services, own}: Lasting, abouts: readonly string[])
 
 export const holds: readonly Hold[] = [
   {
-    what: 'A freeze, stop or drain without `--for`, also a drain that could not move its services',
-    why: 'An operator has ordered it, or `monitor_action = freezestop`.',
+    what:
+      'A freeze, stop or drain that was given without `--for`, including a drain that could ' +
+      'not move its services',
+    why: 'An operator has requested it, or `monitor_action = freezestop` has caused it.',
     covers: ({orders, services, problem}) =>
       (services.length > 0 || /_(?:FROZEN|DRAINED)$/.test(problem?.code ?? '')) &&
       orders.some((one) => !isOwn(one) && ['freeze', 'stop', 'drain'].includes(one.kind)),
   },
   {
     what:
-      'The freeze of class `data` after [DUAL_ACTIVE](#dual_active), and of a service with ' +
-      '[a damaged state or from OpenHA](status.md#every-service-is-frozen-after-a-start)',
-    why: 'The data may have diverged, or nobody knows what was ordered.',
+      'The automatic freeze of a service of class `data` after [DUAL_ACTIVE](#dual_active), or ' +
+      'of a service [whose saved state is damaged or that comes from ' +
+      'OpenHA](status.md#every-service-is-frozen-after-a-start)',
+    why:
+      'The data may have diverged, or the daemon does not know which freezes and stops ' +
+      'operators had requested.',
     covers: ({orders}) => orders.some(isOwn),
   },
   {
-    what: 'A copy that has diverged, or `reservation-lost` while no other node runs the service',
-    why: 'A start could destroy what another machine has written.',
+    what: 'A replica that has diverged, or `reservation-lost` while no other node runs the service',
+    why: 'A start could destroy data that another machine has written.',
     covers: (lasting) => lasting.services.some((service) => hasNoHomeLeft(lasting, service)),
   },
   {
-    what: 'A node that fencing has switched off',
-    why: 'Somebody must switch it on, unless the fencing reboots it.',
+    what: 'A node that was powered off by fencing',
+    why: 'Somebody has to power it on, unless fencing is configured to reboot it.',
     covers: ({world}) => world.config.nodes.some((node) => !world.machine(node).powered),
   },
   {
-    what: 'A service that is down, with `orchestrate = no` or `start`, or at the disaster site',
-    why: 'The configuration leaves its start to you.',
+    what:
+      'A service that is down and has `orchestrate = no` or `start`, or that is down at the ' +
+      'disaster site',
+    why: 'The configuration says that only an operator starts it.',
     covers: ({services, own}) =>
       services.some(({name, orchestrate, drpnodes, flex}) => {
         const isThere = own(name).some(({owner, node}) => owner && drpnodes.includes(node));
@@ -79,8 +86,10 @@ export const holds: readonly Hold[] = [
       }),
   },
   {
-    what: 'A service whose `parents` or hard affinities fit none of its free nodes',
-    why: 'No service that runs is moved for another one.',
+    what:
+      'A service whose `parents` or hard affinities are not satisfied on any of its available ' +
+      'nodes',
+    why: 'The cluster never moves a running service to make another one startable.',
     covers: ({services, own}) => {
       const idle = own(services[0]?.name).filter(({state}) => state !== 'STARTED');
       const reasons = idle.map(({local}) => local?.waiting?.reason);
@@ -89,9 +98,9 @@ export const holds: readonly Hold[] = [
   },
   {
     what:
-      'START_FAILED with `failure_memory = 0`, a failed stop with `stop_failed = latch`, a dead ' +
-      'resource with `monitor_action = none` or `optional`',
-    why: 'The configuration asks for that.',
+      'START_FAILED with `failure_memory = 0`, a failed stop with `stop_failed = latch`, or a ' +
+      'dead resource with `monitor_action = none` or `optional`',
+    why: 'These settings turn automatic recovery off.',
     covers: (lasting) =>
       lacksOnlyOptional(lasting) ||
       (lasting.services.some(isUntilCleared) && isIn(lasting, 'START_FAILED')) ||
@@ -100,7 +109,7 @@ export const holds: readonly Hold[] = [
   },
   {
     what: 'STOP_FAILED of a service whose stop always takes longer than `stop_timeout`',
-    why: 'No stop can confirm its end. Raise the timeout.',
+    why: 'No stop can ever finish in time to confirm that the service is down. Raise the timeout.',
     covers: (lasting) =>
       isIn(lasting, 'STOP_FAILED') &&
       lasting.services.some(({name}) => {
@@ -111,8 +120,10 @@ export const holds: readonly Hold[] = [
       }),
   },
   {
-    what: 'NOT READY because of a hard affinity, or of a watchdog or guard that proves nothing',
-    why: 'This follows from the configuration and the hardware.',
+    what:
+      'NOT READY because of a hard affinity, or because the watchdog or the guard cannot ' +
+      'provide a proof',
+    why: 'Only a change to the configuration or the hardware can resolve it.',
     covers: (lasting) => {
       const {virtual, reset, watchdogKind} = lasting.world.shape;
       return lacksOnly(lasting, [
@@ -126,19 +137,21 @@ export const holds: readonly Hold[] = [
   },
   {
     what:
-      '[CONFIG_SKEW](#config_skew) between files that differ, ' +
-      '[NOT_CONFIGURED](#not_configured), [PATCH_STOPPED](#patch_stopped)',
-    why: 'Only you know what is meant.',
+      '[CONFIG_SKEW](#config_skew) because the files differ, ' +
+      '[NOT_CONFIGURED](#not_configured), or [PATCH_STOPPED](#patch_stopped)',
+    why: 'Only you know which outcome is intended.',
     covers: ({problem}) => problem?.code === 'NOT_CONFIGURED',
   },
   {
-    what: 'DEGRADED on the only node of a cluster that has links',
-    why: 'They reach nobody. Add a node, or remove them.',
+    what: 'DEGRADED on a single-node cluster that has heartbeat links',
+    why: 'The links have no peer to reach. Add a node, or remove the links.',
     covers: ({world, problem}) => problem === null && world.config.nodes.length === 1,
   },
   {
-    what: '[FENCE_LIED](#fence_lied), and NOT READY because of that device',
-    why: 'The device has said "off" of a node that ran. Only you can make it trustworthy again.',
+    what: '[FENCE_LIED](#fence_lied), and NOT READY because of that fence device',
+    why:
+      'The device has reported a running node as "off". Only you can verify that it controls ' +
+      'the right machine.',
     covers: (lasting) => {
       const {world, problem} = lasting;
       const liars = world.config.fences.filter(({node}) => world.bmc(node).hasLied);
@@ -146,8 +159,8 @@ export const holds: readonly Hold[] = [
     },
   },
   {
-    what: 'A [failback](reference/service-file.md#failback) that was given up',
-    why: 'The service runs and is protected. Each further try would interrupt it.',
+    what: 'A [failback](reference/service-file.md#failback) that the cluster has given up on',
+    why: 'The service is running and protected, and each further attempt would interrupt it.',
   },
 ];
 
