@@ -42,9 +42,10 @@ test('docs/reference/metrics.md has each metric', () => {
 test('docs/reference/rules.md has each rule of time', () => {
   const rows = ruleIds.map((id) => {
     const {formula, protects, duty} = safetyRules[id];
-    return [id, code(formula), protects, duty === 'must' ? 'refused' : 'warned of'];
+    return [id, code(formula), protects, duty === 'must' ? 'an error' : 'a warning'];
   });
-  expectTable('docs/reference/rules.md', '| rule | formula | protects: | if broken |', rows);
+  const head = '| rule | formula | what the rule ensures | result of a violation |';
+  expectTable('docs/reference/rules.md', head, rows);
 });
 
 test('docs/reference/rules.md has the conditions of a start, in their order', () => {
@@ -59,22 +60,23 @@ test('docs/safety.md has each excuse of the simulator', () => {
 });
 
 test.each([
-  ['be switched off', fenceExcuses],
+  ['be powered off', fenceExcuses],
   ['reset itself', resetExcuses],
-] as const)('the rules have each case in which a node that is heard may %s', (what, cases) => {
+] as const)('the rules have each case in which a reachable node may %s', (what, cases) => {
   const rows = cases.map(({when, remedy}) => [when, remedy]);
   expectTable(
     'docs/reference/rules.md',
-    `| a node that is heard may ${what} if | to avoid it |`,
+    `| why a reachable node may ${what} | how to avoid it |`,
     rows,
   );
 });
 
-test('docs/reference/rules.md has each case in which a hiccup may cost more', () => {
+test('docs/reference/rules.md has each case in which a transient fault restarts a service', () => {
   const rows = outageExcuses.map(({when, costs}) => [when, `a ${costs}`]);
-  expectTable('docs/reference/rules.md', '| a hiccup costs more if | at worst |', rows);
+  const head = '| situation during a transient fault | worst outcome |';
+  expectTable('docs/reference/rules.md', head, rows);
   const lasting = staysDown.map(({when}) => [when]);
-  expectTable('docs/reference/rules.md', '| the service stays down if |', lasting);
+  expectTable('docs/reference/rules.md', '| why the service stays down |', lasting);
 });
 
 test('docs/internals/safety-evidence.md has each other exception of each rule', () => {

@@ -29,23 +29,27 @@ const reactMs = 20;
 
 export const fenceExcuses: readonly RemediedExcuse<Victim>[] = [
   {
-    when: 'An operator has ordered it.',
-    remedy: 'Try `ha fence NODE --dry-run` first.',
+    when: 'An operator has run `ha fence`.',
+    remedy: 'Run `ha fence NODE --dry-run` first.',
     covers: ({isOrdered}) => isOrdered,
   },
   {
-    when: 'It could not stop a service, now or earlier.',
+    when: 'The node has failed to stop a service, now or earlier.',
     remedy: 'Set `stop_failed = latch`.',
     covers: ({hasFailedStop}) => hasFailedStop,
   },
   {
-    when: 'The `off` was on its way when the first heartbeat arrived.',
-    remedy: 'Use two independent links.',
+    when:
+      "The `off` command had already been sent when the node's heartbeats began to arrive " +
+      'again.',
+    remedy: 'Use two independent heartbeat links.',
     covers: ({heardForMs}) => heardForMs < reactMs,
   },
   {
-    when: 'The fencing daemon stalls or ends while its agent sends `off`.',
-    remedy: 'Use two independent links.',
+    when:
+      'The daemon on the fencing node stalls or exits while its fence agent sends `off`, so it ' +
+      'cannot cancel the agent.',
+    remedy: 'Use two independent heartbeat links.',
     covers: ({isAgentAlone}) => isAgentAlone,
   },
 ];
@@ -61,18 +65,22 @@ interface Reset {
 
 export const resetExcuses: readonly RemediedExcuse<Reset>[] = [
   {
-    when: 'The stop or the check of one of its services has been faulty since its boot.',
-    remedy: 'Repair the script.',
+    when:
+      "A service's stop command or health check has misbehaved at some time since the node " +
+      'booted.',
+    remedy: 'Fix the script.',
     covers: ({hasDisobeyed}) => hasDisobeyed,
   },
   {
-    when: 'Its lease has ended while a node was silent, within the last two dead times.',
-    remedy: 'Use a lease in which the service can stop.',
+    when:
+      "The node's lease expired while a peer was unreachable, and contact was restored less " +
+      'than two dead times ago.',
+    remedy: 'Choose a lease that is long enough for the service to stop.',
     covers: ({isSteady}) => !isSteady,
   },
   {
-    when: 'The nodes have different configurations, or two machines use one name.',
-    remedy: 'Use `ha apply`, and boot clones without a network.',
+    when: 'The nodes have different configurations, or two machines use the same node name.',
+    remedy: 'Change the configuration with `ha apply`, and boot cloned machines without a network.',
     covers: ({isConfused}) => isConfused,
   },
 ];

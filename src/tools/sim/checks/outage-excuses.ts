@@ -117,66 +117,74 @@ type OutageExcuse = Excuse<Hiccup> & {readonly costs: Harm};
 
 const ownExcuses: readonly OutageExcuse[] = [
   {
-    when: 'The service can not be suspended, and only the reserve of its lease is left.',
+    when:
+      'The service cannot be suspended, and the fault lasts until only the time reserved for ' +
+      'its stop is left of the lease.',
     costs: 'restart',
     covers: mustStop,
   },
   {
-    when: 'That stop is late: it is slow, or its machine was paused.',
+    when:
+      'The service must be stopped for that reason, and the stop does not finish in time, ' +
+      'because it is slow or the machine was paused.',
     costs: 'reset',
     covers: (hiccup) => mustStop(hiccup) && isStopLate(hiccup),
   },
   {
-    when: 'A suspension lasts for longer than `suspend_timeout`.',
+    when: 'The service stays suspended for longer than `suspend_timeout`.',
     costs: 'restart',
     covers: ({service, faultMs}) => faultMs > (service.suspendMs ?? suspendMsDefault),
   },
   {
     when:
-      'A majority is the lease, a node is off, and after the restart of a daemon ' +
-      '[nobody knows](#the-end-of-a-suspension) since when.',
+      'The lease is based on quorum, a node is down, and a daemon restarts, so that the cluster ' +
+      '[no longer knows](#the-end-of-a-suspension) how long that node has been down.',
     costs: 'restart',
     covers: isInDoubt,
   },
   {
     when:
-      'The daemon of another node restarts while the service is suspended, so that ' +
-      '[its report](#the-end-of-a-suspension) might come from a restored state directory, and ' +
-      'no witness works all along.',
+      "A peer's daemon restarts while the service is suspended, so that [its " +
+      'report](#the-end-of-a-suspension) might come from a restored state directory, and there ' +
+      'is no witness that has worked throughout.',
     costs: 'restart',
     covers: (hiccup) => reachesReserve(hiccup) && isPeerUnvouched(hiccup),
   },
   {
-    when: 'At the end of the lease a process waits for its storage, and neither freezes nor dies.',
+    when:
+      'When the lease expires, a process is blocked in I/O and can be neither suspended nor ' +
+      'killed.',
     costs: 'reset',
     covers: (hiccup) =>
       (hiccup.verbs.has('io') || natures(hiccup).includes('unkillable')) && reachesReserve(hiccup),
   },
   {
-    when: 'The daemon is away while a watchdog is armed for a service of class `data`.',
+    when: 'The daemon is stalled or dead while a watchdog is armed for a service of class `data`.',
     costs: 'reset',
     covers: (hiccup) =>
       isDaemonAway(hiccup) &&
       hiccup.world.config.services.some((service) => hasWatchdog({...hiccup, service})),
   },
   {
-    when: 'With `no_quorum = self-fence`, the node loses its majority.',
+    when: 'The node loses quorum, and `no_quorum = self-fence` is set.',
     costs: 'reset',
     covers: (hiccup) =>
       hiccup.world.config.quorum?.policy === 'self-fence' && reachesReserve(hiccup),
   },
   {
-    when: 'A node was silent for so long that another one has begun to fence it.',
+    when: 'A node was unreachable for so long that a peer has begun to fence it.',
     costs: 'reset',
     covers: ({isFenced}) => isFenced,
   },
   {
-    when: 'Another node has written a takeover claim into etcd.',
+    when: 'A peer has already written a takeover claim to the witness.',
     costs: 'restart',
     covers: ({isClaimed}) => isClaimed,
   },
   {
-    when: 'The class is `address`, and the daemon is away until the guard removes the addresses.',
+    when:
+      'The service has class `address`, and the daemon is stalled or dead for so long that the ' +
+      'guard removes its addresses.',
     costs: 'restart',
     covers: (hiccup) => hiccup.service.serviceClass === 'address' && isDaemonAway(hiccup),
   },
@@ -212,17 +220,21 @@ function isParentProvedOut({world: {config}, owner, service, homes, faultMs}: Hi
 export const outageExcuses: readonly OutageExcuse[] = [
   ...ownExcuses,
   {
-    when: 'In one of these cases the node is reset for another service.',
+    when: 'The node is reset because one of the cases above applies to another of its services.',
     costs: 'reset',
     covers: isResetForOther,
   },
   {
-    when: 'A service of its `parents` or hard affinities is stopped, or is to be taken over.',
+    when:
+      'A service that this one is tied to by `parents` or a hard affinity rule is stopped, or ' +
+      'is about to be taken over.',
     costs: 'restart',
     covers: hasRelativeMoved,
   },
   {
-    when: 'A parent runs on another node, which is silent until it is proved out.',
+    when:
+      'A parent service runs on another node, and that node is unreachable for long enough that ' +
+      'the parent counts as stopped.',
     costs: 'restart',
     covers: isParentProvedOut,
   },
@@ -247,21 +259,25 @@ function fits({world, service: {placement}}: Hiccup, node: NodeName): boolean {
 /** After an excused restart or reset the service comes back by itself, except in these cases. */
 export const staysDown: readonly Excuse<Hiccup>[] = [
   {
-    when: 'Its node was reset, and it lacks `orchestrate = ha` or `takeover = proven`.',
+    when:
+      'Its node was reset, and automatic takeover is turned off, because `orchestrate` is not ' +
+      '`ha` or `takeover` is `manual`.',
     covers: ({world, service, suffered}) =>
       suffered.has('reset') && (service.orchestrate !== 'ha' || world.config.takeover === 'manual'),
   },
   {
     when:
-      'The class is `data`, and a node is off. The start needs a fence device that says so, or ' +
-      '`ha confirm-dead`.',
+      'The service has class `data`, and one of its nodes is down. The start then requires a ' +
+      'fence device that reports that node as off, or `ha confirm-dead`.',
     covers: (hiccup) =>
       hiccup.service.serviceClass === 'data' &&
       isNodeOff(hiccup) &&
       (hiccup.suffered.has('restart') || hiccup.suffered.has('reset') || isInDoubt(hiccup)),
   },
   {
-    when: 'Its stop always takes longer than `stop_timeout`, so that none can confirm its end.',
+    when:
+      'Its stop always takes longer than `stop_timeout`, so no attempt can confirm that it has ' +
+      'stopped.',
     covers: ({world, owner, service: {name, resources}, suffered}) =>
       suffered.has('restart') &&
       resources.some(
@@ -269,7 +285,9 @@ export const staysDown: readonly Excuse<Hiccup>[] = [
       ),
   },
   {
-    when: 'A node stays off, and the `parents` or hard affinities of the service fit no other one.',
+    when:
+      "A node stays down, and the service's `parents` or hard affinity rules permit none of the " +
+      'other nodes.',
     covers: (hiccup) =>
       isNodeOff(hiccup) &&
       !isPlain(hiccup.service.placement) &&
