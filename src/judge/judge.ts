@@ -5,8 +5,20 @@
  * - Does this node have a fault itself?
  * - Does the peer show a sign of life? Any sign vetoes every proof.
  * - Did the peer shut down or announce maintenance, or did an operator confirm that it is dead?
- * - Is the silence still too short?
+ * - Has the dead time (the heartbeat timeout) not passed yet?
+ * - Has an operator frozen the peer, which turns off automatic actions?
  * - Is there enough proof that the peer has stopped?
+ *
+ * Proofs have five levels, and the class of a service determines which level it needs:
+ * - P0: the peer is unreachable (enough for class `none`).
+ * - P1: in addition, this node's own network works (class `address`).
+ * - P2: the peer's lease has expired, so it has suspended or stopped its services (class
+ *   `exclusive`).
+ * - P3: in addition, the peer's watchdog has had time to reset it (class `data`).
+ * - P4: the peer is powered off, or has shut down cleanly.
+ *
+ * The code calls an unreachable peer `silent`, and the witness (an etcd server that stores the
+ * leases) `arbiter`.
  */
 
 import {proofMeanings, byAddition} from '../base/common/proof.ts';
@@ -24,11 +36,11 @@ import {hasChanged, restOfDisk, signOfLife} from './signs-of-life.ts';
 import {judgeLeases} from './leases.ts';
 
 /**
- * The verdict on one peer for one service, with its reason, the rules that decided, and the
+ * Returns the verdict on one peer for one service, with its reason, the rules that decided, and the
  * evidence.
  */
 export function judge(question: JudgeQuestion): Verdict {
-  const evidence = gather(question.peer);
+  const evidence = summarizeEvidence(question.peer);
   const build = (part: Part): Verdict => ({
     decision: part.decision,
     proof: part.proof ?? 'P0',
@@ -40,10 +52,10 @@ export function judge(question: JudgeQuestion): Verdict {
   return build(
     judgeSelf(question) ??
       signOfLife(question.peer) ??
-      judgeWords(question.peer) ??
+      judgeDeclarations(question.peer) ??
       judgeSilence(question.peer) ??
       judgeFreeze(question.peer) ??
-      sayOutdated(question.peer, judgeProof(question)),
+      explainOutdated(question.peer, judgeProof(question)),
   );
 }
 
@@ -70,7 +82,7 @@ function judgeSelf({own}: JudgeQuestion): Part | null {
  * Permits the takeover if the peer shut down cleanly, or if an operator confirmed that it is dead.
  * Otherwise waits if the peer announced maintenance (rules D15, D23, D16).
  */
-function judgeWords(peer: PeerEvidence): Part | null {
+function judgeDeclarations(peer: PeerEvidence): Part | null {
   if (peer.left && peer.outdated !== true) {
     const detail = `${peer.node} stopped its services and shut down cleanly`;
     return take('P4', 'clean-leave', detail, 'D15');
@@ -91,7 +103,7 @@ function judgeWords(peer: PeerEvidence): Part | null {
   return null;
 }
 
-/** No automatic proof takes a service from a frozen node (rule D26). */
+/** Refuses a takeover from a frozen node, whatever automatic proof exists (rule D26). */
 function judgeFreeze({node, frozen}: PeerEvidence): Part | null {
   if (frozen !== true) return null;
   const detail =
@@ -100,8 +112,11 @@ function judgeFreeze({node, frozen}: PeerEvidence): Part | null {
   return refusal('refuse', 'peer-node-frozen', detail, 'D26');
 }
 
-/** Adds to a refusal why the peer's goodbye, fencing or confirmation did not count (rule D24). */
-function sayOutdated({node, outdated}: PeerEvidence, part: Part): Part {
+/**
+ * Adds to a refusal that the peer's clean shutdown, fencing or confirmation did not count, because
+ * the peer may have been started again since (rule D24).
+ */
+function explainOutdated({node, outdated}: PeerEvidence, part: Part): Part {
   if (outdated !== true || part.decision !== 'refuse') return part;
   const detail =
     `${part.detail}; ${node} was off, but may have been started again since. If it is still off, ` +
@@ -110,15 +125,15 @@ function sayOutdated({node, outdated}: PeerEvidence, part: Part): Part {
 }
 
 /**
- * Waits until the peer has been silent on every link and disk for its dead time. Refuses the
+ * Waits until the peer has been unreachable on every link and disk for its dead time. Refuses the
  * takeover while heartbeats with a wrong signature arrive, because they may come from the live peer
  * (rules D1, D2).
  */
 function judgeSilence(peer: PeerEvidence): Part | null {
   if (peer.wentOff === true) return null;
   const auth = peer.links.find((link) => link.authFailing);
-  // Heartbeats with a wrong signature may come from the live peer, so they block the takeover. The
-  // exception is a peer that fencing has verified to be off: it can not be their sender.
+  // A peer that fencing has verified to be off cannot be the sender of such heartbeats, so they do
+  // not block the takeover in that case.
   if (auth !== undefined && peer.fence !== 'confirmed') {
     const detail =
       `heartbeats of ${peer.node} on ${auth.medium} can not be verified; compare secret.key ` +
@@ -128,6 +143,7 @@ function judgeSilence(peer: PeerEvidence): Part | null {
   return briefSilence(peer);
 }
 
+/** Returns a decision to wait if the dead time of any link or disk has not passed, or else null. */
 function briefSilence(peer: PeerEvidence): Part | null {
   const waitMs = Math.max(0, ...peer.links.map(restOfLink), ...peer.disks.map(restOfDisk));
   if (waitMs === 0) return null;
@@ -138,13 +154,13 @@ function briefSilence(peer: PeerEvidence): Part | null {
 }
 
 /**
- * Looks for proof that the peer has stopped, once it is silent on all links and disks (rules
+ * Looks for proof that the peer has stopped, once it is unreachable on all links and disks (rules
  * D3-D12).
  */
 function judgeProof(question: JudgeQuestion): Part {
   const {peer} = question;
   if (peer.fence === 'confirmed' && peer.outdated !== true) {
-    return enough(
+    return requireEnoughProof(
       question,
       take('P4', 'fenced', `${peer.node} is off according to its fence device`, 'D10'),
     );
@@ -163,17 +179,23 @@ function judgeProof(question: JudgeQuestion): Part {
     return refusal('refuse', 'no-quorum', detail, 'D22');
   }
   // A peer that announced maintenance keeps its services running after its lease expires, so its
-  // lease proves nothing. `judgeWords` has already handled a maintenance that is still in progress.
-  // So any maintenance that is seen here has run past its announced end.
-  const lease = peer.keepingMs === null ? enforced(peer, judgeLeases(peer)) : overdue(peer);
-  if (lease?.decision === 'take' && isEnough(question, lease)) return enough(question, lease);
-  return judgeFence(question, lease) ?? sayFenceFailed(question, judgeRest(question, lease));
+  // lease proves nothing. `judgeDeclarations` has already handled a maintenance that is still in
+  // progress. So any maintenance that is seen here has run past its announced end.
+  const lease =
+    peer.keepingMs === null ? rejectUnenforcedLease(peer, judgeLeases(peer)) : overdue(peer);
+  if (lease?.decision === 'take' && isEnough(question, lease))
+    return requireEnoughProof(question, lease);
+  return judgeFence(question, lease) ?? explainFenceFailure(question, judgeRest(question, lease));
 }
 
-/** An expired lease that nothing enforces proves nothing, unless a watchdog does (rule D25). */
-function enforced({node, unguarded}: PeerEvidence, lease: Part | null): Part | null {
+/**
+ * Rejects an expired lease as proof if the peer does not enforce it, because the peer is frozen or
+ * its guard process cannot stop the service (rule D25). In the second case a reset by the peer's
+ * watchdog (P3) still counts. Otherwise returns `lease` unchanged.
+ */
+function rejectUnenforcedLease({node, unguarded}: PeerEvidence, lease: Part | null): Part | null {
   if (unguarded === undefined || lease?.decision !== 'take') return lease;
-  // A frozen node feeds its watchdog also without a lease.
+  // A frozen node keeps feeding its watchdog without a lease, so not even P3 counts for it.
   if (lease.proof !== 'P2' && unguarded !== 'frozen') return lease;
   const why = unguarded === 'frozen' ? 'was frozen' : 'has said that its guard can not end it';
   const detail =
@@ -183,6 +205,7 @@ function enforced({node, unguarded}: PeerEvidence, lease: Part | null): Part | n
   return lease.waitMs === undefined ? part : {...part, decision: 'wait', waitMs: lease.waitMs};
 }
 
+/** Returns true if the proof is at least as strong as the service's class requires. */
 function isEnough({serviceClass}: JudgeQuestion, {proof}: Part): boolean {
   return proofRank(proof ?? 'P0') >= proofRank(proofNeeded[serviceClass]);
 }
@@ -195,9 +218,9 @@ function isEnough({serviceClass}: JudgeQuestion, {proof}: Part): boolean {
 function judgeRest(question: JudgeQuestion, lease: Part | null): Part {
   const {own} = question;
   if (lease !== null && proofRank(lease.proof ?? 'P0') >= proofRank('P2')) {
-    return enough(question, lease);
+    return requireEnoughProof(question, lease);
   }
-  // If all links of this node are down, the peer's silence proves nothing, so the takeover is
+  // If all links of this node are down, missing heartbeats prove nothing, so the takeover is
   // normally refused. But the cause may be that the peer has died, because direct cables then lose
   // carrier. So wait instead of refusing if the service needs an expired lease as proof and the
   // peer's lease has not expired yet. A lease can prove the stop without any link.
@@ -209,8 +232,8 @@ function judgeRest(question: JudgeQuestion, lease: Part | null): Part {
   }
   const weak = weakProof(question);
   const need = proofNeeded[question.serviceClass];
-  if (proofRank(need) <= proofRank(weak.proof ?? 'P0')) return enough(question, weak);
-  return lease ?? enough(question, weak);
+  if (proofRank(need) <= proofRank(weak.proof ?? 'P0')) return requireEnoughProof(question, weak);
+  return lease ?? requireEnoughProof(question, weak);
 }
 
 /**
@@ -224,7 +247,11 @@ function overdue(peer: PeerEvidence): Part {
   return refusal('refuse', 'peer-maintenance', detail, 'D16');
 }
 
-function enough(question: JudgeQuestion, part: Part): Part {
+/**
+ * Lets a decision to take over stand only if its proof is strong enough for the service's class,
+ * and if automatic takeovers are enabled. Other decisions are returned unchanged.
+ */
+function requireEnoughProof(question: JudgeQuestion, part: Part): Part {
   const need = proofNeeded[question.serviceClass];
   const proof = part.proof ?? 'P0';
   if (part.decision !== 'take') return part;
@@ -251,6 +278,7 @@ function enough(question: JudgeQuestion, part: Part): Part {
   return part;
 }
 
+/** Returns the reason code for a proof that is too weak. */
 function weaknessOf({serviceClass, own}: JudgeQuestion, proof: ProofClass): ReasonCode {
   if (proofRank(proof) >= proofRank('P2')) return 'proof-too-weak';
   if (serviceClass === 'address' && own.pingReachable === false) return 'ping-unanswered';
@@ -258,9 +286,9 @@ function weaknessOf({serviceClass, own}: JudgeQuestion, proof: ProofClass): Reas
 }
 
 /**
- * Returns the proof level when nothing is known about the peer except its silence. The level is P1
- * if this node's own network works: a link has carrier, and any configured ping targets answer.
- * Otherwise it is P0, the lowest level.
+ * Returns the proof level when nothing is known about the peer except that it is unreachable. The
+ * level is P1 if this node's own network works: a link has carrier, and any configured ping targets
+ * answer. Otherwise it is P0, the lowest level.
  */
 function weakProof({peer, own}: JudgeQuestion): Part {
   if (own.carrier && own.pingReachable !== false) {
@@ -272,12 +300,13 @@ function weakProof({peer, own}: JudgeQuestion): Part {
   return take('P0', 'silence-accepted', `${peer.node} is silent${unseen}`, 'D4');
 }
 
-/** The remaining time until the link's dead time has passed, ms. */
+/** Returns how many ms remain until the link's dead time has passed. */
 function restOfLink(link: LinkEvidence): number {
   return Math.max(0, link.deadMs - Math.min(link.ageMs ?? Infinity, link.watchedMs));
 }
 
-function gather(peer: PeerEvidence): Evidence[] {
+/** Summarizes what each link, each disk and the witness shows, for the journal and the status. */
+function summarizeEvidence(peer: PeerEvidence): Evidence[] {
   const isRecent = (ageMs: number | null, deadMs: number): boolean =>
     peer.wentOff !== true && ageMs !== null && ageMs < deadMs;
   const links = peer.links.map((link) => ({
@@ -307,25 +336,31 @@ function judgeFence(question: JudgeQuestion, disk: Part | null): Part | null {
   const {peer} = question;
   const rest = disk?.decision === 'wait' && disk.waitMs !== undefined ? {waitMs: disk.waitMs} : {};
   const base = {decision: 'fence', reason: 'fencing', clauses: ['D10'], ...rest} as const;
-  // The peer is already being fenced, perhaps by order of an operator. So this node waits for the
+  // If the peer is already being fenced, perhaps on an operator's command, this node waits for the
   // result.
   if (peer.fence === 'pending') return {...base, detail: `${peer.node} is being fenced`};
   if (!isToBeFenced(question) || mayBeCutOff(question, disk)) return null;
   return {...base, detail: `${peer.node} is silent and will be fenced`};
 }
 
+/** Returns true if the service needs a strong proof, and the peer may be fenced automatically. */
 function isToBeFenced({peer, serviceClass, takeover}: JudgeQuestion): boolean {
   if (peer.fence !== 'none' || !peer.heardThisLife || takeover === 'manual') return false;
-  // A peer that renews its lease in the arbiter is alive.
+  // A peer that announced maintenance is not fenced, and neither is one that holds its lease on the
+  // witness, because it may be alive.
   if (peer.keepingMs !== null || peer.arbiter?.present === true) return false;
   return proofRank(proofNeeded[serviceClass]) >= proofRank('P2');
 }
 
+/** Returns true if this node, rather than the peer, may be the one that has lost contact. */
 function mayBeCutOff({own}: JudgeQuestion, disk: Part | null): boolean {
   return own.isolated || own.pingReachable === false || lacksMedium(disk);
 }
 
-/** True if the decision from all leases says that this node has lost its disk or its arbiter. */
+/**
+ * Returns true if the decision from all leases says that this node cannot use its shared disks or
+ * the witness.
+ */
 export function lacksMedium(lease: Part | null): boolean {
   return lease?.reason === 'disk-unreadable' || lease?.reason === 'arbiter-unreachable';
 }
@@ -334,7 +369,7 @@ export function lacksMedium(lease: Part | null): boolean {
  * Extends the message of a refused takeover with the reason why fencing did not help: either
  * fencing failed, or it is paused because the peer was fenced recently.
  */
-function sayFenceFailed(question: JudgeQuestion, part: Part): Part {
+function explainFenceFailure(question: JudgeQuestion, part: Part): Part {
   const {peer, own} = question;
   const {fence, node} = peer;
   const isTold = fence === 'failed' || fence === 'damped';

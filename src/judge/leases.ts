@@ -1,25 +1,32 @@
 /**
- * Decides whether a silent peer must have stopped its services, because its leases have ended. All
- * times are measured with this node's clock. What this node can not use proves nothing.
- * - Disk: a node that is cut off may run services only while it can write to its slot. So a slot
- *   that stays unchanged for long enough is a proof.
- * - Arbiter: a missing lease is not enough, because the peer could get a new one at any moment. So
- *   this node first writes a takeover mark, which denies it one until it has stopped its services.
- *   The write succeeds only if the peer has used the arbiter before and has no lease now.
- * - Majority: a node may run services only while a majority acknowledges its heartbeats. So it is a
- *   proof if a majority, including this node, has not heard the peer for long enough.
+ * Decides whether an unreachable peer must have stopped its services, because its leases have
+ * expired. All times are measured with this node's clock. A source that this node cannot use itself
+ * proves nothing. There are three kinds of lease:
+ * - Shared disk: a node that is cut off may run services only while it can write heartbeats to its
+ *   own area of the disk, its slot. So a slot that stays unchanged for long enough is a proof.
+ * - Witness (an etcd server, `arbiter` in the code): a missing lease is not enough, because the
+ *   peer could get a new one at any moment. So this node first writes a takeover claim (`mark`),
+ *   which denies the peer a new lease until it has stopped its services. The write succeeds only if
+ *   the peer has used the witness before and has no lease now.
+ * - Quorum: a node may run services only while a majority acknowledges its heartbeats. So it is a
+ *   proof if a majority, including this node, has received no heartbeat from the peer for long
+ *   enough.
  *
- * A short lease ends within the dead time. It is enough to know that the peer has not asked for
- * more.
+ * With `lease = short`, a healthy node has a short lease that ends within the dead time (the
+ * heartbeat timeout). After the dead time, it is then enough to know that the peer has not
+ * requested the long lease.
+ *
+ * An expired lease is a proof of level P2. It becomes P3 once the peer's watchdog must have reset
+ * the peer.
  */
 
 import {formatAge} from '../base/common/duration.ts';
 import type {DiskEvidence, Part, PeerEvidence} from './types.ts';
 
 /**
- * Combines the decisions from the disk lease, the arbiter and the node majority into one. The most
+ * Combines the decisions from the disk lease, the witness and the quorum into one. The most
  * cautious one wins: a refusal comes first, then a wait. If all permit the takeover, the weakest of
- * their proofs is used.
+ * their proofs is used. Returns null if no lease is configured.
  */
 export function judgeLeases(peer: PeerEvidence): Part | null {
   const parts = [judgeDisks(peer), judgeArbiter(peer), judgeQuorum(peer)];
@@ -43,10 +50,12 @@ export function judgeLeases(peer: PeerEvidence): Part | null {
 }
 
 /**
- * True if this node has its leases, and has seen those of the peer run out. Of two nodes only one
- * can find that, so it may fence at once. A slot must have stood still for `leaseMs` and for the
- * dead time of its disk. A majority must have missed the peer for `deadMs`, after which it has
- * none.
+ * Returns true if this node still has its own leases, and has seen the peer's leases expire. Only
+ * one of two nodes can reach that conclusion, so that node may fence the other without a delay.
+ *
+ * A slot must have been unchanged both for `leaseMs` and for the dead time of its disk. With
+ * quorum, a majority must have received no heartbeat from the peer for `deadMs`, after which the
+ * peer has no quorum.
  */
 export function hasLostLease(
   {disks, arbiter, quorum, short}: PeerEvidence,
@@ -90,6 +99,10 @@ function shortEnded({node}: PeerEvidence): string {
   return `the short lease of ${node} has ended`;
 }
 
+/**
+ * Permits the takeover once the peer's slots have been unchanged for the whole waiting time, and
+ * otherwise waits.
+ */
 function judgeLongLease(peer: PeerEvidence, usable: readonly DiskEvidence[]): Part {
   const waitMs = Math.max(
     ...usable.map((disk) => disk.waitMs - unchangedMs(disk)),
@@ -141,8 +154,8 @@ function names(disks: readonly DiskEvidence[]): string {
 }
 
 /**
- * Decides from the arbiter's entries whether to take over, wait or refuse. Returns null if no
- * arbiter is configured.
+ * Decides from the entries on the witness whether to take over, wait or refuse. Returns null if no
+ * witness is configured.
  */
 function judgeArbiter(peer: PeerEvidence): Part | null {
   const {arbiter} = peer;
@@ -180,10 +193,10 @@ function judgeArbiter(peer: PeerEvidence): Part | null {
 }
 
 /**
- * Permits the takeover after this node has written its takeover mark in etcd. `markedMs` is the age
- * of the mark. etcd accepts the mark only after the peer's lease has expired, so the peer must have
- * stopped its services (proof P2). If the peer has a watchdog, the proof rises to P3 after
- * `resetMs`: by then, a peer that failed to stop has been reset.
+ * Permits the takeover after this node has written its takeover claim to the witness. `markedMs` is
+ * the age of the claim. etcd accepts the claim only after the peer's lease has ended, so the peer
+ * must have stopped its services (proof P2). If the peer has a watchdog, the proof rises to P3
+ * after `resetMs`, because by then a peer that failed to stop has been reset.
  */
 function takeMarked(peer: PeerEvidence, markedMs: number): Part {
   const {resetMs, member} = peer.arbiter!;
@@ -247,8 +260,8 @@ function judgeQuorum(peer: PeerEvidence): Part | null {
  * Returns for how many more ms the peer's services might still be running. By acknowledging the
  * peer's last heartbeat, this node promised not to take over for one dead time. Relying on that
  * promise, the peer keeps running its services for that long, even if it has lost its lease. It
- * then needs up to `stopMs` to stop them (rule I13 in docs/reference/rules.md). With the short
- * lease that time lies inside the dead time.
+ * then needs up to `stopMs` to stop them (rule I13 in docs/reference/rules.md). A short lease adds
+ * no wait, because the peer then suspends its services within the dead time.
  */
 function restOfPromise(peer: PeerEvidence, stopMs: number): number {
   if (peer.short !== undefined) return 0;

@@ -1,7 +1,9 @@
 /**
- * Looks for a sign that a peer is alive: a heartbeat, a changing slot, a third node that hears it,
- * a second machine with its name, or a lease in etcd. One sign vetoes every proof that the peer is
- * out, so this is asked before any proof is weighed.
+ * Looks for a sign that a peer is alive: a heartbeat on the network or on a shared disk, a third
+ * node that receives its heartbeats, a second machine with its name, or a lease on the witness (an
+ * etcd server, `arbiter` in the code). A single sign vetoes every proof that the peer has stopped,
+ * so this check comes before any proof is considered. The rule numbers refer to
+ * docs/reference/rules.md.
  */
 
 import {formatAge} from '../base/common/duration.ts';
@@ -9,18 +11,24 @@ import {refusal, type LinkEvidence, type Part, type PeerEvidence} from './types.
 
 /** Returns the refusal for the first sign of life, or null if there is none. */
 export function signOfLife(peer: PeerEvidence): Part | null {
-  // After a goodbye, the recent heartbeats are those that carried it. A later daemon's first
-  // heartbeat would have cancelled the goodbye.
+  // If the peer has shut down cleanly, its recent heartbeats are no sign of life, because they are
+  // the ones that announced the shutdown. The first heartbeat of a later daemon would have reset
+  // `left`.
   const heard = peer.left ? null : heardLately(peer);
   return heard ?? ofTwin(peer) ?? inArbiter(peer);
 }
 
+/**
+ * Refuses if this node or a third node has recently received a heartbeat from the peer. If a fence
+ * device has reported the peer as off since our last heartbeat from it, only a newer heartbeat that
+ * a third node has received counts.
+ */
 function heardLately(peer: PeerEvidence): Part | null {
   if (peer.wentOff === true) return byHearsay(peer);
   return onLink(peer) ?? onDisk(peer) ?? byHearsay(peer) ?? byMajority(peer);
 }
 
-/** Rule D1. */
+/** Refuses if a heartbeat has arrived on a network link within its dead time (rule D1). */
 function onLink({node, links}: PeerEvidence): Part | null {
   const fresh = links.filter(isFresh);
   const proven = fresh.find((link) => link.proven);
@@ -34,7 +42,7 @@ function onLink({node, links}: PeerEvidence): Part | null {
   return refusal('refuse', 'one-way', detail, 'D1');
 }
 
-/** Rule D5. */
+/** Refuses if the peer's heartbeat on a shared disk has changed within the dead time (rule D5). */
 function onDisk({node, disks}: PeerEvidence): Part | null {
   const living = disks.find(hasChanged);
   if (living === undefined) return null;
@@ -43,7 +51,7 @@ function onDisk({node, disks}: PeerEvidence): Part | null {
   return {...refusal('refuse', 'peer-disk-alive', detail, 'D5'), waitMs: restOfDisk(living)};
 }
 
-/** Rule D22. */
+/** Refuses if a third node has recently received a newer heartbeat than this node (rule D22). */
 function byHearsay({node, hearsay}: PeerEvidence): Part | null {
   if (hearsay === undefined) return null;
   const detail = `${hearsay.node} heard ${node} ${age(hearsay.ageMs)} ago`;
@@ -51,7 +59,8 @@ function byHearsay({node, hearsay}: PeerEvidence): Part | null {
 }
 
 /**
- * Rule D22. A majority that acts as a lease must have reported the peer's silence for two beats.
+ * Refuses unless each node that answers us has reported at least two heartbeat intervals without a
+ * heartbeat from the peer (rule D22). This applies only where quorum acts as the lease.
  */
 function byMajority({node, quorum}: PeerEvidence): Part | null {
   if (quorum === null) return null;
@@ -63,7 +72,10 @@ function byMajority({node, quorum}: PeerEvidence): Part | null {
   return {...refusal('refuse', 'peer-alive', detail, 'D22'), waitMs: restMs};
 }
 
-/** Rule D18. A proof about one of two machines says nothing about the other. */
+/**
+ * Refuses if a second machine may be using the peer's name (rule D18). A proof about one of the two
+ * machines says nothing about the other.
+ */
 function ofTwin({node, twinMs}: PeerEvidence): Part | null {
   if (twinMs === undefined) return null;
   const detail = `a second machine may be using the name ${node}`;
@@ -71,8 +83,10 @@ function ofTwin({node, twinMs}: PeerEvidence): Part | null {
 }
 
 /**
- * Rule D12. A node that has just died holds its lease for a while, so such a lease only vetoes a
- * statement that the node is off. The lease proofs wait for its end anyway.
+ * Waits if the peer's lease on the witness indicates that it is alive (rule D12). A lease that is
+ * being renewed always does. A lease that merely exists may belong to a node that has just died, so
+ * it only vetoes a clean shutdown, a fencing or an operator's confirmation. The proofs that are
+ * based on leases wait for it to expire anyway.
  */
 function inArbiter({node, arbiter, left, confirmedDead, fence}: PeerEvidence): Part | null {
   const isSaidOff = left || confirmedDead !== null || fence === 'confirmed';
@@ -84,6 +98,7 @@ function isFresh(link: LinkEvidence): boolean {
   return link.ageMs !== null && link.ageMs < link.deadMs;
 }
 
+/** Returns true if the peer's heartbeat on this disk has changed within the disk's dead time. */
 export function hasChanged({
   changeAgeMs,
   deadMs,
@@ -92,6 +107,7 @@ export function hasChanged({
   return isSilent !== true && changeAgeMs !== null && changeAgeMs < deadMs;
 }
 
+/** Returns how many ms remain until the disk's dead time has passed. */
 export function restOfDisk(disk: PeerEvidence['disks'][number]): number {
   // Do not wait for a disk on which this node has never seen a heartbeat of the peer.
   if (disk.watchedMs === 0 || disk.isSilent === true) return 0;

@@ -1,7 +1,11 @@
 /**
- * Types for the input (evidence) and the result (verdict) of a takeover decision. Each source of
- * evidence, such as a disk or the arbiter, has its own type. A source that is not configured is
- * null or an empty list.
+ * Types for the input (evidence) and the result (verdict) of the decision whether this node may
+ * take a service over from a peer. Each source of evidence, such as a shared disk or the witness,
+ * has its own type. A source that is not configured is null or an empty list.
+ *
+ * The witness is an etcd server that stores the nodes' leases, and the code calls it `arbiter`. The
+ * dead time is the heartbeat timeout. With `lease = short`, a healthy node has a short lease that
+ * ends within the dead time, and it requests the long lease only when it is in trouble.
  */
 
 import type {Cause} from '../base/common/words.ts';
@@ -14,7 +18,7 @@ export type {ProofClass} from '../base/common/proof.ts';
 
 /**
  * What this node knows about the peer from one network link. Ages are in ms. An age is null if
- * nothing has been heard since our daemon started.
+ * nothing has been received since our daemon started.
  */
 export interface LinkEvidence {
   readonly medium: string;
@@ -22,28 +26,32 @@ export interface LinkEvidence {
   readonly ageMs: number | null;
   /**
    * How long this node has been listening on this link since the last daemon stall or link fault.
-   * Only this period can count as silence of the peer.
+   * Only this period counts towards the dead time.
    */
   readonly watchedMs: number;
   /** The dead time of this link. */
   readonly deadMs: number;
   /**
    * True if the peer's last heartbeat acknowledged a recent heartbeat of this daemon. This proves
-   * that the peer hears us.
+   * that the peer receives our heartbeats.
    */
   readonly proven: boolean;
   /**
    * What is wrong with this node's end of the link, such as no carrier, no address or send errors.
-   * Null if nothing is. Silence on a faulty link is no evidence that the peer is down.
+   * Null if nothing is. Missing heartbeats on a faulty link are no evidence that the peer is down.
    */
   readonly localFault: string | null;
   /**
    * True if heartbeats in the name of the peer arrive on this link, but with a wrong signature.
-   * They may come from the peer, so the peer does not count as silent.
+   * They may come from the peer, so the peer does not count as unreachable.
    */
   readonly authFailing: boolean;
 }
 
+/**
+ * What this node knows about the peer from one shared disk. The peer writes its heartbeats to its
+ * own area of the disk, called its slot.
+ */
 export interface DiskEvidence {
   readonly medium: string;
   /** The time since this node last read and wrote the disk successfully. Null means never. */
@@ -56,8 +64,8 @@ export interface DiskEvidence {
   readonly changeAgeMs: number | null;
   /**
    * How long this node has been reading the peer's disk heartbeat without interruption. Only this
-   * period can count as silence of the peer. The count starts at the first valid heartbeat, and
-   * restarts after a daemon stall or a disk fault.
+   * period counts towards the dead time and the lease. The count starts at the first valid
+   * heartbeat, and restarts after a daemon stall or a disk fault.
    */
   readonly watchedMs: number;
   /**
@@ -78,39 +86,46 @@ export interface DiskEvidence {
    * half written, or comes from an old image of the disk. Null if the slot is valid.
    */
   readonly fault: string | null;
-  /** Set if the peer announces a longer lease than the configured one, as the last node does. */
+  /**
+   * Set if the peer announces a longer lease than the configured one, as a node does when all
+   * others have shut down.
+   */
   readonly isLong?: true;
-  /** Set if the peer's short lease has ended without a request. That ends `deadMs` too. */
+  /**
+   * Set if the peer's short lease has ended, and the peer has not requested the long one. The
+   * disk's dead time then counts as over too.
+   */
   readonly isSilent?: true;
   /** The watchdog timeout in the peer's last disk heartbeat. 0 means no watchdog. */
   readonly watchdogMs: number;
 }
 
-/** The peer's entries in the arbiter, as this node has read them. */
+/** The peer's entries on the witness, as this node has read them. */
 export interface ArbiterEvidence {
   readonly medium: string;
   /**
-   * Why the arbiter can not be used as proof now: it does not answer, or this node holds no lease
-   * itself. Null if it can be used.
+   * Why the witness cannot be used as proof now, for example because it does not answer, or because
+   * this node holds no lease itself. Null if it can be used.
    */
   readonly fault: string | null;
   /**
-   * The peer's permanent entry in the arbiter. `keeping` is true if the peer left its services
-   * running on purpose. `extraMs`: how much longer its lease lasts, because it is the last node.
-   * Null if the peer has never used this arbiter.
+   * The peer's permanent entry on the witness, or null if the peer has never used this witness.
+   * `keeping` is true if the peer left its services running on purpose. `extraMs` is how much
+   * longer its lease lasts because all other nodes had shut down.
    */
   readonly member: {readonly keeping: boolean; readonly extraMs?: number} | null;
   /** True if the peer held its lease at the last read. */
   readonly present: boolean;
   /**
-   * Set if a recent read showed a lease of the peer. `held`: the lease may be left over from before
-   * the peer's end. `renewed`: it has lasted too long for that.
+   * Set if a recent read showed that the peer has a lease. With `held`, the peer may have died
+   * since its last renewal. With `renewed`, the lease has lasted too long for that, so the peer is
+   * alive.
    */
   readonly lease?: 'held' | 'renewed';
   /**
-   * How long ago this node wrote its takeover mark to the arbiter, ms. (The mark keeps the peer
-   * from getting a new lease before the peer has stopped its services.) Null if there is no mark,
-   * or if the peer has shown a sign of life since the mark was written.
+   * How many ms ago this node wrote its takeover claim (`mark`) to the witness. The claim keeps the
+   * peer from getting a new lease before the peer has stopped its services. Null if there is no
+   * claim, or if the peer has shown a sign of life since the claim was written.
    */
   readonly markedMs: number | null;
   /**
@@ -126,18 +141,21 @@ export interface ArbiterEvidence {
 }
 
 /**
- * Evidence that the peer has lost quorum: how long ago each node last heard it. The other nodes
- * report this in their heartbeats.
+ * Evidence that the peer has lost quorum: how long ago each node last received a heartbeat from it.
+ * The other nodes report this in their heartbeats.
  */
 export interface QuorumEvidence {
   /** The number of nodes that form a majority. */
   readonly needed: number;
   /**
-   * For each node, the time since it last heard the peer. The first value is this node's own. The
-   * others come from the nodes that currently acknowledge this node's heartbeats.
+   * For each node, the time since it last received a heartbeat from the peer. The first value is
+   * this node's own. The others come from the nodes that currently acknowledge this node's
+   * heartbeats.
    */
   readonly quietMs: readonly number[];
-  /** After this time without contact to a majority, the peer has certainly stopped its services. */
+  /**
+   * After this time without contact with a majority, the peer has certainly stopped its services.
+   */
   readonly waitMs: number;
   /** The longest time that the peer needs to stop its services once it has lost quorum. */
   readonly stopMs: number;
@@ -148,6 +166,7 @@ export interface QuorumEvidence {
   readonly stepMs: number;
 }
 
+/** Everything that this node knows about whether the peer is alive. */
 export interface PeerEvidence {
   readonly node: NodeName;
   readonly links: readonly LinkEvidence[];
@@ -165,19 +184,25 @@ export interface PeerEvidence {
    */
   readonly confirmedDead: {readonly by: string} | null;
   /**
-   * Set if the peer's goodbye, fencing or confirmation may be outdated: the peer could have been
-   * started again, and have taken a lease that this node can not see.
+   * Set if the peer's clean shutdown, fencing or confirmation may be outdated, because the peer
+   * could have been started again and have taken a lease that this node cannot see.
    */
   readonly outdated?: true;
-  /** Set if the peer has said that the service may outlive its lease, or is frozen. */
+  /**
+   * Set if the service may keep running after the peer's lease has expired. `service` means that
+   * the peer's guard process cannot stop it, and `frozen` that the peer has reported being frozen.
+   */
   readonly unguarded?: 'service' | 'frozen';
-  /** Set if the service may run on the peer, and a freeze of that node stands. */
+  /** Set if an operator has frozen the peer (maintenance mode), and the service may run there. */
   readonly frozen?: true;
-  /** Set if a second machine may be using the peer's name: for how many more ms that is assumed. */
+  /**
+   * Set if a second machine may be using the peer's name. The value is how many more ms this node
+   * assumes so.
+   */
   readonly twinMs?: number;
   /**
-   * Set if a third node has heard the peer later than this node has. `restMs`: for how long that
-   * still counts as a sign of life.
+   * Set if a third node has received a newer heartbeat from the peer than this node has. `restMs`
+   * is how much longer that counts as a sign of life.
    */
   readonly hearsay?: {readonly node: NodeName; readonly ageMs: number; readonly restMs: number};
   /**
@@ -186,17 +211,18 @@ export interface PeerEvidence {
    */
   readonly fence: 'none' | 'pending' | 'confirmed' | 'failed' | 'damped' | null;
   /**
-   * Set if a trusted device said "off" when it was asked after the peer's last heartbeat. What was
-   * heard before is then no sign of life, and the dead time is over.
+   * Set if a trusted fence device, queried after the peer's last heartbeat, reported that the power
+   * is off. Earlier heartbeats are then no sign of life, and the dead time need not be waited for.
    */
   readonly wentOff?: true;
   /**
-   * Set if the peer had the short lease, and no acknowledgement of this node counts any more.
-   * `onDisks`: the disks were read since, and had no request for the long lease. `byMajority`: a
-   * majority has said since that it has heard none.
+   * Set if the peer had the short lease, and all acknowledgements that this node gave it have
+   * expired. `onDisks` is true if the disks have been read since then, and held no request for the
+   * long lease. `byMajority` is true if a majority has since reported that it received no such
+   * request.
    */
   readonly short?: {readonly onDisks: boolean; readonly byMajority: boolean};
-  /** The evidence of the arbiter. Null if none is configured. */
+  /** The evidence from the witness. Null if none is configured. */
   readonly arbiter: ArbiterEvidence | null;
   /**
    * What the other nodes report about the peer, to show that it has lost quorum. Null unless
@@ -208,7 +234,9 @@ export interface PeerEvidence {
   readonly heardThisLife: boolean;
 }
 
+/** The state of this node, whose own faults could make a healthy peer look dead. */
 export interface OwnEvidence {
+  /** True if this daemon was recently blocked, so that it may have missed heartbeats. */
   readonly stalled: boolean;
   /** True if every network link has a fault at this node's end. */
   readonly isolated: boolean;
@@ -218,11 +246,13 @@ export interface OwnEvidence {
   readonly quorum: boolean | null;
   /** True if at least one link has carrier and no fault at this node's end. */
   readonly carrier: boolean;
-  /** True if the configuration of the peer differed from ours when the peer was last heard. */
+  /** True if the peer's configuration differed from ours when the peer last reported it. */
   readonly configSkew: boolean;
+  /** True if another machine uses this node's name. */
   readonly duplicateNode: boolean;
 }
 
+/** The complete input of one decision: may this node take `service` over from `peer`? */
 export interface JudgeQuestion {
   readonly service: ServiceName;
   readonly serviceClass: keyof typeof proofNeeded;
@@ -261,10 +291,15 @@ export interface Part {
   readonly waitMs?: number;
 }
 
+/** Builds a result that permits the takeover on the given proof. `clause` is the rule's number. */
 export function take(proof: ProofClass, reason: ReasonCode, detail: string, clause: string): Part {
   return {decision: 'take', proof, reason, detail, clauses: [clause]};
 }
 
+/**
+ * Builds a result that does not permit the takeover. `rest` holds the message and the rule's
+ * number.
+ */
 export function refusal(
   decision: 'hold' | 'refuse' | 'wait' | 'fence',
   reason: ReasonCode,

@@ -1,5 +1,12 @@
 /**
- * When a service may outlive its daemon, because all other nodes are off (docs/reference/rules.md).
+ * Decides whether this node is the only one left, so that its services may keep running when its
+ * daemon exits (docs/reference/rules.md).
+ *
+ * Normally the daemon renews the node's lease, and a separate process, the guard, suspends or stops
+ * the services when that lease expires. While all other nodes are off, nobody can take over. The
+ * guard's lease watcher then postpones the deadlines in place of the daemon, for as long as it sees
+ * no other node return on the lease media, that is, on the shared disks or on the witness
+ * (`arbiter` in the code).
  */
 
 import {hasShortLease} from '../config/times/short-lease.ts';
@@ -9,7 +16,7 @@ import {leaseOf} from './arbiter.ts';
 import {isCountedOut} from './quorum.ts';
 import {slotDoubt} from './slot-trust.ts';
 
-/** True if a majority of the shared disks works, or the arbiter. */
+/** Returns true if a majority of the shared disks works, or if the witness works. */
 export function hasMedium({media, config, arbiter}: Engine): boolean {
   const working = media.filter(({kind, fault}) => kind === 'disk' && fault === null);
   return (
@@ -18,18 +25,25 @@ export function hasMedium({media, config, arbiter}: Engine): boolean {
 }
 
 /**
- * True if no other node shows life, and the guard's lease watcher would see one that comes back.
- * This alone extends no deadline: only what the lease watcher reads does.
+ * Returns true if no other node shows a sign of life, and the lease watcher would notice a node
+ * that returns. This result extends no deadline by itself, because only the lease watcher's own
+ * reads do that.
  */
 export function isAlone(engine: Engine): boolean {
   for (const peer of engine.peers.values()) if (!isSeenOff(engine, peer)) return false;
-  if (maySeemShort(engine)) return false;
-  // An access that was under way during a stall has timed out, and says nothing about the medium.
+  if (mayAppearToHaveShortLease(engine)) return false;
+  // Shortly after a stall of the daemon, a fault of a medium is ignored: an access that was in
+  // progress during the stall has timed out, even if the medium works.
   return hasMedium(engine) || engine.nowMs < engine.guard.trustedMs;
 }
 
-/** A node that comes back would then wait for no lease. The slot may be an earlier daemon's. */
-function maySeemShort({config, media, ownLease}: Engine): boolean {
+/**
+ * Returns true if a returning node might believe that this node has the short lease, which ends
+ * within the heartbeat timeout. That node would take over without waiting for the long lease. Until
+ * this daemon has written its slot (its heartbeat area on a disk), the slot may still announce the
+ * short lease of an earlier daemon.
+ */
+function mayAppearToHaveShortLease({config, media, ownLease}: Engine): boolean {
   const isUnwritten = ({kind, writeMs}: MediumRuntime): boolean =>
     kind === 'disk' && writeMs === null;
   const written = config.disks.length - media.filter(isUnwritten).length;
@@ -38,12 +52,19 @@ function maySeemShort({config, media, ownLease}: Engine): boolean {
   return isOld || hasUnawareMedium({config, ownLease});
 }
 
-/** True if a disk or the arbiter may take this node's lease for short. */
+/**
+ * Returns true if a shared disk or the witness may still show this node's lease as short, because
+ * it has not confirmed a request for the long lease.
+ */
 export function hasUnawareMedium({config, ownLease}: Pick<Engine, 'config' | 'ownLease'>): boolean {
   const media = [...config.disks, ...(config.arbiter === null ? [] : [config.arbiter])];
   return media.some(({id}) => ownLease.unaware.has(id));
 }
 
+/**
+ * Returns true if the peer is unreachable or off, its slots on all shared disks can be trusted, and
+ * it holds no lease on the witness.
+ */
 function isSeenOff(engine: Engine, peer: PeerRuntime): boolean {
   const {config, peerView, nowMs} = engine;
   if (peer.state !== 'left' && peer.state !== 'dead' && peer.state !== 'silent') return false;
@@ -54,8 +75,9 @@ function isSeenOff(engine: Engine, peer: PeerRuntime): boolean {
 }
 
 /**
- * True if an operator has confirmed that all other nodes are dead, and there is nothing on which to
- * watch for them. The confirmations then replace the lease, for the guard as for the daemon.
+ * Returns true if the services need no lease at all: an operator has confirmed that all other nodes
+ * are dead, and no disk or witness works on which their return could be seen. The confirmations
+ * then replace the lease, both for the guard and for the daemon.
  */
 export function isBeyondLease(engine: Engine): boolean {
   for (const peer of engine.peers.values()) if (!isCountedOut(engine, peer)) return false;

@@ -1,6 +1,11 @@
 /**
- * What the arbiter says: how long this node's lease allows it to run services, and whether a peer
- * has a lease or is marked as dead.
+ * Interprets the state of the witness, the etcd server on which each node holds a lease. This file
+ * computes how long this node's lease allows it to run services, and whether a peer still holds a
+ * lease.
+ *
+ * The code calls the witness `arbiter`. A `mark` is a takeover claim: an entry that a node writes
+ * to the witness before it takes over from a peer, and that keeps the peer from getting a new lease
+ * until the peer has stopped its services.
  */
 
 import type {Engine} from '../state/state.ts';
@@ -8,17 +13,18 @@ import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {Mark} from '../state/arbiter-lease.ts';
 
-/** True if this node has a valid lease, by its own clock. */
+/** Returns true if this node's lease on the witness is still valid, by this node's own clock. */
 export function isHeld({arbiter, nowMs}: Engine): boolean {
   return arbiter.lease.isHeld(nowMs);
 }
 
 /**
- * Returns the time until which the arbiter lease lets this node run services.
+ * Returns the time until which the lease on the witness lets this node run services.
+ *
  * A daemon that has just started has no lease yet. So that its services can keep running, it gets a
  * grace period of one TTL to acquire a lease. It gets no grace period in these cases:
- * - A peer has marked this node as dead in the arbiter.
- * - The arbiter is a different etcd than before, or has conflicting entries (fault `foreign`).
+ * - A peer has written a takeover claim against this node.
+ * - The witness is a different etcd than before, or has conflicting entries (fault `foreign`).
  * - The caller counts only a lease that was really obtained (`basis` is `proven`).
  */
 export function arbiterLeaseEndMs(
@@ -32,16 +38,16 @@ export function arbiterLeaseEndMs(
 }
 
 /**
- * Returns the mark with which this node has declared `peer` dead in the arbiter, or null. A mark is
- * only valid while this node holds the same lease as when it set the mark.
+ * Returns this node's takeover claim against `peer`, or null if there is none. A claim is valid
+ * only while this node holds the same lease as when it wrote the claim.
  */
 export function markOf(engine: Engine, peer: NodeName): Mark | null {
   return engine.arbiter.lease.markOf(peer, engine.nowMs);
 }
 
 /**
- * Schedules a request that marks `peer` as dead in the arbiter. This node needs the mark before it
- * can take over a service from `peer`.
+ * Schedules a request that writes a takeover claim against `peer` to the witness. This node needs
+ * the claim before it can take a service over from `peer`.
  */
 export function wantMark(engine: Engine, peer: PeerRuntime): void {
   if (engine.config.arbiter !== null && markOf(engine, peer.name) === null) {
@@ -49,7 +55,10 @@ export function wantMark(engine: Engine, peer: PeerRuntime): void {
   }
 }
 
-/** True if the other node has reported that this service continues to run when its lease ends. */
+/**
+ * Returns true if the peer has recorded on the witness that this service keeps running when the
+ * peer's lease expires, for example because it is frozen there or failed to stop.
+ */
 export function isHeldThere(engine: Engine, peer: string, service: ServiceName): boolean {
   const isMeant = (name: string): boolean =>
     name === service || engine.byOldName.get(name as ServiceName)?.config.name === service;
@@ -66,9 +75,9 @@ export function isHeldThere(engine: Engine, peer: string, service: ServiceName):
 export const leaseTtlsMax = 2;
 
 /**
- * True if a silent peer is evidently alive, because it still renews its lease in the arbiter. We
- * conclude this if the lease still exists, although the peer has been silent for longer than a
- * lease can last without a renewal.
+ * Returns true if an unreachable peer is evidently alive, because it still renews its lease on the
+ * witness. That is the case if the lease still exists, although the peer has been unreachable for
+ * longer than a lease can last without a renewal.
  */
 export function renewsLease({arbiter, config, nowMs}: Engine, peer: NodeName): boolean {
   if (config.arbiter === null || arbiter.rows.get(peer)?.present == null) return false;
@@ -76,13 +85,19 @@ export function renewsLease({arbiter, config, nowMs}: Engine, peer: NodeName): b
   return nowMs - lastSignMs > leaseTtlsMax * config.arbiter.ttlMs;
 }
 
-/** Returns the peer's lease as a sign of life, or null if no recent response has shown one. */
+/**
+ * Returns what the peer's lease on the witness says about the peer:
+ * - `renewed`: the peer is alive, because the lease would otherwise have expired by now.
+ * - `held`: the lease exists, but the peer may have died since its last renewal.
+ * - null: no recent response from the witness has shown a lease.
+ */
 export function leaseOf(engine: Engine, peer: PeerRuntime): 'held' | 'renewed' | null {
   const {arbiter, config, nowMs} = engine;
   const present = arbiter.rows.get(peer.name)?.present ?? null;
   const isRecent = nowMs - (arbiter.answeredMs ?? -Infinity) < (config.arbiter?.ttlMs ?? 0);
   if (present === null || !isRecent || arbiter.fault !== null) return null;
-  // A daemon releases its lease before its goodbye. Our last read may be older than that.
+  // A daemon releases its lease before it announces a clean shutdown. If the lease belongs to the
+  // same run of the daemon (`life`) as that announcement, our last read is simply out of date.
   if (peer.left && present.life === peer.incarnation) return null;
   return renewsLease(engine, peer.name) ? 'renewed' : 'held';
 }

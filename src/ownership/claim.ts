@@ -1,7 +1,14 @@
 /**
- * The takeover claim on the shared disks. A node that takes over on a lease writes START_READY into
- * its slot, and then reads. A node that wants to resume renews its lease, and then reads. So at
- * least one of the two sees the other. In etcd the claim is the mark (arbiter.ts).
+ * Implements the takeover claim on the shared disks. The claim keeps a former owner from resuming
+ * its suspended (paused) service after another node has begun to take the service over.
+ *
+ * Each node writes its heartbeats to its own area of a shared disk, called its slot. A node that
+ * takes over on an expired lease first writes the state START_READY to its slot, and then reads the
+ * owner's slot. An owner that wants to resume first renews its lease in its slot, and then reads
+ * the other slots. Because both write before they read, at least one of them sees the other.
+ *
+ * arbiter.ts has the equivalent for the witness. Note that `claimOf` is unrelated to takeover
+ * claims: it returns what a peer last reported about a service.
  */
 
 import {isDown} from '../state/claims.ts';
@@ -12,14 +19,22 @@ import {endsWithGoodbye} from './endings.ts';
 import {isUnbrokenSince} from './medium-trust.ts';
 import {readsSlotOf} from './slot-trust.ts';
 
-/** True if a majority of the disks was read after it had the announced start. */
+/**
+ * Returns true if this node's takeover claim is complete: on a majority of the disks, it has
+ * written the heartbeat that announces the start, and has read the disk afterwards. Always true if
+ * there are no shared disks.
+ */
 export function hasClaimed({config, media}: Engine, {announcement}: ServiceRuntime): boolean {
   const {sequence} = announcement;
   const read = media.filter(({readSequence = 0}) => sequence > 0 && readSequence >= sequence);
   return config.disks.length === 0 || 2 * read.length > config.disks.length;
 }
 
-/** True if the disks show that the silent peer has not claimed the suspended service. */
+/**
+ * Returns true if the disks show that an unreachable peer has made no takeover claim for a service
+ * that is suspended on this node. A disk counts only if this node has renewed its lease there since
+ * the suspension, has read the disk after that, and has not found it replaced or restored.
+ */
 export function findsNoClaim(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const {endMs} = service.lease.suspension!;
   const isShown = readsSlotOf(engine, peer, ({id, readMs, writeMs}, {leaseMs}) => {
@@ -30,13 +45,14 @@ export function findsNoClaim(engine: Engine, service: ServiceRuntime, peer: Peer
     return isRead && isLong && hasSlot && isUnbrokenSince(engine, id, endMs);
   });
   if (!isShown) return false;
-  if (isOlderThan(engine, peer, endMs)) return true;
+  if (lastHeartbeatPrecedes(engine, peer, endMs)) return true;
   return hasRunSince(engine, peer, endMs) && reportsNoStart(engine, service, peer);
 }
 
 /**
- * True if the peer's reports come from a daemon that this node had already heard before `sinceMs`.
- * A later daemon knows the past only from its state directory, which may have been restored.
+ * Returns true if the peer's reports come from a daemon whose heartbeats this node had already
+ * received before `sinceMs`. A daemon that started later knows the past only from its state
+ * directory, which may have been restored from a backup.
  */
 export function hasRunSince(engine: Engine, peer: PeerRuntime, sinceMs: number): boolean {
   const run = engine.facts.peers.find(({node}) => node === peer.name);
@@ -44,18 +60,26 @@ export function hasRunSince(engine: Engine, peer: PeerRuntime, sinceMs: number):
   return run.since === undefined || Date.parse(run.since) - engine.wallOffsetMs < sinceMs;
 }
 
-/** True if this daemon had the peer's last heartbeat before the peer could have taken over. */
-function isOlderThan({config}: Engine, peer: PeerRuntime, endMs: number): boolean {
-  // peer 0.4: it stores no claim, but must have written within the dead time of the disk.
+/**
+ * Returns true if this daemon received the peer's last heartbeat before our lease expired at
+ * `endMs`. The peer could not have taken over by then, and has written nothing since.
+ */
+function lastHeartbeatPrecedes({config}: Engine, peer: PeerRuntime, endMs: number): boolean {
+  // peer 0.4: that release stores no claim. But it takes over only if it has written to the disk
+  // within the disk's dead time, so its last heartbeat must be older by that much.
   const unwrittenMs = peer.storesClaims ? 0 : Math.max(...config.disks.map(({deadMs}) => deadMs));
   return peer.signMs + unwrittenMs < endMs;
 }
 
-/** A start that has ended since would show as a later epoch. */
+/**
+ * Returns true if the peer's last report shows that it neither runs the service nor is starting it.
+ * A start that has already ended needs no check here, because it would show as a higher epoch.
+ */
 function reportsNoStart(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const claim = claimOf(service, peer);
   if (claim === undefined || claim.unseen === true || !peer.complete || peer.isSkewed) return false;
-  // peer 0.4: only a goodbye shows that its slot has its last report.
+  // peer 0.4: its slot may lag behind its state, so the slot is known to hold the peer's last
+  // report only if it announces a clean shutdown.
   const isLastReport = peer.storesClaims || endsWithGoodbye(engine, peer);
   const isUnprobed = claim.state === 'UNKNOWN' && (!claim.owner || claim.epoch < service.epoch);
   return isLastReport && (isDown(claim.state) || isUnprobed);

@@ -1,7 +1,16 @@
 /**
- * The start rule of a service with copies: this node's copy is promoted without force only if the
- * newest record that can exist names it as complete (docs/reference/rules.md). How a record comes
- * to be is in base/common/copy-record.ts.
+ * Decides whether the local replica of a replicated service may be promoted without losing writes
+ * (docs/reference/rules.md). The code calls a replica a `copy`, and the primary the `writer`.
+ *
+ * The decision rests on the replication record (base/common/copy-record.ts), which names the last
+ * primary and the replicas that have its confirmed writes, like the in-sync set in Kafka. Without
+ * `--force`, a replica is promoted only if the newest record that can exist lists it as up to date.
+ * This file checks the newest record that this node knows, and doubts.ts checks that no newer one
+ * can exist.
+ *
+ * If the record does not settle the question, the nodes compare their replication positions. Each
+ * node reports its position as the `score` of a `Bid`, which is final once it was measured while
+ * there was no primary.
  */
 
 import {isComplete, isRival, type CopyRecord} from '../base/common/copy-record.ts';
@@ -16,7 +25,10 @@ import {no, type Refusal} from './refusal.ts';
 
 const noBid = {isFinal: false, score: 0};
 
-/** Why a start here could lose writes, or null. The nodes in `gone` are out, with a proof. */
+/**
+ * Returns a refusal if starting the service on this node could lose writes, and null otherwise.
+ * `gone` lists the unreachable nodes that are proven to have stopped the service.
+ */
 export function doubtCopy(
   engine: Engine,
   service: ServiceRuntime,
@@ -27,11 +39,16 @@ export function doubtCopy(
   if (copying === null || ordered.isForced) return null;
   const question = {engine, service, copying};
   const {record} = replica;
-  const lack = record && (contested(question, record) ?? lackOf(question, record));
+  const lack =
+    record && (refuseIfRecordsConflict(question, record) ?? refuseIfReplicaStale(question, record));
   return lack ?? unheardOf(question, gone);
 }
 
-function contested({engine: {node}, service}: Question, record: CopyRecord): Refusal | null {
+/** Refuses if another node's record names a different primary for the same epoch. */
+function refuseIfRecordsConflict(
+  {engine: {node}, service}: Question,
+  record: CopyRecord,
+): Refusal | null {
   const {writer} = record;
   for (const [name, {record: other}] of service.copies.heard) {
     if (!isRival(record, other)) continue;
@@ -41,7 +58,12 @@ function contested({engine: {node}, service}: Question, record: CopyRecord): Ref
   return null;
 }
 
-function lackOf(question: Question, record: CopyRecord): Refusal | null {
+/**
+ * Refuses if the record indicates that the local replica may lack writes. While the last primary is
+ * reachable, a mirror (DRBD, HAST) or a scheduled replica (such as rsync) need not be up to date,
+ * because its start fetches from that primary or compares itself with it.
+ */
+function refuseIfReplicaStale(question: Question, record: CopyRecord): Refusal | null {
   const {engine, service, copying} = question;
   const {node} = engine;
   const {writer} = record;
@@ -54,10 +76,13 @@ function lackOf(question: Question, record: CopyRecord): Refusal | null {
   }
   if (isThere && copying.kind === 'scheduled') return null;
   if (writer === node) return lostInCrash(question, record);
-  return incomplete(question, record) ?? behindWriter(question, writer);
+  return refuseIfIncomplete(question, record) ?? behindWriter(question, writer);
 }
 
-/** A writer that has come back with an older file would overwrite a standby that has stayed up. */
+/**
+ * Refuses to restart a primary that has crashed while one of its standbys stayed up. The primary
+ * may have reloaded an older file, and would then overwrite the standby's newer data.
+ */
 function lostInCrash(question: Question, {copies}: CopyRecord): Refusal | null {
   const {engine, service} = question;
   if (!service.copies.isReloaded) return null;
@@ -67,7 +92,11 @@ function lostInCrash(question: Question, {copies}: CopyRecord): Refusal | null {
   return unsafe('copy-behind', `${what} that ${standby} still has: start the service there`);
 }
 
-/** Its agent may know better, and bar it or refuse its promotion. */
+/**
+ * Returns true if the standby on node `name` has not crashed, and could be promoted instead. A
+ * standby does not count if its resource agent has barred it or has refused its promotion, because
+ * the agent may know more about its data than this daemon does.
+ */
 function hasStayedUp(question: Question, name: NodeName): boolean {
   const {engine, service} = question;
   const peer = livingPeer(question, name);
@@ -79,8 +108,10 @@ function hasStayedUp(question: Question, name: NodeName): boolean {
 }
 
 /**
- * A copy that was out of sight may have been put back to an older state, with its record. So it
- * must reach as far as a living writer. One that was watched lacks only what was never confirmed.
+ * Refuses if the local replica's position is behind that of the last primary, while that node is
+ * reachable. A replica that the daemon did not monitor continuously may have been restored to an
+ * older state together with its record, so the record alone is not enough. A replica that was
+ * monitored (`isWatched`) can only lack writes that were never confirmed to a client.
  */
 function behindWriter(question: Question, writer: NodeName): Refusal | null {
   const {engine, service, copying} = question;
@@ -96,15 +127,23 @@ function behindWriter(question: Question, writer: NodeName): Refusal | null {
   return unsafe('copy-behind', `${why}: start the service on ${writer}`);
 }
 
-/** True if the node starts its instance, or reads the position from its files. */
+/**
+ * Returns true if the last primary is going to report its replication position, either by starting
+ * its database instance or by reading the position from the files.
+ */
 function willMeasure(service: ServiceRuntime, writer: PeerRuntime): boolean {
   const state = claimOf(service, writer)?.state;
-  // peer 0.4: it reports no position after `ha stop`.
+  // peer 0.4: that release reports no position after `ha stop`. `storesClaims` is set only by later
+  // releases.
   const isAsked = state === 'STOPPED' || (state === 'FROZEN_STOP' && writer.storesClaims);
   return isAsked && !isShut(writer) && !writer.unfit;
 }
 
-function incomplete(question: Question, record: CopyRecord): Refusal | null {
+/**
+ * Refuses unless the record and the reported positions show that the local replica has every
+ * confirmed write.
+ */
+function refuseIfIncomplete(question: Question, record: CopyRecord): Refusal | null {
   const {node} = question.engine;
   const {writer} = record;
   if (isComplete(record, node, positionsOf(question))) return null;
@@ -120,7 +159,10 @@ function incomplete(question: Question, record: CopyRecord): Refusal | null {
     : no('waiting-for-probe', `${detail}, and the copies are being compared`);
 }
 
-/** How far the copy of each living node reaches, if it has reported that. */
+/**
+ * Returns the replication position of each reachable node that has reported one. The result is
+ * empty unless the replication is synchronous (`isWhole`).
+ */
 function positionsOf(question: Question): ReadonlyMap<NodeName, number> {
   const bids = question.copying.isWhole ? livingBids(question) : [];
   return new Map(
@@ -133,7 +175,7 @@ function livingBids({engine: {node, peers}, service}: Question): readonly [NodeN
   return bids.filter(([name]) => name === node || (peers.has(name) && isAlive(peers.get(name)!)));
 }
 
-/** Null unless it is another node of the service, and is heard. */
+/** Returns the named peer if it is reachable and is one of the service's nodes, otherwise null. */
 function livingPeer({engine, service}: Question, name: NodeName): PeerRuntime | null {
   const peer = engine.peers.get(name);
   return peer !== undefined && isAlive(peer) && service.config.nodes.includes(name) ? peer : null;

@@ -1,4 +1,11 @@
-/** The times that the guard enforces: no other node starts the service before they have passed. */
+/**
+ * Computes the deadlines that the daemon gives to the guard. The guard is a separate process that
+ * suspends or stops a service at its deadline, even if the daemon hangs. No other node starts the
+ * service before that deadline has passed.
+ *
+ * The deadlines follow from this node's lease (node-lease.ts). That is either the short lease,
+ * which ends within the heartbeat timeout, or the long lease, which leaves time for a normal stop.
+ */
 
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
@@ -6,18 +13,24 @@ import {isAlive} from '../state/peer.ts';
 import type {NodeLease} from './node-lease.ts';
 import {guardStopMs, addressHoldMs} from '../config/times/inequalities.ts';
 
+/**
+ * Two views of this node's lease. `presumed` assumes that a new daemon obtained a lease when it
+ * started, and `proven` counts only what it has really obtained.
+ */
 export interface BothLeases {
   readonly presumed: NodeLease;
   readonly proven: NodeLease;
 }
 
 /**
- * When the guard runs the stop of a leased service, and when it ends the service. `lastMs` is the
- * deadline that it holds now, or Infinity.
+ * Returns the guard's two times for a service that depends on a lease: at `stopMs` the guard runs
+ * the normal stop, and at `endMs` it suspends or kills the service. `lastMs` is the deadline that
+ * the guard currently holds, or Infinity if it holds none.
  *
- * Only a lease that was really obtained moves the deadline later: a daemon that starts again and
- * again must not keep a service alive. If a long lease vanishes at once, time for a stop is left.
- * The short lease leaves none, and no deadline from the long one.
+ * Only a lease that was really obtained moves the deadline later, because a daemon that restarts
+ * again and again must not keep a service alive. If a long lease is lost suddenly, the deadline
+ * still leaves time for a normal stop. The short lease leaves no such time, and does not inherit a
+ * later deadline from the long lease.
  */
 export function deadlineOf(
   {nowMs, ownLease}: Engine,
@@ -33,14 +46,16 @@ export function deadlineOf(
   const graceMs = Math.max(presumed.endsMs(service), isNew ? -Infinity : nowMs + reserveMs);
   const isStrict = ownLease.isShort || (lastMs === Infinity && ownLease.unaware.size > 0);
   const endMs = isStrict ? provenMs : Math.max(provenMs, Math.min(lastMs, graceMs));
-  // A new daemon gets half of the time for the stop to obtain a lease of its own.
+  // If the deadline is not covered by a lease that was really obtained, the stop begins later than
+  // usual. That gives a new daemon half of the time reserved for the stop to obtain its own lease.
   if (endMs > provenMs) return {stopMs: endMs - reserveMs / 2, endMs};
   return {stopMs: guardStopMs({beginMs: proven.stopBeginsMs(service), endMs, reserveMs}), endMs};
 }
 
 /**
- * When the addresses of a service of class `address` go if the daemon falls silent now. Null if no
- * other node is there to take them.
+ * Returns when the guard must remove the IP addresses of a service of class `address` if the daemon
+ * sends no further heartbeat. Such a service has no lease, and moves as soon as its node is
+ * unreachable. Returns null if no other node would take the addresses over.
  */
 export function addressesEndMs(engine: Engine, {config}: ServiceRuntime): number | null {
   const isThere = config.nodes.some((node) => {
@@ -49,7 +64,8 @@ export function addressesEndMs(engine: Engine, {config}: ServiceRuntime): number
     return isWilling && isAlive(peer) && peer.claims.get(config.name)?.state !== 'FROZEN_STOP';
   });
   if (!isThere || engine.config.takeover === 'manual' || config.orchestrate !== 'ha') return null;
-  // The others count the silence from our last heartbeat. One that is due is sent in this turn.
+  // The other nodes count their timeout from our last heartbeat. If a heartbeat is due now, it is
+  // sent in this turn of the engine, so their timeout starts now.
   const {nowMs, nextBeatMs, guard} = engine;
   const lastMs = Math.max(guard.beatMs, nextBeatMs - engine.config.timing.beatMs);
   const isLong = engine.config.disks.every(({id}) => !engine.ownLease.unaware.has(id));
@@ -58,9 +74,10 @@ export function addressesEndMs(engine: Engine, {config}: ServiceRuntime): number
 }
 
 /**
- * True if a majority of the shared disks carries what our heartbeats have reported since `sinceMs`.
- * A node must read one of them before it takes over. The first write may have waited with older
- * data.
+ * Returns true if a majority of the shared disks holds what our heartbeats have reported since
+ * `sinceMs`. Another node must read at least one of these disks before it takes over. Writes in the
+ * first half of a renewal interval after `sinceMs` do not count, because they may have been queued
+ * with older data.
  */
 export function isWritten({config, media}: Engine, sinceMs: number): boolean {
   const written = config.disks.filter(({id, renewMs}) => {

@@ -1,7 +1,16 @@
 /**
- * Whether a node that is gone may have made a newer record of the copies than this node knows
- * (docs/reference/rules.md). The doubt is kept in `Replica`. It ends only with a later report of
- * that node: its own, or the last one that it has stored where this node has read all the time.
+ * Decides, before a replica is promoted, whether an absent node may have newer data than this node
+ * knows of (docs/reference/rules.md).
+ *
+ * Each replicated service has a replication record, which names the last primary (`writer`) and the
+ * replicas (`copies`) that have its confirmed writes. A primary that loses contact with a standby
+ * may drop that standby from the record and continue alone. It first stores the new record on a
+ * lease medium, that is, on the shared disks or the witness (`arbiter`), or on a majority of the
+ * nodes. The standby's own record is then out of date.
+ *
+ * A node therefore keeps a `Doubt` (state/replica.ts) about each peer that may have made a record
+ * unnoticed. The doubt ends only with a later report from that peer: either a heartbeat, or the
+ * last record that the peer stored on a medium which this node has been reading the whole time.
  */
 
 import {isComplete} from '../base/common/copy-record.ts';
@@ -20,17 +29,22 @@ import {no, ours, type Refusal} from './refusal.ts';
 import {hasOtherConfig} from './skew.ts';
 import {isDiskless, readsSlotOf} from './slot-trust.ts';
 
+/** The service whose promotion is being checked, and how it replicates its data. */
 export interface Question {
   readonly engine: Engine;
   readonly service: ServiceRuntime;
   readonly copying: Copying;
 }
 
+/** Builds the refusal for a start that could lose data. */
 export function unsafe(reason: 'copy-behind' | 'copy-unheard', detail: string): Refusal {
   return ours({...no(reason, detail), exit: exitCodes.unsafe});
 }
 
-/** The nodes in `gone` are out, with a proof. */
+/**
+ * Returns a refusal if another node may have newer data than the known record shows, and null
+ * otherwise. `gone` lists the unreachable nodes that are proven to have stopped the service.
+ */
 export function unheardOf(question: Question, gone: readonly PeerRuntime[]): Refusal | null {
   const {engine, service} = question;
   if (needsNoOtherNode(question)) return null;
@@ -47,13 +61,16 @@ export function unheardOf(question: Question, gone: readonly PeerRuntime[]): Ref
   const removed = doubted.find((name) => !isListed(service, name) && wasInRecord(service, name));
   if (removed !== undefined) return unheard(removed, `${removed} was removed unheard`);
   const silent = gone.filter(({name}) => isSource(question, name));
-  return silent.map((peer) => unseenOn(question, peer)).find((one) => one !== null) ?? null;
+  return (
+    silent.map((peer) => refuseIfPeerMayBeAhead(question, peer)).find((one) => one !== null) ?? null
+  );
 }
 
 /**
- * True if this node, as a standby, promises the writer to read the stored record before a takeover.
- * It has its doubt BEFORE it announces the promise, and keeps the doubt until the writer has heard
- * the end of the promise.
+ * Returns true if this node, as a standby, promises the primary that it will read the stored record
+ * before a takeover. The promise allows the primary to continue without this standby. So this node
+ * registers its doubt BEFORE it announces the promise, and keeps the doubt until the primary has
+ * acknowledged that the promise is withdrawn.
  */
 export function promisesToRead(engine: Engine, service: ServiceRuntime): boolean {
   const {record, doubts} = service.replica;
@@ -62,8 +79,9 @@ export function promisesToRead(engine: Engine, service: ServiceRuntime): boolean
 }
 
 /**
- * True if this node, as the writer, may rely on the peer to read the stored record before a
- * takeover. Only what the peer has announced counts, because its cluster.conf may differ from ours.
+ * Returns true if this node, as the primary, may rely on the peer to read the stored record before
+ * a takeover. Only what the peer has announced counts, because its cluster.conf may differ from
+ * ours.
  */
 export function hasPromisedToRead(
   engine: Engine,
@@ -72,11 +90,15 @@ export function hasPromisedToRead(
 ): boolean {
   const report = service.copies.heard.get(peer.name);
   if (report?.readsStore === true && report.record?.writer === engine.node) return true;
-  // peer 0.5: it announces no promise where the settings in its digest already oblige it to read.
+  // peer 0.5: that release announces no promise if the settings that both nodes share (those in the
+  // configuration digest) already oblige it to read the record.
   return takesOverByLease(engine, service) && !hasOtherConfig(engine, peer);
 }
 
-/** True if a takeover of the service can rest on a lease, by the settings in the digest alone. */
+/**
+ * Returns true if a takeover of the service can be based on an expired lease. Only settings that
+ * are part of the configuration digest are used, so nodes with the same digest get the same result.
+ */
 function takesOverByLease({config}: Engine, service: ServiceRuntime): boolean {
   const isExclusive = service.config.serviceClass === 'exclusive';
   const isLeased = isExclusive || isLeasedByMajority(config) || config.fences.length === 0;
@@ -85,18 +107,24 @@ function takesOverByLease({config}: Engine, service: ServiceRuntime): boolean {
 
 /**
  * Chooses whether this node will read the stored record before it takes over from `writer`. Either
- * choice is safe, because it is announced. A takeover by a lease needs the medium anyway. Where
- * only fencing is a proof, a takeover must not depend on a medium that is known to have failed.
+ * choice is safe, because it is announced to the primary. A takeover on an expired lease needs the
+ * medium anyway, so it always reads. If a takeover requires fencing, this node promises to read
+ * only while the medium works, so that a failed medium does not block the takeover.
  */
 function willRead(engine: Engine, service: ServiceRuntime, writer: PeerRuntime): boolean {
   const {config} = engine;
   if (takesOverByLease(engine, service)) return true;
-  // peer 0.5: with a watchdog in its file it expects us to read, even if that watchdog has failed.
+  // peer 0.5: if that release has a watchdog in its configuration, it expects us to read the
+  // record, even if the watchdog has failed.
   const isWatched = writer.watchdogMs > 0 || config.watchdogs.has(writer.name);
   return isWatched ? leavesByStore(config, service.config) : canRead(engine, service, writer);
 }
 
-/** True if the peer, as the writer, may go on without this node and report only to a medium. */
+/**
+ * Returns true if the peer, as the primary, is allowed to continue without this node, and to record
+ * that only on a medium. That is so while this node promises to read the stored record, and until
+ * the peer knows that the promise is withdrawn.
+ */
 export function mayGoOnUnheard(
   engine: Engine,
   service: ServiceRuntime,
@@ -105,12 +133,17 @@ export function mayGoOnUnheard(
   const {sent, hasPromised} = service.copies;
   if (willRead(engine, service, peer)) return true;
   if (!hasPromised || sent === null) return false;
-  // An acknowledged heartbeat may have had no room for this service.
+  // If our heartbeats have no room for all services (`isPartial`), the peer's acknowledgement does
+  // not show that it has received the withdrawal.
   return (
     sent.word.readsStore === true || engine.isPartial || !hasHeard(engine, peer, sent.sequence)
   );
 }
 
+/**
+ * Returns true if the service replicates synchronously, and this node can currently read the peer's
+ * record on the witness or on the shared disks.
+ */
 function canRead(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const {config, arbiter} = engine;
   if (service.replica.copyingOf(service.config)?.kind !== 'awaited') return false;
@@ -119,70 +152,94 @@ function canRead(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): bo
   return !isDiskless(engine) && readsSlotOf(engine, peer, ({fault}) => fault === null);
 }
 
-/** Ends the doubts about nodes that are off, while their last report can still be read. */
+/**
+ * Ends the doubts about nodes that are powered off or shut down, while their last stored report can
+ * still be read.
+ */
 export function settleDoubts(engine: Engine, service: ServiceRuntime): void {
   const {replica, config} = service;
   const question = {engine, service, copying: replica.copyingOf(config)!};
   for (const name of replica.doubts.keys()) {
     const peer = engine.peers.get(name);
     if (peer?.state !== 'dead' && peer?.state !== 'left') continue;
-    if (!hasForgotten(engine, service, name) && unseenOn(question, peer) === null)
+    if (!hasForgotten(engine, service, name) && refuseIfPeerMayBeAhead(question, peer) === null)
       replica.settle(name);
   }
 }
 
-/** True if the saved state of the node is old or lost, so it can not tell if it has written. */
+/**
+ * Returns true if the saved state of `node` is outdated or lost, so that the node cannot tell
+ * whether it has been the primary.
+ */
 export function hasForgotten(engine: Engine, service: ServiceRuntime, node: NodeName): boolean {
   const {copies, replica, config} = service;
   const report = copies.heard.get(node);
   const copying = replica.copyingOf(config);
-  // The two halves of a mirror compare themselves, by what is on their disks.
+  // A mirror (DRBD, HAST) needs no saved state, because its two halves compare the metadata on
+  // their disks.
   if (report === undefined || copying === null || copying.kind === 'mirror') return false;
   if (!isSource({engine, service, copying}, node) || isLeftOut(service, node)) return false;
   return report.isUnsure || (report.record === null && replica.record !== null);
 }
 
-/** Only force can have promoted a copy that every record leaves out. */
+/**
+ * Returns true if no record that may still apply names the node. Its replica can then have been
+ * promoted only with `--force`.
+ */
 function isLeftOut(service: ServiceRuntime, node: NodeName): boolean {
   const {replica, copies} = service;
   return replica.record !== null && !isNamed(service, node) && copies.open.length === 0;
 }
 
-/** Only force can have promoted another copy, and these kinds accept the loss of writes. */
+/**
+ * Returns true if this node was the last primary, replicates asynchronously, and has a record that
+ * names no replica. Another replica can then have been promoted only with `--force`, and
+ * asynchronous replication accepts the loss of writes in any case.
+ */
 function needsNoOtherNode({engine, service: {replica, copies}, copying}: Question): boolean {
   const isAlone = replica.record?.writer === engine.node && replica.record.acks === 0;
   return !copying.isWhole && isAlone && copies.open.length === 0;
 }
 
-/** True if this copy would need the writes of that node. The other site has its own rule. */
+/**
+ * Returns true if the local replica would need the writes that were made on node `name`. Scheduled
+ * transfers from the disaster site do not count, because other-site.ts covers that site.
+ */
 function isSource({engine, service, copying}: Question, name: NodeName): boolean {
   if (copying.kind === 'scheduled' && service.config.drpnodes.includes(name)) return false;
   return copying.feeds.some((feed) => feed.reaches(name, engine.node));
 }
 
+/** Returns true if the node is in the service's `nodes`. */
 function isListed({config}: ServiceRuntime, name: NodeName): boolean {
   return config.nodes.includes(name);
 }
 
+/** Returns true if the record names the node as the primary or as a replica. */
 function isNamed({replica: {record}}: ServiceRuntime, name: NodeName): boolean {
   return record !== null && (record.writer === name || record.copies.includes(name));
 }
 
-/** Before the first record any node may have started, if this one had no lease. */
+/**
+ * Returns true if the record names the node, so that it could have been promoted. If there is no
+ * record yet, any node could have started the service while this node had no lease.
+ */
 function wasInRecord(service: ServiceRuntime, name: NodeName): boolean {
   const {record, doubts} = service.replica;
   return record === null ? doubts.get(name)!.cause === 'lapsed' : isNamed(service, name);
 }
 
-/** The doubt about the node, if it could hide a confirmed write. */
+/** Returns the doubt about the node if it could hide a confirmed write, and null otherwise. */
 function doubtAbout({service: {replica}, copying}: Question, name: NodeName): Doubt | null {
   const doubt = replica.doubts.get(name) ?? null;
   if (doubt === null || doubt.cause === 'unheard') return doubt;
-  // Of the other kinds a takeover from the writer loses what had not arrived, in any case.
+  // A doubt about the primary matters only if commits wait for the replicas (`awaited`). With the
+  // other kinds of replication, a takeover loses the writes that had not arrived in any case.
   if (replica.record?.writer === name) return copying.kind === 'awaited' ? doubt : null;
   return doubt.cause === 'lapsed' ? doubt : null;
 }
 
+/** Builds the refusal that asks the operator to bring node `name` back. */
 function unheard(name: NodeName, why: string): Refusal {
   return unsafe(
     'copy-unheard',
@@ -190,8 +247,11 @@ function unheard(name: NodeName, why: string): Refusal {
   );
 }
 
-/** How a node that is out may have gone on without this one. */
-function unseenOn(question: Question, peer: PeerRuntime): Refusal | null {
+/**
+ * Returns a refusal if a peer that no longer runs the service may have accepted writes without this
+ * node's knowledge, and null otherwise.
+ */
+function refuseIfPeerMayBeAhead(question: Question, peer: PeerRuntime): Refusal | null {
   const {name} = peer;
   const doubt = doubtAbout(question, name);
   if (doubt?.cause === 'unheard')
@@ -202,9 +262,14 @@ function unseenOn(question: Question, peer: PeerRuntime): Refusal | null {
     return unheard(name, `${name} was about to start the service`);
   if (isLapsed && !storesRecords(question, name))
     return unheard(name, `${name} may have taken over while this node had no lease`);
-  return doubt === null ? null : unread(question, peer, doubt);
+  return doubt === null ? null : refuseIfRecordUnread(question, peer, doubt);
 }
 
+/**
+ * Returns true if the peer was starting the service when it last reported, and may have gone on to
+ * accept writes that the local replica lacks. `isLapsed` is true if this node has been without a
+ * lease since then.
+ */
 function mayHaveStartedAlone(question: Question, peer: PeerRuntime, isLapsed: boolean): boolean {
   const {engine, service} = question;
   const {record} = service.replica;
@@ -214,24 +279,34 @@ function mayHaveStartedAlone(question: Question, peer: PeerRuntime, isLapsed: bo
     state === 'STARTING' ||
     entryOf(question, peer.name)?.starts === true;
   if (!wasStarting) return false;
-  // Without a lease we may have missed a whole run of the peer.
+  // While this node had no lease, the peer may have started and run the service unnoticed.
   if (isLapsed) return true;
-  // A start that this node has acknowledged keeps it in the record, if that names it as complete.
+  // If the record lists the local replica as up to date, a start that this node has acknowledged
+  // keeps that replica in the record, so no confirmed write can be missing.
   return record !== null && record.writer !== peer.name && !isComplete(record, engine.node);
 }
 
+/** Returns what the node has stored on the witness about the service's replicas. */
 function entryOf({engine, service}: Question, name: NodeName) {
   return engine.arbiter.rows.get(name)?.member?.copies?.[service.config.name];
 }
 
+/** Returns true if the node is known to store its records where this node can read them. */
 function storesRecords(question: Question, name: NodeName): boolean {
   const {config} = question.engine;
   const hasEntry = config.arbiter === null || entryOf(question, name) !== undefined;
   return isLeasedByMajority(config) || (question.service.copies.heard.has(name) && hasEntry);
 }
 
-/** Null if this node knows each record that the silent node has stored. */
-function unread(question: Question, peer: PeerRuntime, {sinceMs}: Doubt): Refusal | null {
+/**
+ * Returns a refusal unless this node has read every record that the unreachable peer has stored
+ * since the doubt arose.
+ */
+function refuseIfRecordUnread(
+  question: Question,
+  peer: PeerRuntime,
+  {sinceMs}: Doubt,
+): Refusal | null {
   const {config, nowMs, viewSinceMs, arbiter} = question.engine;
   const {name} = peer;
   const detail = `${name} may have gone on alone, and what it has stored for the cluster`;
@@ -249,8 +324,10 @@ function unread(question: Question, peer: PeerRuntime, {sinceMs}: Doubt): Refusa
 }
 
 /**
- * A record is on the disks AND in the arbiter, so one of them is enough. It must have been read
- * AFTER the node was out, from a medium whose history is unbroken since `sinceMs`.
+ * Returns true if this node has read the peer's last stored record. A record is written to the
+ * disks AND to the witness, so reading either is enough. The read must have happened AFTER the peer
+ * became unreachable or went off, and the medium must not have been replaced or restored since
+ * `sinceMs`.
  */
 function hasRead(question: Question, peer: PeerRuntime, sinceMs: number): boolean {
   const {engine} = question;
@@ -266,10 +343,15 @@ function hasRead(question: Question, peer: PeerRuntime, sinceMs: number): boolea
   return markOf(engine, peer.name) !== null || (peer.state === 'dead' && isAnswered);
 }
 
+/**
+ * Returns true if this node knows the records of a majority of the nodes. Where quorum acts as the
+ * lease, the peer must have stored its record on a majority, and two majorities overlap.
+ */
 function hasHeardMajority({engine: {peers}, service}: Question, peer: PeerRuntime): boolean {
   const knowing = [...peers.values()].filter((one) => {
     if (isAlive(one)) return service.copies.heard.get(one.name)?.isUnsure !== true;
-    // A node that was off when the silent one was last heard has stored nothing since.
+    // A node that was already off when the peer's last heartbeat arrived has stored nothing since,
+    // so it counts too.
     return (one.state === 'dead' || one.state === 'left') && one.stateSinceMs < peer.signMs;
   });
   return 2 * (knowing.length + 1) > peers.size + 1;

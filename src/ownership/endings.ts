@@ -1,7 +1,11 @@
 /**
- * A goodbye, a fencing and an operator's confirmation each say that a node has ended. Each is about
- * one incarnation of the daemon on one machine. This file keeps confirmations, cancels
- * all three when a later one shows itself, and says when one could exist unseen.
+ * Tracks the evidence that a peer is down for good. There are three kinds, which this file calls
+ * endings: the peer's clean-shutdown message (`goodbye`, `peer.left`), a successful fencing, and an
+ * operator's `ha confirm-dead` (a confirmation).
+ *
+ * An ending applies to one incarnation, that is, to one run of the daemon on one machine. This file
+ * saves confirmations, cancels all three kinds when a later incarnation appears, and decides when a
+ * later incarnation could exist without this node seeing it.
  */
 
 import {heardAgeMs, markAllDirty, writable, type Engine} from '../state/state.ts';
@@ -22,7 +26,10 @@ import {slotDoubt} from './slot-trust.ts';
 import type {Confirmation} from '../state/saved-state.ts';
 import {byAddition} from '../base/common/proof.ts';
 
-/** Returns how a peer begins in a new daemon: dead if a saved confirmation says so. */
+/**
+ * Returns the initial state of a peer when this daemon starts. The peer begins as dead if a saved
+ * confirmation says so.
+ */
 export function savedEnding(
   {facts}: Engine,
   node: NodeName,
@@ -32,17 +39,21 @@ export function savedEnding(
   return {state: 'dead', confirmedDead: saved, latestIncarnation: saved.incarnation};
 }
 
-/** The last incarnation of the peer that this node knows. */
+/** Returns the peer's latest incarnation that this node knows of. */
 export function lastIncarnation(
   {facts}: Engine,
   {name, latestIncarnation, heardThisLife}: PeerRuntime,
 ): number {
-  // If this daemon has never heard the peer, the previous one may have.
+  // If this daemon has never been in contact with the peer, the previous daemon may have saved a
+  // later incarnation.
   const known = facts.peers.find(({node}) => node === name)?.incarnation ?? 0;
   return heardThisLife ? latestIncarnation : Math.max(latestIncarnation, known);
 }
 
-/** Saves an operator's statement that the peer is off. The caller has looked for signs of life. */
+/**
+ * Saves an operator's confirmation that the peer is powered off. The caller must have checked that
+ * the peer shows no sign of life.
+ */
 export function confirm(engine: Engine, peer: PeerRuntime, confirmation: Confirmation): void {
   writable(peer).latestIncarnation = confirmation.incarnation;
   writable(peer).confirmedDead = confirmation;
@@ -53,9 +64,12 @@ export function confirm(engine: Engine, peer: PeerRuntime, confirmation: Confirm
 }
 
 /**
- * A node that a change has just added has started nothing: it had other files than the cluster. So
- * it counts as off until any source shows a daemon of it. If there are leases, that holds only
- * while this node sees them, and does not replace its own.
+ * Treats a node that a configuration change has just added as confirmed dead, until any source
+ * shows a daemon on it. This is safe because the node had a different configuration until now, and
+ * so cannot have started a service.
+ *
+ * If the cluster uses leases, the confirmation gets no boot id. It then counts only while this node
+ * can see the leases, and does not replace this node's own lease (see `isOutdated`).
  */
 export function awaitJoin(engine: Engine, peer: PeerRuntime): void {
   const bootId = leasesOf(engine.config).length === 0 ? engine.bootId : '';
@@ -68,25 +82,38 @@ export function saveConfirmations(engine: Engine): void {
   if (confirmed.length + (engine.facts.confirmed?.length ?? 0) > 0) remember(engine, {confirmed});
 }
 
-/** Call this for each fresh heartbeat of the peer. */
+/**
+ * Records the peer's incarnation and cancels its confirmation. Call this for each fresh heartbeat
+ * from the peer.
+ */
 export function noteHeartbeat(engine: Engine, peer: PeerRuntime): void {
   writable(peer).latestIncarnation = peer.incarnation;
   unconfirm(engine, peer);
 }
 
-/** Call this when a heartbeat that is known to be recent says goodbye. */
+/**
+ * Records that the peer has shut down cleanly. Call this for a clean-shutdown message that is known
+ * to be recent.
+ */
 export function noteGoodbye(engine: Engine, peer: PeerRuntime): void {
   if (peer.left || !isLastReport(engine, peer)) return;
   writable(peer).left = true;
   markAllDirty(engine);
 }
 
-/** Drops a goodbye that is not the last report any more. That of an earlier daemon never is. */
+/**
+ * Discards the peer's clean-shutdown message if it may no longer be the peer's last report. It is
+ * always discarded when a new daemon has started on the peer.
+ */
 export function doubtGoodbye(engine: Engine, peer: PeerRuntime, {isNewDaemon = false} = {}): void {
   writable(peer).left &&= !isNewDaemon && isLastReport(engine, peer);
 }
 
-/** Call this for each sign of life of the peer. It ends an operator's confirmation. */
+/**
+ * Cancels an operator's confirmation that the peer is dead. Call this for each sign of life from
+ * the peer. If the confirmation has been replacing this node's lease, this node may keep running
+ * its services a little longer (`spared`), so that the peer has time to acknowledge our heartbeats.
+ */
 export function unconfirm(engine: Engine, peer: PeerRuntime): void {
   if (peer.confirmedDead === null) return;
   if (isCountedOut(engine, peer)) {
@@ -99,8 +126,8 @@ export function unconfirm(engine: Engine, peer: PeerRuntime): void {
 }
 
 /**
- * Call this with each incarnation of the peer that a source shows. A new one cancels what was known
- * about the peer's end.
+ * Records an incarnation of the peer that any source has shown. A new incarnation cancels the
+ * peer's clean shutdown, fencing or confirmation.
  */
 export function noteIncarnation(engine: Engine, peer: PeerRuntime, incarnation: number): void {
   if (incarnation <= peer.latestIncarnation) return;
@@ -118,8 +145,9 @@ function cancelEnding(engine: Engine, peer: PeerRuntime): void {
 }
 
 /**
- * Call this after each response of the arbiter. `gapMs`: the time since the previous one. A node
- * that is said to be off is alive if it has a later incarnation there, or keeps renewing its lease.
+ * Cancels the ending of each peer that the witness (`arbiter`) shows to be alive, either because
+ * the peer has a later incarnation (`life`) there or because it keeps renewing its lease. Call this
+ * after each response from the witness. `gapMs` is the time since the previous response.
  */
 export function noteArbiterRows(engine: Engine, gapMs: number): void {
   for (const peer of engine.peers.values()) {
@@ -129,6 +157,7 @@ export function noteArbiterRows(engine: Engine, gapMs: number): void {
   }
 }
 
+/** Cancels the ending of a peer whose lease has existed for too long to be a leftover. */
 function noteLeaseOfOffPeer(
   engine: Engine,
   peer: PeerRuntime,
@@ -136,13 +165,16 @@ function noteLeaseOfOffPeer(
 ): void {
   const {config, nowMs} = engine;
   const {ttlMs} = config.arbiter!;
-  // An etcd that was down gives each lease a new TTL, so count again after a gap.
+  // An etcd that was down gives each lease a new TTL, so the count restarts after a gap.
   if (!hasLease || !isOff(peer) || gapMs > ttlMs) writable(peer).leaseSeenMs = null;
   else if (nowMs - (writable(peer).leaseSeenMs ??= nowMs) > leaseTtlsMax * ttlMs)
     cancelEnding(engine, peer);
 }
 
-/** Call this when a third node reports a new heartbeat of the peer. */
+/**
+ * Cancels the peer's confirmation, or a fencing that this node knows only from another node's
+ * report. Call this when a third node reports a new heartbeat from the peer.
+ */
 export function noteHeardByOther(engine: Engine, peer: PeerRuntime): void {
   if (!isOff(peer) || hearsayOf(engine, peer) === null) return;
   if (peer.fence.reportedBy !== null && peer.fence.state === 'confirmed')
@@ -151,28 +183,32 @@ export function noteHeardByOther(engine: Engine, peer: PeerRuntime): void {
 }
 
 /**
- * True if the peer's goodbye is about the only machine with its name. That is not known if a second
- * one was heard while the daemon ran that said goodbye, or if a later daemon exists.
+ * Returns true if the peer's clean-shutdown message is the last report from any machine with that
+ * name. That is not certain if a later daemon exists, or if a second machine used the name while
+ * the daemon that sent the message was running.
  */
 function isLastReport({peerView}: Engine, peer: PeerRuntime): boolean {
   return peer.incarnation >= peer.latestIncarnation && !peerView.hadStranger(peer.name);
 }
 
 /**
- * True if the last that is known of the peer is a goodbye. Unlike `left`, it may be of any age: a
- * new daemon finds it in a slot. The caller must know that no later one can have stayed unseen.
+ * Returns true if the peer's last known report is a clean-shutdown message. Unlike with `left`, the
+ * message may be of any age, because a new daemon can find it on a shared disk. The caller must
+ * make sure that no later daemon can have gone unnoticed.
  */
 export function endsWithGoodbye(engine: Engine, peer: PeerRuntime): boolean {
   return peer.leaving && peer.keepingUntilMs === null && isLastReport(engine, peer);
 }
 
 /**
- * True if the peer's ending can not be relied on, because a later daemon could have taken the
- * service over unseen. To do that by a lease, it must write to the shared disks and to the arbiter,
- * or be heard by a majority. So an ending stays valid while this node sees one of these.
+ * Returns true if the peer's ending cannot be relied on, because a later daemon on the peer could
+ * have taken the service over unnoticed. To take over on an expired lease, that daemon must write
+ * to the shared disks and to the witness, or reach a majority of the nodes. So an ending stays
+ * valid while this node can see one of these.
  *
- * A confirmation needs no lease, because its purpose is to do without one. That holds until this
- * machine is rebooted: while it was off, the peer may have come back and taken over.
+ * A confirmation stays valid even if this node sees none of them, because its purpose is to work
+ * without a lease. That holds only until this machine reboots, because the peer may have returned
+ * and taken over while this machine was off.
  */
 export function isOutdated(engine: Engine, peer: PeerRuntime, serviceClass: ServiceClass): boolean {
   const {config, nowMs} = engine;
@@ -182,7 +218,8 @@ export function isOutdated(engine: Engine, peer: PeerRuntime, serviceClass: Serv
   const isFenced = peer.fence.state === 'confirmed';
   if (!peer.left && !isFenced) return true;
   if (leaseCount === 0) return false;
-  // A later daemon takes nothing over before it has listened for a dead time.
+  // A recent ending is still valid, because a later daemon takes nothing over until it has listened
+  // for one dead time (the heartbeat timeout).
   const ageMs = isFenced ? nowMs - peer.fence.sinceMs : (heardAgeMs(engine, peer) ?? Infinity);
   if (ageMs < promiseMs(config)) return false;
   const leased = {
@@ -193,13 +230,18 @@ export function isOutdated(engine: Engine, peer: PeerRuntime, serviceClass: Serv
   return isBoundByLease({serviceClass, nodeCount: 2, ...leased});
 }
 
+/**
+ * Returns true if this node would notice a new lease of the peer, because it has quorum, holds its
+ * own lease on the witness, or reads the peer's heartbeat area (slot) on most shared disks.
+ */
 function seesLease(engine: Engine, peer: PeerRuntime): boolean {
   const {config, media, peerView, nowMs} = engine;
   if (isLeasedByMajority(config)) return hasQuorum(engine) === true;
   const seen = config.disks.filter(({id, deadMs}) => {
     const readMs = media.find((medium) => medium.id === id)?.readMs ?? -Infinity;
     const fault = peerView.health(peer.name, id, nowMs).fault ?? slotDoubt(engine, peer, id);
-    // A new node may get the slot of one that was removed, with that node's last heartbeat in it.
+    // A fault in the slot of a newly added node is ignored, because that node may have inherited
+    // the slot of a removed node, with the removed node's last heartbeat still in it.
     return nowMs - readMs < deadMs && (fault === null || peer.confirmedDead?.by === byAddition);
   });
   return isHeld(engine) || seen.length * 2 > config.disks.length;

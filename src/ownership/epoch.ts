@@ -1,6 +1,10 @@
 /**
- * The ownership of a service: its state, epoch, owner and freeze, and the freezes of the node.
- * These fields are read-only everywhere else, so this file has every way in which they change.
+ * Changes the ownership of a service: its state, epoch, owner and freeze, and the freezes of the
+ * node. These fields are read-only everywhere else, so this file contains every way in which they
+ * can change.
+ *
+ * The epoch is a number that grows with each start of the service, like a term in Raft. A freeze is
+ * an operator's maintenance mode, which turns off all automatic actions.
  */
 
 import {claimOf, markAllDirty, writable, type Engine} from '../state/state.ts';
@@ -12,7 +16,7 @@ import {assert} from '../base/common/assert.ts';
 import {isDown} from '../state/claims.ts';
 import {stateOf} from '../fsm/service-machine.ts';
 
-/** Takes over the state of the service's machine, which alone decides it. */
+/** Copies the current state from the service's state machine, which alone decides that state. */
 export function followMachine(service: ServiceRuntime): void {
   writable(service).state = stateOf(service.actor.getSnapshot());
 }
@@ -26,8 +30,8 @@ export function takeOwnership(service: ServiceRuntime, epoch = service.epoch + 1
 }
 
 /**
- * Records that another node has started the service. The epoch never decreases. An instance of a
- * clone that may run keeps its owner.
+ * Records that another node has started the service under `epoch`. The epoch never decreases. This
+ * node stops being the owner, unless the service is a clone whose local instance may still run.
  */
 export function cedeOwnership(service: ServiceRuntime, epoch: number): void {
   const ownership = writable(service);
@@ -35,7 +39,7 @@ export function cedeOwnership(service: ServiceRuntime, epoch: number): void {
   ownership.owner &&= service.config.flex !== undefined && !isDown(service.state);
 }
 
-/** Freezes the service on this node. Null ends the freeze. */
+/** Freezes the service on this node, or ends the freeze if `freeze` is null. */
 export function setFreeze(service: ServiceRuntime, freeze: FreezeInfo | null): void {
   writable(service).freeze = freeze;
 }
@@ -49,7 +53,7 @@ export function setNodeFreezes(engine: Engine, change: Partial<NodeFreezes>): vo
   markAllDirty(engine);
 }
 
-/** Saves what the next daemon must know about nodes. This can not change a freeze. */
+/** Saves what the next daemon must know about the nodes. This function cannot change a freeze. */
 export function remember(
   engine: Engine,
   change: Partial<Omit<NodeFacts, keyof NodeFreezes>>,
@@ -78,7 +82,8 @@ export function lastOwner(engine: Engine, service: ServiceRuntime): NodeName | n
 }
 
 /**
- * The live peer that has stopped the service to hand it over to this node. Null if there is none.
+ * Returns the reachable peer that has stopped the service in a switchover to this node, or null if
+ * there is none.
  */
 export function handedBy(engine: Engine, service: ServiceRuntime): PeerRuntime | null {
   const own = service.config.nodes.indexOf(engine.node) + 1;

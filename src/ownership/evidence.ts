@@ -1,7 +1,11 @@
 /**
- * Collects the evidence for takeover decisions: what is known about a peer and about this node. It
- * is collected once per engine turn, so that all decisions in that turn use the same data. All
- * services of one class share the result.
+ * Collects the evidence for takeover decisions, that is, what is known about a peer and about this
+ * node, and passes it to `judge` for a verdict. The evidence is collected once per turn of the
+ * engine, so that all decisions in that turn use the same data. Services of the same class, which
+ * need the same proof, share the result.
+ *
+ * In the code, `arbiter` is the witness (an etcd server that stores the leases), and a `mark` is a
+ * takeover claim that this node has written there.
  */
 
 import type {MemberEntry} from '../arbitration/arbiter.ts';
@@ -100,6 +104,7 @@ export class Reading {
   }
 }
 
+/** Collects the faults of this node that could make a healthy peer look dead. */
 export function ownEvidence(engine: Engine): Omit<OwnEvidence, 'configSkew'> {
   const links = engine.media.filter((medium) => medium.kind === 'link');
   const healthy = links.filter((link) => link.fault === null);
@@ -113,6 +118,7 @@ export function ownEvidence(engine: Engine): Omit<OwnEvidence, 'configSkew'> {
   };
 }
 
+/** Collects what the links, disks, fence devices, witness and other nodes show about a peer. */
 export function peerEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence {
   const links: LinkEvidence[] = [];
   const disks: DiskEvidence[] = [];
@@ -152,6 +158,7 @@ function fenceEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence['fence']
   return fence.state === 'none' && fencesOf(engine, name).length === 0 ? null : fence.state;
 }
 
+/** Collects what the witness shows about the peer. Returns null if there is no witness. */
 function arbiterEvidence(engine: Engine, peer: PeerRuntime): ArbiterEvidence | null {
   const {config, arbiter, nowMs} = engine;
   if (config.arbiter === null) return null;
@@ -160,8 +167,8 @@ function arbiterEvidence(engine: Engine, peer: PeerRuntime): ArbiterEvidence | n
   const lease = leaseOf(engine, peer);
   return {
     medium: config.arbiter.id,
-    // An arbiter fault is ignored if we have already marked the peer as dead in the arbiter. That
-    // mark is valid until this node's own arbiter lease expires.
+    // A fault of the witness is ignored if this node has already written its takeover claim against
+    // the peer. That claim is valid until this node's own lease on the witness expires.
     fault:
       (mark === null ? arbiterFault(engine) : null) ?? distrustOf(engine, config.arbiter.id, peer),
     member: member && memberEvidence(member),
@@ -176,7 +183,10 @@ function memberEvidence({keeping, extraMs = 0}: MemberEntry): ArbiterEvidence['m
   return {keeping, ...(extraMs > 0 && {extraMs})};
 }
 
-/** How long the peer needs to stop its services, and its watchdog to reset it. */
+/**
+ * Returns how long after losing its lease the peer needs to stop its services (`stopMs`), and how
+ * long its watchdog needs to reset it (`resetMs`).
+ */
 function timesAfterLease(
   {config}: Engine,
   peer: PeerRuntime,
@@ -185,9 +195,9 @@ function timesAfterLease(
   const {clockErrorRatio} = config.timing;
   const watchdogMs = Math.max(peer.watchdogMs, member.watchdogMs);
   const owner = {leaseMs: member.ttlMs, watchdogMs, clockErrorRatio};
-  // The peer announces its watchdog in the arbiter and in its heartbeats. One of the two can be
+  // The peer announces its watchdog on the witness and in its heartbeats. One of the two can be
   // outdated and still announce a watchdog that has failed since, so both must announce it. If we
-  // have never received a heartbeat from the peer, the arbiter is enough.
+  // have never received a heartbeat from the peer, the witness is enough.
   const isAttested = member.watchdogMs > 0 && (peer.incarnation === 0 || peer.watchdogMs > 0);
   return {
     stopMs: ownerEndsMs(owner, config.arbiter!.ttlMs),
@@ -195,6 +205,7 @@ function timesAfterLease(
   };
 }
 
+/** Returns why this node cannot use the witness for a takeover now, or null if it can. */
 function arbiterFault(engine: Engine): string | null {
   const {fault, answeredMs} = engine.arbiter;
   if (fault !== null) return `${fault.kind}: ${fault.detail}`;
@@ -218,7 +229,7 @@ function linkEvidence(engine: Engine, peer: PeerRuntime, medium: MediumRuntime):
 function diskEvidence(engine: Engine, peer: PeerRuntime, medium: MediumRuntime): DiskEvidence {
   const health = engine.peerView.health(peer.name, medium.id, engine.nowMs);
   const disk = engine.config.disks.find((entry) => entry.id === medium.id);
-  const owner = numbersOf(engine, peer);
+  const owner = announcedTimeoutsOf(engine, peer);
   const ageOf = (atMs: number | null): number | null =>
     atMs === null ? null : engine.nowMs - atMs;
   return {
@@ -241,13 +252,13 @@ function diskEvidence(engine: Engine, peer: PeerRuntime, medium: MediumRuntime):
  * Returns the lease and watchdog timeouts that the peer has announced. They determine how long this
  * node must wait before a takeover (rule I5 in docs/reference/rules.md).
  */
-function numbersOf(engine: Engine, {leaseMs, watchdogMs}: PeerRuntime): OwnersNumbers {
+function announcedTimeoutsOf(engine: Engine, {leaseMs, watchdogMs}: PeerRuntime): OwnersNumbers {
   return {leaseMs, watchdogMs, clockErrorRatio: engine.config.timing.clockErrorRatio};
 }
 
 /**
- * Stores a verdict for the journal. Called after each verdict. Only the last one of each turn is
- * recorded.
+ * Stores a verdict for the journal. Call this after each verdict. For each peer and service class,
+ * only the last verdict of a turn is recorded.
  */
 export function noteJudged(engine: Engine, peer: PeerRuntime, judged: Judged): void {
   const {serviceClass} = judged.question;

@@ -1,7 +1,10 @@
 /**
- * After a freeze, before a takeover, or when all of a service has stopped by itself, no node starts
- * it before every living node has probed it again, because an operator may have moved it by hand.
- * This file checks that; engine/service/probe-freshness.ts asks for the probes.
+ * Blocks the start of a service until every reachable node has probed it again, that is, has
+ * checked whether the service runs there. This is required after a freeze (maintenance mode),
+ * before a takeover, and when all resources of the service have stopped by themselves, because in
+ * these cases an operator may have moved the service by hand.
+ *
+ * This file only checks the answers. engine/service/probe-freshness.ts requests the probes.
  */
 
 import type {Engine} from '../state/state.ts';
@@ -12,10 +15,10 @@ import {cause} from '../state/emit.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 
 /**
- * How long a start waits for the peers to answer a probe request, as a multiple of the dead time.
- * After that, the start is refused.
+ * How long a start waits for the peers to answer a probe request, as a multiple of the dead time
+ * (the heartbeat timeout). After that, the start is refused.
  */
-const patienceDeads = 2;
+const probeWaitInDeadTimes = 2;
 
 /**
  * True if `peer` has answered this node's request to probe the service again, or if no such request
@@ -28,12 +31,12 @@ export function hasProbed({reprobe}: ServiceRuntime, peer: PeerRuntime): boolean
 /** Returns how many more ms a start may wait for a peer's probe result. 0 after the timeout. */
 export function patienceMs({nowMs, config}: Engine, {reprobe}: ServiceRuntime): number {
   const sinceMs = Math.max(reprobe.request.askedMs, reprobe.owed?.sinceMs ?? -Infinity);
-  return Math.max(0, sinceMs + patienceDeads * config.timing.deadMs - nowMs);
+  return Math.max(0, sinceMs + probeWaitInDeadTimes * config.timing.deadMs - nowMs);
 }
 
 /**
- * After a request for probes, this node must probe the service before starting it. Returns a
- * refusal of the start if that probe is still missing, otherwise null.
+ * Refuses the start if probes were requested and this node's own probe is still missing. Returns
+ * null otherwise.
  */
 export function owedProbe({reprobe}: ServiceRuntime): Refusal | null {
   if (reprobe.owed === null) return null;

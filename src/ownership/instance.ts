@@ -1,6 +1,8 @@
 /**
- * Who may start an instance of a clone. It has no rivals, so only `flex_max` limits it: each node
- * that would hold a failover service back counts as one instance.
+ * Decides whether this node may start an instance of a clone, which is a service that runs on
+ * several nodes at once (`config.flex`). The only limit is `flex_max`, the maximum number of
+ * instances. Each peer that would block the start of an ordinary failover service, because it runs
+ * the service or might run it, counts as one instance.
  */
 
 import {hasHeard} from '../state/claims.ts';
@@ -20,14 +22,17 @@ interface Question {
   readonly reading: Reading;
 }
 
+/** The peers of a clone, sorted by whether they may run an instance. */
 interface Census {
-  /** The peers that may have an instance, each with the reason. */
+  /** The peers that may run an instance, each with the reason for that assumption. */
   readonly holders: ReadonlyMap<PeerRuntime, Refusal>;
-  /** The other peers that have announced a start. */
+  /** The remaining peers that have announced that they are about to start an instance. */
   readonly ready: readonly PeerRuntime[];
+  /** The unreachable peers that are proven to run no instance, each with its proof. */
   readonly over: readonly Over[];
 }
 
+/** Determines for each peer of a clone whether it may run an instance. */
 export function censusOf({engine, service, reading}: Question): Census {
   const holders = new Map<PeerRuntime, Refusal>();
   const ready: PeerRuntime[] = [];
@@ -41,11 +46,15 @@ export function censusOf({engine, service, reading}: Question): Census {
   return {holders, ready, over};
 }
 
+/** Returns the other nodes of the service, in the order of its `nodes`. */
 export function peersOf({peers}: Engine, {config}: ServiceRuntime): readonly PeerRuntime[] {
   return config.nodes.flatMap((node) => peers.get(node) ?? []);
 }
 
-/** What the other nodes have against a start here, for either topology. */
+/**
+ * Checks whether the state of the other nodes allows a start on this node, for a failover service
+ * as well as for a clone. Returns a refusal, or the peers for which a proof was used.
+ */
 export function passOthers(question: Question): ReturnType<typeof passPeers> {
   const {engine, service, reading} = question;
   const {flex, nodes} = service.config;
@@ -54,11 +63,12 @@ export function passOthers(question: Question): ReturnType<typeof passPeers> {
   if (unlearned !== null) return unlearned;
   const {holders, ready, over} = censusOf(question);
   for (const [peer, refusal] of holders) {
-    // With other files it may be no clone there, and two machines may have two instances.
+    // Two cases cannot be counted as one instance. With a different configuration the service may
+    // not be a clone on the peer, and two machines with the same name may run two instances.
     const isOdd = ['config-skew', 'duplicate-node'].includes(refusal.cause.reason);
     if (isOdd || (!isAlive(peer) && hasOtherConfig(engine, peer))) return refusal;
   }
-  // Of the nodes that announce a start at once, the later ones in `nodes` give way.
+  // If several nodes announce a start at the same time, those that come first in `nodes` win.
   const ahead = ready.filter(({name}) => nodes.indexOf(name) < nodes.indexOf(engine.node));
   if (holders.size + ahead.length < flex.max) return {ok: true, over};
   const full = `flex_max = ${flex.max} allows no further instance`;
@@ -69,15 +79,22 @@ export function passOthers(question: Question): ReturnType<typeof passPeers> {
   return {...doubt, cause: cause(doubt.cause.reason, `${full}: ${doubt.cause.detail}`)};
 }
 
-/** The doubt that ends first is the one to wait for, and next one that fencing can end. */
+/**
+ * Returns a sort key that selects which refusal to report. The refusal that expires first comes
+ * first, followed by those that fencing can resolve, and then by all others.
+ */
 function urgency({waitMs, cause: {reason}}: Refusal): number {
   return waitMs ?? 2 ** (reason === 'fencing' || reason === 'peer-stop-failed' ? 40 : 41);
 }
 
 /**
- * The last check before a start. Here EVERY announced start counts: the node that announces last
- * learns of all others with their acknowledgements, so it can not exceed `flex_max`. A node that
- * does not hear us is not waited for, because it counts as an instance.
+ * Makes the last check before an instance starts: the peers must have acknowledged our
+ * announcement, and there must still be room under `flex_max`.
+ *
+ * Unlike in `passOthers`, EVERY announced start counts here. The node that announces last learns of
+ * all other announcements together with the acknowledgements, so `flex_max` cannot be exceeded.
+ * This node does not wait for a peer that does not receive our heartbeats, because such a peer
+ * already counts as an instance.
  */
 export function instanceAcknowledged(question: Question): Refusal | null {
   const {engine, service} = question;
@@ -92,6 +109,10 @@ export function instanceAcknowledged(question: Question): Refusal | null {
   return no('unacknowledged', `this node will start an instance when it has the consent of ${who}`);
 }
 
+/**
+ * Refuses if an unreachable peer once reported an instance that keeps running after its lease has
+ * expired, and this daemon has no newer report from that peer.
+ */
 function mayOutlast(service: ServiceRuntime, peer: PeerRuntime): Refusal | null {
   const isSent = peer.heardThisLife && (claimOf(service, peer)?.state ?? 'UNKNOWN') !== 'UNKNOWN';
   if (isSent || isAlive(peer) || isOff(peer) || !service.holders.outlasting.includes(peer.name))

@@ -1,6 +1,7 @@
 /**
- * What holds after each step of the engine, whatever its input was. If not, the daemon ends before
- * any effect of that step. Each class of the state checks its own fields; the rest is here.
+ * Asserts the invariants that must hold after each step of the engine, whatever its input was. If
+ * one is violated, the daemon exits before it carries out any effect of that step. Each class in
+ * src/state checks its own fields, and this file checks the relations between them.
  */
 
 import {assert} from '../base/common/assert.ts';
@@ -9,6 +10,7 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import {activeStates} from '../base/common/words.ts';
 
+/** Throws if the state of the node, or of one of the services in `touched`, is inconsistent. */
 export function checkInvariants(engine: Engine, touched: readonly ServiceRuntime[]): void {
   engine.stall.check(engine.sequence);
   engine.arbiter.lease.check();

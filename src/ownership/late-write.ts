@@ -1,6 +1,7 @@
 /**
- * A write can reach a disk or bucket long after its node has lost power. Such a write must not make
- * the node look alive, because its last report would then seem to show a split brain.
+ * Guards against delayed disk heartbeats. A write can reach a shared disk or an S3 bucket long
+ * after its node has lost power. Such a write must not make the node look alive, because its last
+ * report, which says that it runs the service, would then look like a split brain.
  */
 
 import {claimsToRun} from '../state/claims.ts';
@@ -9,8 +10,9 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 
 /**
- * Returns since when the peer is known to be powered off, or to have been taken over. A peer that
- * is merely unreachable has no such time, so any write of it prevents a takeover or its fencing.
+ * Returns since when the peer is known to be powered off, or to have had a service taken over. The
+ * heartbeat receiver uses this time to recognize a delayed write. A peer that is merely unreachable
+ * has no such time, so any write from it is a sign of life that prevents a takeover or fencing.
  */
 export function outSince(engine: Engine, peer: PeerRuntime): {readonly outSinceMs?: number} {
   const {state, stateSinceMs, passedMs} = peer;
@@ -20,7 +22,10 @@ export function outSince(engine: Engine, peer: PeerRuntime): {readonly outSinceM
   return isOut ? {outSinceMs: Math.max(stateSinceMs, passedMs)} : {};
 }
 
-/** True if a node has started the service since the peer last reported that it runs there. */
+/**
+ * Returns true if the peer last reported that it runs the service, but another node has started the
+ * service since then under a higher epoch.
+ */
 function wasTakenFrom(service: ServiceRuntime, peer: PeerRuntime): boolean {
   if (!claimsToRun(service, peer)) return false;
   return claimOf(service, peer)!.epoch < service.epoch;

@@ -1,9 +1,12 @@
 /**
- * A node that was removed while it was off still has its old configuration. It must not take over
- * when the other nodes are off, because they would ignore it after their next boot.
+ * Detects that this node may have been removed from the cluster while it was off. Such a node still
+ * has its old configuration. It must not take services over when the other nodes are off, because
+ * they would ignore it after their next boot and start the same services.
  *
- * Two signs can warn it: a daemon refuses its connection, or a disk, bucket or witness shows that a
- * peer has changed the configuration without it. Both are saved until that peer accepts this node.
+ * There are two signs of a removal: a peer's daemon refuses this node's connection (`refusedBy`),
+ * or a shared disk, a bucket or the witness (`arbiter`) shows that a peer has changed the
+ * configuration without this node (`supersededBy`). Both are saved until that peer accepts this
+ * node again.
  */
 
 import type {NodeName} from '../base/common/ids.ts';
@@ -12,7 +15,10 @@ import {markAllDirty, type Engine} from '../state/state.ts';
 import {remember} from './epoch.ts';
 import {hasOtherConfig} from './skew.ts';
 
-/** What a new daemon knows about a peer from the saved state. */
+/**
+ * Reads from the saved state whether the peer has refused this node (`greeting`), and whether both
+ * had the same configuration when the previous daemon exited (`wasInStep`).
+ */
 export function savedStanding(
   {facts}: Engine,
   name: NodeName,
@@ -25,8 +31,9 @@ export function savedStanding(
 }
 
 /**
- * True if the peer has changed the configuration without this node, and so may have removed it. A
- * medium shows only a checksum, so a removal cannot be told from any other change.
+ * Returns true if the peer has changed the configuration without this node, and so may have removed
+ * it. A disk or the witness holds only a checksum of the configuration, so a removal cannot be
+ * distinguished from any other change.
  */
 export function hasSuperseded(engine: Engine, peer: PeerRuntime): boolean {
   // A peer that acknowledges this node's heartbeats still counts it as a member.
@@ -39,13 +46,16 @@ export function hasSuperseded(engine: Engine, peer: PeerRuntime): boolean {
   );
 }
 
-/** True if both nodes were interrupted in the same change. */
+/**
+ * Returns true if the peer's new configuration is the one that this node has also proposed. Both
+ * nodes were then interrupted in the middle of the same change.
+ */
 function sharesProposal({change}: Engine, {configReport: report}: PeerRuntime): boolean {
   const digest = report?.proposal?.digest ?? report?.digest;
   return digest !== undefined && digest === change.proposal?.config.digest;
 }
 
-/** Saves both signs when they have changed. Call it once per turn. */
+/** Saves both signs of a removal if they have changed. Call this once per turn of the engine. */
 export function saveLeftOut(engine: Engine): void {
   const supersededBy: NodeName[] = [];
   const refusedBy: NodeName[] = [];
@@ -61,7 +71,10 @@ export function saveLeftOut(engine: Engine): void {
   markAllDirty(engine);
 }
 
-/** Call it when this node has applied another configuration. A peer that differs is now behind. */
+/**
+ * Forgets that any peer had a newer configuration. Call this when this node has applied a new
+ * configuration, because a peer whose configuration differs is then the outdated one.
+ */
 export function forgetSuperseded(engine: Engine): void {
   for (const peer of engine.peers.values()) peer.wasInStep = false;
   if ((engine.facts.supersededBy ?? []).length > 0) remember(engine, {supersededBy: []});

@@ -1,8 +1,11 @@
 /**
- * While this daemon did not run, the cluster may have got other files, which give a service to a
- * node that ours do not list for it. So a start also waits until such nodes report their
- * configuration, for a bounded time (docs/reference/rules.md). The listed nodes need a proof
- * anyway.
+ * Delays the start of a service after the daemon has started, until this node knows that its
+ * configuration is still current (docs/reference/rules.md).
+ *
+ * While the daemon was down, the cluster may have applied a new configuration that moves the
+ * service to a node that our configuration does not list for it. So a start waits, for a limited
+ * time, until the unlisted nodes have reported their configuration. The listed nodes need no such
+ * wait, because a start already requires their report or a proof that they are down.
  */
 
 import type {ServiceClass} from '../config/types.ts';
@@ -15,16 +18,23 @@ import {isCountedOut} from './quorum.ts';
 import {no, ours, type Refusal} from './refusal.ts';
 import {hasOtherConfig, isUnmet} from './skew.ts';
 
-/** How long a switch may take to forward after a boot, ms. Spanning tree takes 30 s. */
-const portsMs: Readonly<Record<ServiceClass, number>> = {
+/**
+ * How long a network switch may take to forward packets after this machine has booted, in ms for
+ * each service class. Spanning tree takes 30 s.
+ */
+const switchForwardDelayMs: Readonly<Record<ServiceClass, number>> = {
   none: 0,
   address: 10_000,
   exclusive: 30_000,
   data: 30_000,
 };
-/** Without a boot only the connections of this daemon need time, ms. */
+/** How long the daemon needs to connect to its peers if the machine has not just booted, in ms. */
 const connectMs = 5_000;
 
+/**
+ * Refuses the start if a peer may have a newer configuration than this node, or has rejected this
+ * node as unknown. Returns null otherwise.
+ */
 export function uninformed(engine: Engine, {config}: ServiceRuntime): Refusal | null {
   for (const peer of engine.peers.values()) {
     if (peer.greeting === 'same' || isCountedOut(engine, peer)) continue;
@@ -37,6 +47,7 @@ export function uninformed(engine: Engine, {config}: ServiceRuntime): Refusal | 
   return null;
 }
 
+/** Refuses if one of the service's nodes has changed the configuration without this node. */
 function mayHaveRemovedUs(engine: Engine, peer: PeerRuntime): Refusal | null {
   return hasSuperseded(engine, peer) ? ours(no('config-skew', supersededText(peer))) : null;
 }
@@ -49,6 +60,10 @@ function supersededText({name}: PeerRuntime): string {
   );
 }
 
+/**
+ * Checks a peer that is not among the service's nodes. Refuses if the peer appears to have a
+ * different configuration, or if this node must still wait for its report.
+ */
 function mayHaveNewerFiles(
   engine: Engine,
   peer: PeerRuntime,
@@ -74,7 +89,10 @@ export function turnedAwayText({name}: PeerRuntime): string {
   );
 }
 
-/** Only what shows a living daemon counts. A slot with other files may be of any age. */
+/**
+ * Returns a description of the evidence that a running daemon has a different configuration, or
+ * null if there is none. A heartbeat on a shared disk is not enough, because it may be of any age.
+ */
 function signOfOtherFiles(engine: Engine, peer: PeerRuntime): string | null {
   const {arbiter, config, peerView, nowMs} = engine;
   const {name} = peer;
@@ -89,17 +107,24 @@ function signOfOtherFiles(engine: Engine, peer: PeerRuntime): string | null {
     : `${name} is not heard, but a node is that cluster.conf does not list`;
 }
 
-/** True if a link, a slot or etcd shows our configuration. A change would have left its mark. */
+/**
+ * Returns true if a heartbeat or the witness (`arbiter`) shows that the peer has our configuration.
+ * Even an old entry is enough, because a change of the configuration would have updated it.
+ */
 function reportsSameConfig(engine: Engine, peer: PeerRuntime): boolean {
   const member = engine.arbiter.rows.get(peer.name)?.member ?? null;
   return (peer.configReport !== null || member !== null) && !hasOtherConfig(engine, peer);
 }
 
-/** One dead time after the network is known to work, or must be expected to. */
+/**
+ * Returns when this node stops waiting for the peer's report. That is one dead time (the heartbeat
+ * timeout) after the first heartbeat from any node has shown that the network works, or after the
+ * network must be expected to work, whichever comes first.
+ */
 function listensUntilMs(engine: Engine, peer: PeerRuntime, serviceClass: ServiceClass): number {
   const {config, startedMs, change, peers} = engine;
   const limitMs = isUnmet(engine, peer) ? 0 : change.hasBooted ? Infinity : connectMs;
   const heard = [...peers.values()].filter(({addresses}) => addresses.size > 0);
-  const upMs = startedMs + Math.min(limitMs, portsMs[serviceClass]);
+  const upMs = startedMs + Math.min(limitMs, switchForwardDelayMs[serviceClass]);
   return Math.min(upMs, ...heard.map(({daemonSinceMs}) => daemonSinceMs)) + config.timing.deadMs;
 }

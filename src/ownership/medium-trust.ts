@@ -1,10 +1,13 @@
 /**
- * Decides how far this node may rely on a shared disk, a bucket or the witness
- * (docs/reference/rules.md). The same rules apply to all three:
- * - A medium proves something about a peer only after this node has found the peer's confirmed
- *   writes in it, and never after it has hidden one.
- * - The absence of a takeover claim or of a newer record is evidence only if the medium's history
- *   is unbroken. Resumption and promotion both ask `isUnbrokenSince`.
+ * Decides how far this node may rely on a lease medium, that is, on a shared disk, an S3 bucket or
+ * the witness (`arbiter`) on which the nodes store their leases (docs/reference/rules.md). The same
+ * rules apply to all three:
+ * - A medium proves something about a peer only after it has passed a test: this node has read a
+ *   write there that the peer reported as confirmed. A medium that has failed to show such a write,
+ *   as a lagging replica or a cache would, is disqualified.
+ * - The absence of a takeover claim, or of a newer record of the service's replicas, is evidence
+ *   only if the medium has not been replaced or restored. `isUnbrokenSince` checks this before a
+ *   suspended service is resumed, and before a replica is promoted.
  */
 
 import type {MediumTrust} from '../state/medium-trust.ts';
@@ -54,23 +57,30 @@ export function distrustOf(engine: Engine, id: string, peer: PeerRuntime): strin
   );
 }
 
-/** True if the medium has not passed the test with this peer, although the test is possible. */
+/**
+ * Returns true if the medium has not yet passed the test with this peer, although the test is
+ * possible. The test needs a network link, on which the peer sends receipts for its writes.
+ */
 export function needsTest({config}: Engine, trust: MediumTrust, peer: PeerRuntime): boolean {
-  // peer 0.5: it sends no receipts, so only a slot that stands still is noticed (slot-trust.ts).
+  // peer 0.5: that release sends no receipts. The only check is then whether its heartbeat on the
+  // disk keeps changing (slot-trust.ts).
   return peer.sendsReceipts && config.links.length > 0 && !trust.verified.has(peer.name);
 }
 
 /**
- * True if the medium can testify about the time from `sinceMs` on. It must have kept its identity,
- * and must never have shown anything older than this node had already seen on it. A restore that
- * meets both conditions cannot be detected (docs/safety.md).
+ * Returns true if the medium's history is unbroken from `sinceMs` on. The medium must have kept its
+ * identifier, and must never have returned anything older than this node had already read from it.
+ * A restore that meets both conditions cannot be detected (docs/safety.md).
  */
 export function isUnbrokenSince({trust}: Engine, id: string, sinceMs: number): boolean {
   const brokenMs = trust.get(id)?.brokenMs ?? Infinity;
   return brokenMs === -Infinity || brokenMs < sinceMs;
 }
 
-/** True if the witness has a complete account of what the peer has stored from `sinceMs` on. */
+/**
+ * Returns true if the witness can be trusted to show everything that the peer has stored there
+ * since `sinceMs`.
+ */
 export function witnessVouches(engine: Engine, peer: PeerRuntime, sinceMs: number): boolean {
   const {arbiter} = engine.config;
   if (arbiter === null) return false;

@@ -3,16 +3,19 @@
  * concerns services that other nodes may take over after a lease has expired. This node may run
  * them while at least one of these conditions is true:
  * - It can write to the shared disk.
- * - It has a lease in the arbiter.
- * - It belongs to a majority.
- * - Every other node acknowledges its heartbeats. A node that acknowledges a heartbeat does not
- *   take over for the next dead time.
+ * - It has a lease on the witness, an etcd server that the code calls `arbiter`.
+ * - It has quorum, if the cluster is configured to use quorum as the lease.
+ * - Every other node acknowledges its heartbeats. An acknowledgement is a promise not to take over
+ *   for one dead time (the heartbeat timeout).
  *
- * Each of these is the long lease. It counts only where this node has asked for it, or has never
- * had the short one (engine/proof/own-lease.ts). Else an acknowledgement gives the short lease. The
- * leases of the last node last longer (engine/proof/last-node.ts).
+ * Each of these conditions grants the ordinary, long lease. With `lease = short`, a healthy node
+ * instead has a short lease, which ends less than one dead time after its last acknowledged
+ * heartbeat, and it requests the long lease only when it is in trouble (engine/proof/own-lease.ts).
+ * A peer, disk or witness that has not confirmed this request is listed in `ownLease.unaware`, and
+ * grants no long lease. When all other nodes have shut down, the remaining node gets an extended
+ * lease (`lastLease`, engine/proof/last-node.ts).
  *
- * The permission always ends before another node may take over (rules I5 and I13).
+ * The permission always ends before another node may take over (timing rules I5 and I13).
  */
 
 import {
@@ -65,7 +68,8 @@ export function leasesLeft(engine: Engine, basis: LeaseBasis = 'presumed'): Leas
 }
 
 /**
- * True if the service may only run with a lease. Called for every running service in every turn.
+ * Returns true if the service may only run with a lease. This is called for every running service
+ * in every turn of the engine.
  */
 export function isLeased(engine: Engine, service: ServiceRuntime): boolean {
   const {serviceClass} = service.config;
@@ -109,8 +113,12 @@ export class NodeLease {
   readonly #diskMs: number;
   readonly #arbiterMs: number;
   readonly #quorumMs: number;
-  /** The short lease has no time for a stop to spare. */
+  /**
+   * When the short lease from a quorum ends. It is kept apart from `#quorumMs` because no time for
+   * a stop is subtracted from it.
+   */
   readonly #shortQuorumMs: number;
+  /** After a stall, the daemon leaves the stop of the services to the guard until this time. */
   readonly #trustedMs: number;
   /**
    * A peer that acknowledges our heartbeat promises not to take over for a while. This map holds
@@ -137,6 +145,7 @@ export class NodeLease {
     this.#promisesMs = promisesOf(engine, basis);
   }
 
+  /** When the last of the leases from the disks, the witness and the quorum expires. */
   get #leaseMs(): number {
     return Math.max(this.#diskMs, this.#arbiterMs, this.#quorumMs);
   }
@@ -147,8 +156,8 @@ export class NodeLease {
   }
 
   /**
-   * The time when this node must begin to stop the service, so that the stop is complete before its
-   * permission to run the service expires (rule I4 in docs/reference/rules.md).
+   * Returns the time when this node must begin to stop the service, so that the stop is complete
+   * before its permission to run the service expires (rule I4 in docs/reference/rules.md).
    */
   stopBeginsMs(service: ServiceRuntime): number {
     // At most half of the shortest lease can be reserved for the stop.
@@ -160,12 +169,16 @@ export class NodeLease {
     return Math.max(isTrusted ? this.#trustedMs : lease, promise, this.#shortQuorumMs);
   }
 
-  /** The time that is reserved for the stop of the service. */
+  /** Returns how many ms before the end of the lease are reserved for stopping the service. */
   reserveMs(service: ServiceRuntime): number {
     return stopReserveMs(service.config, this.#leases);
   }
 
-  /** The last moment at which the guard can end the service before another node may start it. */
+  /**
+   * Returns the deadline for the guard, the separate process that enforces the lease. This is the
+   * last moment at which the guard can suspend or kill the service before another node may start
+   * it.
+   */
   endsMs(service: ServiceRuntime): number {
     const arbiterEndMs = this.#arbiterMs - arbiterLeadMs(this.reserveMs(service));
     const shortestMs = Math.min(...this.#leases.map(({leaseMs}) => leaseMs));
@@ -173,7 +186,10 @@ export class NodeLease {
     return Math.max(this.#diskMs, arbiterEndMs, this.#quorumMs, promisedMs);
   }
 
-  /** A number that grows by as much as a lease or a promise is extended. */
+  /**
+   * The sum of the expiry times of the lease and of all promises. By comparing it with an earlier
+   * value, the caller can tell by how much they have been extended.
+   */
   get stamp(): number {
     const times = [this.#leaseMs, ...this.#promisesMs.values()];
     return times.reduce((sum, ms) => (Number.isFinite(ms) ? sum + ms : sum), 0);
@@ -197,7 +213,11 @@ export class NodeLease {
     return isBoundByLease({serviceClass, nodeCount, leaseCount, mayAttest, byMajority});
   }
 
-  /** `longMs` is added to the promise of a node that knows of our long lease. */
+  /**
+   * Returns when the first promise expires among the peers that could take the service over.
+   * `longMs` is added to the promise of a peer that knows that we have the long lease. Any other
+   * peer grants only the short lease.
+   */
   #promiseMs(service: ServiceRuntime, longMs: number): number {
     if (this.#byMajority) return -Infinity;
     const {config, ownLease} = this.#engine;
@@ -210,13 +230,17 @@ export class NodeLease {
   }
 }
 
+/** Returns true unless the witness may still show this node's lease as short. */
 export function isAwareArbiter({config, ownLease}: Engine): boolean {
   return config.arbiter === null || !ownLease.unaware.has(config.arbiter.id);
 }
 
-/** The deadlines that a request on the disks, or one in etcd, would give. */
+/**
+ * Returns the deadlines that this node would get by requesting the long lease on the disks
+ * (`diskMs`) or on the witness (`arbiterMs`).
+ */
 export function longEndsMs(engine: Engine): {readonly diskMs: number; readonly arbiterMs: number} {
-  // A request in a replaced medium may never reach the nodes that still use the original.
+  // A request on a disk that was replaced may never reach the nodes that still use the original.
   const distrusted = engine.config.disks.filter(({id}) => whyNoLease(engine, id) !== null);
   return {
     diskMs: diskLeaseEndMs(engine, 'proven', new Set(distrusted.map(({id}) => id))),
@@ -272,13 +296,14 @@ function diskLeaseEndMs(engine: Engine, basis: LeaseBasis, unaware: ReadonlySet<
   return ends[Math.floor(ends.length / 2)]!;
 }
 
+/** Returns when this node's lease on one disk expires. */
 function leaseEndOnDiskMs(engine: Engine, disk: DiskConfig, basis: LeaseBasis): number {
   const medium = engine.media.find(({id}) => id === disk.id);
   if (medium === undefined) return disk.leaseMs;
   // A daemon that has just started gets one lease period for its first write to the disk. Its
   // services keep running meanwhile, because stopping them would cause a needless outage.
   const endMs = (medium.writeMs ?? medium.bornMs) + disk.leaseMs;
-  return atMost(engine, endMs, {
+  return capByExpiryAtReload(engine, endMs, {
     renewedMs: medium.writeMs,
     basis,
     left: ({disksMs}) => disksMs.get(disk.id),
@@ -286,10 +311,12 @@ function leaseEndOnDiskMs(engine: Engine, disk: DiskConfig, basis: LeaseBasis): 
 }
 
 /**
- * A peer that acknowledges our heartbeat promises not to take over for one dead time. Returns when
- * this promise expires, for each peer. Even a peer that has shut down or was switched off is
- * listed. It could have restarted without our knowledge and, unable to hear this node, take over.
- * Only an operator's confirmation replaces the promise.
+ * Returns, for each peer, when its promise not to take over expires. A peer makes that promise for
+ * one dead time by acknowledging our heartbeat.
+ *
+ * Even a peer that has shut down or was powered off is listed, because it could have restarted
+ * without our knowledge, and could take over if it cannot reach this node. Only an operator's `ha
+ * confirm-dead` replaces the promise.
  */
 function promisesOf(engine: Engine, basis: LeaseBasis): ReadonlyMap<NodeName, number> {
   const deadMs = promiseMs(engine.config);
@@ -299,7 +326,7 @@ function promisesOf(engine: Engine, basis: LeaseBasis): ReadonlyMap<NodeName, nu
     const echoMs = engine.peerView.echoSentMs(name);
     const untilMs = (echoMs ?? engine.viewSinceMs) + deadMs;
     const left = ({promisesMs}: LeasesLeft): number | undefined => promisesMs.get(name);
-    const givenMs = atMost(engine, untilMs, {renewedMs: echoMs, basis, left});
+    const givenMs = capByExpiryAtReload(engine, untilMs, {renewedMs: echoMs, basis, left});
     const sparedMs = isCountedOut(engine, peer) ? engine.nowMs + deadMs : spared?.promiseMs;
     promises.set(name, Math.max(givenMs, sparedMs ?? -Infinity));
   }
@@ -307,25 +334,38 @@ function promisesOf(engine: Engine, basis: LeaseBasis): ReadonlyMap<NodeName, nu
 }
 
 /**
- * Returns the time until which a majority lets this node run services. After a reload, the majority
- * must be established again. Meanwhile the expiry time from before the reload applies.
+ * Returns the time until which quorum lets this node run services. After a reload, quorum must be
+ * established again. Meanwhile the expiry time from before the reload applies.
  */
 function quorumMs(engine: Engine, basis: LeaseBasis): number {
-  return Math.max(quorumLeaseEndMs(engine, basis), leftOf(engine, basis)?.quorumMs ?? -Infinity);
+  return Math.max(
+    quorumLeaseEndMs(engine, basis),
+    expiriesAtReload(engine, basis)?.quorumMs ?? -Infinity,
+  );
 }
 
+/**
+ * Returns when the lease on the witness expires. Until a lease has been obtained after a reload,
+ * the expiry time from before the reload limits the result.
+ */
 function arbiterMs(engine: Engine, basis: LeaseBasis): number {
   const endMs = arbiterLeaseEndMs(engine, basis);
-  const leftMs = leftOf(engine, basis)?.arbiterMs ?? null;
+  const leftMs = expiriesAtReload(engine, basis)?.arbiterMs ?? null;
   if (!engine.arbiter.lease.isPresumed || leftMs === null) return endMs;
   return basis === 'proven' ? leftMs : Math.min(endMs, leftMs);
 }
 
-function leftOf({leasesLeft: before}: Engine, basis: LeaseBasis): LeasesLeft | null {
+/** Returns the expiry times that were captured at the last reload, or null if there was none. */
+function expiriesAtReload({leasesLeft: before}: Engine, basis: LeaseBasis): LeasesLeft | null {
   return basis === 'proven' ? (before?.proven ?? before) : before;
 }
 
-function atMost(
+/**
+ * Limits `endMs` to the expiry time from before the last reload, unless the lease or promise has
+ * been renewed since the reload. `renewedMs` is the time of its last renewal, or null if there was
+ * none, and `left` selects its old expiry time.
+ */
+function capByExpiryAtReload(
   engine: Engine,
   endMs: number,
   {
@@ -338,7 +378,7 @@ function atMost(
     readonly left: (before: LeasesLeft) => number | undefined;
   },
 ): number {
-  const before = leftOf(engine, basis);
+  const before = expiriesAtReload(engine, basis);
   if (renewedMs === null && basis === 'proven') {
     return before === null ? -Infinity : (left(before) ?? -Infinity);
   }

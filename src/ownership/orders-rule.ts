@@ -1,4 +1,9 @@
-/** What the orders of the cluster forbid: a start before they are known, and a takeover. */
+/**
+ * Applies the cluster-wide directives to starts and takeovers. A directive (`order` in the code) is
+ * an operator's instruction that all nodes store, such as a freeze (maintenance mode), a stop or a
+ * drain. A node must not start a service before it has received all directives, and must not take a
+ * service over from a frozen node.
+ */
 
 import {isDown} from '../state/claims.ts';
 import {isNodeFrozen} from '../state/order-record.ts';
@@ -8,7 +13,10 @@ import {hasOrdersOf} from '../state/standing.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import {no, type Refusal} from './refusal.ts';
 
-/** Refuses while a living node, of whichever service, has orders that are not merged here. */
+/**
+ * Refuses a start while any reachable node has directives that this node has not received yet. That
+ * includes nodes that cannot run the service.
+ */
 export function unlearnedOrders({peers, standing}: Engine): Refusal | null {
   for (const peer of peers.values()) {
     if (!isAlive(peer) || hasOrdersOf(standing, peer.name)) continue;
@@ -17,12 +25,18 @@ export function unlearnedOrders({peers, standing}: Engine): Refusal | null {
   return null;
 }
 
-/** True if the peer is frozen by an order, or has said so and its orders have not arrived. */
+/**
+ * Returns true if a directive freezes the peer, or if the peer reports that it is frozen and its
+ * directives have not arrived yet.
+ */
 export function isFrozenPeer({standing}: Engine, {name, frozen}: PeerRuntime): boolean {
   return isNodeFrozen(standing.record, name) || (frozen && !hasOrdersOf(standing, name));
 }
 
-/** True if the service may run on a frozen peer, and no operator has ordered its start here. */
+/**
+ * Returns true if the peer is frozen and the service may be running there, unless an operator has
+ * explicitly requested its start on this node.
+ */
 export function isFrozenThere(engine: Engine, peer: PeerRuntime, service: ServiceRuntime): boolean {
   if (!isFrozenPeer(engine, peer)) return false;
   const {ordered, holders, owner} = service;

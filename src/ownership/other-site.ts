@@ -1,11 +1,13 @@
 /**
- * Handles services that have a disaster site.
- * - The disaster site only starts a service if an operator orders it. The main site also needs an
- * order to take the service back.
- * - Before a takeover from a silent node of the other site, that node must be fenced, or an
- * operator must confirm that it is off (P4). Leases are only valid within one site.
- * - P4 is not needed for class `none`, or for an ordered start of class `address`. The main site
- * also needs no proof if the silent disaster node last reported the service as down.
+ * Applies the rules for services that have a disaster recovery site (`drpnodes`).
+ * - The disaster site starts a service only on an operator's command. The main site also needs a
+ *   command to take the service back.
+ * - Before a takeover from an unreachable node of the other site, that node must be fenced, or an
+ *   operator must confirm that it is off. This is the strongest proof level, P4. An expired lease
+ *   is not enough, because leases are only valid within one site.
+ * - P4 is not needed for a service of class `none`, or when an operator starts a service of class
+ *   `address`. The main site also needs no proof if the unreachable node at the disaster site last
+ *   reported the service as down.
  */
 
 import {proofNeeded, proofRank, type Verdict} from '../judge/types.ts';
@@ -19,9 +21,8 @@ import {no, ours, type Refusal} from './refusal.ts';
 import {handedBy, lastOwner} from './epoch.ts';
 
 /**
- * Applies the rules for a service with a disaster site (`drpnodes`). Returns a refusal with the
- * reason if this node must wait for an operator's order to start the service. Returns null if these
- * rules allow an automatic start.
+ * Returns a refusal if the disaster site's rules allow only an operator to start the service on
+ * this node. Returns null if they allow an automatic start.
  */
 export function awaitsOrder(engine: Engine, service: ServiceRuntime): Refusal | null {
   const {config} = service;
@@ -50,11 +51,11 @@ export function awaitsOrder(engine: Engine, service: ServiceRuntime): Refusal | 
 }
 
 /**
- * True if `starter` is allowed to start the service without proof that `peer` has stopped it.
- * `starter` must be a node of the main site, and `peer` a silent node of the disaster site whose
- * last heartbeat reported the service as down.
+ * Returns true if `starter` is allowed to start the service without proof that `peer` has stopped
+ * it. `starter` must be a node of the main site, and `peer` an unreachable node of the disaster
+ * site whose last heartbeat reported the service as down.
  *
- * This is safe, because the peer can not have started the service unnoticed since that heartbeat.
+ * This is safe, because the peer cannot have started the service unnoticed since that heartbeat.
  * For a start, it would have needed either our acknowledgement or proof that the service is down at
  * the main site.
  */
@@ -66,7 +67,7 @@ export function isDownByReport(
 ): boolean {
   const {config, holders} = service;
   if (!isDisasterNode(config, peer.name) || isDisasterNode(config, starter)) return false;
-  // With a different configuration, that node may start the service automatically.
+  // A peer with a different configuration might start the service automatically.
   if (peer.isSkewed) return false;
   const isWhole = peer.heardThisLife && peer.complete && holders.latch?.node !== peer.name;
   return isWhole && isDown(claimOf(service, peer)?.state);
@@ -75,7 +76,7 @@ export function isDownByReport(
 interface Crossing {
   readonly peer: PeerRuntime;
   readonly verdict: Verdict;
-  /** The target of an operator's move. Undefined if this node would start the service. */
+  /** The target node of a switchover. Undefined if this node would start the service. */
   readonly movesTo?: NodeName;
 }
 
@@ -125,7 +126,8 @@ export function epochsUnheard(
   // Extra epochs are needed only for a peer at the other site that did not shut down cleanly. After
   // a clean shutdown (`peer.left`), we know the peer's last epoch.
   const {config} = service;
-  // The record of a forced start must also be newer than any that this node has missed.
+  // A forced promotion of a replica needs them too, because its record of the replicas must be
+  // newer than any record that this node may have missed.
   const isOverruled = service.ordered.isForced && service.copies.sent !== null;
   const isUnheard = over.some(
     ({peer: {left, name}}) =>

@@ -1,4 +1,7 @@
-/** The conditions of a start that concern this node alone. Each returns a refusal, or null. */
+/**
+ * Checks the conditions for starting a service that concern only this node, such as freezes
+ * (maintenance mode) and its own lease. Each check returns a refusal, or null if it passes.
+ */
 
 import type {Cause} from '../base/common/words.ts';
 import type {Engine} from '../state/state.ts';
@@ -8,17 +11,19 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {cause} from '../state/emit.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 
+/** The refusal for a service that has been removed from the configuration. */
 export const removed = no(
   'service-removed',
   'the service is not configured any more, and can only be stopped',
 );
 
 /**
- * Checks the condition `allowed`, and returns the refusal or null. It has four parts:
- * - The service, this node and the cluster are not frozen.
- * - This node is in the service's `nodes`.
- * - No other machine uses this node's name.
+ * Checks the start condition `allowed`, and returns a refusal or null. The condition requires that:
+ * - The daemon is not shutting down.
+ * - The service is still configured, and this node is in its `nodes`.
+ * - The service, this node and the cluster are not frozen, and this node is not drained.
  * - The state directory can be written.
+ * - No other machine uses this node's name.
  */
 export function forbidden(engine: Engine, service: ServiceRuntime): Refusal | null {
   const {facts} = engine;
@@ -69,7 +74,10 @@ export function withoutLease(
   return ours(no('no-right', detail));
 }
 
-/** An automatic start waits until a flapping lease has held for a while. */
+/**
+ * Delays an automatic start until a lease that has been flapping has been held for a while. A start
+ * that an operator has requested does not wait.
+ */
 export function unsteady(
   engine: Engine,
   service: ServiceRuntime,
@@ -83,8 +91,8 @@ export function unsteady(
   const detail =
     'this node recently lost its lease or its contact with the other nodes, so the start is ' +
     'delayed until the lease or contact is stable';
-  // Only `withoutLease` notices a break. So check again when the delay ends, or earlier if the
-  // lease would expire before that.
+  // Only `withoutLease` notices that the lease is lost again. So check again when the delay ends,
+  // or earlier if the lease would expire before that.
   const waitMs = Math.min(restMs, nodeLease.stopBeginsMs(service) - nowMs);
   return ours({...no('no-right', detail), waitMs});
 }

@@ -1,6 +1,11 @@
 /**
- * Checks the condition `peersOut` of a start (docs/reference/rules.md). Each other node of the
- * service must either be alive and not run the service, or be proven to have stopped it.
+ * Checks the start condition `peersOut` (docs/reference/rules.md), which is the main protection
+ * against split brain. Each other node of the service must either be reachable and report that it
+ * does not run the service, or be proven to have stopped it. The verdict on an unreachable node
+ * comes from src/judge.
+ *
+ * In this file, `claimOf` returns what a peer last reported about a service, and `ours` flags a
+ * refusal whose reason concerns only this node, so that the other nodes do not wait for it.
  */
 
 import type {Verdict} from '../judge/types.ts';
@@ -22,9 +27,8 @@ import {unlearnedOrders} from './orders-rule.ts';
 import {tooOldText} from '../base/common/too-old.ts';
 
 /**
- * Checks that each other node of the service is either alive and not running the service, or proven
- * to have stopped it. On success, `over` lists the nodes for
- * which such a proof was used.
+ * Checks that each other node of the service is either reachable and not running the service, or
+ * proven to have stopped it. On success, `over` lists the nodes for which such a proof was used.
  */
 export function passPeers(
   engine: Engine,
@@ -49,9 +53,9 @@ export function passPeers(
 }
 
 /**
- * True if a planned move to this node would fail for lack of proof: a silent peer is not proven to
- * have stopped the service, and waiting will not bring that proof. This node then reports that it
- * is unable to start the service, so that no move chooses this node as its target.
+ * Returns true if a switchover to this node would fail for lack of proof: an unreachable peer is
+ * not proven to have stopped the service, and waiting will not bring that proof. This node then
+ * reports that it is unable to start the service, so that no switchover chooses it as its target.
  */
 function lacksProof(engine: Engine, service: ServiceRuntime, reading: Reading): boolean {
   const unproven = unprovenPeers(engine, service, {reading, target: engine.node});
@@ -73,8 +77,9 @@ interface Unproven {
 }
 
 /**
- * Returns the silent peers in the service's node list for which there is not enough proof that they
- * have stopped the service. After a move, any of these peers would prevent the start on `target`.
+ * Returns the unreachable peers in the service's node list for which there is not enough proof that
+ * they have stopped the service. After a switchover, any of these peers would prevent the start on
+ * `target`.
  */
 export function unprovenPeers(
   engine: Engine,
@@ -111,14 +116,18 @@ interface PeerQuestion {
 
 type PeerAnswer = Refusal | {readonly ok: true; readonly judged: Judged | null};
 
-/** Checks `peersOut` for one other node. */
+/**
+ * Checks `peersOut` for one peer. On success, `judged` holds the verdict that proves that the peer
+ * has stopped the service, or null if the peer's own report was enough.
+ */
 export function passPeer(question: PeerQuestion): PeerAnswer {
   const {engine, service, peer, reading} = question;
   const unjudged = {ok: true, judged: null} as const;
-  if (isAlive(peer)) return unreliable(question) ?? mayRunThere(question) ?? unjudged;
+  if (isAlive(peer))
+    return refuseIfReportsUnreliable(question) ?? mayRunThere(question) ?? unjudged;
   if (isDownByReport(engine, service, peer)) return unjudged;
-  // If a service is frozen while running, no other node takes it over, whatever happened to its
-  // node.
+  // A service that an operator has frozen while it was running is never taken over, whatever has
+  // happened to its node.
   if (lastStateOn(service, peer) === 'FROZEN_START') {
     const hint = `to end the freeze: ha unfreeze ${service.config.name}`;
     return no('peer-frozen', `the service was frozen while it ran on ${peer.name}; ${hint}`);
@@ -128,7 +137,8 @@ export function passPeer(question: PeerQuestion): PeerAnswer {
   noteVerdict(engine, {service, peer, judged});
   const {reason} = verdict.cause;
   if (reason === 'arbiter-wait' || reason === 'disk-wait') wantMark(engine, peer);
-  // A silent peer sends no heartbeat that would trigger the next check, so `stalled` has a timer.
+  // After a stall of this daemon, the refusal carries a timer, because an unreachable peer sends no
+  // heartbeat that would trigger the next check.
   if (reading.own.stalled) return stalled(engine);
   const refusal =
     withoutProof(question, verdict) ??
@@ -137,6 +147,7 @@ export function passPeer(question: PeerQuestion): PeerAnswer {
   return refusal ?? {ok: true, judged};
 }
 
+/** Converts a verdict into a refusal, or returns null if the verdict permits the takeover. */
 function withoutProof({engine, peer}: PeerQuestion, verdict: Verdict): Refusal | null {
   if (verdict.decision === 'take') return null;
   const {cause: why} = verdict;
@@ -145,7 +156,11 @@ function withoutProof({engine, peer}: PeerQuestion, verdict: Verdict): Refusal |
   return isUnderWay(engine, peer, verdict) ? refusal : ours(refusal);
 }
 
-/** An expired lease or a goodbye does not end a service that nobody stops. */
+/**
+ * Refuses if the service may still run on the peer despite a positive verdict. An expired lease or
+ * a clean shutdown of the daemon proves nothing about a service that the peer does not stop, for
+ * example because the service is frozen there or its stop has failed.
+ */
 function outlivesProof({engine, service, peer}: PeerQuestion, {proof}: Verdict): Refusal | null {
   if (proof !== 'P4' && isHeldThere(engine, peer.name, service.config.name)) {
     return no(
@@ -179,16 +194,17 @@ export function wayIfOff({name}: PeerRuntime): string {
 }
 
 /**
- * The latch remembers a reported FROZEN_START or STOP_FAILED until a fresh report replaces it. It
- * comes first, because a report that still contradicts it must be an old record from a shared disk.
+ * Returns the last known state of the service on the peer. A reported FROZEN_START or STOP_FAILED
+ * is latched until a fresh report replaces it. The latched state takes precedence, because a report
+ * that contradicts it must be an old one from a shared disk.
  */
 function lastStateOn(service: ServiceRuntime, peer: PeerRuntime): ServiceState | undefined {
   const {latch} = service.holders;
   return latch?.node === peer.name ? latch.state : claimOf(service, peer)?.state;
 }
 
-/** Why the reports of a living peer can not be relied on, or null. */
-function unreliable({engine, peer}: PeerQuestion): Refusal | null {
+/** Returns a refusal if the reports of a reachable peer cannot be relied on, and null otherwise. */
+function refuseIfReportsUnreliable({engine, peer}: PeerQuestion): Refusal | null {
   const name = peer.name;
   if (isTooOld(peer)) return no('config-skew', tooOldText(name));
   if (peer.configDigest !== engine.config.digest) {
@@ -217,6 +233,7 @@ function unreliable({engine, peer}: PeerQuestion): Refusal | null {
   return ours(no('one-way', `${name} has not acknowledged this node's recent heartbeats`));
 }
 
+/** Refuses unless a reachable peer reports that it does not run the service. */
 function mayRunThere({engine, service, peer}: PeerQuestion): Refusal | null {
   const {name} = peer;
   const state = claimOf(service, peer)?.state ?? 'UNKNOWN';
@@ -236,6 +253,7 @@ function mayRunThere({engine, service, peer}: PeerQuestion): Refusal | null {
   }
 }
 
+/** Stores the verdict for `ha explain` and for the journal. */
 function noteVerdict(
   engine: Engine,
   note: {readonly service: ServiceRuntime; readonly peer: PeerRuntime; readonly judged: Judged},

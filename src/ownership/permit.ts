@@ -1,6 +1,10 @@
 /**
- * Nothing starts a resource without a permit, and only this file makes permits. It makes one for a
- * transition of the service's state machine, whose guards the start request has passed.
+ * Issues the permits without which no resource can be started. Only this file creates permits, and
+ * it does so only for a start request that has passed every rule that the service's state machine
+ * requires for that kind of start.
+ *
+ * A permit for the whole service also makes this node the owner under a new epoch, which is a
+ * number that grows with each start, like a term in Raft.
  */
 
 import type {ActionPlan} from '../failover/types.ts';
@@ -22,7 +26,8 @@ import {record} from '../state/emit.ts';
 import {rulesOf} from '../fsm/service-machine.ts';
 
 /**
- * Allows one plan that starts resources. The private field keeps it from being forged.
+ * Allows one plan, that is, one sequence of steps that starts resources. The private fields keep
+ * other code from forging a permit.
  */
 class Permit {
   readonly scope: PermitScope;
@@ -36,7 +41,9 @@ class Permit {
     this.#epoch = service.epoch;
   }
 
-  /** Uses the permit up. A plan that it does not cover is a defect, and ends the daemon. */
+  /**
+   * Consumes the permit. A plan that the permit does not cover is a bug, and terminates the daemon.
+   */
   spend(plan: ActionPlan): void {
     const isOwn = plan.service === this.#service.config.name && plan.epoch === this.#epoch;
     const fits = this.scope !== 'standby' || plan.steps.every(({standby}) => standby);
@@ -47,7 +54,10 @@ class Permit {
 
 export type {Permit};
 
-/** A permit for the whole service makes this node its owner. */
+/**
+ * Returns a permit for a request that has passed all rules of `scope`, and throws otherwise. A
+ * permit for the whole service makes this node its owner.
+ */
 export function issuePermit(request: StartRequest, scope: PermitScope): Permit {
   const hasPassed =
     request.refusal === null && rulesOf[scope].every((rule) => request.hasPassed(rule));
@@ -56,10 +66,13 @@ export function issuePermit(request: StartRequest, scope: PermitScope): Permit {
   return new Permit(request.service, scope);
 }
 
-/** The new epoch and all verdicts are on disk BEFORE the first resource is started. */
+/**
+ * Makes this node the owner under a new epoch, and journals the verdict on each absent peer in
+ * `over`. The epoch and the verdicts reach the disk BEFORE the first resource is started.
+ */
 function takeOver({engine, service, over}: StartRequest): void {
-  // The new epoch must be higher than any that a silent node has used. That node may have started
-  // the service once more after its last heartbeat, so add 2 instead of 1.
+  // The new epoch must be higher than any that an unreachable node has used. That node may have
+  // started the service once more after its last heartbeat, so add 2 instead of 1.
   const unheard = over.some(({peer}) => !peer.left);
   const mayBeBehind = hasOlderCopy(engine, service);
   const leap = epochsUnheard(engine, service, over) + (unheard ? 2 : 1);
@@ -89,10 +102,10 @@ function takeOver({engine, service, over}: StartRequest): void {
 }
 
 /**
- * Returns the proof on which the start is based. `over` lists the peers that are silent or have
- * shut down, each with its proof, and the weakest of these proofs counts. If `over` is empty, the
- * peers themselves have reported that they do not run the service. That counts as P4, the strongest
- * proof.
+ * Returns the proof on which the start is based. `over` lists the peers that are unreachable or
+ * have shut down, each with its proof, and the weakest of these proofs counts. If `over` is empty,
+ * the peers themselves have reported that they do not run the service. That counts as P4, the
+ * strongest proof.
  */
 function groundsFor(over: readonly Over[]): Grounds {
   const gone = over.map(({peer}) => peer.name);
@@ -107,10 +120,10 @@ function groundsFor(over: readonly Over[]): Grounds {
 const epochMax = 0xffff_fff0;
 
 /**
- * Returns a lower bound for the service's new epoch after a takeover. Before a takeover with an
- * arbiter, we write a mark to etcd for each silent node (`over`), which declares that node dead.
- * The bound is the highest etcd revision of these marks, because that revision is higher than the
- * epoch of every earlier start on those nodes. Returns 0 if there is no mark.
+ * Returns a lower bound for the service's new epoch after a takeover. If the cluster has a witness
+ * (an etcd server), this node first writes a takeover claim (`mark`) there against each unreachable
+ * node in `over`. The bound is the highest etcd revision of these claims, because that revision is
+ * higher than the epoch of every earlier start on those nodes. Returns 0 if there is no claim.
  */
 function revisionOf(engine: Engine, over: readonly Over[]): number {
   const revisions = over.map(({peer}) => markOf(engine, peer.name)?.revision ?? 0);
@@ -118,9 +131,9 @@ function revisionOf(engine: Engine, over: readonly Over[]): number {
 }
 
 /**
- * True if the local replica may lack the latest writes. This is assumed whenever the service last
- * ran on another node that is still alive, even if no replication fault is known. The reason:
- * replication can fail unnoticed, for example while that node was stopping the service.
+ * Returns true if the local replica may lack the latest writes. This is assumed whenever the
+ * service last ran on another node that is still reachable, even if no replication fault is known,
+ * because replication can fail unnoticed, for example while that node was stopping the service.
  */
 function hasOlderCopy(engine: Engine, service: ServiceRuntime): boolean {
   const last = service.replica.ahead ?? lastOwner(engine, service);

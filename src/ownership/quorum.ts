@@ -1,8 +1,12 @@
 /**
- * Tracks the majority: which nodes respond, which nodes the peers have heard, and how long the
- * majority allows this node to run services. All times are measured with our own clock. A peer's
- * report that it has heard a node can arrive late. This errs on the safe side: that node's silence
- * then looks shorter than it was, never longer.
+ * Tracks quorum: which nodes acknowledge our heartbeats, whose heartbeats each peer has received,
+ * and how long quorum allows this node to run services. With `no_quorum = stop` or `self-fence`,
+ * quorum acts as this node's lease.
+ *
+ * `peer.witness` holds a peer's reports of the heartbeats that it has received from third nodes. It
+ * has nothing to do with the etcd witness. All times are measured with our own clock, and such a
+ * report can arrive late. This errs on the safe side, because the third node then appears to have
+ * been unreachable for a shorter time than it really was, never for longer.
  */
 
 import {shortLeaseMs} from '../config/times/short-lease.ts';
@@ -12,28 +16,30 @@ import type {Engine} from '../state/state.ts';
 import type {NodeName} from '../base/common/ids.ts';
 
 /**
- * True if the peer is left out of every count, because an operator has confirmed that it is dead.
- * The confirmation must be from this boot: see `isOutdated` in endings.ts.
+ * Returns true if the peer is excluded from the quorum and from all other counts, because an
+ * operator has confirmed that it is dead. The confirmation must date from this machine's current
+ * boot: see `isOutdated` in endings.ts.
  */
 export function isCountedOut({bootId}: Engine, {confirmedDead}: PeerRuntime): boolean {
   return confirmedDead?.bootId === bootId;
 }
 
-/** The number of nodes that count, including this one. */
+/** Returns the number of voting nodes, including this one. */
 export function nodesCounted(engine: Engine): number {
   let count = 1;
   for (const peer of engine.peers.values()) if (!isCountedOut(engine, peer)) count += 1;
   return count;
 }
 
-/** How many nodes form a majority. */
+/** Returns how many nodes form a majority. */
 export function majorityOf(engine: Engine): number {
   return Math.floor(nodesCounted(engine) / 2) + 1;
 }
 
 /**
- * Returns the third node that has heard the peer most recently, if that was within the dead time
- * and later than this node has heard it. Otherwise null.
+ * Returns the third node that has most recently received a heartbeat from the peer. The result is
+ * null unless that heartbeat arrived within the dead time (the heartbeat timeout), and is newer
+ * than the last one that this node has received.
  */
 export function hearsayOf(
   {peers, config, nowMs}: Engine,
@@ -50,11 +56,15 @@ export function hearsayOf(
   return latest === null ? null : {...latest, restMs: deadMs - latest.ageMs};
 }
 
+/** Returns true if a third node reports a newer heartbeat from the peer than we have received. */
 export function isLaterThanOurs({incarnation, sequence}: Witness, peer: PeerRuntime): boolean {
   return (incarnation - peer.incarnation || sequence - peer.appliedSequence) > 0;
 }
 
-/** True if enough nodes answer, including this one. Null if no majority is configured. */
+/**
+ * Returns true if a majority of the nodes, including this one, acknowledges our heartbeats. Returns
+ * null if the cluster does not use quorum.
+ */
 export function hasQuorum(engine: Engine): boolean | null {
   const {config, peers} = engine;
   if (config.quorum === null) return null;
@@ -63,9 +73,10 @@ export function hasQuorum(engine: Engine): boolean | null {
 }
 
 /**
- * Returns the time until which this node is allowed to run services because it belongs to a
- * majority. Each node allows that for one lease after we sent the last heartbeat that it has
- * acknowledged. Returns -Infinity if no majority lease is configured.
+ * Returns the time until which quorum allows this node to run services. Each peer grants one lease
+ * period, counted from when we sent the last heartbeat that it has acknowledged. A peer that has
+ * not confirmed our request for the long lease (`unaware`) grants only the short lease, which ends
+ * within the dead time. Returns -Infinity if quorum does not act as a lease.
  */
 export function quorumLeaseEndMs(
   engine: Engine,
@@ -80,14 +91,17 @@ export function quorumLeaseEndMs(
       (ownLease.unaware.has(peer) ? shortLeaseMs(config) : leaseMs),
   );
   const sparedMs = [...peers.values()].map(({spared}) => spared?.quorumMs ?? -Infinity);
-  // A daemon that has just started has no majority yet. It gets one lease period to find one, and
-  // its services keep running meanwhile.
+  // A daemon that has just started has no quorum yet. It gets one lease period to establish quorum,
+  // and its services keep running meanwhile.
   const isPresumed = basis === 'presumed' && ownLease.unaware.size === 0;
   const graceMs = isPresumed ? startedMs + leaseMs : -Infinity;
   return Math.max(ofMajority(engine, nowMs + leaseMs, endsMs), graceMs, ...sparedMs);
 }
 
-/** The end of the short lease from a majority. -Infinity if all nodes know of the long one. */
+/**
+ * Returns when the short lease that a quorum has granted ends. Returns -Infinity if all peers know
+ * that this node has the long lease, or if quorum does not act as a lease.
+ */
 export function shortQuorumEndMs(engine: Engine): number {
   const {config, ownLease, peers, peerView, nowMs} = engine;
   if (config.quorum?.leaseMs == null || ownLease.unaware.size === 0) return -Infinity;
@@ -95,12 +109,19 @@ export function shortQuorumEndMs(engine: Engine): number {
   return ofMajority(engine, nowMs, sentMs) + shortLeaseMs(config);
 }
 
-/** The latest time that a majority reaches. */
+/**
+ * Takes one time for each node, and returns the latest time that a majority of them reaches or
+ * exceeds. Raft computes its commit index from the match indexes in the same way.
+ */
 function ofMajority(engine: Engine, ownMs: number, othersMs: readonly number[]): number {
   const latestFirst = othersMs.toSorted((left, right) => right - left);
   return [ownMs, ...latestFirst][majorityOf(engine) - 1] ?? -Infinity;
 }
 
+/**
+ * Collects for how long this node, and each node that acknowledges our heartbeats, has received no
+ * heartbeat from the peer. Returns null if quorum does not act as a lease.
+ */
 export function quorumEvidence(
   engine: Engine,
   peer: PeerRuntime,
@@ -124,6 +145,7 @@ export function quorumEvidence(
   return {needed, quietMs, waitMs, stopMs: leaseMs / 2, stepMs: config.timing.beatMs};
 }
 
+/** Returns true if the peer is reachable and acknowledges our heartbeats. */
 export function isAnswering(peer: PeerRuntime): boolean {
   return peer.proven && isAlive(peer);
 }

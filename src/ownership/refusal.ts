@@ -1,4 +1,7 @@
-/** Why this node may not start a service now, and the proofs on which it may. */
+/**
+ * Defines the results of the start rules: a `Refusal` says why this node may not start a service
+ * now, and an `Over` holds the proof that allows a start although a peer is absent.
+ */
 
 import type {JudgeQuestion, Verdict} from '../judge/types.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
@@ -7,7 +10,10 @@ import {cause} from '../state/emit.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {Engine} from '../state/state.ts';
 
-/** A node that does not run the service any more, with the proof of this. */
+/**
+ * An absent peer that no longer runs the service, with the verdict that proves this and the
+ * evidence (`question`) on which the verdict was based.
+ */
 export interface Over {
   readonly peer: PeerRuntime;
   readonly verdict: Verdict;
@@ -20,20 +26,26 @@ export interface Refusal {
   readonly cause: Cause;
   /** How many ms until the answer may change. Null if only an event can change it. */
   readonly waitMs: number | null;
-  /** The exit code for a client that ordered the start. */
+  /** The exit code for a client that requested the start. */
   readonly exit: number;
-  /** True if the reason concerns only this node. The other nodes then do not wait for this node. */
+  /**
+   * True if the reason concerns only this node. The other nodes then do not wait for this node to
+   * start the service.
+   */
   readonly isOurs?: true;
 }
 
+/** Flags a refusal as concerning only this node (see `isOurs`). */
 export function ours(refusal: Refusal): Refusal {
   return {...refusal, isOurs: true};
 }
 
+/** Builds a refusal that has no timer and the general exit code for a failure. */
 export function no(reason: Cause['reason'], detail: string): Refusal {
   return {ok: false, cause: cause(reason, detail), waitMs: null, exit: exitCodes.failed};
 }
 
+/** Builds the refusal for the grace period that follows a stall of the daemon. */
 export function stalled(engine: Engine): Refusal {
   const waitMs = Math.max(0, engine.stall.graceEndsMs - engine.nowMs);
   const why = cause(

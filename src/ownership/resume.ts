@@ -1,7 +1,17 @@
 /**
- * When a suspended service may run again (docs/reference/rules.md). Its processes know nothing of
- * the time in between, so it is not enough that no other node runs it now: none may have run it
- * since.
+ * Decides whether a suspended service may resume (docs/reference/rules.md). When a node's lease
+ * expires, its guard process suspends the service by pausing its processes. These processes know
+ * nothing of what happens meanwhile. So it is not enough that no other node runs the service now:
+ * no other node may have run it at any time since the suspension.
+ *
+ * Each exported function is one rule, and returns a refusal or null. After a permanent refusal, the
+ * processes are killed and the service goes through an ordinary start.
+ *
+ * A node that takes over on an expired lease first stores a takeover claim, on the shared disks or
+ * on the witness (an etcd server, `arbiter` in the code). `arbiter.markedUs` is such a claim
+ * against this node. Two names are unrelated to this: `claimOf` returns what a peer last reported
+ * about the service, and `peer.witness` lists the heartbeats that a peer has received from third
+ * nodes.
  */
 
 import {isClusterWide, rivalriesOf} from '../config/service/rivals.ts';
@@ -26,15 +36,16 @@ interface Question {
   readonly reading: Reading;
 }
 
-/** Refuses for good if another node is known to have started the service. */
+/** Refuses permanently if another node is known to have started the service. */
 export function takenOver({engine, service}: Question): Refusal | null {
   const taken = takenBy(engine, service);
   return taken === null ? null : no('higher-epoch', taken);
 }
 
 /**
- * Refuses for good if another service may have started one of its things meanwhile. Only the
- * service itself is known to have stayed down on the other nodes.
+ * Refuses permanently if the service's configuration has changed, or if another service is
+ * configured with one of the same resources. That other service may have started the resource
+ * meanwhile, and the remaining rules only establish that this service has stayed down elsewhere.
  */
 export function notSimple({engine, service: {config}}: Question): Refusal | null {
   const isChanged = config.resources.some(({older}) => older !== undefined && older !== 'renamed');
@@ -49,20 +60,25 @@ export function notSimple({engine, service: {config}}: Question): Refusal | null
   );
 }
 
-/** Refuses unless this node has really obtained a new lease, or all acknowledgements. */
+/**
+ * Refuses unless this node has really obtained a new lease, or all other nodes acknowledge its
+ * heartbeats again.
+ */
 export function unrenewed(question: Question): Refusal | null {
   const {engine, service} = question;
   if (engine.duplicateNode) return no('duplicate-node', `another machine is called ${engine.node}`);
   if (!new NodeLease(engine, 'proven').isOver(service)) return null;
   const lack = `${engine.node} has no lease, and not all other nodes acknowledge it`;
-  return claimStays(question) ?? no('no-right', lack);
+  return refuseIfClaimCannotClear(question) ?? no('no-right', lack);
 }
 
 /**
- * Beside a takeover claim etcd grants a lease only to a node that runs nothing, or that all others
- * acknowledge. So this refuses for good if only nodes that are off have not answered.
+ * Refuses permanently if a takeover claim on the witness will keep this node from getting a lease.
+ * While such a claim exists, a node gets a lease only if it runs nothing, or if all other nodes
+ * acknowledge its heartbeats. Waiting is therefore pointless if all missing acknowledgements would
+ * have to come from nodes that are off.
  */
-function claimStays({engine, service}: Question): Refusal | null {
+function refuseIfClaimCannotClear({engine, service}: Question): Refusal | null {
   const {config, arbiter, peerView} = engine;
   const {markedUs} = arbiter;
   if (markedUs === null || config.disks.length > 0) return null;
@@ -75,7 +91,11 @@ function claimStays({engine, service}: Question): Refusal | null {
   return no('outcome-unknown', `${why}, and ${awaited[0]!.name} is not there to acknowledge it`);
 }
 
-/** Nobody hears it, and it has no lease. After `--keep` it would forbid a new start too. */
+/**
+ * Returns true if the peer can be treated as powered off: no node receives its heartbeats, and it
+ * holds no lease. A peer whose daemon left with `--keep` does not count. Its services still run, so
+ * it would block a new start as well.
+ */
 function isOff({arbiter, config, nowMs, peers}: Engine, peer: PeerRuntime): boolean {
   const {present, member} = arbiter.rows.get(peer.name) ?? {};
   const hears = ({witness}: PeerRuntime): boolean =>
@@ -85,21 +105,23 @@ function isOff({arbiter, config, nowMs, peers}: Engine, peer: PeerRuntime): bool
 }
 
 /**
- * Refuses unless no other node can have started the service since it was suspended. The reason
- * `outcome-unknown` is final: waiting will not change it.
+ * Refuses if another node may have started the service since it was suspended. A refusal with the
+ * reason `outcome-unknown` is permanent, and any other may end by waiting.
  */
 export function mayHaveRun(question: Question): Refusal | null {
   const {engine, service} = question;
   const rivals = contenders(engine, service);
   const doubts = peersOf(engine, service)
     .filter((peer) => isAlive(peer) || rivals.includes(peer.name))
-    .flatMap((peer) => doubtAbout(question, peer) ?? []);
-  // Each doubt counts as an instance of a clone.
+    .flatMap((peer) => refuseIfPeerMayHaveRun(question, peer) ?? []);
+  // For a clone, each peer that may have run the service counts as one instance.
   if (doubts.length < (service.config.flex?.max ?? 1)) return null;
   return doubts.find(({cause}) => cause.reason === 'outcome-unknown') ?? doubts[0]!;
 }
 
-/** Says which evidence shows that the service was taken over. Null if none does. */
+/**
+ * Returns a description of the evidence that the service was taken over, or null if there is none.
+ */
 function takenBy(engine: Engine, service: ServiceRuntime): string | null {
   const {flex} = service.config;
   const peers = peersOf(engine, service);
@@ -109,7 +131,7 @@ function takenBy(engine: Engine, service: ServiceRuntime): string | null {
   }
   const rival = peers.find((peer) => {
     const claim = claimOf(service, peer);
-    // A node that has not heard of our epoch may have used the same one.
+    // An equal epoch counts too, because a node that never learned our epoch may have reused it.
     const hasStarted = claim?.owner === true && claim.epoch >= service.epoch;
     return hasStarted || (isAlive(peer) && claimsToRun(service, peer));
   });
@@ -120,9 +142,11 @@ function takenBy(engine: Engine, service: ServiceRuntime): string | null {
 }
 
 /**
- * True if the peer's instance of a clone runs, or is suspended and comes first in `nodes`. Without
- * that order suspended instances would wait for each other. A new daemon says UNKNOWN too, but only
- * until its first probe.
+ * Returns true if the peer's instance of a clone takes precedence over ours, because it is running,
+ * or because it is suspended and the peer comes earlier in `nodes`. Without that order, suspended
+ * instances would wait for each other. A suspended instance is reported as UNKNOWN. A new daemon
+ * reports UNKNOWN too, but only until its first probe, so the state must have lasted for a dead
+ * time (the heartbeat timeout).
  */
 function keepsInstance(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const claim = claimOf(service, peer);
@@ -133,9 +157,11 @@ function keepsInstance(engine: Engine, service: ServiceRuntime, peer: PeerRuntim
   return isLasting && nodes.indexOf(peer.name) < nodes.indexOf(engine.node);
 }
 
-function doubtAbout(question: Question, peer: PeerRuntime): Refusal | null {
+/** Returns a refusal if this peer may have run the service since the suspension. */
+function refuseIfPeerMayHaveRun(question: Question, peer: PeerRuntime): Refusal | null {
   const {service} = question;
-  // After a pause of this machine a silent peer still counts as alive for a dead time.
+  // After a pause of this machine, an unreachable peer still counts as alive for one dead time. So
+  // the time of its last heartbeat is checked as well.
   const {endMs} = service.lease.suspension!;
   const isSilent = !isAlive(peer) || peer.signMs < endMs;
   if (isSilent && hasNotClaimed(question, peer)) return null;
@@ -148,7 +174,11 @@ function doubtAbout(question: Question, peer: PeerRuntime): Refusal | null {
   return no('outcome-unknown', `${peer.name} is out now, but may have run the service meanwhile`);
 }
 
-/** Refuses for good if the peer might have run the service without remembering it. */
+/**
+ * Refuses if the peer might have run the service without remembering it, because it has lost its
+ * saved state or its daemon has restarted. The refusal is permanent, unless the witness can still
+ * show that there was no takeover.
+ */
 function mayHaveForgotten(question: Question, peer: PeerRuntime): Refusal | null {
   const {engine, service} = question;
   if (claimOf(service, peer)?.unseen === true || hasForgotten(engine, service, peer.name))
@@ -162,7 +192,10 @@ function mayHaveForgotten(question: Question, peer: PeerRuntime): Refusal | null
   return no('outcome-unknown', `${restart}, and its predecessor may have run the service`);
 }
 
-/** True if the witness works and could vouch, but has not granted the long lease yet. */
+/**
+ * Returns true if the witness works and could rule out a takeover, but has not granted this node a
+ * full-length lease again yet.
+ */
 function isWitnessAwaited(engine: Engine, sinceMs: number): boolean {
   const {config, arbiter} = engine;
   if (config.arbiter === null || arbiter.fault !== null || arbiter.markedUs !== null) return false;
@@ -170,20 +203,31 @@ function isWitnessAwaited(engine: Engine, sinceMs: number): boolean {
   return !hasLease && isUnbrokenSince(engine, config.arbiter.id, sinceMs);
 }
 
-/** A takeover by a lease needs the disks and etcd if there are both, so either is enough here. */
+/**
+ * Returns true if the unreachable peer is known not to have taken the service over. If the cluster
+ * has both shared disks and a witness, a takeover needs a claim on both, so it is enough that one
+ * of them shows no claim.
+ */
 function hasNotClaimed(question: Question, peer: PeerRuntime): boolean {
   const {engine, service} = question;
   if (isLeasedByMajority(engine.config)) return wasUnheardByMajority(engine, service, peer);
   return witnessHasNoClaim(question, peer) || findsNoClaim(engine, service, peer);
 }
 
-/** While a takeover claim stands, the witness grants neither a new lease nor the long one. */
+/**
+ * Returns true if the witness shows that nobody has claimed a takeover from this node. Holding a
+ * full-length lease shows that, because the witness neither grants a new lease nor extends a short
+ * one while a claim exists.
+ */
 function witnessHasNoClaim({engine, service}: Question, peer: PeerRuntime): boolean {
   const isUnclaimed = isHeld(engine) && isAwareArbiter(engine) && engine.arbiter.markedUs === null;
   return isUnclaimed && witnessVouches(engine, peer, service.lease.suspension!.endMs);
 }
 
-/** Null if the peer has reported after it heard of the suspension, and its promise holds. */
+/**
+ * Refuses unless the peer has acknowledged the heartbeat that announced the suspension, has
+ * reported all its services since, and is still bound by a recent acknowledgement not to take over.
+ */
 function unacknowledged({engine, service}: Question, peer: PeerRuntime): Refusal | null {
   const echoMs = engine.peerView.echoSentMs(peer.name) ?? -Infinity;
   const isRecent = engine.nowMs < echoMs + promiseMs(engine.config) / 2;
@@ -193,8 +237,10 @@ function unacknowledged({engine, service}: Question, peer: PeerRuntime): Refusal
 }
 
 /**
- * A majority stores no claim. But a takeover needs one that hears the peer, and nobody has heard it
- * since a dead time before the deadline. Only a daemon that ran at that time can tell.
+ * Returns true if the peer cannot have taken over in a cluster where quorum acts as the lease. No
+ * takeover claim is stored in such a cluster. But a takeover needs quorum, and the peer cannot have
+ * had it if a majority has received no heartbeat from it since one dead time before our lease
+ * expired. Only daemons that were already running at that time can confirm this.
  */
 function wasUnheardByMajority(engine: Engine, {lease}: ServiceRuntime, peer: PeerRuntime): boolean {
   const {config, peerView, peers} = engine;

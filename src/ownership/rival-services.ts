@@ -1,6 +1,11 @@
 /**
- * Files in force may give one thing to two services. Both keep running, but the thing gets no
- * second owner: a start treats the rival as another instance of its own service.
+ * Handles an active configuration that assigns the same resource (`thing`), such as an IP address
+ * or a disk, to two services. Each of these services is the other's rival. If both are already
+ * running, they keep running. But no start may give the resource a second owner, so a start treats
+ * the rival like another instance of its own service.
+ *
+ * A node announces each start with the state START_READY, and waits for its peers to acknowledge
+ * that. `claimOf` returns what a peer last reported about a service.
  */
 
 import {activeStates, plainStates, type ServiceState} from '../base/common/words.ts';
@@ -24,17 +29,24 @@ interface Question {
   readonly reading: Reading;
 }
 
+/** A conflict over one resource, where `other` is the rival service. */
 interface Rival extends Rivalry {
   readonly other: ServiceRuntime;
-  /** The other nodes on which it counts. */
+  /**
+   * The peers on which the rival must be checked. Empty if the conflict is limited to one node, as
+   * for a port or a mount point.
+   */
   readonly peers: readonly PeerRuntime[];
 }
 
-/** Before a start is announced, and until it begins: no rival may run, or be first to start. */
+/**
+ * Refuses if a rival may be running, or has precedence to start. This rule is checked from before a
+ * start is announced until the start begins.
+ */
 export function unrivalled(question: Question): Refusal | null {
   const {engine, service} = question;
   const isAnnounced = service.state === 'START_READY' || handedBy(engine, service) !== null;
-  return firstOf(question, (rival) => {
+  return firstRefusalAmongRivals(question, (rival) => {
     const {other} = rival;
     if (other.config.nodes.includes(engine.node)) {
       const isFree = isDown(other.state) || other.state === 'START_READY';
@@ -43,8 +55,10 @@ export function unrivalled(question: Question): Refusal | null {
         : held(`is ${plainStates(other.state)} on ${engine.node}`);
       if (here !== null) return isClusterWide(rival) ? here : ours(here);
     }
-    const there = rival.peers.map((peer) => unproved(question, other, peer)).find(Boolean);
-    // If both have announced a start, the first name goes on.
+    const there = rival.peers
+      .map((peer) => refuseIfRivalMayRun(question, other, peer))
+      .find(Boolean);
+    // If both services have announced a start, the one whose name sorts first proceeds.
     if (there != null || (isAnnounced && service.config.name < other.config.name)) return there;
     const states = statesOf(rival);
     if (states.some(({state}) => state === 'START_READY')) return held('is about to start');
@@ -54,12 +68,14 @@ export function unrivalled(question: Question): Refusal | null {
 }
 
 /**
- * The last check before a start. Here EVERY announced start counts: of two nodes that announce at
- * once, at least one learns of the other with its acknowledgement.
+ * Makes the last check before a start: the rival's nodes must have acknowledged our announcement,
+ * and must not have announced a start themselves. EVERY announced start counts here, whatever the
+ * names. If two nodes announce at the same time, at least one of them learns of the other's
+ * announcement together with the acknowledgement.
  */
 export function rivalsYield(question: Question): Refusal | null {
   const {engine, service} = question;
-  return firstOf(question, (rival) => {
+  return firstRefusalAmongRivals(question, (rival) => {
     const late = rival.peers.find(
       (peer) => isAlive(peer) && !hasHeard(engine, peer, service.announcement.sequence),
     );
@@ -71,28 +87,34 @@ export function rivalsYield(question: Question): Refusal | null {
 }
 
 /**
- * For a service that runs here: what is down comes back only if no rival may have it on another
- * node. A rival on this node has found the same thing running, so the two only take turns.
+ * Refuses to restart a shared resource of a service that runs here if a rival may hold that
+ * resource on another node. A rival on this node uses the very same resource, so it only blocks the
+ * restart while it has an action in progress.
  */
 export function unshared(question: Question): Refusal | null {
   const {probe, announcement} = question.service;
-  return firstOf(question, ({own, other, peers}) => {
+  return firstRefusalAmongRivals(question, ({own, other, peers}) => {
     const isUp = probe?.resources.some(
       ({rid, state}) => rid === own.resource.rid && state === 'up',
     );
     if (isUp === true) return null;
     if ((other.plan ?? other.side) !== null) return held('is busy on this node');
-    // While this service held it, no rival could start.
+    // No rival could start while this service held the resource. So a peer needs checking only if
+    // it reports the rival as active, or if this service was found running and never passed these
+    // rules.
     const mayRun = (peer: PeerRuntime): boolean =>
       announcement.isFound || activeStates.includes(claimOf(other, peer)?.state ?? 'STOPPED');
     return peers
       .filter(mayRun)
-      .map((peer) => unproved(question, other, peer))
+      .map((peer) => refuseIfRivalMayRun(question, other, peer))
       .find(Boolean);
   });
 }
 
-function firstOf(
+/**
+ * Runs `check` for each rival, and returns the first refusal with the conflict named in its text.
+ */
+function firstRefusalAmongRivals(
   {engine, service}: Question,
   check: (rival: Rival) => Refusal | null | undefined,
 ): Refusal | null {
@@ -112,8 +134,14 @@ function firstOf(
   return null;
 }
 
-/** Why the rival may run on that node, or null. */
-function unproved(question: Question, other: ServiceRuntime, peer: PeerRuntime): Refusal | null {
+/**
+ * Returns a refusal if the rival service `other` may be running on the peer, and null otherwise.
+ */
+function refuseIfRivalMayRun(
+  question: Question,
+  other: ServiceRuntime,
+  peer: PeerRuntime,
+): Refusal | null {
   const {engine, service} = question;
   const state = claimOf(other, peer)?.state ?? 'UNKNOWN';
   if (isAlive(peer) && activeStates.includes(state))
@@ -121,8 +149,10 @@ function unproved(question: Question, other: ServiceRuntime, peer: PeerRuntime):
   const passed = passPeer({...question, service: other, peer});
   if (!passed.ok) return passed;
   const proof = passed.judged?.verdict.proof ?? 'P4';
-  // A service also runs on the acknowledgements of its own nodes. Only these can rely on its lease.
-  // A rival of a class without a lease keeps the thing when its node loses the lease.
+  // In two cases the rival may outlive the peer's lease, so that the peer must be proven to be off
+  // (P4). First, a service may also run without a lease while its own nodes acknowledge the
+  // heartbeats, so only those nodes can rely on its lease. Second, a rival whose class needs no
+  // lease keeps the resource when its node loses the lease.
   const mayOutlive = needsLease(other)
     ? !other.config.nodes.includes(engine.node)
     : needsLease(service);
@@ -135,6 +165,7 @@ function needsLease({config}: ServiceRuntime): boolean {
   return proofRank(proofNeeded[config.serviceClass]) >= proofRank('P2');
 }
 
+/** Returns the rival's state on this node and on each reachable peer. */
 function statesOf({other, peers}: Rival): readonly {state: ServiceState; handTo: number}[] {
   return [other, ...peers.filter(isAlive).flatMap((peer) => claimOf(other, peer) ?? [])];
 }

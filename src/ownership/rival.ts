@@ -1,4 +1,8 @@
-/** Finds another node that also runs a service, and decides which of the two keeps it. */
+/**
+ * Detects a split brain, in which another node also runs a service, and decides which of the two
+ * nodes keeps the service. The decision rests on the epoch, a number that grows with each start of
+ * the service, like a term in Raft.
+ */
 
 import {claimOf, type Engine} from '../state/state.ts';
 import {claimsToRun} from '../state/claims.ts';
@@ -6,6 +10,7 @@ import {isAlive, type PeerClaim, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {hasProbed, patienceMs} from './fresh-probe.ts';
 
+/** A peer that also runs the service. `claim` is what the peer reports about the service. */
 interface Rival {
   readonly peer: PeerRuntime;
   readonly claim: PeerClaim;
@@ -28,8 +33,9 @@ export function findRival(engine: Engine, service: ServiceRuntime): Rival | null
 }
 
 /**
- * True if the peer's report may be outdated, because a freeze has just ended and the peer has not
- * probed the service since. A report of STARTING is never outdated.
+ * Returns true if the peer's report may be outdated, because this node has asked for a new probe
+ * (for example after a freeze) and the peer has not answered yet. A report of STARTING is never
+ * outdated.
  */
 function mayBeOld(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   if (claimOf(service, peer)?.state === 'STARTING' || hasProbed(service, peer)) return false;
@@ -61,8 +67,9 @@ export function outranks(engine: Engine, service: ServiceRuntime, rival: Rival):
   const rivalEpoch = epochMade(rival);
   if (ownEpoch !== rivalEpoch) return ownEpoch > rivalEpoch;
   // If the two configurations differ, the order of `nodes` may differ too, and both nodes could
-  // think that they win. In that case, the node whose name sorts first wins.
-  // A node that is too old does not know that it is refused, so its mark does not count here.
+  // think that they win. In that case, the node whose name sorts first wins. `endsWith` ignores the
+  // prefix that `digestOf` adds for a release that is too old, because such a peer does not know
+  // that it is rejected, and still decides by `nodes`.
   if (!rival.peer.configDigest.endsWith(engine.config.digest)) return engine.node < rival.peer.name;
   const {nodes} = service.config;
   return nodes.indexOf(engine.node) < nodes.indexOf(rival.peer.name);

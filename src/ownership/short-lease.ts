@@ -1,8 +1,14 @@
 /**
- * Whether the short lease of a silent node has ended (docs/reference/rules.md). It lasts for less
- * than a dead time from the sending of a heartbeat that we have acknowledged. The node may have
- * asked for the long lease since, so we must check after that time: on the disks, or at the reports
- * of a majority. In etcd the takeover claim fails if there is a request (arbiter.ts).
+ * Determines whether an unreachable peer's short lease has ended (docs/reference/rules.md).
+ *
+ * With `lease = short`, a healthy node's lease lasts for less than one dead time (the heartbeat
+ * timeout) after it sent a heartbeat that we acknowledged. A node that is in trouble requests the
+ * long lease before then. So after the dead time, this node must check that there is no such
+ * request, either on the shared disks or in the reports of a majority. The witness (`arbiter`, an
+ * etcd server) needs no separate check, because a takeover claim there fails if a request exists.
+ *
+ * `peer.witness` and `Witness` are unrelated to the etcd witness. They hold what a peer reports
+ * about the heartbeats that it has received from third nodes.
  */
 
 import {isLeasedByMajority, leasesOf, promiseMs} from '../config/times/inequalities.ts';
@@ -15,21 +21,26 @@ import {isAnswering, isLaterThanOurs, majorityOf} from './quorum.ts';
 import {readsSlotOf} from './slot-trust.ts';
 
 /**
- * When the peer can no longer rely on any acknowledgement. Infinity if it may have the long lease.
- * A slot that is older than a heartbeat which we have heard does not move this time.
+ * Returns the time after which the peer can no longer rely on any acknowledgement, or Infinity if
+ * the peer may have the long lease. Reading a disk heartbeat that is older than one which we have
+ * already received does not move this time.
  */
 export function shortEndMs(engine: Engine, peer: PeerRuntime): number {
   const {config, media} = engine;
   if (!hasShortLease(config)) return Infinity;
   const signsMs = [peer.signMs, ...media.map(({watchedSinceMs}) => watchedSinceMs)];
-  for (const {report} of witnessesOf(engine, peer)) {
+  for (const {report} of nonGrantingPeers(engine, peer)) {
     if (isLaterThanOurs(report, peer)) signsMs.push(report.advancedMs);
   }
-  return Math.max(...signsMs) + promiseMs(config) + unknownMs(engine, peer);
+  return Math.max(...signsMs) + promiseMs(config) + uncertaintyWaitMs(engine, peer);
 }
 
-/** An earlier daemon of this node may have acknowledged a request, and so given time for a stop. */
-function unknownMs(engine: Engine, peer: PeerRuntime): number {
+/**
+ * Returns the extra wait for what this daemon cannot know. An earlier daemon on this node may have
+ * acknowledged a request for the long lease, and so have granted the peer time to stop its
+ * services. Returns Infinity if the peer is not known to have the short lease.
+ */
+function uncertaintyWaitMs(engine: Engine, peer: PeerRuntime): number {
   if (peer.incarnation === 0) {
     const member = engine.arbiter.rows.get(peer.name)?.member;
     return member?.left === true && member.life >= lastIncarnation(engine, peer) ? 0 : Infinity;
@@ -39,6 +50,7 @@ function unknownMs(engine: Engine, peer: PeerRuntime): number {
   return Math.max(...leasesOf(engine.config).map(({leaseMs}) => leaseMs)) / 2;
 }
 
+/** Returns the evidence about the peer's short lease, which is empty until that lease has ended. */
 export function shortEvidence(engine: Engine, peer: PeerRuntime): Pick<PeerEvidence, 'short'> {
   const endMs = shortEndMs(engine, peer);
   if (engine.nowMs < endMs) return {};
@@ -46,7 +58,11 @@ export function shortEvidence(engine: Engine, peer: PeerRuntime): Pick<PeerEvide
   return {short: {onDisks, byMajority: isMissedByMajority(engine, peer, endMs)}};
 }
 
-/** Our own request was written before the read. So of two nodes only one can find none. */
+/**
+ * Returns true if a majority of the disks was read after `endMs`, and no disk holds a request from
+ * the peer for the long lease. This node must have written its own request before the read. So if
+ * two nodes lose contact, at most one of them can find no request.
+ */
 function findsNoRequest(engine: Engine, peer: PeerRuntime, endMs: number): boolean {
   const {peerView, nowMs, ownLease, config} = engine;
   if (ownLease.isShort || config.disks.some(({id}) => peer.askedOn.has(id))) return false;
@@ -56,24 +72,30 @@ function findsNoRequest(engine: Engine, peer: PeerRuntime, endMs: number): boole
   });
 }
 
-/** At that moment the peer had no majority, and a lease that has ended stays ended. */
+/**
+ * Returns true if a majority has reported after `endMs` that it has received no request from the
+ * peer. The peer had no quorum at that moment, and a lease that has ended stays ended.
+ */
 function isMissedByMajority(engine: Engine, peer: PeerRuntime, endMs: number): boolean {
   const {config, peerView, nowMs} = engine;
-  // An earlier daemon of a third node may have granted a request that the present one never heard.
+  // An earlier daemon on a third node may have granted a request that its current daemon knows
+  // nothing about. So that node counts only if the peer was in contact with us after the current
+  // daemon started, or if any such grant has expired.
   const knowsAll = ({daemonSinceMs}: PeerRuntime): boolean =>
     (peerView.echoSentMs(peer.name) ?? 0) > daemonSinceMs ||
     nowMs - daemonSinceMs >= config.quorum!.waitMs;
-  const sure = witnessesOf(engine, peer).filter(
+  const sure = nonGrantingPeers(engine, peer).filter(
     ({other}) => other.reportedMs >= endMs && knowsAll(other),
   );
   return isLeasedByMajority(config) && sure.length + 1 >= majorityOf(engine);
 }
 
 /**
- * The third nodes that have granted the peer no long lease. That takes the acknowledgement of a
- * later round of heartbeats than the one that asks, so they may be a round ahead of us.
+ * Returns the third nodes that cannot have granted the peer the long lease, each with its report. A
+ * grant requires the acknowledgement of a later round of heartbeats than the one with the request.
+ * So a third node still counts if it has received one round more than this node.
  */
-function witnessesOf(
+function nonGrantingPeers(
   {peers, config}: Engine,
   peer: PeerRuntime,
 ): readonly {readonly other: PeerRuntime; readonly report: Witness}[] {
@@ -87,7 +109,11 @@ function witnessesOf(
   });
 }
 
-/** What a takeover claim must find in etcd to end the peer's lease there. Null if it must wait. */
+/**
+ * Returns the etcd revisions that a takeover claim must find unchanged in order to end the peer's
+ * short lease on the witness at once. A request for the long lease changes the entry `term`, and so
+ * makes the claim fail. Returns null if the claim must wait for the lease to expire.
+ */
 export function shortInArbiter(
   engine: Engine,
   peer: PeerRuntime,

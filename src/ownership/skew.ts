@@ -1,6 +1,7 @@
 /**
- * Which nodes may use another configuration than this one. Their silence and their leases prove
- * nothing, because they may have other links, disks, times or classes (rule D18).
+ * Tracks which peers may use a different configuration than this node, which the code calls being
+ * skewed. A skewed peer's missing heartbeats and expired leases prove nothing, because it may use
+ * other links, disks, timeouts or service classes (rule D18 in docs/reference/rules.md).
  */
 
 import type {PeerRuntime} from '../state/peer.ts';
@@ -9,8 +10,9 @@ import type {NodeName} from '../base/common/ids.ts';
 import {remember} from './epoch.ts';
 
 /**
- * True if the peer may use another configuration, by its heartbeats or by its entry in etcd. An
- * entry without a digest is of a release that is too old.
+ * Returns true if the peer may use a different configuration, according to its heartbeats or to its
+ * entry on the witness (`arbiter`). An entry without a configuration digest also counts as
+ * different, because it comes from a release that is too old.
  */
 export function hasOtherConfig({arbiter, config}: Engine, peer: PeerRuntime): boolean {
   const member = arbiter.rows.get(peer.name)?.member ?? null;
@@ -18,8 +20,9 @@ export function hasOtherConfig({arbiter, config}: Engine, peer: PeerRuntime): bo
 }
 
 /**
- * True if this node has never had a sign of the peer, as before the peer is installed. To such a
- * peer, other files here are the same as a new installation.
+ * Returns true if this node has never had any sign of the peer, for example because the peer is not
+ * installed yet. For such a peer, a changed configuration on this node is no different from a new
+ * installation.
  */
 export function isUnmet({facts, arbiter}: Engine, {name, configReport}: PeerRuntime): boolean {
   const isSaved = facts.peers.some(({node}) => node === name);
@@ -27,8 +30,9 @@ export function isUnmet({facts, arbiter}: Engine, {name, configReport}: PeerRunt
 }
 
 /**
- * Call this when a configuration or a node's report of it has changed. The result is saved,
- * because the node may rely on our knowing it. `unheard`: nodes that are skewed until they speak.
+ * Recomputes which peers are skewed. Call this when our configuration, or a peer's report of its
+ * configuration, has changed. The result is saved, because a peer that has announced a change may
+ * rely on this node to remember it. The nodes in `unheard` count as skewed until they report.
  */
 export function refreshSkew(engine: Engine, unheard: readonly NodeName[] = []): void {
   const {change, facts, peers} = engine;
@@ -43,6 +47,10 @@ export function refreshSkew(engine: Engine, unheard: readonly NodeName[] = []): 
   if (skewed.join() !== (facts.skewed ?? []).join()) remember(engine, {skewed});
 }
 
+/**
+ * Returns true if the peer has reported a different configuration or has committed to a new one.
+ * Without a report, the saved state and `unheard` decide.
+ */
 function mayDiffer(engine: Engine, peer: PeerRuntime, unheard: readonly NodeName[]): boolean {
   const {name, configReport: report} = peer;
   if (report !== null) return report.digest !== engine.config.digest || report.hasDecided;
@@ -51,8 +59,9 @@ function mayDiffer(engine: Engine, peer: PeerRuntime, unheard: readonly NodeName
 }
 
 /**
- * Call this if the daemon has fallen back to its last accepted files, because newer ones have an
- * error. A node that has booted with those may use them. The doubt ends with the next reload.
+ * Treats every peer that has not reported its configuration as skewed, until the next reload. Call
+ * this if the daemon has fallen back to its last accepted configuration because the newer files
+ * have an error. A peer that has booted with the newer files may be using them.
  */
 export function doubtUnheard(engine: Engine): void {
   engine.change.doubtsUnheard = true;

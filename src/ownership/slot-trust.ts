@@ -1,8 +1,12 @@
 /**
- * A disk proves only what it was seen to carry. If a peer's slot stands still while the peer is
- * heard and reports working disks, the two nodes do not share that disk: one of them may have a
- * copy. The slot would then look like an expired lease as soon as the links fail. So such a slot
- * proves nothing until it changes, even after a restart of this daemon.
+ * Detects a heartbeat disk that two nodes do not really share, for example because one of them is
+ * attached to a clone of the LUN.
+ *
+ * Each node writes its heartbeats to its own area of the disk, called its slot. If a peer's slot
+ * stays unchanged while its network heartbeats arrive and report working disks, the peer must be
+ * writing to a different disk. The slot would then look like an expired lease as soon as the
+ * network fails. So such a slot proves nothing until it changes, even after a restart of this
+ * daemon.
  */
 
 import type {DiskId, NodeName} from '../base/common/ids.ts';
@@ -13,18 +17,23 @@ import {cause, notice, record} from '../state/emit.ts';
 import {disqualifiedFor, distrustOf} from './medium-trust.ts';
 import {remember} from './epoch.ts';
 
+/** Restores from the saved state which of the node's slots were found to be stuck. */
 export function savedSlots({facts}: Engine, node: NodeName): Map<DiskId, SlotTrust> {
   const still = (facts.stillSlots ?? []).filter((one) => one.node === node);
   return new Map(still.map(({disk}) => [disk, {isStill: true, isCarried: false, owed: null}]));
 }
 
-/** Returns why the peer's slot on this disk proves nothing, or null. */
+/** Returns why the peer's slot on this disk proves nothing, or null if it can be relied on. */
 export function slotDoubt(engine: Engine, peer: PeerRuntime, disk: DiskId): string | null {
   return (
     disqualifiedFor(engine, disk, peer) ?? stillText(peer, disk) ?? distrustOf(engine, disk, peer)
   );
 }
 
+/**
+ * Returns a message if the slot is stuck (`isStill`), or if a write is expected (`owed`) and the
+ * peer's current daemon has never been seen to write to this disk. Returns null otherwise.
+ */
 function stillText({name, slots}: PeerRuntime, disk: DiskId): string | null {
   const trust = slots.get(disk);
   if (trust === undefined || !(trust.isStill || (trust.owed !== null && !trust.isCarried))) {
@@ -36,7 +45,10 @@ function stillText({name, slots}: PeerRuntime, disk: DiskId): string | null {
   );
 }
 
-/** True if a majority of the disks passes the test, and has nothing wrong in the peer's slot. */
+/**
+ * Returns true if a majority of the disks both holds a trustworthy slot of the peer and satisfies
+ * `test`.
+ */
 export function readsSlotOf(
   engine: Engine,
   peer: PeerRuntime,
@@ -57,14 +69,18 @@ export function readsSlotOf(
   return 2 * good.length > config.disks.length;
 }
 
-/** Call this when a new daemon of the peer is heard. It may have another disk than the last one. */
+/**
+ * Forgets that the peer was seen to write to the disks. Call this when a new daemon has started on
+ * the peer, because it may use a different disk than the previous one.
+ */
 export function forgetCarried({slots}: PeerRuntime): void {
   for (const trust of slots.values()) Object.assign(trust, {isCarried: false, owed: null});
 }
 
 /**
- * Call this for each current heartbeat on a link. A peer that is `diskless` knows that it has no
- * lease, so its slot is expected to stand still.
+ * Notes that the peer's slots are expected to change. Call this for each current heartbeat that
+ * arrives on a network link. Nothing is expected of a peer that reports failing disk writes
+ * (`diskless`), because that peer knows that it has no lease.
  */
 export function expectSlots({config, nowMs}: Engine, peer: PeerRuntime, diskless: boolean): void {
   for (const {id, deadMs} of config.disks) {
@@ -74,7 +90,10 @@ export function expectSlots({config, nowMs}: Engine, peer: PeerRuntime, diskless
   }
 }
 
-/** Call this for a record that the peer has certainly written since this daemon started. */
+/**
+ * Notes that the disk carries the peer's writes. Call this for a disk heartbeat that the peer has
+ * certainly written since this daemon started.
+ */
 export function noteCarried(engine: Engine, peer: PeerRuntime, disk: DiskId): void {
   const trust = trustOf(peer, disk);
   trust.isCarried = true;
@@ -82,7 +101,10 @@ export function noteCarried(engine: Engine, peer: PeerRuntime, disk: DiskId): vo
   if (trust.isStill) setStill(engine, {peer, disk, isStill: false});
 }
 
-/** Call this after a read of the disk, which began at `issuedMs`. */
+/**
+ * Flags a peer's slot as stuck if its change was already overdue when the read began at `issuedMs`.
+ * Call this after each read of the disk.
+ */
 export function noteSlotsRead(engine: Engine, disk: DiskId, issuedMs: number): void {
   for (const peer of engine.peers.values()) {
     const {isStill, owed} = trustOf(peer, disk);
@@ -91,7 +113,9 @@ export function noteSlotsRead(engine: Engine, disk: DiskId, issuedMs: number): v
   }
 }
 
-/** True if this node has not written to a majority of its disks lately. */
+/**
+ * Returns true if this node has shared disks, but has not recently written to a majority of them.
+ */
 export function isDiskless({config, media, nowMs}: Engine): boolean {
   const written = config.disks.filter(({id, renewMs, ioMs}) => {
     const writeMs = media.find((medium) => medium.id === id)?.writeMs ?? -Infinity;
@@ -106,6 +130,7 @@ function trustOf({slots}: PeerRuntime, disk: DiskId): SlotTrust {
   return trust;
 }
 
+/** Records, saves and logs that a slot is stuck, or that it has changed again. */
 function setStill(
   engine: Engine,
   change: {readonly peer: PeerRuntime; readonly disk: DiskId; readonly isStill: boolean},

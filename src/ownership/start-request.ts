@@ -1,7 +1,8 @@
 /**
- * A request to start resources, with the rules that it may have to pass. The state machine of the
- * service says which rules apply, and in which order (fsm/service-machine.ts). Each rule is checked
- * when the machine asks for it, and at most once.
+ * Defines a request to start resources, and maps the name of each start rule to the function that
+ * checks it. The service's state machine (fsm/service-machine.ts) decides which rules apply, and in
+ * which order. Each rule is checked when the machine asks for it, and at most once per request.
+ * "Conditions of a start" in docs/reference/rules.md describes the rules of an ordinary start.
  */
 
 import type {Engine} from '../state/state.ts';
@@ -23,7 +24,10 @@ import {rivalsYield, unrivalled, unshared} from './rival-services.ts';
 import {unlearnedOrders} from './orders-rule.ts';
 import {heldThing} from './things-free.ts';
 
-/** The proposer's own conditions. One that is not given has no objection. */
+/**
+ * Further conditions that the caller supplies, such as placement. They can delay a start, but never
+ * permit one. A condition that is not supplied passes.
+ */
 export type Preferences = {
   readonly [Name in Preference]?: (request: StartRequest) => Refusal | null;
 };
@@ -57,7 +61,10 @@ const rules: Readonly<Record<Exclude<Rule, Preference>, Check>> = {
   unchanged: mayHaveRun,
 };
 
-/** A repair adds no instance to a clone, so the other nodes have no say in it. */
+/**
+ * The rules for a clone, which runs on several nodes at once. Restarting a resource adds no
+ * instance, so the rules that consult the other nodes before such a restart always pass.
+ */
 const instanceRules: typeof rules = {
   ...rules,
   peersProbed: () => null,
@@ -65,11 +72,16 @@ const instanceRules: typeof rules = {
   acknowledged: instanceAcknowledged,
 };
 
+/**
+ * One attempt to start resources. It remembers which rules have passed and which one has failed.
+ */
 export class StartRequest {
   readonly engine: Engine;
   readonly service: ServiceRuntime;
   readonly reading: Reading;
-  /** The nodes that were passed on a proof. Known once `peersOut` has passed. */
+  /**
+   * The absent peers that are proven to have stopped the service. Set once `peersOut` has passed.
+   */
   over: readonly Over[] = [];
   readonly #checks: Preferences & typeof rules;
   readonly #passed = new Set<Rule>();
@@ -92,10 +104,14 @@ export class StartRequest {
     return this.#refusal;
   }
 
+  /** Returns true if the rule has already been checked and has passed. */
   hasPassed(rule: Rule): boolean {
     return this.#passed.has(rule);
   }
 
+  /**
+   * Checks the rule unless it has passed before. After one rule has failed, no other is checked.
+   */
   passes(rule: Rule): boolean {
     if (this.#passed.has(rule)) return true;
     if (this.#refusal !== null) return false;
@@ -106,7 +122,10 @@ export class StartRequest {
   }
 }
 
-/** Each other node is alive and does not run the service, or is out with a proof. */
+/**
+ * Requires that each other node is either reachable and does not run the service, or is proven to
+ * have stopped it.
+ */
 function peersOut(request: StartRequest): Refusal | null {
   const passed = passOthers(request);
   if (!passed.ok) return passed;
@@ -114,7 +133,10 @@ function peersOut(request: StartRequest): Refusal | null {
   return null;
 }
 
-/** No living node reports that it runs the service. Somebody may have moved it there by hand. */
+/**
+ * Requires that no reachable node reports that it runs the service. Somebody may have moved the
+ * service to another node by hand.
+ */
 function alone({engine, service}: StartRequest): Refusal | null {
   return firstOfLiving(engine, service, (peer) =>
     claimsToRun(service, peer) ? no('peer-runs-it', `the service runs on ${peer.name}`) : null,
@@ -122,13 +144,15 @@ function alone({engine, service}: StartRequest): Refusal | null {
 }
 
 /**
- * Nobody has checked the start of a service that this daemon found running, so it may also run on a
- * silent node. Its resources start only if that is ruled out.
+ * Applies `peersOut` to a service that this daemon found already running. Such a service never
+ * passed the start rules, so it may also be running on an unreachable node. Its resources are
+ * started only if that is ruled out.
  */
 function vouched(request: StartRequest): Refusal | null {
   return request.service.announcement.isFound ? peersOut(request) : null;
 }
 
+/** Requires that the local replica, if the service has one, can be promoted without data loss. */
 function copyWhole({engine, service, over}: StartRequest): Refusal | null {
   return doubtCopy(
     engine,
@@ -138,11 +162,13 @@ function copyWhole({engine, service, over}: StartRequest): Refusal | null {
 }
 
 /**
- * Every living node has acknowledged that this node is about to start the service. Frozen nodes
- * must acknowledge too, because they could be unfrozen at any moment.
+ * Requires that every reachable node has acknowledged that this node is about to start the service.
+ * Nodes that an operator has frozen must acknowledge too, because they could be unfrozen at any
+ * moment.
  */
 function acknowledged({engine, service, over}: StartRequest): Refusal | null {
-  // A node that has only lost its lease reads there what it has missed.
+  // A takeover on an expired lease (proofs P2 and P3) must first be stored on the disks or the
+  // witness. The former owner may only have been cut off, and learns of the takeover from there.
   const isByLease = over.some(({verdict: {proof}}) => proof === 'P2' || proof === 'P3');
   if (isByLease && (!hasClaimed(engine, service) || service.copies.sent?.stored === 'no')) {
     return no('unacknowledged', 'the disk or the witness does not know of this start yet');
@@ -155,16 +181,18 @@ function acknowledged({engine, service, over}: StartRequest): Refusal | null {
   return no('unacknowledged', `${who} not yet acknowledged that this node will start the service`);
 }
 
+/** Makes a service of class `data` wait until the watchdog is armed or has failed. */
 function armed({engine, service}: StartRequest): Refusal | null {
   const why = awaitsWatchdog(engine, service);
   return why === null ? null : no(why.reason, why.detail);
 }
 
-/** The other nodes of the service that are alive. */
+/** Returns the other nodes of the service that are reachable. */
 export function livingPeers({peers}: Engine, {config}: ServiceRuntime): readonly PeerRuntime[] {
   return [...peers.values()].filter((peer) => config.nodes.includes(peer.name) && isAlive(peer));
 }
 
+/** Runs `check` for each reachable peer of the service, and returns the first refusal. */
 function firstOfLiving(
   engine: Engine,
   service: ServiceRuntime,

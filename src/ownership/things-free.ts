@@ -1,6 +1,9 @@
 /**
- * A service starts nothing while a node holds one of its things for another service: under an older
- * definition, or for a service that was removed.
+ * Blocks the start of a service while any node still holds one of its resources for another
+ * service. That happens when a configuration change moves a resource (`thing`), such as an IP
+ * address or a disk, to a new service, while the old service still runs with its earlier definition
+ * or has been removed. The old service is called the `holder`, and the new one the `successor` or
+ * `heir`.
  */
 
 import {exitCodes} from '../base/common/exit-codes.ts';
@@ -18,10 +21,14 @@ interface Question {
   readonly engine: Engine;
   readonly service: ServiceRuntime;
   readonly reading: Reading;
-  /** True for a start on another node, where a port that is held here is not in the way. */
+  /**
+   * True if the start would happen on another node. A resource that is local to this node, such as
+   * a port, is then no obstacle.
+   */
   readonly isElsewhere?: boolean;
 }
 
+/** Refuses if this node or a peer may hold one of the service's resources for another service. */
 export function heldThing(question: Question): Refusal | null {
   const {engine, service, isElsewhere = false} = question;
   const {name} = service.config;
@@ -49,8 +56,10 @@ export function heldThing(question: Question): Refusal | null {
 }
 
 /**
- * A lease ends the thing only with its holder, so the holder's class must be strong enough. And
- * only the holder's own nodes can rely on that lease.
+ * Returns true if the peer no longer holds the resource, because it is powered off or is proven to
+ * have stopped the holder. The proof for the holder is enough only if the holder's class requires
+ * at least as strong a proof as the new service's class. This node must also be one of the holder's
+ * nodes, because only they can rely on the holder's lease.
  */
 function hasEnded(
   {engine, service, reading}: Question,
@@ -66,6 +75,7 @@ function hasEnded(
   return own! >= needed! && passPeer({engine, service: holder, peer, reading}).ok;
 }
 
+/** Finds a service by its current name or by a former one. */
 function serviceOf(
   {byName, byOldName}: Engine,
   name: HoldElsewhere['holder'],

@@ -1,4 +1,8 @@
-/** A service of class `data` starts only when the watchdog is armed, or is known to have failed. */
+/**
+ * Makes the start of a service of class `data` wait for the watchdog. Other nodes take such a
+ * service over only with proof that its node was powered off or reset (proof level P3 or higher),
+ * so the watchdog should be armed before the service runs.
+ */
 
 import type {Cause} from '../base/common/words.ts';
 import type {Engine} from '../state/state.ts';
@@ -28,10 +32,12 @@ export function lacksWatchdog(engine: Engine, service: ServiceRuntime): Cause | 
   return cause('watchdog-required', `the watchdog is not armed: ${engine.watchdog.detail}`);
 }
 
+/** Returns this node's watchdog configuration, or null if it has none. */
 export function watchdogOf(engine: Engine): WatchdogConfig | null {
   return engine.config.watchdogs.get(engine.node) ?? null;
 }
 
+/** Returns true if another node could take the service over, but only with proof of a reset. */
 export function needsP3(service: ServiceRuntime): boolean {
   const {serviceClass, nodes} = service.config;
   return nodes.length > 1 && proofRank(proofNeeded[serviceClass]) >= proofRank('P3');
