@@ -1,9 +1,16 @@
 /**
- * The guard holds a deadline for each leased service, and lets nothing of the service run past it
- * (docs/safety.md). This class takes the orders of the daemon, and hold.ts acts on each deadline.
- * While all other nodes are off, a lease watcher moves the deadlines too, so they need no daemon.
+ * The core logic of the guard, a process that runs next to the daemon and enforces the node's lease
+ * even if the daemon hangs (docs/safety.md). The guard holds a deadline for each service that
+ * depends on the lease, and lets no part of the service run past that deadline.
  *
- * It has no clock and no operating system, so the simulator runs it too.
+ * This class receives the daemon's orders, which set and postpone the deadlines, and hold.ts acts
+ * on each deadline. Two helpers can postpone the deadlines without the daemon:
+ * - While all other nodes are off, the lease watcher does so (`keep`).
+ * - If the node has the short lease and its daemon fails, the guard requests the long lease
+ *   (`grant`).
+ *
+ * A kill target is plain data that tells the guard how to suspend or kill one resource. The class
+ * uses no clock and no operating system, so the simulator can run it too.
  */
 
 import type {KillTarget} from '../base/common/kill-target.ts';
@@ -14,11 +21,14 @@ import type {Ask, FoundHold, Grant, KillTargets, GuardNews, GuardOrder, Term} fr
 import type {SavedDeadlines} from './types.ts';
 
 export interface GuardPorts extends HoldPorts {
-  /** The service is not held any more. Cancels its ordinary stop. */
+  /**
+   * Called when the service no longer has a deadline. It cancels a normal stop that the guard has
+   * begun.
+   */
   release(service: ServiceName): void;
 }
 
-/** The lease watcher gets its time after at most this many stalls in a row. */
+/** The guard waits again for the lease watcher after at most this many stalls in a row. */
 const stallsMax = 3;
 
 const nothingGranted = {service: -Infinity, addresses: -Infinity};
@@ -32,10 +42,13 @@ export class Guard {
   #resettableMs = Infinity;
   #stallCount = 0;
   #ask: Ask | undefined;
-  /** When the lease last became short. */
+  /** When the node last changed from the long lease to the short one. */
   #shortMs = -Infinity;
 
-  /** `lagMs`: the clock of a guard that stands in for another one is this much behind. */
+  /**
+   * `lagMs` is how far this guard's clock is set back. It is used by the backup guard inside the
+   * daemon, which must act later than the real one.
+   */
   constructor(ports: GuardPorts, lagMs = 0) {
     this.#ports = ports;
     const never = {absentMs: -Infinity, keptMs: -Infinity, wokeMs: -Infinity};
@@ -49,31 +62,35 @@ export class Guard {
     return [...this.#holds.values()].every(({isOver}) => isOver);
   }
 
-  /** The first deadline that may lead to a reset, as of the tick that runs. Infinity if none. */
+  /**
+   * The earliest deadline that may lead to a reset of the node, as computed at the start of the
+   * current tick. Infinity if there is none.
+   */
   get resettableMs(): number {
     return this.#resettableMs;
   }
 
-  /** The last time that was given to `keep`. */
+  /** The latest time that was passed to `keep`. */
   get keptMs(): number {
     return this.#now.keptMs;
   }
 
-  /** Of the last order. */
+  /** When and how to request the long lease, according to the daemon's last order. */
   get ask(): Ask | undefined {
     return this.#ask;
   }
 
+  /** Returns true if the daemon has disconnected, or if its next order is overdue. */
   isDaemonAbsent(nowMs: number): boolean {
     return nowMs >= this.#now.absentMs;
   }
 
-  /** The pending deadlines, for a new daemon. */
+  /** Returns the pending deadlines, so that a new daemon can adopt them. */
   found(): readonly FoundHold[] {
     return [...this.#holds.values()].filter(({isOver}) => !isOver).map(({found}) => found);
   }
 
-  /** The deadlines that must survive this process. */
+  /** Returns the deadlines that must be saved in case this process dies. */
   toSave(): SavedDeadlines {
     const deadlines = [...this.#holds]
       .filter(([, hold]) => hold.isPendingLease)
@@ -81,13 +98,15 @@ export class Guard {
     return {deadlines, isAlone: this.#now.isAlone};
   }
 
-  /** Takes the news of another guard. */
+  /** Tells the backup guard what the real guard has done, so that it is not done twice. */
   settle({service, kind}: GuardNews, nowMs: number): void {
     this.#holds.get(service)?.settle(kind, nowMs);
   }
 
   /**
-   * The lease watcher has found that no node has taken anything over, and none can until `untilMs`.
+   * Postpones the deadlines to `untilMs`, because the lease watcher has found that no node has
+   * taken anything over, and that none can before that time. The call is ignored while other nodes
+   * may believe that this node has the short lease.
    */
   keep(untilMs: number): void {
     if (this.#ask !== undefined) return;
@@ -96,6 +115,10 @@ export class Guard {
     for (const hold of this.#holds.values()) hold.keep(untilMs);
   }
 
+  /**
+   * Postpones the deadlines after the guard's own request for the long lease has succeeded. A
+   * request from before the lease last became short does not count.
+   */
   grant({askedMs, atMs, untilMs}: Grant): void {
     if (askedMs < this.#shortMs) return;
     const {service, addresses} = this.#now.grantedMs;
@@ -106,7 +129,10 @@ export class Guard {
     for (const hold of this.#holds.values()) hold.grant(atMs);
   }
 
-  /** The end of a long lease leaves no deadline beyond the short one. */
+  /**
+   * Stores the instructions for a lease request. If the lease has become short since the last
+   * order, all extensions that were gained under the long lease are discarded.
+   */
   #follow(ask: Ask | undefined): void {
     this.#ask = ask;
     if (ask === undefined || ask.sinceMs <= this.#shortMs) return;
@@ -115,6 +141,7 @@ export class Guard {
     this.#now.grantedMs = nothingGranted;
   }
 
+  /** Applies an order from the daemon, which sets, postpones or releases deadlines. */
   order({atMs, quietMs, mayReset, isAlone, ask, terms, resumed, released}: GuardOrder): void {
     this.#follow(ask);
     this.#now.absentMs = atMs + quietMs;
@@ -135,13 +162,16 @@ export class Guard {
     }
   }
 
+  /** Applies a renewal, which is the last order with later times (renewals.ts). */
   renew({order, atMs, movedMs}: Renewal): void {
     this.order(order);
     this.#now.absentMs = atMs + order.quietMs;
-    // To be late for a time that had moved is no stall.
+    // The next tick is due later as well. Otherwise it would seem late, and be mistaken for a
+    // stall.
     this.#dueMs += movedMs;
   }
 
+  /** Returns the services that have a deadline but do not appear in `terms`. */
   #unnamed(terms: readonly Term[]): readonly ServiceName[] {
     const named = new Set(terms.flatMap(({services}) => services));
     return [...this.#holds.keys()].filter((name) => !named.has(name));
@@ -153,7 +183,10 @@ export class Guard {
     this.#ports.release(service);
   }
 
-  /** A daemon is starting. Until its first order it gets half of the time for each stop. */
+  /**
+   * Notes that a daemon is starting. Until its first order, the guard delays each normal stop by
+   * half of the time reserved for it, so that the daemon has a chance to renew the lease.
+   */
   expectDaemon(): void {
     this.#now.isExpecting = true;
   }
@@ -162,7 +195,11 @@ export class Guard {
     this.#now.absentMs = -Infinity;
   }
 
-  /** The guard's own stop empties the cgroups, as if they had never held the service. */
+  /**
+   * Stores the kill targets of a service. During the guard's own stop, a complete target
+   * (`isWhole`) is not replaced by an incomplete one, because the stop empties the cgroups, which
+   * then look as if they had never contained the service.
+   */
   killTarget(service: ServiceName, killTargets: KillTargets): void {
     const isInStop = this.#holds.get(service)?.isInStop === true;
     const before = isInStop ? this.#killTargets.get(service) : undefined;
@@ -177,6 +214,7 @@ export class Guard {
     this.#killTargets.set(service, new Map(Object.entries(killTargets)));
   }
 
+  /** Marks each kill target as incomplete whose main process is no longer in its cgroup. */
   #verify(service: ServiceName): void {
     const killTargets = this.#killTargets.get(service);
     for (const [rid, killTarget] of killTargets ?? []) {
@@ -186,7 +224,7 @@ export class Guard {
     }
   }
 
-  /** The guard's own stop has stopped a resource. */
+  /** Notes that the guard's own stop has stopped a resource, which then need not be killed. */
   stepDone(service: ServiceName, rid: string): void {
     this.#killTargets.get(service)?.delete(rid);
   }
@@ -195,14 +233,18 @@ export class Guard {
     this.#holds.get(service)?.stopEnded(isClean);
   }
 
-  /** Does what is due. Returns when to call it again. Pass all waiting orders first. */
+  /**
+   * Performs the actions that are due, and returns when to call it again. Pass all waiting orders
+   * to the guard before calling this.
+   */
   tick(nowMs: number): number {
     const holds = [...this.#holds.values()];
     if (nowMs - this.#dueMs > stalledMs) this.#wake(nowMs);
     const first = (time: (hold: Hold) => number): number =>
       holds.reduce((ms, hold) => Math.min(ms, time(hold)), Infinity);
     this.#resettableMs = this.#now.mayReset ? first((hold) => hold.resettableMs) : Infinity;
-    // A check takes longer than a freeze or a kill, so none comes before the last of those.
+    // Checking the result takes longer than suspending or killing, so all services are suspended or
+    // killed before any of them is checked.
     this.#dueMs = Math.min(
       first((hold) => hold.tend(nowMs)),
       first((hold) => hold.watch(nowMs)),
@@ -211,7 +253,11 @@ export class Guard {
     return this.#dueMs;
   }
 
-  /** Only a long stall renews the wait for the lease watcher. */
+  /**
+   * Handles a stall of the guard. If all other nodes are off, the lease watcher gets time to
+   * confirm that before the guard acts. After a further stall it gets that time again only if the
+   * stall was long.
+   */
   #wake(nowMs: number): void {
     this.#now.wokeMs = nowMs;
     if (!this.#now.isAlone) return;

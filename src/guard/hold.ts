@@ -1,9 +1,18 @@
 /**
- * What the guard does about the deadline of one service (docs/safety.md). If it can, it suspends
- * the service at `endMs`, until the daemon resumes it or gives it up. Otherwise:
- * 1. At `stopMs` it runs the ordinary stop, unless the daemon is doing that.
+ * Enforces the deadline of one service on behalf of the guard, the process that makes sure that no
+ * service outlives the node's lease (docs/safety.md).
+ *
+ * If possible, the guard suspends the service at the deadline `endMs`: it pauses the processes with
+ * the cgroup freezer and removes the IP addresses, until the daemon resumes the service or gives it
+ * up. Otherwise it takes these steps:
+ * 1. At `stopMs` it runs the normal stop, unless the daemon is already doing that.
  * 2. At `endMs` it kills the processes and removes the addresses.
  * 3. If anything is left `checkMs` later, it resets the node.
+ *
+ * A `Term` holds these times. A kill target describes how to suspend or kill one resource, and is
+ * complete (`isWhole`) if that leaves nothing running. The lease watcher is a helper process that
+ * postpones the deadline while all other nodes are off. The daemon runs a backup guard (the
+ * stand-in), which acts if the real guard is late.
  */
 
 import {backupMs, checkMs, lastStepsMs} from '../base/common/ending.ts';
@@ -12,78 +21,104 @@ import type {ServiceName} from '../base/common/ids.ts';
 import {canSuspend, removalOf, Suspension, type ResourcePorts} from './suspension.ts';
 import type {FoundHold, Grant, GuardNews, Term} from './types.ts';
 
-/** None of these functions may throw or wait. */
+/** The actions that a `Hold` can take. None of these functions may throw or block. */
 export interface HoldPorts extends ResourcePorts {
   /**
-   * Begins the ordinary stop, which reports to `stepDone` and `stopEnded`. Returns false if it can
-   * not begin yet: call `tick` when it can.
+   * Begins the normal stop, whose progress is reported to `Guard.stepDone` and `Guard.stopEnded`.
+   * Returns false if the stop cannot begin yet. In that case, call `Guard.tick` when it can.
    */
   stop(service: ServiceName): boolean;
   reset(news: GuardNews): void;
   tell(news: GuardNews): void;
 }
 
-/** What the guard knows for all its services. Only the guard changes it. */
+/** The guard's state that all services share. Only the class `Guard` changes it. */
 export interface Situation {
   readonly ports: HoldPorts;
-  /** The clock of a guard that stands in for another one is this much behind. */
+  /** How far the clock of the backup guard is set back. 0 for the real guard. */
   readonly lagMs: number;
   readonly killTargets: ReadonlyMap<ServiceName, ReadonlyMap<string, KillTarget>>;
-  /** Finds the resources that have lost a main process. Only their own stop ends them then. */
+  /**
+   * Marks the kill targets as incomplete whose main process has left its cgroup. Only their normal
+   * stop can then stop these resources.
+   */
   readonly verify: (service: ServiceName) => void;
   /** From this time on the daemon counts as absent. */
   readonly absentMs: number;
   /** True from the start of a daemon until its first order. */
   readonly isExpecting: boolean;
   readonly mayReset: boolean;
+  /** True while all other nodes are off. */
   readonly isAlone: boolean;
-  /** The lease watcher has found that no node can take over until this time. */
+  /** The lease watcher has found that no node can take over before this time. */
   readonly keptMs: number;
-  /** The deadlines that the guard's own request for the long lease has gained. */
+  /** The deadlines that the guard has obtained by requesting the long lease itself. */
   readonly grantedMs: Grant['untilMs'];
   /** When the guard last woke from a stall. */
   readonly wokeMs: number;
 }
 
-/** A guard that wakes this much too late was stalled, and probably the daemon with it. */
+/** A guard that wakes more than this many ms late was stalled, and the daemon probably was too. */
 export const stalledMs = 100;
 /**
- * After such a stall the lease watcher gets this time to find that the other nodes are still off.
+ * After a stall, the lease watcher gets this many ms to confirm that the other nodes are still off.
  */
 export const lookMs = 1_000;
-/** After such a stall the daemon gets this time to keep an address of class `address`. */
+/**
+ * After a stall, the daemon gets this many ms to postpone the deadline of a service of class
+ * `address`.
+ */
 const graceMs = 500;
-/** After a missed deadline the daemon gets this time to ask the other nodes and the disk. */
-const secondLookMs = 2_000;
-/** A new daemon has asked its drivers for the kill targets within this time. */
-const describeMs = 6_000;
-/** Of the time until the reset, this much is kept for the kill of what does not freeze. */
+/**
+ * If the guard has missed a deadline in a stall, the daemon gets this many ms to find out from the
+ * other nodes and the disk whether the service was taken over.
+ */
+const takeoverInquiryMs = 2_000;
+/** A new daemon obtains the kill targets from its drivers within this many ms. */
+const killTargetsWaitMs = 6_000;
+/** This much of the time before a reset is reserved for killing processes that fail to pause. */
 const killMsMin = 300;
-/** How often the guard checks what it has just done, and a suspension that is complete. */
+/**
+ * How often the guard checks an action in progress (`pollMs`), and a completed suspension
+ * (`watchMs`).
+ */
 const pollMs = 10;
 const watchMs = 500;
 
+/** The state machine for one service's deadline. */
 export class Hold {
   readonly #service: ServiceName;
   readonly #guard: Situation;
   #term: Term;
-  /** `tried`: the ordinary stop has failed. `over`: nothing more is done about this deadline. */
+  /**
+   * How far the enforcement has progressed:
+   * - `held`: the guard has not acted.
+   * - `stopping`, `tried`: the guard's normal stop is running, or has failed.
+   * - `suspended`: the guard has suspended the service.
+   * - `ending`: the guard has killed the service, and checks whether anything is left.
+   * - `over`: nothing more is done about this deadline.
+   */
   #phase: 'held' | 'stopping' | 'tried' | 'suspended' | 'ending' | 'over' = 'held';
-  /** After a stall of the guard: nothing is done until this time, whatever the term says. */
+  /**
+   * After a stall of the guard, nothing is done before this time, even if the deadline has passed.
+   */
   #sparedMs = 0;
-  /** For a service that was found suspended: until when the guard waits for its kill targets. */
+  /** For a service that was already suspended, until when the guard waits for its kill targets. */
   #describedMs: number;
-  /** Set from the freeze until the thaw. */
+  /** Set from when the processes are paused until they are resumed. */
   #suspension: Suspension | null = null;
-  /** In a suspension: by when nothing may run, when that is checked, and when it becomes a kill. */
+  /**
+   * The times of a suspension. Everything must be paused by `#lookEndMs`, the next check is due at
+   * `#watchMs`, and the processes are killed at `#giveUpMs`.
+   */
   #lookEndMs = 0;
   #watchMs = 0;
   #giveUpMs = Infinity;
-  /** When the daemon has ordered to resume. Null once that is done. */
+  /** When the daemon gave the order to resume. Null if no such order is pending. */
   #resumeMs: number | null = null;
   /** True if the guard was stalled for so long that another node may have started already. */
   #isMissed = false;
-  /** From the kill on: when it came, how to check each resource, and when the reset follows. */
+  /** Set by the kill: when it happened, how to check each resource, and when the reset follows. */
   #killedMs = 0;
   readonly #checks = new Map<string, () => string | null>();
   #resetMs = 0;
@@ -92,7 +127,7 @@ export class Hold {
     this.#guard = guard;
     this.#service = service;
     this.#term = term;
-    this.#describedMs = term.isSuspended === true ? atMs + describeMs : 0;
+    this.#describedMs = term.isSuspended === true ? atMs + killTargetsWaitMs : 0;
   }
 
   get isOver(): boolean {
@@ -103,13 +138,13 @@ export class Hold {
     return this.#term.endMs;
   }
 
-  /** True if the deadline is the end of a lease, and something of the service may still run. */
+  /** True if the deadline is the end of a lease, and some part of the service may still run. */
   get isPendingLease(): boolean {
     const isFrozen = this.#phase === 'suspended' && this.#suspension!.isSettled;
     return this.#term.scope === 'service' && !this.isOver && !isFrozen;
   }
 
-  /** True from the begin of the guard's own stop until the deadline. */
+  /** True if the guard's own normal stop is running or has failed, and the kill has not begun. */
   get isInStop(): boolean {
     return this.#phase === 'stopping' || this.#phase === 'tried';
   }
@@ -120,6 +155,7 @@ export class Hold {
     return this.#term.scope === 'service' && !isSafe ? this.endMs : Infinity;
   }
 
+  /** The deadline and its state, as they are reported to a new daemon. */
   get found(): FoundHold {
     return {
       service: this.#service,
@@ -129,7 +165,7 @@ export class Hold {
     };
   }
 
-  /** True if the guard has done nothing about this deadline. */
+  /** True if the guard has not acted on this deadline yet. */
   get #isWaiting(): boolean {
     return this.#phase === 'held';
   }
@@ -138,7 +174,10 @@ export class Hold {
     return this.#guard.killTargets.get(this.#service) ?? new Map([['all', noKillTarget]]);
   }
 
-  /** Takes the term of an order that was decided at `atMs`. */
+  /**
+   * Applies new times from an order that the daemon issued at `atMs`. `isResumed` is true if the
+   * daemon permits a suspended service to resume.
+   */
   move(term: Term, atMs: number, isResumed: boolean): void {
     if (isResumed && (this.#phase === 'suspended' || this.#isWaiting)) {
       this.#term = term;
@@ -148,12 +187,14 @@ export class Hold {
       return;
     }
     if (this.#phase === 'ending' || this.#phase === 'over') return;
-    // A lease that has ended stays ended: another node may have taken over in the gap.
+    // An expired lease is not revived by a later renewal, because another node may have taken over
+    // in the gap.
     const hasLapsed = this.#term.scope === 'service' && atMs >= this.endMs;
     if (hasLapsed || this.#phase === 'suspended') this.#noteFate(term, atMs);
     else this.#prolong(term, atMs);
   }
 
+  /** Takes from a term only whether the service was taken over, and whether it must stop. */
   #noteFate({isTaken, isStopping}: Term, atMs: number): void {
     if (isTaken === true) this.#term = {...this.#term, isTaken};
     if (isStopping) this.#giveUpMs = Math.min(this.#giveUpMs, atMs);
@@ -165,18 +206,26 @@ export class Hold {
     this.#endWait();
   }
 
-  /** The lease watcher also moves a deadline that has passed, unless the guard has acted on it. */
+  /**
+   * Applies an extension from the lease watcher. It also moves a deadline that has already passed,
+   * unless the guard has acted on it.
+   */
   keep(untilMs: number): void {
     if (!this.#isWaiting || this.endMs >= untilMs) return;
     this.#term = this.#kept(this.#term);
     if (this.#term.scope === 'service') this.#endWait();
   }
 
-  /** A request counts only if it has ended before the deadline. Another node reads after that. */
+  /**
+   * Applies the long lease that the guard has requested. The request counts only if it completed
+   * (`atMs`) before the deadline, because another node looks for it only once the deadline has
+   * passed.
+   */
   grant(atMs: number): void {
     if (this.#isWaiting && atMs < this.endMs) this.#term = this.#kept(this.#term);
   }
 
+  /** Returns the term with the extensions from the lease watcher and the lease request applied. */
   #kept(term: Term): Term {
     const {keptMs, grantedMs} = this.#guard;
     const endMs = Math.max(grantedMs[term.scope], term.scope === 'service' ? keptMs : -Infinity);
@@ -184,7 +233,10 @@ export class Hold {
     return {...term, stopMs: term.stopMs + (endMs - term.endMs), endMs};
   }
 
-  /** Waits for the lease watcher after a stall. A deadline that can still be met is met. */
+  /**
+   * Delays the guard's action after a stall, so that the lease watcher can report first. A deadline
+   * that has not passed yet is still met. An earlier delay is renewed only if `isAgain` is true.
+   */
   awaitLook(nowMs: number, isAgain: boolean): void {
     const {scope, stopMs, endMs} = this.#term;
     if (scope !== 'service' || !this.#isWaiting || nowMs < stopMs) return;
@@ -192,13 +244,16 @@ export class Hold {
     this.#sparedMs = Math.min(nowMs + lookMs, nowMs < endMs ? endMs : Infinity);
   }
 
-  /** A term that was sent before a stall and arrives after it is no result of the awaited look. */
+  /**
+   * Ends the delay after a stall. While the guard waits for the lease watcher, only a term that
+   * reaches beyond the delay ends it, because any other may have been sent before the stall.
+   */
   #endWait(): void {
     const {scope, stopMs} = this.#term;
     if (scope !== 'service' || !this.#guard.isAlone || stopMs > this.#sparedMs) this.#sparedMs = 0;
   }
 
-  /** What another guard has finished is not done again. */
+  /** Tells the backup guard what the real guard has done, so that it is not done twice. */
   settle(kind: GuardNews['kind'], nowMs: number): void {
     if (kind === 'stopping') return;
     if (kind === 'suspended') this.#awaitKillTargets(nowMs);
@@ -207,15 +262,16 @@ export class Hold {
   }
 
   /**
-   * The stand-in of a new daemon may know no kill targets yet. Without them it would end what the
-   * guard has just suspended, or reset the node.
+   * Makes the backup guard of a new daemon wait for the kill targets, if it has none yet. Without
+   * them it would kill what the real guard has just suspended, or reset the node.
    */
   #awaitKillTargets(nowMs: number): void {
     if (this.#guard.killTargets.has(this.#service)) return;
     if (this.#phase === 'suspended') this.#beginAnew();
-    this.#describedMs = nowMs + describeMs;
+    this.#describedMs = nowMs + killTargetsWaitMs;
   }
 
+  /** Records the result of the guard's normal stop. */
   stopEnded(isClean: boolean): void {
     if (this.#phase === 'stopping' && !isClean) this.#phase = 'tried';
     if (!isClean || (this.#phase !== 'stopping' && this.#phase !== 'ending')) return;
@@ -223,14 +279,21 @@ export class Hold {
     this.#tell('stopped', 0);
   }
 
-  /** Nobody would thaw the processes later. A freeze or `--keep` resumes and releases at once. */
+  /**
+   * Cleans up when the deadline is released. Paused processes are resumed if `isResumed` is true,
+   * and are otherwise killed, because nobody would resume them later. An order both resumes and
+   * releases a service after `ha freeze` or `ha daemon stop --keep`.
+   */
   letGo(isResumed: boolean): void {
     if (this.#phase === 'suspended' && isResumed) this.#resume(0);
     else if (this.#phase === 'suspended') this.#suspension!.killFrozen();
     else if (this.#phase === 'held' && this.#resumeMs !== null) this.#resume(0);
   }
 
-  /** The steps up to the deadline. Like `watch` and `check`, it returns when it is due again. */
+  /**
+   * Takes the steps that are due up to and including the deadline. Like `watch` and `check`, it
+   * returns when it must be called again.
+   */
   tend(nowMs: number): number {
     if (!this.#isWaiting && !this.isInStop) return Infinity;
     if (this.#term.scope === 'addresses') return this.#tendAddresses(nowMs);
@@ -242,30 +305,37 @@ export class Hold {
     return nowMs >= this.endMs ? this.#atDeadline(nowMs, suspends) : this.#early(nowMs, suspends);
   }
 
-  /** True if neither a stop nor a suspension can have ended a main process. */
+  /** True if neither a stop nor a suspension can have terminated a main process. */
   get #isUntouched(): boolean {
     return this.#isWaiting && !this.#term.isStopping && this.#term.isSuspended !== true;
   }
 
+  /** Handles a service of class `address`, of which the guard only removes the IP addresses. */
   #tendAddresses(nowMs: number): number {
     const {endMs} = this.#term;
-    // The service has got this class while it was suspended.
+    // A pending resume means that the service's class was changed to `address` during a suspension.
     if (this.#resumeMs !== null && nowMs < endMs) this.#resume(0);
     if (nowMs - endMs > stalledMs && this.#sparedMs === 0) this.#sparedMs = nowMs + graceMs;
     const dueMs = Math.max(endMs, this.#sparedMs);
     return nowMs < dueMs ? dueMs : this.#kill(nowMs);
   }
 
+  /** Takes the steps before the deadline: a pending resume, or the start of the normal stop. */
   #early(nowMs: number, suspends: boolean): number {
     const {stopMs, endMs} = this.#term;
     if (this.#resumeMs !== null && nowMs < this.#resumeMs) return this.#resumeMs;
     if (this.#resumeMs !== null) this.#resume(nowMs - this.#resumeMs);
     if (!suspends) return this.#stopInTime(nowMs);
-    // A server that was restarted from outside is found while there is still time for its stop.
+    // Wake at `stopMs` to verify the main processes. A server that was restarted outside its cgroup
+    // cannot be suspended, and must be noticed while there is still time for a normal stop.
     const hasMains = [...this.#killTargets.values()].some(({mains}) => mains !== undefined);
     return hasMains && nowMs < stopMs ? stopMs : endMs;
   }
 
+  /**
+   * Begins the normal stop when it is due. If the daemon is stopping the service itself, the guard
+   * steps in only when the daemon is absent.
+   */
   #stopInTime(nowMs: number): number {
     const {stopMs, endMs, isStopping} = this.#term;
     const {isExpecting, absentMs, ports} = this.#guard;
@@ -280,7 +350,11 @@ export class Hold {
     return endMs;
   }
 
-  /** A guard that has just woken suspends what it can of any service, for a second look. */
+  /**
+   * Suspends or kills the service at its deadline. A guard that has just woken from a stall first
+   * suspends what it can of any service, so that the daemon can find out whether there was a
+   * takeover.
+   */
   #atDeadline(nowMs: number, suspends: boolean): number {
     const {endMs, isStopping, isTaken, suspendMs = 0} = this.#term;
     const lateMs = nowMs + this.#guard.lagMs - endMs;
@@ -291,17 +365,23 @@ export class Hold {
     if (!isIdle || !(suspends || hasWoken)) return this.#kill(nowMs);
     this.#phase = 'suspended';
     this.#suspension = new Suspension(this.#guard.ports, this.#killTargets);
-    // The time that the daemon would need to stand in for this guard is free for the freeze.
+    // If the guard is on time, the pause may also use the margin that is reserved for the backup
+    // guard.
     this.#resetMs = nowMs + checkMs + Math.max(0, backupMs - lateMs);
-    const killMs = hasLoose(this.#killTargets) ? this.#resetMs : this.#resetMs - killMsMin;
-    this.#lookEndMs = this.#isMissed ? nowMs + secondLookMs : killMs;
+    const killMs = hasIncompleteTarget(this.#killTargets)
+      ? this.#resetMs
+      : this.#resetMs - killMsMin;
+    this.#lookEndMs = this.#isMissed ? nowMs + takeoverInquiryMs : killMs;
     const limitMs = Math.max(this.#lookEndMs, suspends ? nowMs + suspendMs : 0);
     this.#giveUpMs = Math.min(this.#giveUpMs, limitMs);
     this.#tell('suspended', nowMs - endMs);
     return Infinity;
   }
 
-  /** Whatever runs after the freeze has had its time, ends the suspension. */
+  /**
+   * Monitors a suspension. The service is killed if the suspension has lasted too long, if a
+   * process does not pause in time, or if a paused process runs again.
+   */
   watch(nowMs: number): number {
     if (this.#phase !== 'suspended') return Infinity;
     const suspension = this.#suspension!;
@@ -315,7 +395,7 @@ export class Hold {
     return Math.min(this.#watchMs, this.#giveUpMs);
   }
 
-  /** It also thaws what an earlier guard has frozen. */
+  /** Resumes the paused processes, including those that an earlier guard has paused. */
   #resume(lateMs: number): void {
     for (const killTarget of (this.#suspension?.killTargets ?? this.#killTargets).values()) {
       if (killTarget.suspend === 'freeze') this.#guard.ports.thaw(killTarget);
@@ -332,14 +412,15 @@ export class Hold {
     this.#isMissed = false;
   }
 
+  /** Kills the service's processes, and prepares the checks that `check` runs afterwards. */
   #kill(nowMs: number): number {
     const {ports} = this.#guard;
     const suspension = this.#suspension;
     this.#phase = 'ending';
     this.#killedMs = nowMs;
-    // A freeze that has failed has used up a part of the time.
+    // A failed attempt to pause the processes has already used part of the time before the reset.
     if (suspension?.isSettled !== false || this.#isMissed) this.#resetMs = nowMs + checkMs;
-    else if (!hasLoose(suspension.killTargets))
+    else if (!hasIncompleteTarget(suspension.killTargets))
       this.#resetMs = Math.max(this.#resetMs, nowMs + killMsMin);
     const isAll = this.#term.scope === 'service';
     for (const [rid, killTarget] of suspension?.killTargets ??
@@ -356,7 +437,10 @@ export class Hold {
     return Infinity;
   }
 
-  /** After the kill: waits until nothing is left, or resets the node. */
+  /**
+   * After the kill, waits until nothing of the service is left. If that takes too long, it resets
+   * the node, or reports the leftovers if a reset is not allowed.
+   */
   check(nowMs: number): number {
     if (this.#phase !== 'ending') return Infinity;
     const {ports, mayReset} = this.#guard;
@@ -382,6 +466,7 @@ export class Hold {
   }
 }
 
-function hasLoose(killTargets: ReadonlyMap<string, KillTarget>): boolean {
+/** Returns true if the guard cannot completely stop at least one of the resources. */
+function hasIncompleteTarget(killTargets: ReadonlyMap<string, KillTarget>): boolean {
   return [...killTargets.values()].some(({isWhole}) => !isWhole);
 }

@@ -1,4 +1,8 @@
-/** What a guard needs of its machine. The daemon's stand-in for the guard needs the same. */
+/**
+ * Defines what the guard needs from its machine: a clock, timers, files and a way to reset the
+ * node. The guard is the process that suspends or stops services when the node's lease expires. The
+ * backup guard inside the daemon and the simulator use the same interface.
+ */
 
 import {noteMs} from '../base/common/ending.ts';
 import type {Timers} from '../base/common/work.ts';
@@ -7,24 +11,29 @@ import type {GuardNews, SavedDeadlines} from './types.ts';
 
 export interface GuardHost extends Pick<Timers, 'nowMs' | 'later'> {
   readonly resources: ResourcePorts;
-  /** Calls `run` when the messages that have arrived by now were read. */
+  /** Calls `run` after all messages that have arrived so far have been read. */
   afterInput(run: () => void): void;
-  /** Leaves a note for the next daemon. It is lost if the disk does not take it. */
+  /** Records an action of the guard for the next daemon. The note is lost if the write fails. */
   note(news: GuardNews, done: () => void): void;
-  /** Replaces the saved deadlines, whose times are on the guard's clock. It waits for no disk. */
+  /**
+   * Replaces the saved deadlines, whose times are on the guard's clock. It never blocks on a disk.
+   */
   save(saved: SavedDeadlines, done?: () => void): void;
-  /** Resets the node. Calls `failed` if this process outlives every way to do that. */
+  /**
+   * Resets the node. Calls `failed` if this process is still running after every method was tried.
+   */
   reset(failed: (fault: string) => void): void;
-  /** For the simulator's checks: called with all that a guard does. */
+  /** Called with every action of the guard, so that the simulator can check it. */
   observe?(news: GuardNews): void;
 }
 
-/** No timer is longer, because those of Node.js overflow. */
+/** The longest delay of a timer, because very long timers overflow in Node.js. */
 const waitMsMax = 3_600_000;
 
 /**
- * Returns a function that has `tick` called, now and at the time that `tick` returns. Messages come
- * first: a process that was stalled must see a renewal before it sees the deadline.
+ * Returns a function that schedules a call of `tick`. `tick` is then called again at the time that
+ * it returns. Waiting messages are always read first, because a process that was stalled must see a
+ * lease renewal before it acts on the deadline.
  */
 export function ticker(host: GuardHost, tick: () => number): () => void {
   let cancel: (() => void) | undefined;
@@ -42,7 +51,10 @@ export function ticker(host: GuardHost, tick: () => number): () => void {
   return wake;
 }
 
-/** Leaves a note if the disk takes it in time, and resets the node. `failed` gets the bad news. */
+/**
+ * Resets the node, after waiting briefly for a note with the reason to reach the disk. If the reset
+ * fails, `failed` is called with a report that the service may still run.
+ */
 export function resetNode(
   host: GuardHost,
   news: GuardNews,

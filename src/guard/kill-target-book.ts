@@ -1,6 +1,9 @@
 /**
- * Keeps the guard's knowledge current: how to end each resource of the services that it holds. The
- * daemon and the simulator both use it.
+ * Keeps the guard's kill targets up to date. The guard is the process that suspends or kills a
+ * service when the node's lease expires, and a kill target tells it how to do that for one
+ * resource, for example which cgroup to kill. This file asks the resource drivers for these
+ * targets, which it calls measuring, and passes on each change. The daemon and the simulator both
+ * use it.
  */
 
 import {leasedResources, reachOf} from '../config/times/guard.ts';
@@ -14,13 +17,18 @@ import type {ServiceName} from '../base/common/ids.ts';
 
 export interface KillTargetsPorts {
   service(name: ServiceName): ServiceConfig | undefined;
-  /** Asks the drivers. Null stands for one that gives no answer: its last one then stays. */
+  /**
+   * Asks the drivers for the kill targets of `resources`. A driver that gives no answer yields
+   * null, and its previous target is then kept.
+   */
   ask(
     service: ServiceConfig,
     resources: readonly ResourceConfig[],
     done: (killTargets: readonly (KillTarget | null)[]) => void,
   ): void;
-  /** `isMeasured` is false if the drivers were not asked. */
+  /**
+   * Called with a service's new kill targets. `isMeasured` is false if the drivers were not asked.
+   */
   changed(service: ServiceName, killTargets: KillTargets, isMeasured: boolean): void;
 }
 
@@ -29,14 +37,21 @@ interface Entry {
   readonly killTargets: Map<string, KillTarget>;
   /** The resources whose stop was confirmed. */
   readonly down: Set<string>;
-  /** A stop empties the cgroups, which would look as if they had never held the service. */
+  /**
+   * True while the service is stopping. The known targets are then kept, because the stop empties
+   * the cgroups, which would look as if they had never contained the service.
+   */
   isStopping: boolean;
-  /** Counts the measurements, so that only the last one that began is used. */
+  /** Counts the measurements, so that only the result of the most recently started one is used. */
   round: number;
+  /** What was last passed to `changed`, as text, so that it is not sent twice. */
   told: string;
 }
 
-/** Whether a resource has processes can change without any action, so some are asked in turn. */
+/**
+ * A resource can gain or lose processes without any action of the daemon. So every `againMs`, up to
+ * `againMax` services are measured again, in rotation.
+ */
 export const againMs = 2_000;
 const againMax = 32;
 
@@ -51,14 +66,17 @@ export class KillTargetBook {
   }
 
   /**
-   * The guard has kill targets on this service from the previous daemon, which are better than
-   * none.
+   * Notes that the guard still has the previous daemon's kill targets for this service. They stay
+   * in use until the first measurement, because they are better than none.
    */
   inherit(name: ServiceName): void {
     this.#inherited.add(name);
   }
 
-  /** Call it before the guard gets the order. Returns the services that are not held any more. */
+  /**
+   * Tracks the services to which an order gives a deadline, and returns those whose deadline it
+   * releases. Call this before the guard receives the order.
+   */
   follow({terms, released}: GuardOrder): readonly ServiceName[] {
     for (const term of terms) for (const name of term.services) this.#hold(name, term);
     const held = new Set(terms.flatMap(({services}) => services));
@@ -88,7 +106,7 @@ export class KillTargetBook {
     this.#measure(entry);
   }
 
-  /** Tells everything again, for a new guard. */
+  /** Sends all kill targets again, for a new guard. */
   repeat(): void {
     for (const entry of this.#entries.values()) {
       entry.told = '';
@@ -96,6 +114,7 @@ export class KillTargetBook {
     }
   }
 
+  /** Updates the kill targets when a resource is being started or has been stopped. */
   step({service, rid, action, phase}: PlanProgress): void {
     const entry = this.#entries.get(service);
     if (entry === undefined || phase === 'settling') return;
@@ -106,11 +125,12 @@ export class KillTargetBook {
     }
   }
 
+  /** True if any kill target may change without an action of the daemon. */
   get mayChange(): boolean {
     return [...this.#entries.values()].some(isUnsettled);
   }
 
-  /** Call it every `againMs` while something `mayChange`. */
+  /** Measures the next services again. Call this every `againMs` while `mayChange` is true. */
   again(): void {
     const entries = [...this.#entries.values()].filter(isUnsettled);
     for (let count = 0; count < Math.min(againMax, entries.length); count += 1) {
@@ -146,7 +166,10 @@ export class KillTargetBook {
   }
 }
 
-/** What the engine must know of the kill targets of a service. */
+/**
+ * Summarizes for the engine which resources the guard cannot stop completely, which ones a
+ * suspension removes, and whether the service can be suspended.
+ */
 export function reportOf(service: ServiceName, killTargets: KillTargets): GuardReport {
   const those = (test: (killTarget: KillTarget) => boolean) =>
     Object.keys(killTargets).filter((rid) => test(killTargets[rid]!));
@@ -164,12 +187,14 @@ function isUnsettled({config, killTargets, isStopping}: Entry): boolean {
   return leasedResources(config).some((one) => mayChange(one, killTargets.get(one.rid)));
 }
 
+/** Returns true if the resource's kill target may change without an action of the daemon. */
 function mayChange(resource: ResourceConfig, killTarget: KillTarget | undefined): boolean {
   const reach = reachOf(resource);
-  // Processes that were not seen in a cgroup may be the next time, and can then be frozen.
-  const isRough =
+  // Processes that are only known by their environment (`marks`) may be found in a cgroup next
+  // time, and could then be paused.
+  const lacksCgroup =
     killTarget?.suspend === undefined && killTarget?.processes?.some((set) => 'marks' in set);
-  // A wrapper may become a client at any time.
-  const isOpen = isRough === true || traitsOf(resource).mayHide === true;
+  // A wrapper program may at any time turn into a mere client of a server that runs elsewhere.
+  const isOpen = lacksCgroup === true || traitsOf(resource).mayHide === true;
   return reach === 'measured' || (reach === 'always' && (killTarget?.isWhole !== true || isOpen));
 }

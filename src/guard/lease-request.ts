@@ -1,6 +1,11 @@
 /**
- * The guard's request for the long lease (docs/reference/rules.md). It is made once when the daemon
- * has ended, or has not asked in time. A disk or etcd may hang, so a helper process writes it.
+ * Lets the guard request the long lease on behalf of the daemon (docs/reference/rules.md).
+ *
+ * With `lease = short`, a healthy node's lease ends within the heartbeat timeout, and a node that
+ * is in trouble must request the long lease before then. If the daemon has exited or has not done
+ * so in time, the guard, the process that enforces the lease, makes the request once. A helper
+ * process writes it to the shared disks and to the witness (etcd, `arbiter` in the code), because
+ * either of them may hang.
  */
 
 import type {ArbiterAnswer, ArbiterQuestion} from '../arbitration/arbiter.ts';
@@ -10,14 +15,18 @@ import type {ClusterConfig, DiskConfig} from '../config/types.ts';
 import type {Child, ChildListener, FromLeaseWatcher, Parcel} from './messages.ts';
 import type {Ask, Grant} from './types.ts';
 
+/** What the helper process needs in order to write the request. */
 export interface RequestOrder {
   readonly node: NodeName;
   readonly config: Pick<ClusterConfig, 'name' | 'nodes' | 'timing' | 'disks' | 'arbiter'>;
-  /** The daemon's lease in etcd. A takeover claim would have ended it. */
+  /**
+   * The id of the daemon's lease in etcd. If another node has begun a takeover, that lease no
+   * longer exists, and the request fails.
+   */
   readonly leaseId: string | null;
 }
 
-/** What `requestOf` reads of the engine. */
+/** The parts of the engine's state that `requestOf` reads. */
 interface Known extends Pick<RequestOrder, 'node' | 'config'> {
   readonly arbiter: {readonly lease: {readonly id: string | null}};
 }
@@ -28,14 +37,19 @@ export function requestOf({node, config, arbiter}: Known): RequestOrder {
 
 export interface RequestPorts {
   readonly timers: Timers;
-  /** Calls `done` when the request has been written to this node's slot and read back. */
+  /**
+   * Calls `done` when the request has been written to this node's area of the disk and read back.
+   */
   writeRequest(disk: DiskConfig, done: () => void): void;
-  /** Null if this node can not ask etcd. */
+  /** Sends a request to etcd. Null if this node cannot use etcd. */
   readonly ask: ((question: ArbiterQuestion) => Work<ArbiterAnswer>) | null;
   say(message: FromLeaseWatcher): void;
 }
 
-/** The helper's part. */
+/**
+ * Writes the request, and reports when a majority of the disks has it, and when etcd has it. This
+ * runs in the helper process.
+ */
 export function storeRequest({config: {disks}, leaseId}: RequestOrder, ports: RequestPorts): void {
   let count = 0;
   for (const disk of disks) {
@@ -51,7 +65,10 @@ export function storeRequest({config: {disks}, leaseId}: RequestOrder, ports: Re
   });
 }
 
-/** The helper is ended after this time, ms. No short lease waits longer for it. */
+/**
+ * The helper is killed after this many ms, because a later result would be too late for any short
+ * lease.
+ */
 const helperMsMax = 5_000;
 
 interface GuardSide {
@@ -60,14 +77,16 @@ interface GuardSide {
   granted(grant: Grant): void;
 }
 
-/** The guard's part. */
+/**
+ * Starts the helper process when a request is due, and reports its success. This runs in the guard.
+ */
 export class Requests {
-  /** A `RequestOrder`. */
+  /** The packed `RequestOrder` from the daemon, which is passed on to the helper. */
   order: Parcel | null = null;
   readonly #ports: GuardSide;
-  /** `Ask.atMs` of the last request. */
+  /** The `Ask.atMs` for which the last request was made, so that it is made only once. */
   #madeMs = -Infinity;
-  /** Until when the guard stays for an answer. */
+  /** Until when the guard waits for the helper's answer, and so must not exit. */
   #busyMs = -Infinity;
   #end: (() => void) | undefined;
 
@@ -79,7 +98,7 @@ export class Requests {
     return nowMs < this.#busyMs;
   }
 
-  /** Returns when to call it again. */
+  /** Makes the request if it is due or the daemon has exited. Returns when to call this again. */
   tend(ask: Ask | undefined, isDaemonGone: boolean): number {
     const nowMs = this.#ports.nowMs();
     if (ask !== undefined && this.order !== null && ask.atMs > this.#madeMs) {
@@ -105,7 +124,7 @@ export class Requests {
         if (!('stored' in message)) return;
         this.#ports.granted({askedMs, atMs: this.#ports.nowMs(), untilMs: untilMs[message.stored]});
       },
-      ended: () => undefined, // The short deadline stays.
+      ended: () => undefined, // If the helper dies, the short deadline still applies.
     });
     this.#end = () => helper.kill();
     helper.tell(order);

@@ -1,7 +1,13 @@
 /**
- * The helper process in which the guard watches for other nodes while they are off. It says until
- * when no node can take over by a lease. At a sign of life, or if it can not look, it says nothing.
- * A takeover needs the disks and etcd if there are both, so either is enough here.
+ * The lease watcher, a helper process that keeps services running without a daemon while all other
+ * nodes are off. It belongs to the guard, the process that suspends or stops the services when the
+ * node's lease expires.
+ *
+ * The watcher repeatedly tells the guard until when no other node can take over on an expired
+ * lease, and the guard postpones its deadlines to that time. If another node shows a sign of life,
+ * or if the watcher cannot read, it reports nothing, so the deadlines stay. If the cluster has both
+ * shared disks and a witness (etcd, `arbiter` in the code), a takeover needs both, so a result from
+ * either is enough here.
  */
 
 import type {ArbiterAnswer, ArbiterQuestion, ArbiterRow} from '../arbitration/arbiter.ts';
@@ -15,18 +21,22 @@ import {peekHeader} from '../heartbeat/decode-frame.ts';
 import {recordBytes} from '../heartbeat/layout.ts';
 import type {FromLeaseWatcher} from './messages.ts';
 
+/** What the daemon tells the lease watcher. A slot is one node's heartbeat area on a disk. */
 export interface WatchOrder {
   readonly node: NodeName;
   readonly config: Pick<ClusterConfig, 'name' | 'nodes' | 'timing' | 'disks' | 'arbiter'>;
-  /** The heartbeat that the daemon has last read from each slot, by `slotKey`. */
+  /** The heartbeat that the daemon last read from each slot, by `slotKey`. */
   readonly slots: ReadonlyMap<string, Uint8Array>;
-  /** The incarnations that have shut down cleanly. Their last write may come after that read. */
+  /**
+   * For each peer that has shut down cleanly, the incarnation (start number) of its daemon. That
+   * daemon's last write may arrive after our last read, and is no sign of life.
+   */
   readonly left: ReadonlyMap<NodeName, number>;
   /** Identifies the daemon's lease in etcd. */
   readonly entry: NodeEntry;
 }
 
-/** What `watchOf` reads of the engine. */
+/** The parts of the engine's state that `watchOf` reads. */
 interface Known extends Pick<WatchOrder, 'node' | 'config'> {
   readonly peers: ReadonlyMap<NodeName, {readonly left: boolean; readonly incarnation: number}>;
   readonly incarnation: number;
@@ -46,7 +56,7 @@ export function slotKey(disk: DiskId, node: NodeName): string {
   return `${disk} ${node}`;
 }
 
-/** The first record of a slot, which changes with every write. */
+/** Returns the first record of a slot, which changes with every write. */
 export function heartbeatIn(slot: Uint8Array): Uint8Array {
   return slot.subarray(0, recordBytes);
 }
@@ -55,7 +65,7 @@ export function isSameHeartbeat(one: Uint8Array, other: Uint8Array | undefined):
   return one.every((byte, at) => byte === other?.[at]);
 }
 
-/** Gets the slot of each other node, and then the result of that read. */
+/** Receives the slot of each other node, and then the result of that read. */
 export interface DiskListener {
   readonly onSlot: (peer: NodeName, slot: Uint8Array) => void;
   readonly onState: (state: {readonly issuedMs: number; readonly fault: string | null}) => void;
@@ -65,13 +75,14 @@ export interface WatcherPorts {
   readonly timers: Timers;
   /** Reads the disk once in each renewal interval. */
   readDisk(disk: DiskConfig, listener: DiskListener): void;
-  /** Null if this node can not ask etcd. */
+  /** Sends a request to etcd. Null if this node cannot use etcd. */
   readonly ask: ((question: ArbiterQuestion) => Work<ArbiterAnswer>) | null;
   say(message: FromLeaseWatcher): void;
 }
 
 type Keep = (keptMs: number) => void;
 
+/** Starts watching the disks and the witness, and reports each extension to the guard. */
 export function watchLeases(order: WatchOrder, ports: WatcherPorts): void {
   const keep: Keep = (keptMs) => {
     if (keptMs > ports.timers.nowMs()) ports.say({keptMs});
@@ -81,8 +92,9 @@ export function watchLeases(order: WatchOrder, ports: WatcherPorts): void {
 }
 
 /**
- * A node takes over only after it has been able to write to a majority of the disks for longer than
- * a lease. So a read that finds no new write is worth as much as a write of our own.
+ * Reports an extension after each read that finds the other nodes' slots unchanged. A node takes
+ * over only after it has been able to write to a majority of the disks for longer than a lease
+ * period. So a read that finds no new write is as good as a renewal of our own lease.
  */
 function watchDisks(
   {config: {disks}, slots, left}: WatchOrder,
@@ -112,8 +124,8 @@ function watchDisks(
 }
 
 /**
- * A node that gets a lease may claim at once, so reading is not enough. The daemon's lease is kept
- * alive instead, for as long as no other node has one.
+ * Renews the daemon's lease in etcd for as long as no other node holds a lease. Reading alone would
+ * not be enough here, because a node that gets a lease may take over at once if ours has expired.
  */
 function* watchArbiter(
   {node, config, entry}: WatchOrder,
@@ -139,12 +151,16 @@ function* watchArbiter(
   }
 }
 
-/** The lease that the daemon with this nonce holds. */
+/** Returns the id of the lease that the daemon with this nonce holds, or null. */
 function leaseOf(own: ArbiterRow | undefined, nonce: number): string | null {
   return own?.present?.nonce === nonce ? own.present.leaseId : null;
 }
 
-/** Our entry, if the lease has expired in a stall. Without a claim, nothing was taken over. */
+/**
+ * Returns our `member` entry if our lease has expired, for example during a stall, and may be
+ * acquired again. That is safe if no node has written a takeover claim (`mark`) against this node,
+ * because nothing was taken over then. Returns null otherwise.
+ */
 function lapsedMember(own: ArbiterRow | undefined): MemberEntry | null {
   if (own?.present !== null || own.mark !== null || own.member === null) return null;
   const {revision: _, ...member} = own.member;

@@ -1,15 +1,17 @@
 /**
- * What the daemon, the guard and its two helper processes tell each other. The times are those of
- * a monotonic clock that all processes of a machine share.
+ * Defines the messages between the daemon, the guard and the guard's helper processes. The guard
+ * suspends or stops services when the node's lease expires. Its stop helper runs normal stops, and
+ * its lease watcher accesses the shared disks and etcd. All times are on a monotonic clock that all
+ * processes of the machine share.
  */
 
 import type {ServiceName} from '../base/common/ids.ts';
 import type {FoundHold, Grant, GuardNews, GuardOrder, KillTargets} from './types.ts';
 
-/** An order for a helper process. The guard passes it on without reading it. */
+/** Packed instructions for a helper process. The guard passes them on without reading them. */
 export type Parcel = string | object;
 
-/** Neither function is called after `kill`. */
+/** Receives a helper's messages and its exit. Neither function is called after `Child.kill`. */
 export interface ChildListener<From> {
   hear(message: From): void;
   ended(): void;
@@ -22,41 +24,56 @@ export interface Child<To> {
 
 export type ToGuard =
   | {readonly order: GuardOrder}
-  /** A `WatchOrder`, sent when it has changed. Null if no lease watcher is wanted. */
+  /** A packed `WatchOrder`, sent when it has changed. Null if no lease watcher should run. */
   | {readonly watch: Parcel | null}
-  /** A `RequestOrder`, sent when it has changed. */
+  /**
+   * A packed `RequestOrder`, which tells how to request the long lease. Sent when it has changed.
+   */
   | {readonly request: Parcel}
-  /** `stop` is a `StopOrder`, sent when the configuration has changed. */
+  /**
+   * `grips` tells the guard how to kill each resource of the service. `stop` is a packed
+   * `StopOrder`, which is sent when the configuration has changed.
+   */
   | {readonly service: ServiceName; readonly grips: KillTargets; readonly stop?: Parcel};
 
-/** It keeps this form in every version, so that any daemon can replace a guard. */
+/**
+ * The guard's greeting, with its pending deadlines. It has the same form in every version, so that
+ * any daemon can replace any guard.
+ */
 export interface Hello {
   readonly version: string;
   readonly found: readonly FoundHold[];
-  /** Missing if the guard takes renewals only as messages. */
+  /** Absent if the guard has no shared memory, and so receives lease renewals only as messages. */
   readonly shared?: SharedPlace;
 }
 
-/** The descriptor of the shared memory in the guard's process, and the identity of its file. */
+/**
+ * The file descriptor of the shared memory in the guard's process, and the identity of that file.
+ */
 export interface SharedPlace {
   readonly fd: number;
   readonly file: string;
 }
 
-/** The first message is `hello`. */
+/** The messages from the guard to the daemon. The first one is always `hello`. */
 export type FromGuard = {readonly hello: Hello} | GuardUpdate;
 
 export type GuardUpdate =
   | {readonly news: GuardNews; readonly atMs: number}
   | {readonly keptMs: number}
   | {readonly grant: Grant}
-  /** The answer to an order. With a ticket it may be renewed without a message: renewals.ts. */
+  /**
+   * The answer to an order. If it has a ticket, the daemon may renew the order through shared
+   * memory instead of sending a message (renewals.ts).
+   */
   | {readonly alive: true; readonly ticket?: number};
 
 export type FromLeaseWatcher =
-  /** See `Guard.keep`. */
+  /** No other node can take over before this time. See `Guard.keep`. */
   | {readonly keptMs: number}
-  /** The request for the long lease is on a majority of the disks, or in etcd. */
+  /**
+   * The request for the long lease is stored on a majority of the disks, or in etcd (`arbiter`).
+   */
   | {readonly stored: 'disks' | 'arbiter'};
 
 export type ToStopHelper = {readonly stop: Parcel} | {readonly cancel: ServiceName};

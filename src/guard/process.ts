@@ -1,7 +1,11 @@
 /**
- * The guard's process. A daemon starts it, and any later daemon may connect to it. It ends when no
- * daemon is connected and no deadline is left. Whatever needs a disk or the network runs in a
- * helper process: stop-helper.ts, lease-watcher.ts and lease-request.ts.
+ * The main loop of the guard process, which suspends or stops services when the node's lease
+ * expires, even if the daemon hangs. The daemon sets and postpones the deadlines with orders, and
+ * guard.ts decides what to do at each deadline.
+ *
+ * A daemon starts the guard, and any later daemon may connect to it. The guard exits when no daemon
+ * is connected and no deadline is left. Work that may block on a disk or the network runs in a
+ * helper process: see stop-helper.ts, lease-watcher.ts and lease-request.ts.
  */
 
 import {checkMs, noteMs} from '../base/common/ending.ts';
@@ -26,14 +30,16 @@ import type {Grant, GuardNews, GuardOrder} from './types.ts';
 export interface ProcessPorts {
   readonly host: GuardHost;
   readonly version: string;
-  /** Without it each order comes as a message. */
+  /**
+   * The shared memory for lease renewals (renewals.ts). If it is null, every renewal is a message.
+   */
   readonly shared: {readonly memory: SharedMemory; readonly place: SharedPlace} | null;
   /** Runs `work`, and resets the machine if that takes longer than `ms`. */
   deadMan<Value>(ms: number, work: () => Value): Value;
   startStopHelper(listener: ChildListener<FromStopHelper>): Child<ToStopHelper>;
-  /** The same program stores a request. */
+  /** Starts the lease watcher. The same program also writes a request for the long lease. */
   startLeaseWatcher(listener: ChildListener<FromLeaseWatcher>): Child<Parcel>;
-  /** Tells the HTTP port, which outlives the daemon. */
+  /** Announces a lease extension to the HTTP server, which keeps running without the daemon. */
   publish?(grant: Grant): void;
   exit(): void;
 }
@@ -44,13 +50,13 @@ export interface Connection {
   close(): void;
 }
 
-/** How long the guard stays for its first daemon, for a note, and for a reset, ms. */
+/** How long the guard delays its exit for its first daemon, for a file write or for a reset, ms. */
 const stayMsMax = 10_000;
-/** The pause before a helper process is started again, so that a broken one uses little CPU. */
+/** The pause before a helper process is restarted, so that a broken one uses little CPU. */
 const pauseMs = 500;
 
 export class GuardProcess {
-  /** Lets the guard do what is due. */
+  /** Schedules a tick, in which the guard performs the actions that are due. */
   readonly wake: () => void;
   readonly #ports: ProcessPorts;
   readonly #guard: Guard;
@@ -61,7 +67,10 @@ export class GuardProcess {
   readonly #connected: () => void;
   #daemon: Connection | null = null;
   #endWatch: (() => void) | undefined;
-  /** What this process has saved since its last order. Null until it has had an order. */
+  /**
+   * The deadlines that this process has saved since its last order, as text. Null until it has
+   * received an order.
+   */
   #savedText: string | null = null;
 
   constructor(ports: ProcessPorts) {
@@ -97,6 +106,7 @@ export class GuardProcess {
     this.#connected = this.#stay();
   }
 
+  /** Greets a daemon that has connected, and disconnects the previous one. */
   accept(daemon: Connection): void {
     const {version, shared} = this.#ports;
     const former = this.#daemon;
@@ -109,6 +119,7 @@ export class GuardProcess {
     });
   }
 
+  /** Handles a message from the daemon. */
   hear(message: ToGuard): void {
     const guard = this.#guard;
     if ('order' in message) {
@@ -142,19 +153,24 @@ export class GuardProcess {
     this.wake();
   }
 
+  /** Applies a lease renewal from the shared memory, if there is a new one. */
   #renew(nowMs = this.#ports.host.nowMs()): void {
     const renewal = this.#renewals?.read(nowMs) ?? null;
     if (renewal !== null) this.#guard.renew(renewal);
   }
 
-  /** Takes the last renewal of the former order. Returns the ticket for this one. */
+  /**
+   * Applies the last renewal of the previous order, and then switches to `order`. Returns the
+   * ticket with which the daemon may renew the new order.
+   */
   #follow(order: GuardOrder | null): number | undefined {
     this.#renew();
     return this.#renewals?.follow(order, this.#ports.host.nowMs());
   }
 
   #tick(): number {
-    // The clock comes first: after a stall between the two, the renewal would be an old one.
+    // Read the clock before the renewal. In the other order, a stall between the two reads would
+    // compare an old renewal with a later time.
     const nowMs = this.#ports.host.nowMs();
     this.#renew(nowMs);
     const dueMs = this.#guard.tick(nowMs);
@@ -168,8 +184,8 @@ export class GuardProcess {
   }
 
   /**
-   * Saves the deadlines while no daemon is there to do so. A guard that has had no order knows less
-   * than the file, and leaves it alone.
+   * Saves the deadlines while no daemon is connected to do so. A guard that has not received an
+   * order yet knows less than the file, and so does not overwrite it.
    */
   #save(): void {
     if (this.#daemon !== null || this.#savedText === null) return;
@@ -180,12 +196,16 @@ export class GuardProcess {
     this.#ports.host.save(saved, this.#stay());
   }
 
-  /** A call into a kernel that hangs must not put off the reset that is due after a deadline. */
+  /**
+   * Runs `call` under a kernel timer that resets the node. A system call that hangs must not delay
+   * the reset that is due after a deadline.
+   */
   #inTime<Value>(call: () => Value): Value {
     const leftMs = Math.max(0, this.#guard.resettableMs - this.#ports.host.nowMs());
     return this.#ports.deadMan(leftMs + checkMs + noteMs, call);
   }
 
+  /** Reports an action to the daemon, and also writes a note if the daemon is absent. */
   #tell(news: GuardNews): void {
     const {host} = this.#ports;
     host.observe?.(news);
@@ -201,7 +221,10 @@ export class GuardProcess {
     });
   }
 
-  /** Keeps the process until the result is called, but not for ever. */
+  /**
+   * Keeps the process from exiting until the returned function is called, or `stayMsMax` has
+   * passed.
+   */
   #stay(): () => void {
     const done = (): void => {
       if (this.#reasonsToStay.delete(done)) this.wake();
@@ -212,8 +235,9 @@ export class GuardProcess {
   }
 
   /**
-   * Replaces the lease watcher by one with this order, or by none. It runs whenever this node is
-   * alone: a busy machine might not start it in time later.
+   * Replaces the lease watcher with one that has these instructions, or stops it if `order` is
+   * null. The watcher runs whenever all other nodes are off, even while the daemon works, because a
+   * busy machine might not start it in time later.
    */
   #watch(order: Parcel | null): void {
     const {host} = this.#ports;
@@ -235,7 +259,10 @@ export class GuardProcess {
   }
 }
 
-/** The guard's ordinary stops. The stop helper exists only while there is something to stop. */
+/**
+ * Runs the guard's normal stops in the stop helper, which exists only while there is something to
+ * stop.
+ */
 class Stops {
   readonly #ports: ProcessPorts;
   readonly #guard: Guard;
@@ -255,11 +282,15 @@ class Stops {
     return this.#running.size > 0;
   }
 
+  /** Stores the instructions that the helper needs in order to stop the service. */
   describe(service: ServiceName, order: Parcel): void {
     this.#orders.set(service, order);
   }
 
-  /** See `HoldPorts.stop`. A daemon that returns while the helper loads keeps its services. */
+  /**
+   * Implements `HoldPorts.stop`. No stop is queued while the helper is loading, so a daemon that
+   * returns in that time keeps its services.
+   */
   stop(service: ServiceName): boolean {
     const stop = this.#orders.get(service);
     if (stop === undefined || this.#state === 'failed') return false;
@@ -278,7 +309,7 @@ class Stops {
     if (this.#running.has(service)) this.#helper?.tell({cancel: service});
   }
 
-  /** Call it after each tick of the guard. Ends a helper that has nothing to do. */
+  /** Terminates the helper if it has nothing to do. Call this after each tick of the guard. */
   rest(): void {
     if (this.#state !== 'ready' || this.isBusy) return;
     this.#helper?.kill();
@@ -298,7 +329,10 @@ class Stops {
     this.#guard.stopEnded(service, isClean);
   }
 
-  /** The deadlines hold without the helper. */
+  /**
+   * Handles the death of the helper. Its stops count as failed, and the guard still enforces the
+   * deadlines.
+   */
   #fail(): void {
     this.#helper = null;
     this.#state = 'failed';

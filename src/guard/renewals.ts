@@ -1,23 +1,26 @@
 /**
- * An order that only moves deadlines later wakes nobody. The daemon writes its times into memory
- * that it shares with the guard, and the guard reads them before it does anything.
+ * Passes lease renewals from the daemon to the guard, the process that enforces the lease, without
+ * waking the guard. The daemon normally sends its deadlines in a message called an order, in which
+ * each `Term` holds the times for some services. If a new order only moves these times later, the
+ * daemon instead writes them to shared memory, which the guard reads before it does anything.
  *
- * A renewal quotes the ticket of the guard's answer to the last order. So it is never ahead of a
- * message, and it is void after the next order and for the next daemon.
+ * The guard answers each order with a ticket number, and a renewal must quote that ticket. So a
+ * renewal can never overtake a message, and it becomes invalid with the next order or the next
+ * daemon.
  */
 
 import {askTimes, type GuardOrder} from './types.ts';
 
-/** Neither function throws or waits. They return false if they have failed. */
+/** Neither function throws or blocks. Both return false if they fail. */
 export interface SharedMemory {
   read(at: number, into: Float64Array): boolean;
   write(at: number, numbers: Float64Array): boolean;
 }
 
 /**
- * The memory holds the time of the guard's last look, and two slots that are written in turn: one
- * is whole while the other is being written. A slot is a checksum, the ticket, the count of the
- * renewal, `atMs`, the times of `ask`, and the two times of each term.
+ * The memory holds the time of the guard's last read, followed by two slots. The slots are written
+ * alternately, so that one is intact while the other is being written. A slot holds a checksum, the
+ * ticket, the renewal's serial number, `atMs`, the times of `ask`, and the two times of each term.
  */
 const slotSize = 255;
 const askAt = 4;
@@ -25,13 +28,13 @@ const headSize = askAt + askTimes.length;
 export const sharedSize = 1 + 2 * slotSize;
 const slotAt = (count: number): number => 1 + (count % 2) * slotSize;
 
-/** The guard looks at least so often, ms. That is its sign of life. */
-const lookEveryMs = 900;
+/** The guard reads the memory at least this often, ms. Each read also shows that it is alive. */
+const readIntervalMs = 900;
 const overdueMs = 1_000;
-/** The same time differs by less than this when it is computed in two ways, ms. */
+/** The largest rounding error between two computations of the same time, ms. */
 const roundingMs = 1e-4;
 
-/** The daemon's side. Its orders have the times of the guard's clock. */
+/** Writes renewals in the daemon. The times in its orders must be on the guard's clock. */
 export class RenewalWriter {
   readonly #memory: SharedMemory;
   #last: {readonly order: GuardOrder; readonly shape: string} | null = null;
@@ -43,12 +46,18 @@ export class RenewalWriter {
     this.#memory = memory;
   }
 
-  /** With a ticket once the guard has answered all orders. Without one a message is next. */
+  /**
+   * Permits renewals with this ticket. Call it once the guard has answered all orders. Without a
+   * ticket, the next order must be sent as a message.
+   */
   allow(ticket: number | undefined): void {
     this.#ticket = ticket;
   }
 
-  /** For how long the guard has not looked although it should. A stall of both does not count. */
+  /**
+   * Returns how long ago the guard last read the memory, but at most `overdueMs`. Returns 0 if the
+   * daemon is late itself, because a stall of both processes is no fault of the guard.
+   */
   silentMs(nowMs: number): number {
     const last = this.#last?.order;
     if (this.#ticket === undefined || last === undefined) return 0;
@@ -56,7 +65,7 @@ export class RenewalWriter {
     return Math.min(overdueMs, Math.max(0, nowMs - this.#lookMs[0]!));
   }
 
-  /** Returns false if the order must be sent as a message. */
+  /** Writes the order as a renewal. Returns false if it must be sent as a message instead. */
   write(order: GuardOrder, nowMs: number): boolean {
     const shape = shapeOf(order);
     const last = this.#last;
@@ -69,41 +78,42 @@ export class RenewalWriter {
       1,
     );
     order.terms.forEach(({stopMs, endMs}, at) => slot.set([stopMs, endMs], headSize + 2 * at));
-    slot[0] = sumOf(slot);
+    slot[0] = checksumOfSlot(slot);
     if (!this.#memory.write(slotAt(this.#count), slot)) return false;
     this.#last = {order, shape};
     return true;
   }
 
-  /** Call it before an order is sent as a message. */
+  /** Invalidates the ticket. Call this before an order is sent as a message. */
   sent(order: GuardOrder): void {
     this.#last = {order, shape: shapeOf(order)};
     this.#ticket = undefined;
   }
 
+  /** Returns true if the guard has read the memory recently. */
   #isRead(nowMs: number): boolean {
     const isFresh = (): boolean => Math.abs(nowMs - this.#lookMs[0]!) < overdueMs;
     return isFresh() || (this.#memory.read(0, this.#lookMs) && isFresh());
   }
 }
 
-/** The newest times of an order. */
+/** The last order with its most recent times. */
 export interface Renewal {
   /**
-   * It keeps its `atMs`. The daemon writes a renewal only before the former times have come, so no
-   * lease has lapsed since then.
+   * The renewed order, which keeps its original `atMs`. The daemon writes a renewal only before the
+   * previous times have been reached, so no lease has expired since then.
    */
   readonly order: GuardOrder;
-  /** When the engine decided the renewal. */
+  /** When the daemon issued the renewal. */
   readonly atMs: number;
-  /** The least by which a time has moved. */
+  /** The smallest amount by which any time of the order has moved. */
   readonly movedMs: number;
 }
 
-/** The guard's side. */
+/** Reads renewals in the guard. */
 export class RenewalReader {
   readonly #memory: SharedMemory;
-  /** The last order with its renewals. Null if it can not be renewed. */
+  /** The last order with its renewals applied. Null if it cannot be renewed. */
   #order: GuardOrder | null = null;
   #ticket = 0;
   #count = 0;
@@ -112,12 +122,15 @@ export class RenewalReader {
     this.#memory = memory;
   }
 
-  /** When to read again at the latest. */
+  /** Returns the latest time for the next read. */
   dueMs(nowMs: number): number {
-    return this.#order === null ? Infinity : nowMs + lookEveryMs;
+    return this.#order === null ? Infinity : nowMs + readIntervalMs;
   }
 
-  /** Takes each order, and null when a daemon comes or goes. Returns the ticket for renewals. */
+  /**
+   * Switches to a new order, and returns the ticket for its renewals if it can be renewed. Call
+   * this with each order, and with null when a daemon connects or disconnects.
+   */
   follow(order: GuardOrder | null, nowMs: number): number | undefined {
     this.#ticket += 1;
     this.#count = 0;
@@ -126,17 +139,18 @@ export class RenewalReader {
     return this.#order === null ? undefined : this.#ticket;
   }
 
-  /** Returns null if there is nothing new. */
+  /** Returns the latest renewal, or null if there is no new one. */
   read(nowMs: number): Renewal | null {
     const before = this.#order;
     if (before === null) return null;
     let newest: Float64Array | null = null;
     for (const at of [slotAt(0), slotAt(1)]) {
       const slot = new Float64Array(headSize + 2 * before.terms.length);
-      // Without a sign of life the daemon sends messages.
+      // After a failed read, the guard does not record its read time, so the daemon falls back to
+      // messages.
       if (!this.#memory.read(at, slot)) return null;
       if (slot[1] !== this.#ticket || slot[2]! <= (newest?.[2] ?? this.#count)) continue;
-      if (slot[0] === sumOf(slot)) newest = slot;
+      if (slot[0] === checksumOfSlot(slot)) newest = slot;
     }
     this.#memory.write(0, Float64Array.of(nowMs));
     if (newest === null) return null;
@@ -157,20 +171,23 @@ function withTimes(order: GuardOrder, slot: Float64Array): GuardOrder {
   return {...order, terms, ask};
 }
 
-/** A stop, a suspension and a node that is alone are rare, and their orders stay messages. */
+/**
+ * Returns true if the order may be renewed through the memory. Orders about a stop, a suspension or
+ * a node whose peers are all off are rare, so they are always sent as messages.
+ */
 function isRenewable({terms, released, resumed, isAlone}: GuardOrder): boolean {
   if (released !== 'others' || resumed !== undefined || isAlone === true) return false;
   const isPlain = terms.every((one) => !one.isStopping && !(one.isSuspended ?? one.isTaken));
   return isPlain && headSize + 2 * terms.length <= slotSize;
 }
 
-/** All of an order but its times. */
+/** Returns the order without its times, as text that can be compared. */
 function shapeOf(order: GuardOrder): string {
   const terms = order.terms.map((term) => ({...term, stopMs: 0, endMs: 0}));
   return JSON.stringify({...order, atMs: 0, terms, ask: order.ask?.sinceMs});
 }
 
-/** True if no time moves earlier, and none of the former ones has come. */
+/** Returns true if no time moves earlier, and none of the previous times has been reached. */
 function isLater(order: GuardOrder, before: GuardOrder, nowMs: number): boolean {
   const isAhead = before.terms.every(({stopMs, endMs}) => nowMs < Math.min(stopMs, endMs));
   return isAhead && leastMoveMs(order, before) > -roundingMs;
@@ -183,8 +200,8 @@ function leastMoveMs({terms}: GuardOrder, before: GuardOrder): number {
   }, Infinity);
 }
 
-/** Of all but the first number. */
-function sumOf(slot: Float64Array): number {
+/** Returns the checksum of a slot, which covers all numbers except the first. */
+function checksumOfSlot(slot: Float64Array): number {
   const words = new Int32Array(slot.buffer, Float64Array.BYTES_PER_ELEMENT);
   return words.reduce((sum, word) => Math.imul(sum ^ (sum >>> 15) ^ word, 0x2c1b3c6d), 1);
 }

@@ -1,4 +1,8 @@
-/** The helper process in which the guard runs ordinary stops, with the runner of the daemon. */
+/**
+ * The helper process in which the guard runs the normal stop of a service, when the node's lease is
+ * about to expire and the daemon is not stopping the service itself. It uses the same runner as the
+ * daemon.
+ */
 
 import type {ServiceName} from '../base/common/ids.ts';
 import type {ServiceConfig} from '../config/types.ts';
@@ -18,18 +22,22 @@ export interface StopHelperPorts {
   ): Pick<PlanRunner, 'run' | 'abort'>;
   unpack(parcel: Parcel): StopOrder;
   /**
-   * Ends the starts and tasks that an absent daemon has left running. A start that went on after
-   * the stop would bring its resource up again. `done` gets true if none is left, false also if
-   * unknown.
+   * Terminates the starts and tasks that an absent daemon has left running, because a start that
+   * continued after the stop would bring its resource up again. `done` receives true if none is
+   * left, and false if one is left or that is unknown.
    */
   endStarts(service: ServiceConfig, done: (isSure: boolean) => void): void;
   say(message: FromStopHelper): void;
 }
 
-/** Says that it is ready, and returns the function that takes the messages of the guard. */
+/**
+ * Reports to the guard that the helper is ready, and returns the handler for the guard's messages.
+ */
 export function serveStops(ports: StopHelperPorts): (message: ToStopHelper) => void {
   const plans = new Map<ServiceName, PlanId>();
-  /** The services of which a start may still run. Their stop confirms nothing. */
+  /**
+   * The services for which a start may still be running. Their stop is not reported as successful.
+   */
   const doubtful = new Set<ServiceName>();
   const runner = ports.createRunner({
     onProgress: ({service, rid, phase}) => {

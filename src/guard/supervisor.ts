@@ -1,7 +1,12 @@
 /**
- * The daemon's side of the guard. It keeps a guard process, and passes the engine's orders to it.
- * It adopts the guard of the previous daemon, and replaces one that has ended, hangs, or is of
- * another version. If the guard misses a deadline all the same, a stand-in takes the last steps.
+ * Manages the guard from inside the daemon. The guard is a separate process that suspends or stops
+ * each service at a deadline, so that none outlives the node's lease.
+ *
+ * The supervisor keeps a guard running, and passes it the engine's orders, which set the deadlines,
+ * and the kill targets, which describe how to stop each resource. It adopts the guard of the
+ * previous daemon, and replaces a guard that has exited, hangs, or has a different version. In case
+ * the guard still misses a deadline, the daemon runs a backup guard (`#standIn`) that acts slightly
+ * later.
  */
 
 import {backupMs} from '../base/common/ending.ts';
@@ -23,51 +28,61 @@ import type {FoundHold, GuardNews, GuardOrder, GuardReport, KillTargets} from '.
 /** The daemon's end of the connection to one guard process. */
 export interface Line {
   readonly pid: number;
-  /** Null if the guard has not greeted in time. */
+  /** The guard's greeting, or null if it did not arrive in time. */
   readonly hello: Hello | null;
-  /** Null if the guard shares none, or if it can not be reached. */
+  /**
+   * The shared memory for lease renewals. Null if the guard has none, or if it cannot be opened.
+   */
   readonly memory: SharedMemory | null;
   send(message: ToGuard): void;
   kill(): void;
-  /** The guard ends if it holds no deadline. */
+  /** Closes the connection. The guard then exits if it holds no deadline. */
   close(): unknown;
 }
 
 export type LineListener = Pick<Supervisor, 'hear' | 'closed'>;
 
 export interface SupervisorPorts extends Pick<KillTargetsPorts, 'ask'> {
-  /** With the engine's clock. */
+  /** The machine's interface for the backup guard. It uses the engine's clock. */
   readonly host: GuardHost;
-  /** The guard's clock less the engine's. */
+  /** The guard's clock minus the engine's clock. */
   readonly offsetMs: number;
   readonly version: string;
   service(name: ServiceName): StopOrder | undefined;
   pack(order: StopOrder): Parcel;
-  /** The order for the lease watcher. It is the same value for as long as nothing has changed. */
+  /**
+   * Returns the instructions for the lease watcher, the guard's helper that runs while all other
+   * nodes are off. The result is the same value for as long as nothing has changed.
+   */
   watch(): Parcel;
-  /** The order for a request, and how it is packed. */
+  /**
+   * Returns what the guard needs in order to request the long lease. `packRequest` serializes it.
+   */
   request(): RequestOrder;
   packRequest(order: RequestOrder): Parcel;
-  /** Loads what the stand-in needs, because a disk may hang by the time of a deadline. */
+  /** Preloads what the backup guard needs, because the disk may hang by the time of a deadline. */
   prepare(): void;
   /** Starts a guard process. It never throws. */
   start(done: (line: Result<Line, string>) => void): void;
-  /** Why this daemon could not reset its machine, or null. */
+  /** Returns why this daemon could not reset its machine, or null if it could. */
   resetFault(): string | null;
   dropNotes(): void;
-  /** What earlier processes have saved since the boot. Null if there is no such file. */
+  /**
+   * Returns the deadlines that earlier processes have saved since the boot, or null if there is no
+   * such file.
+   */
   saved(): SavedDeadlines | null;
   report(report: GuardReport): void;
 }
 
 /**
- * A guard hangs if it has not answered for this many polls in a row. Polls are counted, not time,
- * because a stall of the whole machine is not the guard's fault. The time for which it has left the
- * renewals unread is taken off.
+ * A guard counts as hung if it has not answered for `silentPollsMax` polls in a row. Polls are
+ * counted instead of time, because a stall of the whole machine is not the guard's fault. If the
+ * guard has already left renewals unread for a while, it gets correspondingly fewer polls.
  */
 const pollMs = 500;
 const silentPollsMax = 4;
-/** The pause before the next try to start a guard, ms. */
+/** The pause before the next attempt to start a guard, ms. */
 const retryMs = 2_000;
 
 export class Supervisor {
@@ -75,28 +90,32 @@ export class Supervisor {
   readonly #book: KillTargetBook;
   readonly #standIn: Guard;
   readonly #wakeStandIn: () => void;
-  /** The configuration of each service that the guard has for its stop helper. */
+  /** The configuration of each service, as it was last sent to the guard for its normal stop. */
   readonly #described = new Map<ServiceName, ServiceConfig>();
   /**
-   * The recovered deadlines of the services whose kill targets are not measured yet. The guard has
-   * a provisional deadline for these, which must not reach the next daemon.
+   * The saved deadlines that no guard held when this daemon started, for the services whose kill
+   * targets are not known yet. The guard gets a later, provisional deadline for these services, and
+   * that one must not be saved for the next daemon.
    */
   readonly #recoveredMs = new Map<ServiceName, number>();
   #line: Line | null = null;
   #renewals: RenewalWriter | null = null;
-  /** Guards that stay until their successor has answered its first order. */
+  /** Earlier guards, which keep running until their successor has answered its first order. */
   #former: Line[] = [];
-  /** The orders that `#line` has not answered yet. */
+  /** How many orders the current guard has not answered yet. */
   #unanswered = 0;
-  /** What the guard has for its lease watcher. Undefined if that is not known. */
+  /** The instructions that the guard has for its lease watcher. Undefined if that is not known. */
   #watch: Parcel | null | undefined;
-  /** What the guard has for a request. */
+  /** The instructions that the guard has for requesting the long lease. */
   #request: RequestOrder | undefined;
   #isWanted = false;
-  /** Until the first order the stand-in knows less than the saved deadlines. */
+  /**
+   * False until the first order. Until then the backup guard knows less than the saved deadlines,
+   * and must not overwrite them.
+   */
   #hasOrder = false;
   #fault = '';
-  /** Cancels the next poll, or the next try to start a guard. */
+  /** Cancels the next poll, or the next attempt to start a guard. */
   #cancelWait: (() => void) | undefined;
   #cancelMeasuring: (() => void) | undefined;
 
@@ -120,8 +139,9 @@ export class Supervisor {
   }
 
   /**
-   * Adopts or starts the guard. `lines` lead to the guards that earlier daemons have left: normally
-   * one, or none. The first report is made before `done`.
+   * Adopts an existing guard or starts a new one. `lines` are the connections to the guards that
+   * earlier daemons have left, normally one or none. The first report is made before `done` is
+   * called.
    */
   open(config: ClusterConfig, lines: readonly Line[], done?: () => void): void {
     if (lines.length > 0 || needsGuard(config)) this.#recover(lines);
@@ -139,13 +159,19 @@ export class Supervisor {
     done?.();
   }
 
-  /** A guard that was needed once stays until the daemon ends. */
+  /**
+   * Starts a guard if the configuration needs one and none is running. A guard that was needed once
+   * keeps running until the daemon exits.
+   */
   apply(config: ClusterConfig, done?: () => void): void {
     if (this.#isWanted || !needsGuard(config)) return done?.();
     this.#want();
     this.#start([], done);
   }
 
+  /**
+   * Passes an order of the engine to the guard and to the backup guard, and saves the deadlines.
+   */
   order(order: GuardOrder): void {
     for (const name of this.#book.follow(order)) this.#described.delete(name);
     if (order.ask !== undefined) this.#describeRequest();
@@ -164,7 +190,7 @@ export class Supervisor {
     this.#book.step(progress);
   }
 
-  /** Returns what the `close` of each line returns. */
+  /** Disconnects from all guards, and returns the result of each connection's `close`. */
   close(): readonly unknown[] {
     this.#isWanted = false;
     this.#cancelWait?.();
@@ -172,11 +198,13 @@ export class Supervisor {
     return this.#lines.map((line) => line.close());
   }
 
+  /** Handles a message from a guard. */
   hear(line: Line, message: GuardUpdate): void {
     if ('news' in message) {
       const {news, atMs} = message;
       const ageMs = this.#ports.host.nowMs() + this.#ports.offsetMs - atMs;
-      // A daemon that has hung gets the news from the guard itself.
+      // The guard also writes a note if the daemon seems to hang. That note is no longer needed,
+      // because this daemon has now received the report.
       this.#ports.dropNotes();
       this.#renewals?.allow(undefined);
       this.#standIn.settle(news, this.#ports.host.nowMs() - backupMs);
@@ -206,7 +234,7 @@ export class Supervisor {
     return this.#line === null ? this.#former : [this.#line, ...this.#former];
   }
 
-  /** Reports the saved deadlines that none of the guards behind `lines` holds. */
+  /** Reports to the engine the saved deadlines that none of the existing guards holds. */
   #recover(lines: readonly Line[]): void {
     const ports = this.#ports;
     const saved = ports.saved();
@@ -222,8 +250,9 @@ export class Supervisor {
   }
 
   /**
-   * The daemon saves the deadlines itself, because the guard reads a renewal late, and because an
-   * earlier deadline must be saved before the heartbeat that announces the short lease.
+   * Saves the deadlines. The daemon does this instead of the guard for two reasons: the guard reads
+   * renewals with a delay, and a deadline that moves earlier must be saved before the heartbeat
+   * that announces the short lease.
    */
   #save(): void {
     if (!this.#hasOrder) return;
@@ -242,13 +271,15 @@ export class Supervisor {
     this.#line?.send({request: this.#ports.packRequest(order)});
   }
 
+  /** Sends an order as a renewal in shared memory if possible, and otherwise as a message. */
   #pass(order: GuardOrder): void {
     const nowMs = this.#ports.host.nowMs() + this.#ports.offsetMs;
     if (this.#renewals?.write(order, nowMs) === true) return;
     const silentMs = this.#renewals?.silentMs(nowMs) ?? 0;
     this.#renewals?.sent(order);
     if (this.#line !== null) this.#unanswered += 1;
-    // A former guard of another version may not understand this, but must not act on old times.
+    // Earlier guards get the order too. One of a different version may not understand it, but
+    // without it the guard would act on outdated deadlines.
     for (const line of this.#lines) line.send({order});
     if (this.#unanswered === 1) this.#awaitAnswer(silentPollsMax - Math.floor(silentMs / pollMs));
     this.#measureLater();
@@ -259,7 +290,10 @@ export class Supervisor {
     this.#ports.prepare();
   }
 
-  /** The timer runs only while a kill target may change by itself. */
+  /**
+   * Schedules a refresh of the kill targets. The timer repeats only while a target may change by
+   * itself.
+   */
   #measureLater(): void {
     if (!this.#isWanted) return;
     this.#cancelMeasuring ??= this.#ports.host.later(againMs, () => {
@@ -269,6 +303,7 @@ export class Supervisor {
     });
   }
 
+  /** Replaces the guard if it does not answer within `pollsLeft` polls. */
   #awaitAnswer(pollsLeft: number): void {
     this.#cancelWait?.();
     if (this.#unanswered === 0 || !this.#isWanted) return;
@@ -276,7 +311,10 @@ export class Supervisor {
     this.#cancelWait = this.#ports.host.later(pollMs, () => this.#awaitAnswer(pollsLeft - 1));
   }
 
-  /** The old one is killed first: if it woke later, it would act on deadlines that have moved. */
+  /**
+   * Replaces the guard. The old one is killed first, because if it woke up later, it would act on
+   * outdated deadlines.
+   */
   #replace(): void {
     const old = this.#line;
     this.#line = this.#renewals = null;
@@ -318,6 +356,10 @@ export class Supervisor {
     ports.report({kind: 'holding', pid: line.pid, resetFault: ports.resetFault(), found});
   }
 
+  /**
+   * Sends a service's kill targets to both guards. The real guard also gets a changed
+   * configuration.
+   */
   #describe(service: ServiceName, targets: KillTargets, isMeasured: boolean): void {
     const known = this.#ports.service(service);
     const isNews = known !== undefined && this.#described.get(service) !== known.config;
@@ -331,6 +373,7 @@ export class Supervisor {
   }
 }
 
+/** Converts the times of an order to another clock by adding `ms`. */
 function shifted(order: GuardOrder, ms: number): GuardOrder {
   const terms = order.terms.map((one) => ({
     ...one,

@@ -1,14 +1,21 @@
-/** What the guard has done to suspend one service, so that it can check that, and undo it. */
+/**
+ * Suspends one service when the node's lease expires, and checks that it stays suspended. The guard
+ * process does this by pausing the service's processes with the cgroup freezer and removing its IP
+ * addresses. Each resource has a kill target, which lists its processes and addresses.
+ */
 
 import type {KillTarget} from '../base/common/kill-target.ts';
 
 type Check = () => string | null;
 
-/** None of these functions may throw or wait. A check says what is left to do, or null. */
+/**
+ * The operations on one resource. None of them may throw or block. A returned check describes what
+ * is still running, or returns null when the operation is complete.
+ */
 export interface ResourcePorts {
-  /** True if its main processes are still in its cgroups. */
+  /** Returns true if the resource's main processes are still in its cgroups. */
   holds(killTarget: KillTarget): boolean;
-  /** Applies a kill target. Frozen processes end without running again. */
+  /** Kills the processes and removes the addresses. Paused processes die without running again. */
   kill(killTarget: KillTarget): Check;
   freeze(killTarget: KillTarget): Check;
   thaw(killTarget: KillTarget): void;
@@ -16,7 +23,8 @@ export interface ResourcePorts {
 
 export class Suspension {
   /**
-   * The kill targets as they were then. A later answer of a driver may be about other processes.
+   * The kill targets at the time of the suspension. They are copied, because later targets from the
+   * drivers may describe other processes.
    */
   readonly killTargets: ReadonlyMap<string, KillTarget>;
   /** True once all resources were seen to be suspended. */
@@ -24,7 +32,10 @@ export class Suspension {
   readonly #ports: ResourcePorts;
   readonly #checks: Check[] = [];
 
-  /** Suspends what can be suspended. The addresses go at the first call of `isWhole`. */
+  /**
+   * Suspends each resource that can be suspended. The addresses are removed later, by the first
+   * call of `isWhole`.
+   */
   constructor(ports: ResourcePorts, killTargets: ReadonlyMap<string, KillTarget>) {
     this.#ports = ports;
     this.killTargets = new Map(killTargets);
@@ -37,7 +48,7 @@ export class Suspension {
     }
   }
 
-  /** True if nothing of the service runs at this moment. */
+  /** Returns true if no part of the service runs at this moment. */
   isWhole(): boolean {
     return this.#checks.map((check) => check()).every((left) => left === null);
   }
@@ -49,8 +60,8 @@ export class Suspension {
 }
 
 /**
- * Returns a check that removes the addresses when it is first called. They go after the last kill
- * or freeze, because a network driver that hangs can block that.
+ * Returns a check that removes the addresses when it is first called. The removal is deferred until
+ * all processes have been killed or paused, because it can block on a network driver that hangs.
  */
 export function removalOf(ports: ResourcePorts, {addresses = []}: KillTarget): Check {
   let check: Check | undefined;

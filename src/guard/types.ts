@@ -1,4 +1,11 @@
-/** What the engine and the guard tell each other. All times are on a monotonic clock. */
+/**
+ * Defines what the daemon's engine and the guard tell each other. The guard is a separate process
+ * that suspends or stops each service at a deadline, so that none outlives the node's lease. To
+ * suspend a service is to pause its processes and remove its IP addresses.
+ *
+ * With `lease = short`, a healthy node has a short lease, and must request the long lease when it
+ * is in trouble. All times are on a monotonic clock.
+ */
 
 import type {KillTarget} from '../base/common/kill-target.ts';
 import type {ServiceName} from '../base/common/ids.ts';
@@ -6,66 +13,81 @@ import type {ServiceName} from '../base/common/ids.ts';
 /** The deadline of one or more services. */
 export interface Term {
   readonly services: readonly ServiceName[];
-  /** `addresses` is for class `address`: nothing else is ended, and the node is never reset. */
+  /**
+   * What the guard acts on. `addresses` is used for class `address`: the guard then only removes
+   * the IP addresses, and never resets the node.
+   */
   readonly scope: 'service' | 'addresses';
-  /** The guard runs the ordinary stop at this time, unless the daemon is doing that. */
+  /** The guard runs the normal stop at this time, unless the daemon is already doing that. */
   readonly stopMs: number;
-  /** The deadline. */
+  /** The deadline, at which the guard suspends or kills the services. */
   readonly endMs: number;
-  /** True while the daemon stops the services. */
+  /** True while the daemon is stopping the services. */
   readonly isStopping: boolean;
-  /** Set if they may be suspended instead of stopped: for how long. */
+  /**
+   * Set if the services may be suspended instead of stopped. The value is the longest suspension.
+   */
   readonly suspendMs?: number;
-  /** Set if they are suspended already, perhaps by an earlier guard. */
+  /** Set if the services are already suspended, perhaps by an earlier guard. */
   readonly isSuspended?: true;
-  /** Set if another node has taken them over. After the deadline they get no further time. */
+  /**
+   * Set if another node has taken the services over. They are then killed at the deadline, without
+   * a suspension.
+   */
   readonly isTaken?: true;
 }
 
-/** How the guard asks for the long lease, if the daemon fails to. */
+/** Tells the guard when to request the long lease if the daemon fails to, and what that gains. */
 export interface Ask {
-  /** When the lease became short. No earlier request counts. */
+  /** When the lease became short. A request from before that time does not count. */
   readonly sinceMs: number;
-  /** When the guard asks. */
+  /** When the guard makes the request. */
   readonly atMs: number;
-  /** The deadline of the services after a request on the disks, and after one in etcd. */
+  /**
+   * The new deadline after a successful request on the disks, and after one in etcd (`arbiter`).
+   */
   readonly diskMs: number;
   readonly arbiterMs: number;
-  /** That of class `address` after a request on the disks. */
+  /** The new deadline for services of class `address` after a successful request on the disks. */
   readonly addressesMs: number;
 }
 
 /** The times of an `Ask` that move with each renewal. */
 export const askTimes = ['atMs', 'diskMs', 'arbiterMs', 'addressesMs'] as const;
 
-/** A request of the guard has succeeded. */
+/** The result of a successful request for the long lease, with the new deadlines in `untilMs`. */
 export interface Grant {
-  /** When it began, and when it had ended. */
+  /** When the request began (`askedMs`), and when it completed (`atMs`). */
   readonly askedMs: number;
   readonly atMs: number;
   readonly untilMs: Readonly<Record<Term['scope'], number>>;
 }
 
+/** A message in which the engine sets, postpones or releases the guard's deadlines. */
 export interface GuardOrder {
-  /** When the engine decided this. */
+  /** When the engine issued this order. */
   readonly atMs: number;
   /** The daemon counts as absent if no further order follows within this time. */
   readonly quietMs: number;
   readonly mayReset: boolean;
   /**
-   * Set while all other nodes are off. A lease watcher then moves the deadlines too: `Guard.keep`.
+   * Set while all other nodes are off. The guard's lease watcher then also postpones the deadlines
+   * (see `Guard.keep`).
    */
   readonly isAlone?: true;
-  /** Set while a disk or etcd may take the lease for short. */
+  /** Set while a shared disk or etcd may show this node's lease as short. */
   readonly ask?: Ask;
   readonly terms: readonly Term[];
-  /** The suspended services that have a permit to go on. `terms` has their new deadline. */
+  /** The suspended services that are permitted to resume. `terms` has their new deadline. */
   readonly resumed?: readonly ServiceName[];
-  /** The services that need no deadline any more. `others`: all that `terms` does not name. */
+  /** The services that no longer need a deadline. `others` means all that `terms` does not name. */
   readonly released: readonly ServiceName[] | 'others';
 }
 
-/** How to end each resource of a service that is not known to have stopped, by resource id. */
+/**
+ * How to suspend or kill each resource of a service, by resource id. Resources that are known to
+ * have stopped are omitted.
+ */
 export type KillTargets = Readonly<Record<string, KillTarget>>;
 
 export const newsKinds = [
@@ -83,28 +105,32 @@ export const newsKinds = [
 export interface GuardNews {
   readonly service: ServiceName;
   /**
-   * - `suspended`: at the deadline it has frozen the processes and removed the addresses.
-   * - `resumed`: it has thawed the processes.
-   * - `stopping`, `stopped`: it runs the ordinary stop, or that has succeeded.
-   * - `ended`: at the deadline it has removed and killed everything.
+   * The action that the guard has taken:
+   * - `suspended`: at the deadline it has paused the processes and removed the addresses.
+   * - `resumed`: it has let the paused processes continue.
+   * - `stopping`, `stopped`: it is running the normal stop, or that stop has succeeded.
+   * - `ended`: at the deadline it has killed all processes and removed the addresses.
    * - `unplugged`: it has removed the addresses of a service of class `address`.
-   * - `reset`: something was left, so it resets the node.
-   * - `left`: something was left, and it can not reset the node.
+   * - `reset`: something survived the kill, so it resets the node.
+   * - `left`: something survived the kill, and it cannot reset the node.
    */
   readonly kind: (typeof newsKinds)[number];
-  /** For `reset` and `left`: what was left. */
+  /** For `reset` and `left`, a description of each resource that survived. */
   readonly remains: readonly string[];
   /** How long after its due time the guard began to act. */
   readonly lateMs: number;
 }
 
-/** A deadline that a new daemon finds. */
+/** A pending deadline that an existing guard reports to a new daemon. */
 export interface FoundHold {
   readonly service: ServiceName;
   readonly endMs: number;
-  /** True if the guard has begun to stop or end the service. */
+  /** True if the guard has begun to stop, suspend or kill the service. */
   readonly isDoomed: boolean;
-  /** Set if it has only suspended it. Release 0.3 does not read this, and stops the service. */
+  /**
+   * Set if the guard has only suspended the service. Release 0.3 ignores this field, and stops the
+   * service.
+   */
   readonly isSuspended?: true;
 }
 
@@ -118,9 +144,9 @@ export interface SavedDeadlines {
   readonly isAlone: boolean;
 }
 
-/** What the kill targets of a running service say. */
+/** What the guard could do with a running service, according to its kill targets. */
 export interface Measured {
-  /** The resources that the guard could not end. */
+  /** The resources that the guard could not stop completely by killing them. */
   readonly loose: readonly string[];
   /** The resources that a suspension removes, so that they need a start afterwards. */
   readonly removed: readonly string[];
@@ -129,7 +155,10 @@ export interface Measured {
 
 /** What the daemon tells the engine about the guard. */
 export type GuardReport =
-  /** A guard answers. `resetFault` says why this daemon could not reset its machine. */
+  /**
+   * A guard is running and connected. `resetFault` says why this daemon could not reset its
+   * machine, and is null if it could.
+   */
   | {
       readonly kind: 'holding';
       readonly pid: number;
@@ -140,7 +169,10 @@ export type GuardReport =
   /** The saved deadlines that no guard holds. Null if neither a guard nor its file was found. */
   | {readonly kind: 'recovered'; readonly saved: SavedDeadlines | null}
   | ({readonly kind: 'kill-targets'; readonly service: ServiceName} & Measured)
-  /** `date` is set if it happened before this daemon, `ageMs` if while this daemon hung. */
+  /**
+   * An action of the guard. `date` is set if it happened before this daemon started, and `ageMs` if
+   * it happened while this daemon was hanging.
+   */
   | {
       readonly kind: 'news';
       readonly news: GuardNews;

@@ -1,6 +1,10 @@
 /**
- * What happens at a deadline. Only the commands of a kill target need a disk, and nothing waits for
- * one.
+ * Implements the guard's actions at a deadline on the real operating system: pausing processes with
+ * the cgroup freezer, killing them, and resetting the node. The guard is the process that enforces
+ * the node's lease, and a kill target describes the processes and addresses of one resource.
+ *
+ * These actions must work while the storage hangs. Only the external commands of a kill target need
+ * a disk, and nothing here blocks on one.
  */
 
 import {appendFile} from 'node:fs/promises';
@@ -18,6 +22,7 @@ import type {GuardNews} from '../types.ts';
 import type {DeadlinesFile} from './saved-deadlines.ts';
 import {notesName} from './wire.ts';
 
+/** Creates the real `GuardHost`. `state` is the directory in which the guard leaves its notes. */
 export function guardHost(state: string, deadlines: DeadlinesFile, nowMs: () => number): GuardHost {
   return {
     nowMs,
@@ -36,7 +41,10 @@ export function guardHost(state: string, deadlines: DeadlinesFile, nowMs: () => 
   };
 }
 
-/** What can not be read is not held. */
+/**
+ * Returns true if all main processes of the kill target are still in its cgroups. Returns false if
+ * that cannot be determined.
+ */
 export function holds({processes = [], mains = []}: KillTarget): boolean {
   try {
     const pids = processes.flatMap((set) => ('group' in set ? pidsInGroup(set.group) : []));
@@ -50,20 +58,26 @@ export function holds({processes = [], mains = []}: KillTarget): boolean {
 }
 
 /**
- * Freezes the processes of a kill target, and does not wait. The check says what is not frozen at
- * that moment, or null. It does not freeze those again, so it also tells of a group that somebody
- * else has thawed. Call it for as long as the suspension lasts: it gives systemd its groups back.
+ * Begins to pause the processes of a kill target with the cgroup freezer, and does not wait.
+ *
+ * The returned check names the processes that are not paused at that moment, or returns null. It
+ * does not pause them again, so it also detects a cgroup that somebody else has thawed. Call the
+ * check for as long as the suspension lasts, because it also moves the paused processes of a
+ * systemd unit into a frozen child cgroup, so that systemd can use the unit's own cgroup again
+ * (`watchUnit`).
  */
 export function freeze({processes = []}: KillTarget): Check {
   for (const set of processes) if ('group' in set) setFrozen(set.group, true);
-  return firstLeft(processes.map(stillness));
+  return firstLeft(processes.map(checkPaused));
 }
 
+/** Lets the paused processes of a kill target continue. */
 export function thaw({processes = []}: KillTarget): void {
   for (const set of processes) if ('group' in set) release(set.group);
 }
 
-function stillness(set: ProcessSet): Check {
+/** Returns a check that names the processes of the set that are not paused. */
+function checkPaused(set: ProcessSet): Check {
   const running = 'group' in set && isUnitGroup(set.group) ? watchUnit(set.group) : runningIn(set);
   return () => {
     const pids = running();
@@ -71,7 +85,11 @@ function stillness(set: ProcessSet): Check {
   };
 }
 
-/** Processes without a cgroup can not be frozen. Once none is left, none can fork. */
+/**
+ * Returns a function that lists the processes of the set that can still run. Processes without a
+ * cgroup cannot be paused, so they count until they have exited. Once all have exited, none can
+ * fork, so they are not searched for again.
+ */
 function runningIn(set: ProcessSet): () => readonly number[] {
   let isGone = false;
   return () => {
@@ -86,6 +104,6 @@ async function note(state: string, news: GuardNews): Promise<void> {
     const line = `${JSON.stringify({date: new Date().toISOString(), news})}\n`;
     await appendFile(join(state, notesName), line, {mode: 0o600, flush: true});
   } catch {
-    // The next daemon finds the service down all the same.
+    // Losing the note is harmless, because the next daemon's probe finds the service down anyway.
   }
 }

@@ -1,4 +1,8 @@
-/** The guard's program: process.ts with real sockets, processes and signals. */
+/**
+ * The entry point of `ha-guard`, the process that suspends or stops services when the node's lease
+ * expires, even if the daemon hangs. This file connects the logic in ../process.ts to real sockets,
+ * child processes and signals.
+ */
 
 import {truncate, unlinkSync, writeFile} from 'node:fs';
 import {createServer, type Socket} from 'node:net';
@@ -15,13 +19,14 @@ import {createShared} from './shared-memory.ts';
 import {hearStartupNotices} from './startup-notice.ts';
 import {lineOf, machineMs, readLines, socketPrefix, type GuardSetup} from './wire.ts';
 
-/** A daemon that hangs reads nothing. Lines for it are left out beyond this many bytes. */
+/** Messages to the daemon are dropped once this many bytes are unread, as happens if it hangs. */
 const unreadBytesMax = 1_000_000;
 const watcherFlags = ['--v8-pool-size=1', '--max-semi-space-size=1'];
 
 const setup = JSON.parse(process.argv[2]!) as GuardSetup;
 const socketPath = `${setup.run}/${socketPrefix}${process.pid}`;
 
+/** Starts a helper process, which reports to `listener` in lines of JSON. */
 function start<From>(
   {url, argument}: GuardSetup['stopper'],
   flags: readonly string[],
@@ -37,11 +42,15 @@ function start<From>(
   });
 }
 
-/** In place, because the port has the file open. */
+/**
+ * Tells the HTTP server, which answers health checks without the daemon, about a lease extension.
+ * The file is overwritten in place, because that server keeps it open.
+ */
 function publish(grant: ServingGrant): void {
   writeFile(`${setup.run}/${grantName}`, JSON.stringify(grant), {mode: 0o600}, () => undefined);
 }
 
+/** Connects a daemon to the guard. */
 function accept(socket: Socket): void {
   const daemon: Connection = {
     say(message) {
@@ -53,7 +62,7 @@ function accept(socket: Socket): void {
     'data',
     readLines((message) => guard.hear(message as ToGuard)),
   );
-  socket.on('error', () => undefined); // `close` follows.
+  socket.on('error', () => undefined); // The event `close` follows, and is handled below.
   socket.on('close', () => guard.closed(daemon));
   guard.accept(daemon);
 }
@@ -71,7 +80,8 @@ const guard = new GuardProcess({
     return {...helper, tell: (message) => helper.tell(lineOf(message))};
   },
   startLeaseWatcher(listener) {
-    // The order contains the cluster's keys, and everybody can read an argument.
+    // The watcher's instructions contain the cluster's keys. They are therefore not passed as an
+    // argument, which every user could read.
     const helper = start({url: setup.lookout, argument: ''}, watcherFlags, listener);
     return {...helper, tell: (order) => helper.tell(`${order as string}\n`)};
   },
@@ -85,11 +95,13 @@ const guard = new GuardProcess({
   },
 });
 process.title = 'ha-guard';
-// Whatever goes wrong with one service, and whoever says "terminate": the deadlines must hold.
+// The deadlines must be enforced in any case, so neither an exception nor a termination signal
+// makes the guard exit.
 process.on('uncaughtException', () => setTimeout(guard.wake, 100));
 for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.on(signal, guard.wake);
 process.umask(0o077);
-// A run directory may outlast a boot, and with it the times of another clock.
+// The run directory may have survived a reboot, and the times in the old file would then belong to
+// another monotonic clock.
 truncate(`${setup.run}/${grantName}`, () => undefined);
 hearStartupNotices(setup.run, () => guard.hearStartupNotice());
 const server = createServer(accept);

@@ -1,4 +1,7 @@
-/** Reads what the guard has noted while no daemon listened. */
+/**
+ * Reads the notes in which the guard, the process that enforces the node's lease, has recorded what
+ * it did to the services while no daemon was listening.
+ */
 
 import {open, rm} from 'node:fs/promises';
 import {join} from 'node:path';
@@ -12,13 +15,15 @@ export interface GuardNote {
 
 const bytesMax = 1_000_000;
 
+/** Deletes the notes from the state directory, without waiting for the result. */
 export function dropNotes(state: string): void {
   rm(join(state, notesName), {force: true}).catch(() => undefined);
 }
 
 /**
- * Returns null if there is no file. A line that a reset has torn is left out. So is a second
- * note of the same reset: the guard and the daemon, which stands in for it, may both leave one.
+ * Returns the notes in the state directory, or null if there is no such file. A line that a reset
+ * of the node has left incomplete is skipped. So is a second note of the same reset, because the
+ * guard and the backup guard inside the daemon may both have written one.
  */
 export async function readNotes(state: string): Promise<readonly GuardNote[] | null> {
   const notes: GuardNote[] = [];

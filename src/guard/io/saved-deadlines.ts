@@ -1,7 +1,10 @@
 /**
- * The file of the pending deadlines in the run directory. The daemon writes it, and so does the
- * guard while no daemon is connected. Only its first line counts, so that one write in place
- * replaces it, and a process that is killed leaves either the old line or the new one.
+ * Saves the deadlines at which the guard must suspend or stop each service, so that a restart of
+ * both the daemon and the guard does not extend the node's lease.
+ *
+ * The file is in the run directory. The daemon writes it, and so does the guard while no daemon is
+ * connected. Only its first line counts, so that one write in place replaces it, and a process that
+ * is killed leaves either the old line or the new one.
  */
 
 import {closeSync, constants, openSync, rmSync, statfsSync, writeFileSync} from 'node:fs';
@@ -17,7 +20,7 @@ export class DeadlinesFile {
   readonly #path: string;
   readonly #bootId: string;
   readonly #isInMemory: boolean;
-  /** The line that waits for the write in progress. A newer one replaces it. */
+  /** The line that is waiting for the write in progress to finish. A newer line replaces it. */
   #next: string | null = null;
   #writing = Promise.resolve();
 
@@ -32,11 +35,13 @@ export class DeadlinesFile {
     return this.#writing;
   }
 
-  /** Null if the file is missing, damaged, or has the times of another boot. */
+  /**
+   * Returns the saved deadlines, or null if the file is missing, damaged, or from an earlier boot.
+   */
   async read(): Promise<SavedDeadlines | null> {
     const text = await readFile(this.#path, 'utf8').catch(() => '');
     try {
-      return savedIn(JSON.parse(text.split('\n', 1)[0]!) as Line, this.#bootId);
+      return validDeadlinesOf(JSON.parse(text.split('\n', 1)[0]!) as Line, this.#bootId);
     } catch {
       return null;
     }
@@ -65,7 +70,7 @@ export class DeadlinesFile {
       try {
         rmSync(this.#path, {force: true});
       } catch {
-        // The guard still holds the deadlines.
+        // Nothing more can be done here, and the running guard still enforces the deadlines.
       }
     }
   }
@@ -87,7 +92,7 @@ function isInMemory(directory: string): boolean {
   }
 }
 
-function savedIn(line: Line, bootId: string): SavedDeadlines | null {
+function validDeadlinesOf(line: Line, bootId: string): SavedDeadlines | null {
   const {deadlines, isAlone} = line;
   if (line.bootId !== bootId || !Array.isArray(deadlines)) return null;
   const isValid = (one: {service?: unknown; endMs?: unknown} | null): boolean =>

@@ -1,6 +1,8 @@
 /**
- * The memory that the guard shares with its daemon: a file without a name on a tmpfs. So no disk
- * can make either of them wait, and nothing of it outlives them. Only Linux has such files.
+ * Provides the shared memory through which the daemon passes lease renewals to the guard, the
+ * process that enforces the lease (../renewals.ts). The memory is an unnamed file on a tmpfs, so no
+ * disk can block either process, and it disappears when both have exited. Only Linux has such
+ * files.
  */
 
 import {closeSync, readvSync, writevSync} from 'node:fs';
@@ -12,7 +14,10 @@ export interface OpenMemory extends SharedMemory {
   close(): void;
 }
 
-/** For the guard. Null if none of the directories is a tmpfs with room. */
+/**
+ * Creates the shared memory in the guard. Returns null if none of the directories is a tmpfs with
+ * free space.
+ */
 export function createShared(
   directories: readonly string[],
 ): {readonly memory: SharedMemory; readonly place: SharedPlace} | null {
@@ -20,14 +25,14 @@ export function createShared(
     const place = createNameless(directory);
     if (place === null) continue;
     const memory = memoryOf(place.fd);
-    // Later writes then need no room.
+    // Filling the file now allocates its space, so later writes cannot fail on a full tmpfs.
     if (memory.write(0, new Float64Array(sharedSize))) return {memory, place};
     memory.close();
   }
   return null;
 }
 
-/** For the daemon. Null if it can not be reached. */
+/** Opens, in the daemon, the shared memory of the guard with this pid. Returns null on failure. */
 export function openShared(pid: number, place: SharedPlace): OpenMemory | null {
   const fd = openOf(pid, place);
   return fd === null ? null : memoryOf(fd);

@@ -1,6 +1,7 @@
 /**
- * A daemon tells the guard that it is starting, before it loads its modules. On a busy machine that
- * takes seconds, in which the guard would begin to stop the services.
+ * Lets a starting daemon notify the guard before it loads its modules. The guard is the process
+ * that stops the services if no daemon renews the node's lease. Loading can take seconds on a busy
+ * machine, and without the notice the guard would begin to stop the services during that time.
  */
 
 import {rmSync} from 'node:fs';
@@ -8,14 +9,14 @@ import {connect, createServer} from 'node:net';
 
 const pathIn = (run: string): string => `${run}/guard-knock`;
 
-/** Does nothing if no guard listens. */
+/** Sends the notice by connecting to the guard's socket. Does nothing if no guard is listening. */
 export function sendStartupNotice(run: string): void {
   connect(pathIn(run))
     .on('error', () => undefined)
     .unref();
 }
 
-/** Calls `heard` at each notice, for as long as this process lives. */
+/** Listens in the guard, and calls `heard` for each notice until this process exits. */
 export function hearStartupNotices(run: string, heard: () => void): void {
   const remove = (): void => rmSync(pathIn(run), {force: true});
   remove();
@@ -24,6 +25,6 @@ export function hearStartupNotices(run: string, heard: () => void): void {
     socket.destroy();
     heard();
   })
-    .on('error', () => undefined) // A daemon that starts then gets no more time.
+    .on('error', () => undefined) // Without the socket, a starting daemon gets no extra time.
     .listen(pathIn(run));
 }

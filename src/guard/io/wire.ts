@@ -1,4 +1,7 @@
-/** The messages of the guard are lines of JSON. Only root can reach its socket. */
+/**
+ * Defines the wire format and the file names of the guard, the process that enforces the node's
+ * lease. Its messages are lines of JSON, and only root can connect to its socket.
+ */
 
 import type {
   FromGuard,
@@ -8,25 +11,33 @@ import type {
   ToStopHelper,
 } from '../messages.ts';
 
-/** What the guard is started with. */
+/** The settings that the guard receives as its command-line argument. */
 export interface GuardSetup {
+  /** The run directory, which holds the sockets and the saved deadlines. */
   readonly run: string;
+  /** The state directory, which holds the guard's notes. */
   readonly state: string;
   readonly version: string;
   readonly bootId: string;
-  /** The program of the stop helper, and its argument. */
+  /** The program and the argument of the helper process that runs normal stops. */
   readonly stopper: {readonly url: string; readonly argument: string};
-  /** The URL of the program of the lease watcher. */
+  /** The URL of the lease watcher, the helper program that accesses the shared disks and etcd. */
   readonly lookout: string;
 }
 
-/** Each guard listens on `guard.PID` in the run directory, so a new one can begin beside it. */
+/**
+ * Each guard listens on `guard.PID` in the run directory, so that a new guard can start while the
+ * old one still runs.
+ */
 export const socketPrefix = 'guard.';
 
-/** In the state directory: what the guard did while no daemon listened, a line each. */
+/**
+ * The file in the state directory in which the guard records, one line each, the actions that it
+ * took while no daemon was listening.
+ */
 export const notesName = 'guard-notes';
 
-/** The monotonic clock of the machine. Setting the date does not move it. */
+/** Returns the machine's monotonic clock in ms. Setting the date does not affect it. */
 export function machineMs(): number {
   return Number(process.hrtime.bigint() / 1_000n) / 1_000;
 }
@@ -39,7 +50,10 @@ export function lineOf(
 
 const lineCharsMax = 16_000_000;
 
-/** Returns a function that takes pieces of text. A line that is no JSON object is left out. */
+/**
+ * Returns a function that accepts chunks of text, and calls `take` for each complete line. A line
+ * that is not a JSON object is skipped.
+ */
 export function readLines(take: (message: object) => void): (text: string) => void {
   let rest = '';
   return (text) => {
