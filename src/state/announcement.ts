@@ -1,31 +1,40 @@
-/** What this node has sent to the others about the state of a service. */
+/**
+ * Tracks in which heartbeat this node first announced the current state of a service. A peer that
+ * acknowledges that heartbeat, or a later one, is known to have received the state.
+ */
 
 import {assert} from '../base/common/assert.ts';
 
 export class Announcement {
-  /** Never beyond the last heartbeat that was sent. */
+  /** Never higher than the sequence number of the last heartbeat that was sent. */
   #sequence = 0;
   #isFound = false;
 
-  /** Our first heartbeat with the current state. 0 if none was sent yet. */
+  /** The sequence number of our first heartbeat with the current state. 0 if none was sent yet. */
   get sequence(): number {
     return this.#sequence;
   }
 
   /**
-   * True if a probe found the service running, and no start was announced for it. Another node may
-   * then be running it too.
+   * True if a probe found the service already running, so that its start was never announced to the
+   * peers. Another node may then be running it too.
    */
   get isFound(): boolean {
     return this.#isFound;
   }
 
-  /** Call this for a new state. No earlier acknowledgement counts for it. */
+  /**
+   * Resets the announcement, so that no earlier acknowledgement counts. Call this when the state
+   * changes.
+   */
   begin(): void {
     this.#sequence = 0;
   }
 
-  /** Call this for each heartbeat that reports the service. */
+  /**
+   * Records the first heartbeat with the state. Call this for each heartbeat that reports the
+   * service.
+   */
   noteSent(sequence: number): void {
     this.#sequence ||= sequence;
   }
@@ -34,6 +43,7 @@ export class Announcement {
     this.#isFound = isFound;
   }
 
+  /** Asserts the invariant, given the sequence number of the last heartbeat that was sent. */
   check(sentSequence: number): void {
     assert(this.#sequence <= sentSequence, 'a state is told by no heartbeat');
   }

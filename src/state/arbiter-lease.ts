@@ -1,12 +1,17 @@
-/** The lease of this node in the arbiter, and the nodes that it has marked as dead under it. */
+/**
+ * Holds this node's lease on the witness, an etcd server that the code calls `arbiter`, and the
+ * takeover claims that this node has written under that lease. A takeover claim (`Mark`) keeps an
+ * unreachable peer from getting a new lease until it has stopped its services.
+ */
 
 import {assert} from '../base/common/assert.ts';
 import type {NodeName} from '../base/common/ids.ts';
 
 export interface Mark {
   /**
-   * The etcd revision at which the node was marked as dead. A service that is taken over from that
-   * node gets an epoch of at least this number, which is higher than any epoch the node has used.
+   * The etcd revision at which the claim was written. A service that is taken over from the peer
+   * gets an epoch (like a term in Raft) of at least this number, which is higher than any epoch
+   * that the peer has used.
    */
   readonly revision: number;
   readonly atMs: number;
@@ -14,23 +19,32 @@ export interface Mark {
 
 export class ArbiterLease {
   #id: string | null = null;
-  /** -Infinity without a lease. */
+  /** -Infinity if there is no lease. */
   #untilMs = -Infinity;
   #isPresumed = true;
-  /** All were made under the lease `#id`, so there are none without one. */
+  /**
+   * The takeover claims by peer. All were made under the lease `#id`, so there are none without a
+   * lease.
+   */
   #marks = new Map<NodeName, Mark>();
 
-  /** As the arbiter last confirmed it. Null if there is no lease. */
+  /** The id of the lease, as the witness last confirmed it. Null if there is no lease. */
   get id(): string | null {
     return this.#id;
   }
 
-  /** Its end by our own clock, counted from when we asked for it, not from the answer. */
+  /**
+   * When the lease expires by our own clock. It is counted from when we sent the request, not from
+   * when the response arrived.
+   */
   get untilMs(): number {
     return this.#untilMs;
   }
 
-  /** True until this daemon has had a lease, or has found that it can not trust the arbiter. */
+  /**
+   * True while a newly started daemon is presumed to have a lease. That ends when it obtains a real
+   * one, or finds that it cannot trust the witness.
+   */
   get isPresumed(): boolean {
     return this.#isPresumed;
   }
@@ -39,7 +53,10 @@ export class ArbiterLease {
     return this.#id !== null && nowMs < this.#untilMs;
   }
 
-  /** A mark is only valid while the lease is held. */
+  /**
+   * Returns our takeover claim against the peer, or null. A claim is valid only while the lease is
+   * held.
+   */
   markOf(peer: NodeName, nowMs: number): Mark | null {
     return this.isHeld(nowMs) ? (this.#marks.get(peer) ?? null) : null;
   }
@@ -61,6 +78,7 @@ export class ArbiterLease {
     this.#marks.clear();
   }
 
+  /** Ends the presumed lease of a newly started daemon. */
   distrust(): void {
     this.#isPresumed = false;
   }

@@ -1,4 +1,8 @@
-/** The state of a change of the configuration (docs/reference/rules.md). */
+/**
+ * Holds the state of a configuration change (docs/reference/rules.md). The nodes switch to a new
+ * configuration together, as in a two-phase commit: each node loads and proposes it, decides for it
+ * when all have proposed it, and activates it when all are ready.
+ */
 
 import type {OwnLink} from '../config/cluster/own-link.ts';
 import type {ClusterConfig} from '../config/types.ts';
@@ -8,38 +12,57 @@ import type {ProposalReport} from '../heartbeat/types.ts';
 export interface ChangeRuntime {
   proposal: Proposal | null;
   /**
-   * The configuration that was in force before this daemon started with other files. Null as soon
-   * as this node can not go back to it.
+   * The configuration that was active before this daemon started with different files. Null as soon
+   * as this node can no longer return to it.
    */
   former: ClusterConfig | null;
-  /** True if each node that this daemon has not heard yet may have another configuration. */
+  /**
+   * True if every node that has not reported to this daemon yet is assumed to have a different
+   * configuration.
+   */
   doubtsUnheard: boolean;
   /**
-   * The nodes that had this node's configuration when its last daemon ended. If one has another
-   * now, that is the newer one. Empty once this node has changed its own.
+   * The nodes that had the same configuration as this node when its previous daemon exited. If one
+   * of them has a different configuration now, that one is newer. Empty once this node has changed
+   * its own configuration.
    */
   inStep: readonly NodeName[];
-  /** True unless an earlier daemon has started or stopped a service since the machine booted. */
+  /**
+   * True if the machine has just booted, which is assumed unless an earlier daemon has started or
+   * stopped a service since the boot.
+   */
   readonly hasBooted: boolean;
-  /** When the daemon was last asked to put a configuration in force. */
+  /** When the daemon was last asked to activate a configuration. */
   askedMs: number;
-  /** The links that are open beside those in force. They carry only news of the configuration. */
+  /**
+   * The heartbeat links that are open in addition to those of the active configuration. They only
+   * carry reports about the configuration.
+   */
   beside: readonly OwnLink[];
 }
 
-/** A configuration that this node has loaded, but that is not in force yet. */
+/** A configuration that this node has loaded, but that is not active yet. */
 export interface Proposal {
   config: ClusterConfig;
   readonly sinceMs: number;
-  /** True if the daemon has found these files at its start. */
+  /** True if the daemon found these files when it started. */
   readonly isFromStart: boolean;
-  /** When this or another node last loaded other files. A word from before then does not count. */
+  /**
+   * When this node or another one last loaded different files. Reports from before that time do not
+   * count.
+   */
   newsMs: number;
-  /** True if this node hears each other one on a new link, and can save the change. */
+  /**
+   * True if this node receives every other node's heartbeats on a link of the new configuration,
+   * and can save the change.
+   */
   isTried: boolean;
-  /** Since when the other nodes must expect that this node uses it. */
+  /**
+   * When this node decided for the configuration, or null. From then on, the other nodes must
+   * expect it to be in use here.
+   */
   decidedMs: number | null;
-  /** True if every other node has decided too, or is off. */
+  /** True if every other node has also decided for the configuration, or is off. */
   isReady: boolean;
 }
 
@@ -48,12 +71,14 @@ export interface ConfigReport {
   readonly incarnation: number;
   readonly sequence: number;
   readonly atMs: number;
-  /** Since when it has had this proposal, or none. */
+  /** Since when the node has been reporting its current `proposal`, which may be null. */
   readonly sinceMs: number;
-  /** When it was last heard on a link that is not in force. */
+  /**
+   * When the node's last heartbeat arrived on a link that is not part of the active configuration.
+   */
   readonly besideMs: number;
   readonly digest: string;
   readonly proposal: ProposalReport | null;
-  /** True if it has decided for its proposal, perhaps before its daemon was restarted. */
+  /** True if the node has decided for its proposal, perhaps before its daemon was restarted. */
   readonly hasDecided: boolean;
 }

@@ -1,7 +1,8 @@
 /**
- * What each node reports about its services, and a checksum of these reports. The checksum is a sum
- * over all services, so it is cheap to update when one service changes. All nodes compute it in the
- * same way.
+ * Manages the report (`claim`) that each node sends about each of its services in its heartbeats,
+ * and the checksum of these reports. The checksum tells a peer whether it has all current reports.
+ * It is a sum over all services, so it is cheap to update when one service changes. All nodes
+ * compute it in the same way.
  */
 
 import type {ServiceClaim} from '../heartbeat/types.ts';
@@ -83,6 +84,7 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim 
   return service.sent;
 }
 
+/** Returns what to report about whether clients can reach the service on this node. */
 function reachToSend({reach, handTo}: ServiceRuntime): Reach {
   return reach.isLeft && handTo !== 0 ? 'left' : reach.word;
 }
@@ -94,7 +96,7 @@ function reachToSend({reach, handTo}: ServiceRuntime): Reach {
  */
 function isUnable({nowMs, config}: Engine, service: ServiceRuntime): boolean {
   const {state, unableSinceMs} = service;
-  // peer 0.4: it may be 0.3, which learns in this way that its copy is behind.
+  // peer 0.4: the peer may really run 0.3, which learns from this flag that its replica is behind.
   if (state === 'STARTED' || state === 'FROZEN_START') return service.copies.isAhead;
   if (state !== 'STOPPED') return false;
   if (trackFault(service, 'required') !== null) return true;
@@ -102,7 +104,7 @@ function isUnable({nowMs, config}: Engine, service: ServiceRuntime): boolean {
   return nowMs - unableSinceMs >= config.timing.graceMs;
 }
 
-/** The checksum of everything that this node reports. */
+/** Returns the checksum of everything that this node reports. */
 export function ownDigest(engine: Engine): number {
   if (engine.claimsDigest !== null) return engine.claimsDigest;
   let digest = 0;
@@ -112,7 +114,10 @@ export function ownDigest(engine: Engine): number {
   return digest;
 }
 
-/** Call this when our report about a service has changed. It is then sent to all nodes at once. */
+/**
+ * Schedules heartbeats that send our report to all nodes at once. Call this when our report about a
+ * service has changed.
+ */
 export function announceService(engine: Engine, service: ServiceRuntime): void {
   service.announceLeft = announceCopies;
   engine.guard.changed.add(service.config.name);
@@ -126,8 +131,8 @@ export function isDown(state: ServiceState | undefined): boolean {
 }
 
 /**
- * True if the other node reports that it runs the service, even if its last probe is old. False
- * for a clone, because no other node can run the instance of this one.
+ * Returns true if the peer reports that it runs the service, even if its last probe is old. Always
+ * false for a clone, which may run on several nodes, so that a peer's instance is no conflict.
  */
 export function claimsToRun(service: ServiceRuntime, peer: PeerRuntime): boolean {
   if (service.config.flex !== undefined) return false;
@@ -135,6 +140,7 @@ export function claimsToRun(service: ServiceRuntime, peer: PeerRuntime): boolean
   return state === 'STARTED' || state === 'STARTING' || state === 'FROZEN_START';
 }
 
+/** Stores a peer's report about a service, and updates the checksum of that peer's reports. */
 export function keepClaim(peer: PeerRuntime, service: ServiceRuntime, claim: PeerClaim): void {
   forgetClaim(peer, service.config.name, service.hash);
   peer.claims.set(service.config.name, claim);

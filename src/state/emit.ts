@@ -13,6 +13,7 @@ import type {Answer, NoticeLevel, RecordEntry} from './types.ts';
 
 export const cause = (reason: ReasonCode, detail: string): Cause => ({reason, detail});
 
+/** Adds a record to the journal. */
 export function record(engine: Engine, entry: Omit<RecordEntry, 'node' | 'atMs'>): void {
   engine.out.push({
     type: 'record',
@@ -20,6 +21,7 @@ export function record(engine: Engine, entry: Omit<RecordEntry, 'node' | 'atMs'>
   });
 }
 
+/** Adds a message to the log. */
 export function notice(
   engine: Engine,
   level: NoticeLevel,
@@ -36,7 +38,8 @@ export function recordTransition(
   change: {readonly from: ServiceState; readonly to: ServiceState; readonly cause: Cause},
 ): void {
   const {from, to} = change;
-  // The journals of the other nodes may be missing when someone asks whether a clone was away.
+  // For a clone, also record the nodes on which it is up. The other nodes' journals may be missing
+  // when someone later asks whether the clone was unavailable.
   const clone = service.config.flex && {upOn: countInstances(engine, service).up};
   record(engine, {
     kind: 'transition',
@@ -78,6 +81,7 @@ export function persistChanged(engine: Engine, service: ServiceRuntime): void {
   engine.out.push({type: 'persist-service', service: service.config.name, facts});
 }
 
+/** Sends the final answer to the client that is waiting for command `id`. */
 export function reply(
   engine: Engine,
   id: number,

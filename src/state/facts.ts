@@ -8,6 +8,9 @@ import type {ServiceFacts} from './saved-state.ts';
 import {activeStates} from '../base/common/words.ts';
 import {itemsText} from './inventory.ts';
 
+/**
+ * Returns the data that must be saved about the service. Fields with default values are omitted.
+ */
 export function factsOf(service: ServiceRuntime, bootId: string): ServiceFacts {
   const {items} = service.inventory;
   const held = service.held.size === 0 ? {} : {held: [...service.held].toSorted()};
@@ -43,6 +46,7 @@ export function factsOf(service: ServiceRuntime, bootId: string): ServiceFacts {
   };
 }
 
+/** Returns the data to save about the service's replicas. */
 function copiesOf({replica, copies, config}: ServiceRuntime): Partial<ServiceFacts> {
   const {record, isUnsure, ahead} = replica;
   const marks = {
@@ -54,6 +58,7 @@ function copiesOf({replica, copies, config}: ServiceRuntime): Partial<ServiceFac
   return {...(record && {copies: {record, ...marks}}), ...(isBehind && {ahead})};
 }
 
+/** Returns true if the service was removed from the configuration, but may still run here. */
 function isLeftRunning({config, state, inventory}: ServiceRuntime): boolean {
   const mayRun = state === 'UNKNOWN' || activeStates.includes(state) || inventory.items.length > 0;
   return config.removed === true && mayRun;
@@ -73,12 +78,12 @@ export function frozenOf(service: ServiceRuntime): 'stop' | 'start' | null {
 
 export type Pace = Pick<ServiceConfig, 'retry' | 'failureMemoryMs'>;
 
-/** True if the configuration says that an operator must act after each failure. */
+/** Returns true if the configuration says that an operator must clear each failure. */
 export function isUntilCleared({retry, failureMemoryMs}: Pace): boolean {
   return retry === undefined && failureMemoryMs === 0;
 }
 
-/** The failed starts to save. Absent if there are none. */
+/** Returns the count of failed starts to save, or an empty object if there are none. */
 export function triesOf({retry, config}: ServiceRuntime): Pick<ServiceFacts, 'tries'> {
   if (retry.failures === null) return {};
   const {count, pauses, nextMs} = retry.failures;
@@ -91,7 +96,7 @@ export function triesOf({retry, config}: ServiceRuntime): Pick<ServiceFacts, 'tr
   };
 }
 
-/** The facts of a service that this node has never seen. */
+/** The saved data of a service that this node has never seen. */
 export const noFacts: ServiceFacts = {
   epoch: 0,
   owner: false,

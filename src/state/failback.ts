@@ -1,32 +1,53 @@
-/** What this node knows about the return of a service to a node that it prefers. */
+/**
+ * Holds the state of a failback, which is the automatic return of a service to a node that it
+ * prefers (`failback = auto`).
+ */
 
 import type {NodeName} from '../base/common/ids.ts';
 import type {Cause} from '../base/common/words.ts';
 import type {FailbackFacts} from './saved-state.ts';
 
 export interface FailbackRuntime {
-  /** How many failbacks in a row have begun here, and are not known to have lasted. */
+  /**
+   * How many failbacks in a row this node has begun without the service being known to have stayed
+   * on the target.
+   */
   tries: number;
-  /** True if an operator has put the service here. It then stays, until it runs elsewhere. */
+  /**
+   * True if an operator has moved the service to this node. It then does not fail back until it has
+   * run elsewhere.
+   */
   isChosen: boolean;
   /** Since when the service has been stopped here. Null while it runs here. */
   awayMs: number | null;
-  /** The best node that could take the service, and since when it could without a break. */
+  /**
+   * The most preferred node that could take the service, and since when that has been true without
+   * interruption.
+   */
   fit: {readonly node: NodeName; readonly sinceMs: number} | null;
-  /** How often the last check has refused the move since the service came, and why. */
+  /**
+   * How often the final check has refused the move since the service came to this node, and why.
+   */
   refused: {readonly count: number; readonly why: string} | null;
-  /** What the status says. Null unless the service runs here, and prefers another node. */
+  /**
+   * What `ha status` shows about the failback. Null unless the service runs here and prefers
+   * another node.
+   */
   word: FailbackWord | null;
-  /** When to review it, even if no event arrives. */
+  /** When to re-evaluate the failback, even if no event arrives. */
   reviewMs: number | null;
-  /** The reason of the last record in the journal, and their number since the service came. */
+  /**
+   * The reason in the last journal record about the failback, and the number of such records since
+   * the service came to this node.
+   */
   sent: {readonly reason: Cause['reason']; readonly count: number} | null;
 }
 
+/** The status of a pending failback to the node `to`. */
 export interface FailbackWord {
   readonly cause: Cause;
   readonly to: NodeName;
-  /** When the move begins. Null unless it only waits for that time. */
+  /** When the move will begin. Null if the move is waiting for anything other than that time. */
   readonly dueMs: number | null;
 }
 
@@ -43,6 +64,7 @@ export function createFailback(facts?: FailbackFacts): FailbackRuntime {
   };
 }
 
+/** Returns the part of the state that is saved for the next daemon. */
 export function failbackFacts({tries, isChosen}: FailbackRuntime): {failback?: FailbackFacts} {
   return tries === 0 && !isChosen ? {} : {failback: {tries, isChosen}};
 }

@@ -1,23 +1,27 @@
-/** Which fence devices a node has, what they have shown, and when it may be fenced again. */
+/** Looks up a node's fence devices, what they have reported, and when it may be fenced again. */
 
 import type {Engine} from './state.ts';
 import type {FenceConfig} from '../config/types.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {PeerRuntime} from './peer.ts';
 
-/** The fence devices of a node, in the order in which they are tried. */
+/** Returns a node's fence devices, in the order in which they are tried. */
 export function fencesOf({config}: Engine, node: NodeName): readonly FenceConfig[] {
   return config.fences.filter((fence) => fence.node === node);
 }
 
-/** True if the other node has recently been fenced automatically. */
+/**
+ * Returns true if the peer was fenced automatically so recently that it may not be fenced again
+ * yet.
+ */
 export function isSpent(engine: Engine, peer: PeerRuntime): boolean {
   return spentMs(engine, peer) > 0;
 }
 
 /**
- * Returns how many ms remain until the peer may be fenced automatically again, or 0. A node that is
- * rebooted stays off at last (switch-on.ts), so only a written `damping` delays its fencing.
+ * Returns how many ms remain until the peer may be fenced automatically again, or 0. With `action =
+ * reboot`, a node that keeps failing is eventually left off (switch-on.ts), so its fencing is
+ * delayed only if the key `damping` is set explicitly.
  */
 export function spentMs(engine: Engine, {name, fence}: PeerRuntime): number {
   const {config, nowMs} = engine;
@@ -28,13 +32,15 @@ export function spentMs(engine: Engine, {name, fence}: PeerRuntime): number {
 }
 
 /**
- * True if a reading of "off" has ended the dead time. Each working disk must have been read since,
- * or the node's last slot could still be taken for a sign of life.
+ * Returns true if a fence device has reported the peer as powered off since its last heartbeat, so
+ * that the heartbeat timeout need not be waited for. Each working shared disk must have been read
+ * since then, or the peer's last disk heartbeat could still be mistaken for a sign of life.
  */
 export function wentOff(engine: Engine, {fence}: PeerRuntime): boolean {
   return fence.state === 'confirmed' && fence.isUnheard && areDisksRead(engine, fence.sinceMs);
 }
 
+/** Returns true if every working shared disk has been read since `sinceMs`. */
 export function areDisksRead({media}: Engine, sinceMs: number): boolean {
   return media.every(
     ({kind, fault, readMs}) =>

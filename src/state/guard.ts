@@ -1,4 +1,8 @@
-/** What the engine knows about the guard of this node, and about that of its peers. */
+/**
+ * Holds what the engine knows about this node's guard and about those of its peers. The guard is a
+ * separate process that suspends or stops each service at a deadline, so that none outlives the
+ * node's lease. The engine sets the deadlines with messages called orders.
+ */
 
 import type {GuardNews, Measured} from '../guard/types.ts';
 import type {ServiceName} from '../base/common/ids.ts';
@@ -7,52 +11,70 @@ import type {Outliving} from './saved-state.ts';
 import type {ServiceRuntime} from './service.ts';
 
 export interface GuardRuntime {
-  /** `off`: no service needs a guard. `failed`: none can be started, and `detail` says why. */
+  /**
+   * `off` means that no service needs a guard, and `holding` that a guard is running. `failed`
+   * means that none can be started, and `detail` then says why.
+   */
   state: 'off' | 'holding' | 'failed';
   detail: string;
   pid: number | null;
   /** How often this daemon had to replace its guard. */
   replacedCount: number;
-  /** Why this daemon could not reset its machine, whatever the configuration says. */
+  /** Why this daemon could not reset its machine even if the configuration allowed it, or null. */
   resetFault: string | null;
-  /** The deadline of each service that the guard holds. */
+  /** The deadline that the guard currently has for each service. */
   readonly deadlines: Map<ServiceName, number>;
   /**
-   * The services that this daemon has found without a guard, until it obtains a lease. The value is
-   * the saved deadline, or null if it is not known.
+   * The services that no guard was holding when this daemon started. An entry lasts until the
+   * daemon obtains a lease. The value is the saved deadline, or null if that is not known.
    */
   readonly recovered: Map<ServiceName, number | null>;
-  /** The deadlines that the guard has acted on. Only a later one is held again. */
+  /**
+   * The deadlines on which the guard has already acted. It is given a new deadline for such a
+   * service only if that one is later.
+   */
   readonly spent: Map<ServiceName, number>;
-  /** The services that the guard has begun to stop or end. The engine must not keep them up. */
+  /**
+   * The services that the guard has begun to stop or kill. The engine must not keep them running.
+   */
   readonly doomed: Set<ServiceName>;
   /** For each running service, what the guard could do with its resources. */
   readonly measured: Map<ServiceName, Measured>;
-  /** The services that have got a permit to resume since the last order to the guard. */
+  /** The suspended services that have been permitted to resume since the last order. */
   readonly resumed: Set<ServiceName>;
-  /** The services that may outlive the lease. Our heartbeats say so. */
+  /**
+   * The services that the guard cannot stop, and that may therefore outlive the lease. Our
+   * heartbeats report them.
+   */
   readonly unguarded: Set<ServiceName>;
   /** The services whose state has changed since the last order to the guard. */
   readonly changed: Set<ServiceName>;
   /** True if the last order stated that all other nodes are off. */
   isAlone: boolean;
   /**
-   * After a stall only the guard knows whether the services may still run. Until this time the
-   * daemon leaves their stop to it, and renews its lease.
+   * After a stall of the daemon, only the guard knows whether the services may still run. Until
+   * this time, the daemon leaves their stop to the guard, and meanwhile renews its lease.
    */
   trustedMs: number;
-  /** True if the next order must be about all services. */
+  /** True if the next order must cover all services. */
   isStale: boolean;
-  /** `NodeLease.stamp` at the last order about all services. */
+  /** The value of `NodeLease.stamp` at the last order that covered all services. */
   stamp: number;
   /** When the last regular heartbeat was sent, which may be later than it was due. */
   beatMs: number;
-  /** False while a renewal can change no term: none depends on it, and there was no news. */
+  /**
+   * False while a lease renewal cannot change any deadline, because no deadline depends on the
+   * lease and nothing else has changed.
+   */
   followsLeases: boolean;
-  /** Set while this node is frozen or leaves with `--keep`: when its heartbeats began to say so. */
+  /**
+   * Set while this node is frozen (maintenance mode), or its daemon is exiting with `--keep`. It
+   * identifies the first heartbeat that announced this.
+   */
   sent: {readonly isKeep: boolean; readonly sequence: number; readonly atMs: number} | null;
-  /** When the daemon wanted to exit, and began to wait for the release of its services. */
+  /** When the daemon wanted to exit, and began to wait for the guard's deadlines to be released. */
   leavesMs: number | null;
+  /** The guard's most recent action. */
   last: {readonly news: GuardNews; readonly atMs: number} | null;
 }
 
@@ -84,8 +106,9 @@ export function createGuard(): GuardRuntime {
 }
 
 /**
- * Why the peer has reported that the service may outlive its lease, or null. A frozen node says so
- * of all that it runs.
+ * Returns why, according to the peer's reports, the service may keep running there after the peer's
+ * lease has expired. That applies to every service that runs on a frozen peer. Returns null
+ * otherwise.
  */
 export function unguardedOn(peer: PeerRuntime, name: ServiceName): Outliving | null {
   if (peer.guard === 'partial' && !peer.guarded.has(name)) return 'service';
@@ -94,7 +117,7 @@ export function unguardedOn(peer: PeerRuntime, name: ServiceName): Outliving | n
   return peer.frozen && !rests ? 'frozen' : null;
 }
 
-/** Like `unguardedOn`, but also with what an earlier daemon has heard. */
+/** Like `unguardedOn`, but also uses the reports that an earlier daemon has saved. */
 export function outlivesOn(peer: PeerRuntime, service: ServiceRuntime): Outliving | null {
   return unguardedOn(peer, service.config.name) ?? service.holders.outlivesOn(peer.name);
 }

@@ -1,10 +1,11 @@
 /**
- * The name under which this host knows a service. What runs is tied to the name with which it was
- * started: cgroups, flags, containers, the holds of the guard, and scripts that tell services apart
- * by `HA_SERVICE`. So a renamed service keeps its old name here until it is down (`startedAs`).
+ * Translates between the current name of a renamed service and the name under which it was started
+ * on this host. Cgroups, flag files, containers, the deadlines of the guard process, and scripts
+ * that read `HA_SERVICE` are all tied to the name with which the service was started. So a renamed
+ * service keeps its old name on this host until it is down (`startedAs`).
  *
  * The engine and the other nodes use only the new name. The runner, the drivers and the guard see
- * only the old one. Inputs and effects are translated on their way.
+ * only the old one. The engine's inputs and effects are translated as they pass between the two.
  */
 
 import type {ServiceConfig} from '../config/types.ts';
@@ -14,14 +15,15 @@ import type {ServiceRuntime} from './service.ts';
 import type {Engine} from './state.ts';
 import type {Effect, Input} from './types.ts';
 
-/** Users of a configuration take a new object for a change, so each is made only once. */
+/** Caches the translated configurations, because their users treat a new object as a change. */
 const made = new WeakMap<ServiceConfig, Map<ServiceName, ServiceConfig>>();
 
-/** The configuration with which the resources of the service are probed and stopped. */
+/** Returns the configuration with which the service's resources are probed and stopped. */
 export function hostConfigOf({config, startedAs}: ServiceRuntime): ServiceConfig {
   if (startedAs === null) return config;
   const {name, triggers} = startedAs;
-  // Simulated nodes share their configuration, and may have started under different names.
+  // The cache is also keyed by name, because simulated nodes share one configuration object, and
+  // may have started the service under different names.
   const known = made.get(config) ?? made.set(config, new Map()).get(config)!;
   if (!known.has(name)) {
     known.set(name, {...config, name, ...(triggers && {triggers}), current: config});
@@ -29,7 +31,7 @@ export function hostConfigOf({config, startedAs}: ServiceRuntime): ServiceConfig
   return known.get(name)!;
 }
 
-/** The service that the runner or the guard means by this name. */
+/** Returns the service that the runner or the guard means by this name. */
 export function serviceOnHost(engine: Engine, name: ServiceName): ServiceRuntime | undefined {
   const renamed = engine.byOldName.get(name);
   if (renamed?.startedAs?.name === name) return renamed;
@@ -42,6 +44,7 @@ export function engineName(engine: Engine, name: ServiceName): ServiceName {
 
 type Names = (name: ServiceName) => ServiceName;
 
+/** Translates the service names in an input to the names that the engine uses. */
 export function fromHost(engine: Engine, input: Input): Input {
   if (engine.byOldName.size === 0) return input;
   const names: Names = (name) => engineName(engine, name);
@@ -63,6 +66,7 @@ export function reportWithNames(report: GuardReport, names: Names): GuardReport 
   return {...report, found: report.found.map((one) => named(one, names))};
 }
 
+/** Translates the service names in the effects to the names under which they were started. */
 export function toHost(engine: Engine, effects: readonly Effect[]): readonly Effect[] {
   if (engine.byOldName.size === 0) return effects;
   const names: Names = (name) => engine.byName.get(name)?.startedAs?.name ?? name;
@@ -83,7 +87,7 @@ function effectWithNames(effect: Effect, names: Names): Effect {
 function orderWithNames(order: GuardOrder, names: Names): GuardOrder {
   const {terms, resumed, released, ...rest} = order;
   return {
-    // The compiler refuses a new list here, which could have names too.
+    // This makes the compiler reject any new list field, because it could hold names to translate.
     ...(rest satisfies Record<string, number | boolean | Ask>),
     terms: terms.map((term) => ({...term, services: term.services.map(names)})),
     ...(resumed && {resumed: resumed.map(names)}),

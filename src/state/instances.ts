@@ -1,4 +1,7 @@
-/** Counts the instances of a clone, as far as this node knows them. */
+/**
+ * Counts the instances of a clone, which is a service that runs on several nodes at once, as far as
+ * this node knows them.
+ */
 
 import type {NodeName} from '../base/common/ids.ts';
 import type {ServiceState} from '../base/common/words.ts';
@@ -10,7 +13,10 @@ import {claimOf, type Engine} from './state.ts';
 interface Instances {
   readonly up: readonly NodeName[];
   readonly starting: readonly NodeName[];
-  /** An instance may run there: its probe or stop has failed, or the node is silent and not off. */
+  /**
+   * The nodes on which an instance may be running, because a probe or a stop has failed there, or
+   * because the node is unreachable and not known to be off.
+   */
   readonly unknown: readonly NodeName[];
 }
 
@@ -24,6 +30,7 @@ export function countInstances(engine: Engine, service: ServiceRuntime): Instanc
   };
 }
 
+/** Returns the state of the instance on a node, or UNKNOWN if that cannot be determined. */
 export function instanceOn(engine: Engine, service: ServiceRuntime, node: NodeName): ServiceState {
   if (node === engine.node) return service.state;
   const peer = engine.peers.get(node);
@@ -33,7 +40,10 @@ export function instanceOn(engine: Engine, service: ServiceRuntime, node: NodeNa
   return isOff(peer) || (peer.left && isDown(state)) ? 'STOPPED' : 'UNKNOWN';
 }
 
-/** True for a clone that no lease or fencing concerns. It must not affect those of others. */
+/**
+ * Returns true for a clone of class `none`, which needs neither a lease nor fencing. Such a service
+ * must not influence the leases or the fencing that other services need.
+ */
 export function needsNoProof({config}: ServiceRuntime): boolean {
   return config.flex !== undefined && config.serviceClass === 'none';
 }

@@ -1,6 +1,9 @@
 /**
- * What this node has started or adopted of a service, with the definition that it used. It stays
- * this node's own until it has ended it, whatever the files say later.
+ * Holds the inventory of a service: the resources that this node has started or adopted, each with
+ * the definition that it used. The node stays responsible for them until it has stopped them, even
+ * if the configuration changes in the meantime.
+ *
+ * A `Thing` is a real object that a resource occupies, such as an IP address, a disk or a port.
  */
 
 import type {NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
@@ -9,63 +12,87 @@ import type {ResourceConfig} from '../config/types.ts';
 import type {Thing} from '../drivers/things.ts';
 import type {Sharer} from '../config/service/successors.ts';
 
-/** Only engine/inventory changes it. */
+/** The inventory of one service. Only the files in engine/inventory change it. */
 export interface Inventory {
-  /** The resources in today's file. `config.resources` of the service has the items over them. */
+  /**
+   * The resources in the current configuration file. In the service's `config.resources`, the
+   * definitions in `items` override these.
+   */
   readonly written: readonly ResourceConfig[];
-  /** In the order of their start. */
+  /** The resources that were started, in the order of their start. */
   readonly items: readonly Item[];
-  /** The stop under way, and the items that it ends. */
+  /** The stop that is in progress, and the items that it stops. */
   readonly ending: {readonly plan: string; readonly rids: readonly ResourceId[]} | null;
   /** The items whose start has begun, and which no probe has found up since. */
   readonly begun: readonly ResourceId[];
-  /** The items whose script is gone, and for which the next probe tries today's definition. */
+  /**
+   * The items whose script no longer exists, so that the next probe tries the current definition.
+   */
   readonly tried: readonly ResourceId[];
-  /** A rename that is proposed. The folder of the service has moved already. */
+  /** A proposed rename of the service, whose directory has already been moved. */
   readonly moving: {readonly to: ServiceName; readonly next: readonly ResourceConfig[]} | null;
 }
 
 export interface Item {
-  /** As it was started. `older` says whether today's file differs. */
+  /**
+   * The definition with which the resource was started. Its field `older` says whether the current
+   * file differs.
+   */
   readonly resource: ResourceConfig;
   readonly things: readonly Thing[];
-  /** The services that claimed one of its things too, when its own service last did. */
+  /**
+   * The other services that were configured with one of the same things, at the last time when this
+   * service was still configured with it.
+   */
   readonly sharers?: readonly Sharer[];
 }
 
-/** A thing that this node holds for one service, although today's files give it to another. */
+/**
+ * A thing that this node holds for one service, although the current configuration assigns it to
+ * another.
+ */
 export interface Hold {
   readonly holder: ServiceName;
   readonly rid: ResourceId;
   readonly thing: Thing;
-  /** The service that waits for it. */
+  /** The service that is waiting for the thing. */
   readonly successor: ServiceName;
   /**
-   * How often this node has begun to stop the resource for the successor, and when it may again.
+   * How often this node has tried to stop the resource for the successor, and when it may try
+   * again.
    */
   readonly stops?: {readonly count: number; readonly nextMs: number};
 }
 
-/** What another node has reported of a `Hold`, or may not have reported yet. */
+/** A `Hold` on another node, which that node has reported or which this node must assume. */
 export interface HoldElsewhere {
   readonly node: NodeName;
-  /** The successor. The key is part of the saved state. */
+  /** The service that is waiting for the thing. The field has this name because it is saved. */
   readonly heir: ServiceName;
-  /** Absent if this node knows no such service, as after its removal. */
+  /**
+   * The service that holds the thing. Absent if this node does not know that service, for example
+   * because it was removed.
+   */
   readonly holder?: ServiceName;
-  /** Set if the digest of the configuration does not show whether that node has the new files. */
+  /**
+   * Set if the configuration digest does not show whether that node has the new files, so that our
+   * heartbeats must ask it.
+   */
   readonly isAsked?: true;
 }
 
 const texts = new WeakMap<readonly Item[], string>();
 
-/** The items as they are saved. */
+/** Returns the items as text, in the form in which they are saved. */
 export function itemsText(items: readonly Item[]): string {
   if (!texts.has(items)) texts.set(items, asText(items));
   return texts.get(items)!;
 }
 
-/** Null if nothing was saved, as by release 0.3, or if the text is damaged. */
+/**
+ * Parses saved items. Returns null if the text is damaged, or if nothing was saved, as with release
+ * 0.3.
+ */
 export function readItems(text: string | undefined): readonly Item[] | null {
   try {
     const items = fromText(text ?? '') as readonly Item[];

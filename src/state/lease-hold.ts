@@ -1,18 +1,25 @@
-/** What the end of this node's lease has meant for one service. */
+/**
+ * Tracks how the loss of this node's lease has affected one service: whether the service must be
+ * stopped, whether it is suspended, and whether the lease is flapping. The guard, a separate
+ * process, suspends a service by pausing its processes when the lease expires.
+ */
 
 import {assert} from '../base/common/assert.ts';
 import type {Cause} from '../base/common/words.ts';
 
-/** A lease that is lost again within this many dead times is flapping. */
-const flappingDeads = 60;
-/** A flapping lease must hold for this many dead times before the next automatic start. */
-const steadyDeads = 4;
+/** A lease that is lost again within this many dead times (heartbeat timeouts) is flapping. */
+const flapWindowDeadTimes = 60;
+/** A flapping lease must be held for this many dead times before the next automatic start. */
+const steadyDeadTimes = 4;
 
-/** `endMs` is the deadline that has passed. `endedBy`: the guard has killed the processes since. */
+/**
+ * A suspension. `endMs` is the deadline at which it began. `endedBy` is set if the guard has killed
+ * the processes since then.
+ */
 export interface Suspension {
   readonly endMs: number;
   readonly endedBy: Cause | null;
-  /** Set if the guard is to kill the processes, although no stop runs. */
+  /** Set if the guard must kill the processes, although no stop is running. */
   readonly givenUpBy?: Cause;
 }
 
@@ -20,7 +27,10 @@ export class LeaseHold {
   #isLost = false;
   /** When the service was last stopped for lack of a lease. Never in the future. */
   #stoppedMs: number | null = null;
-  /** When a flapping lease was last missing. Never in the future, and only after such a stop. */
+  /**
+   * When a flapping lease was last found missing. Never in the future, and only set if `#stoppedMs`
+   * is set.
+   */
   #missingMs: number | null = null;
   #isSpared: boolean;
   #suspension: Suspension | null;
@@ -38,7 +48,10 @@ export class LeaseHold {
     return this.#isLost;
   }
 
-  /** True if the service outlives the lease, because the others know that this node is frozen. */
+  /**
+   * True if the service may keep running without a lease, because the other nodes know that an
+   * operator has frozen this node, and so will not take over.
+   */
   get isSpared(): boolean {
     return this.#isSpared;
   }
@@ -48,18 +61,19 @@ export class LeaseHold {
     return this.#suspension;
   }
 
-  /** The earliest time for an automatic start. */
+  /** Returns the earliest time for an automatic start after the lease has been flapping. */
   steadyAtMs(deadMs: number): number {
-    return (this.#missingMs ?? -Infinity) + steadyDeads * deadMs;
+    return (this.#missingMs ?? -Infinity) + steadyDeadTimes * deadMs;
   }
 
   noteLost(isLost: boolean): void {
     this.#isLost = isLost;
   }
 
-  /** Call this when the daemon stops the service, because its lease runs out. */
+  /** Call this when the daemon stops the service because the lease is about to expire. */
   noteStopped({nowMs, deadMs}: {readonly nowMs: number; readonly deadMs: number}): void {
-    if (nowMs - (this.#stoppedMs ?? -Infinity) < flappingDeads * deadMs) this.#missingMs = nowMs;
+    if (nowMs - (this.#stoppedMs ?? -Infinity) < flapWindowDeadTimes * deadMs)
+      this.#missingMs = nowMs;
     this.#stoppedMs = nowMs;
   }
 
@@ -68,7 +82,7 @@ export class LeaseHold {
     if (this.#missingMs !== null) this.#missingMs = nowMs;
   }
 
-  /** Ends the wait for a steady lease. */
+  /** Ends the wait for a flapping lease to become stable. */
   trust(): void {
     this.#missingMs = null;
   }

@@ -1,7 +1,11 @@
 /**
- * What this node has found out about each medium on which leases are kept: a shared disk, a bucket
- * or the witness. The files in engine/media change this data, and ownership/medium-trust.ts draws
- * the conclusions.
+ * Holds what this node has found out about each lease medium, that is, each shared disk, S3 bucket
+ * or witness (etcd) on which the nodes store their leases. On a disk or in a bucket, each node
+ * writes its heartbeats to its own slot.
+ *
+ * To test a medium, a peer sends a receipt for its last confirmed write in a network heartbeat, and
+ * this node's next read must return that write or a newer one. The files in engine/media change
+ * this data, and ownership/medium-trust.ts draws the conclusions.
  */
 
 import type {DiskId, NodeName} from '../base/common/ids.ts';
@@ -15,9 +19,12 @@ export interface DiskAccess {
   readonly issuedMs: number;
   /** The error. Null if the access has succeeded. */
   readonly fault: string | null;
-  /** The number of the heartbeat that was written. */
+  /** The sequence number of the heartbeat that was written. */
   readonly sequence?: number;
-  /** Set if the slot holds the guard's request for the long lease after this write. */
+  /**
+   * Set if, after this write, the slot still holds a request for the long lease that this node's
+   * guard process has made on behalf of the daemon.
+   */
   readonly isAsked?: true;
   /** The identifier that the medium reports for itself, if it has one. */
   readonly identity?: string;
@@ -26,8 +33,9 @@ export interface DiskAccess {
 }
 
 /**
- * How far one writer's entry in a medium has advanced. For a slot, these are the numbers of its
- * heartbeat. For the witness, the incarnation is 0 and the sequence is an etcd revision.
+ * How far one node's entry on a medium has advanced. For a slot, these are the incarnation (the
+ * daemon's start number) and the sequence number of its heartbeat. For the witness, the incarnation
+ * is 0 and the sequence is an etcd revision.
  */
 export interface Version {
   readonly incarnation: number;
@@ -67,8 +75,8 @@ export interface MediumTrust {
   /** The newest version that this node has read of each writer's entry. */
   readonly seen: Map<string, Version>;
   /**
-   * When this node last found that the medium was replaced or had lost data. The medium knows
-   * nothing reliable about earlier times. -Infinity if that has not happened.
+   * When this node last found that the medium was replaced or had lost data. The medium proves
+   * nothing about earlier times. -Infinity if that has not happened.
    */
   brokenMs: number;
   /**
@@ -91,19 +99,22 @@ export interface MediumTrust {
   nextSaveMs: number;
 }
 
-/** What a peer has reported about a medium, and what this node's reads have shown of it. */
+/** What a peer has reported about a medium, and what this node's own reads have shown. */
 export interface PeerOnMedium {
-  /** The entry in the peer's last heartbeat. Null if that had none. */
+  /** The receipt in the peer's last heartbeat. Null if that heartbeat had none. */
   reported: Receipt | null;
   /** The receipt that the next read must confirm. */
   awaited: AwaitedReceipt | null;
-  /** For a disk, the version of the peer's slot in the read that is being reported. */
+  /** For a disk, the version of the peer's slot in the read that is currently being processed. */
   shown: Version | null;
   /** True if the medium has passed a test with this peer since this daemon opened it. */
   hasPassed: boolean;
   /** The position that the medium showed when it last failed a test. Null after it passes one. */
   missedAt: number | null;
-  /** For the witness, since when it has shown this `member` entry and no lease of the peer. */
+  /**
+   * For the witness, since when it has shown no lease of the peer while the peer's permanent
+   * `member` entry has stayed at this revision.
+   */
   leaseless: {readonly sinceMs: number; readonly memberRevision: number} | null;
 }
 

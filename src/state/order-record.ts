@@ -1,9 +1,12 @@
 /**
- * The record of orders: what operators have ordered, on whichever node (docs/reference/rules.md).
+ * Holds the replicated set of cluster-wide directives (docs/reference/rules.md). A directive,
+ * called an `order` in the code, is an operator's instruction that all nodes store and obey, such
+ * as a freeze, a stop or a drain. It is "standing" until it is lifted, which leaves a tombstone.
  *
- * Each order has an id that no other one has, and a lift names the ids that it has seen. So merging
- * is a union, in any order and any number of times, and needs no clock. An order that was given
- * unseen outlives the lift, and an old copy of a lifted order stays lifted.
+ * The set is a CRDT. Each directive has a unique id, and lifting affects only the ids that the
+ * lifting node knows. So merging is a union, which can be done in any order and any number of
+ * times, and needs no clock. A directive that the lifting node had not seen stays active, and an
+ * old copy of a lifted directive does not revive it.
  */
 
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
@@ -11,25 +14,30 @@ import {liftedOrdersMax} from '../base/common/limits.ts';
 import {binds, digestOfRow, mergeRow, stands} from './order-row.ts';
 import type {OrderKind, OrderRow, StandingOrder} from './saved-state.ts';
 
-/** So many earlier digests are remembered. A peer with an older one is sent the whole record. */
+/**
+ * How many earlier digests are remembered. A peer with an older digest is sent the whole record.
+ */
 const historyMax = 1_024;
 
 export interface OrderRecord {
-  /** Each row, with the `mark` of its last change. */
+  /** Each row by its id, with the value that the counter `mark` had at the row's last change. */
   readonly rows: Map<string, {readonly row: OrderRow; readonly mark: number}>;
-  /** The standing orders by service. Those about nodes and the cluster have the key null. */
+  /** The standing directives by service. Those about nodes or the cluster have the key null. */
   readonly bySubject: Map<ServiceName | null, readonly StandingOrder[]>;
-  /** The sum over all rows. 0 for an empty record. */
+  /** The sum of the checksums of all rows. 0 for an empty record. */
   digest: number;
   /** The highest version of any row. */
   version: number;
   /** Counts the changes since this daemon started. */
   mark: number;
-  /** The mark at which the record had a digest. */
+  /** For each recent digest, the `mark` at which the record had that digest. */
   readonly history: Map<number, number>;
 }
 
-/** A standing order that is new, has a new exception, or (with `now` null) was lifted. */
+/**
+ * A directive that is new, that was lifted on a further node, or that was lifted completely. In the
+ * last case `now` is null.
+ */
 export interface OrderChange {
   readonly before: StandingOrder | null;
   readonly now: StandingOrder | null;
@@ -48,7 +56,7 @@ export function createRecord(saved: readonly OrderRow[]): OrderRecord {
   return record;
 }
 
-/** Merges rows as one change. */
+/** Merges rows into the record as a single change, and returns the directives that have changed. */
 export function mergeRows(record: OrderRecord, rows: readonly OrderRow[]): readonly OrderChange[] {
   const changes: OrderChange[] = [];
   const mark = record.mark + 1;
@@ -69,13 +77,18 @@ export function mergeRows(record: OrderRecord, rows: readonly OrderRow[]): reado
   return changes;
 }
 
-/** Notes that this node has carried the order out. The other nodes see no change. */
+/**
+ * Notes that this node has carried out the directive. The change is local, and is not replicated.
+ */
 export function noteObeyed(record: OrderRecord, owed: StandingOrder): void {
   const {isOwed: _, ...order} = owed;
   put(record, order, record.rows.get(order.id)!.mark);
 }
 
-/** Notes the name that the service of the order has on this node. The others see no change. */
+/**
+ * Notes the name that the directive's service has on this node. The change is local, and is not
+ * replicated.
+ */
 export function noteName(record: OrderRecord, order: StandingOrder): void {
   put(record, order, record.rows.get(order.id)!.mark);
 }
@@ -101,7 +114,10 @@ function drop(record: OrderRecord, row: OrderRow): void {
   else record.bySubject.set(subject, left);
 }
 
-/** All nodes keep the same lifts: the latest. */
+/**
+ * Drops the oldest tombstones beyond the limit. All nodes drop the same ones, so their digests stay
+ * equal.
+ */
 function forgetOldLifts(record: OrderRecord): void {
   if (record.rows.size <= liftedOrdersMax) return;
   const lifted = rowsSince(record, 0).filter((row) => !stands(row));
@@ -112,14 +128,17 @@ function byVersion(one: OrderRow, other: OrderRow): number {
   return one.version - other.version || (one.id < other.id ? -1 : 1);
 }
 
-/** The rows that have changed after `mark`. */
+/** Returns the rows that have changed after `mark`. */
 export function rowsSince({rows}: OrderRecord, mark: number): readonly OrderRow[] {
   const found: OrderRow[] = [];
   for (const one of rows.values()) if (one.mark > mark) found.push(one.row);
   return found;
 }
 
-/** When the record had this digest. Undefined if it never had, or too long ago. */
+/**
+ * Returns the `mark` at which the record had this digest. Returns undefined if it never had that
+ * digest, or had it too long ago.
+ */
 export function markOfDigest({history}: OrderRecord, digest: number): number | undefined {
   return digest === 0 ? 0 : history.get(digest);
 }
@@ -130,7 +149,10 @@ export function standingOrders({bySubject}: OrderRecord): readonly StandingOrder
 
 const none: readonly StandingOrder[] = [];
 
-/** The standing orders about a service, or about nodes and the cluster, oldest first. */
+/**
+ * Returns the standing directives about a service, oldest first. If `service` is null, it returns
+ * those about nodes and the cluster.
+ */
 export function ordersAbout(
   {bySubject}: OrderRecord,
   service: ServiceName | null,
@@ -138,7 +160,7 @@ export function ordersAbout(
   return bySubject.get(service) ?? none;
 }
 
-/** The orders of one kind about a node. With `node` undefined: about the cluster. */
+/** Returns the directives of one kind about a node, or about the cluster if `node` is undefined. */
 export function nodeOrders(
   record: OrderRecord,
   kind: OrderKind,
@@ -148,12 +170,14 @@ export function nodeOrders(
   return all === none ? none : all.filter((one) => one.kind === kind && one.node === node);
 }
 
-/** True if a freeze of this node or of the cluster stands. */
+/** Returns true if a freeze of the given node, or of the whole cluster, applies to that node. */
 export function isNodeFrozen(record: OrderRecord, node: NodeName): boolean {
   return ordersAbout(record, null).some((one) => one.kind === 'freeze' && binds(one, node));
 }
 
-/** Of several orders, the one that lasts longest; of those the latest. */
+/**
+ * Returns the directive that lasts longest. If several end at the same time, it returns the latest.
+ */
 export function longestOf(orders: readonly StandingOrder[]): StandingOrder | null {
   const endMs = ({info}: StandingOrder): number => info.untilMs ?? Infinity;
   return orders.reduce<StandingOrder | null>(

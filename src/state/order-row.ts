@@ -1,6 +1,8 @@
 /**
- * One row of the record of orders (docs/reference/rules.md): an order that stands, or the trace of
- * one that was lifted. Rows are saved and sent as JSON, and this file reads both.
+ * Handles one row in the replicated set of cluster-wide directives (order-record.ts). A directive,
+ * called an `order` in the code, is an operator's instruction that all nodes store, such as a
+ * freeze, a stop or a drain. A row is either an active directive or the tombstone of a lifted one.
+ * Rows are both saved and sent as JSON, and this file parses them in either case.
  */
 
 import {hashName, mix32} from '../base/common/hash.ts';
@@ -9,24 +11,29 @@ import type {FreezeInfo, OrderKind, OrderRow, StandingOrder} from './saved-state
 
 const orderKinds: readonly OrderKind[] = ['freeze', 'stop', 'drain', 'keep', 'confirm-dead'];
 
+/** Returns true if the row is an active directive, and not a tombstone. */
 export function stands(row: OrderRow): row is StandingOrder {
   return 'kind' in row;
 }
 
-/** True if the order binds this node. */
+/** Returns true if the directive applies to the given node. */
 export function binds(order: StandingOrder, node: NodeName): boolean {
   return (order.node ?? node) === node && order.except?.includes(node) !== true;
 }
 
-/** What the row adds to the digest of the record. All else in a row never changes, or is local. */
+/**
+ * Returns the row's contribution to the digest of the whole set. The fields that it does not cover
+ * either never change or are local to a node.
+ */
 export function digestOfRow(row: OrderRow): number {
   const fate = stands(row) ? [...(row.except ?? []), ...(row.names ?? [])].join(' ') : '-';
   return mix32(hashName(`${row.id} ${fate}`), row.version);
 }
 
 /**
- * Merges two copies of one row. A lift wins, and so do each exception and the later name of the
- * service. Returns `known` itself if `heard` adds nothing.
+ * Merges two versions of one row. A tombstone wins over an active directive. Otherwise the nodes in
+ * `except` are united, and the service's later name wins. Returns `known` itself if `heard` adds
+ * nothing.
  */
 export function mergeRow(known: OrderRow, heard: OrderRow): OrderRow {
   if (!stands(heard)) return stands(known) || heard.version > known.version ? heard : known;
@@ -43,8 +50,8 @@ export function mergeRow(known: OrderRow, heard: OrderRow): OrderRow {
 type Fields = Readonly<Record<string, unknown>>;
 
 /**
- * Reads a row, or returns null. `untilMsOf` gives the end of the order on this daemon's clock.
- * Fields that are not known are dropped.
+ * Parses a row, or returns null if it is invalid. Unknown fields are dropped. `untilMsOf` converts
+ * the directive's expiry time to this daemon's clock.
  */
 export function readRow(
   value: unknown,

@@ -1,6 +1,9 @@
 /**
- * The state that determines whether this node may run services: the arbiter, the watchdog, the ping
- * targets, and the leases from the previous configuration.
+ * Holds the state that determines whether this node may run services: its leases, the watchdog, the
+ * ping targets, and the leases from the previous configuration.
+ *
+ * `arbiter` is the witness, an etcd server on which each node holds a lease. A `mark` is a takeover
+ * claim, which a node writes there before it takes over from an unreachable peer.
  */
 
 import type {
@@ -16,19 +19,22 @@ import type {WatchdogConfig} from '../config/types.ts';
 import type {NodeName, DiskId} from '../base/common/ids.ts';
 import type {ArbiterLease} from './arbiter-lease.ts';
 
-/** The lease of this node in the arbiter, and what the arbiter reports about the other nodes. */
+/** This node's lease on the witness, and what the witness reports about the other nodes. */
 export interface ArbiterRuntime {
-  /** When this daemon began to use the arbiter. */
+  /** When this daemon began to use the witness. */
   readonly bornMs: number;
   readonly lease: ArbiterLease;
   fault: {readonly kind: ArbiterFault; readonly detail: string} | null;
-  /** The last test of a write that counts, and how many since then have got no answer. */
+  /**
+   * The last conclusive test of whether the witness accepts writes, and how many tests in a row
+   * have received no answer.
+   */
   write: {readonly atMs: number; readonly fault: WriteFault | null; readonly lostCount: number};
-  /** What a witness has reported about itself in its last answer. */
+  /** The warnings about its own health that the witness included in its last response. */
   warnings: WitnessWarnings;
-  /** The send time of the last request that the arbiter answered. Null if it has answered none. */
+  /** The send time of the last request that the witness answered. Null if it has answered none. */
   answeredMs: number | null;
-  /** The etcd revision in the last response that counted. */
+  /** The etcd revision in the last response that was accepted. */
   revision: number;
   rows: ReadonlyMap<NodeName, ArbiterRow>;
   asked: {
@@ -41,21 +47,21 @@ export interface ArbiterRuntime {
   nextMs: number;
   nextMarkMs: number;
   /**
-   * The silent nodes that this node must mark as dead in the arbiter, because a service is waiting
-   * to be taken over from them.
+   * The unreachable nodes against which this node must write a takeover claim, because a service is
+   * waiting to be taken over from them.
    */
   readonly wanted: Set<NodeName>;
   /** For each node, the time of its last sign of life on any link or disk. */
   readonly lastSignMs: Map<NodeName, number>;
   /**
-   * Set if another node has marked this node as dead in the arbiter: the mark's etcd revision, and
-   * when this node first saw it.
+   * Set if another node has written a takeover claim against this node. It holds the claim's etcd
+   * revision, and when this node first saw it.
    */
   markedUs: {readonly revision: number; readonly seenMs: number} | null;
-  /** The entry about this node that was last written to the arbiter. Null if it is not known. */
+  /** The entry about this node that was last written to the witness. Null if it is not known. */
   written: MemberEntry | null;
   /**
-   * The progress of giving up our lease in the arbiter. Unless it is `no`, no new lease is
+   * The progress of giving up our lease on the witness. Unless it is `no`, no new lease is
    * requested.
    * - `asked`: the lease still has to be released.
    * - `over`: the lease has been released, or is being left to expire.
@@ -68,7 +74,12 @@ export interface WatchdogRuntime {
   /** Text that explains which proof the watchdog gives, or why it has failed. */
   detail: string;
   timeoutMs: number;
+  /**
+   * What this node's expired lease proves to the other nodes: `P3` that the watchdog has reset it,
+   * or `P2` only that it must have stopped its services. Null if that is not known yet.
+   */
   proof: 'P2' | 'P3' | null;
+  /** False if the watchdog cannot be disarmed (`nowayout`). */
   mayRelease: boolean;
   /**
    * The configuration with which the watchdog was armed. A changed configuration applies when the
@@ -117,46 +128,62 @@ export interface LeasesLeft {
   readonly promisedMs: number;
   readonly leases: Leases;
   readonly quorumMs: number;
-  /** Until when the arbiter allows this node to run services. Null if there was no arbiter. */
+  /** Until when the witness allows this node to run services. Null if there was no witness. */
   readonly arbiterMs: number | null;
   /**
-   * The same times without what a new daemon only presumes, so that a reload does not turn a
-   * presumed lease into an obtained one. If this is absent, nothing was presumed.
+   * The same times, but without the lease that a newly started daemon is only presumed to have, so
+   * that a reload does not turn a presumed lease into a real one. Absent if nothing was presumed.
    */
   readonly proven?: LeasesLeft;
 }
 
-/** Whether this node has the short lease or the long one (proof/own-lease.ts). */
+/**
+ * Whether this node has the short or the long lease (engine/proof/own-lease.ts). With `lease =
+ * short`, a healthy node's lease ends within the heartbeat timeout, and a node that is in trouble
+ * requests the long one. If the daemon fails to do so, the guard process requests it.
+ */
 export interface OwnLease {
   isShort: boolean;
-  /** Why it is long. Empty if it is short, or if the files have no short lease. */
+  /** Why the lease is long. Empty if it is short, or if no short lease is configured. */
   why: string;
   /**
-   * The nodes and disks, and the arbiter, that may take our lease for short. Their long lease does
-   * not count. While the lease is short, all are listed.
+   * The peers, disks and witness that may believe that our lease is short. They grant no long
+   * lease. While the lease is short, all of them are listed.
    */
   readonly unaware: Set<string>;
-  /** When it last became short, and when long again, with the first heartbeat that said so. */
+  /**
+   * When the lease last became short (`shortMs`), when the long lease was last requested
+   * (`askedMs`), and the sequence number of the first heartbeat with that request.
+   */
   shortMs: number;
   askedMs: number;
   askedSequence: number;
-  /** When an acknowledgement was last overdue. */
+  /** When a peer's acknowledgement of our heartbeats was last overdue. */
   overdueMs: number;
-  /** When the guard asks, unless an acknowledgement comes. */
+  /** When the guard will request the long lease, unless an acknowledgement arrives first. */
   guardAsksMs: number;
-  /** The last heartbeat that was written over a request of the guard. */
+  /** The sequence number of the last heartbeat that overwrote a request of the guard on a disk. */
   clearedSequence: number;
-  /** The revision of our entry `term` in etcd when the lease became short. */
+  /**
+   * The revision that our etcd entry `term`, which holds the kind of lease, had when the lease
+   * became short.
+   */
   revision: number;
   /** The earliest time for the next write of that entry. */
   nextWriteMs: number;
 }
 
-/** The lease of the last node (proof/last-node.ts). */
+/**
+ * The extended lease that a node takes when all other nodes have shut down
+ * (engine/proof/last-node.ts).
+ */
 export interface LastLease {
-  /** The first of our heartbeats that announces it. */
+  /** The sequence number of our first heartbeat that announces the extended lease. */
   readonly sequence: number;
-  /** When it ends on each disk and in etcd, by the last write or renewal that announced it. */
+  /**
+   * When the extended lease expires on each disk and in etcd, counted from the last write or
+   * renewal that announced it.
+   */
   readonly disksMs: Map<DiskId, number>;
   arbiterMs: number;
 }
@@ -165,7 +192,7 @@ export interface LastLease {
 export interface PingRuntime {
   /** For each target, the send time of the most recent ping that it has answered. */
   readonly askedMs: Map<string, number>;
-  /** Why pings can not be sent. Null if they can. */
+  /** Why pings cannot be sent. Null if they can. */
   fault: string | null;
   /**
    * True if enough targets answer. Null if no targets are configured, or if there is no result yet.

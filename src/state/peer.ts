@@ -1,4 +1,12 @@
-/** What the engine knows about another node. */
+/**
+ * Holds what the engine knows about another node, a peer.
+ *
+ * An incarnation (sometimes `life`) is one run of a daemon, and its number grows with each start. A
+ * `claim` is what the peer reports about one service. A slot is the area of a shared disk to which
+ * one node writes its heartbeats. The guard is the process that enforces a node's lease. The type
+ * `Witness` holds a peer's report about a third node, and is unrelated to the etcd witness
+ * (`arbiter`).
+ */
 
 import type {JudgeQuestion, Verdict} from '../judge/types.ts';
 import type {FenceConfig, ServiceClass} from '../config/types.ts';
@@ -20,7 +28,7 @@ export interface PeerClaim {
   readonly handTo: number;
   /** For a stopped service: true if the reporting node could not start it now. */
   readonly unable: boolean;
-  /** See `ServiceClaim`. */
+  /** Set if the peer has not seen the service run since its state directory was created. */
   readonly unseen?: true;
   readonly sinceMs: number;
 }
@@ -36,66 +44,94 @@ export interface PeerRuntime {
    */
   incarnation: number;
   /**
-   * The highest incarnation of the peer that any source has shown: its heartbeats, a third node, or
-   * the arbiter. A goodbye, a fencing and a confirmation only count until this number grows.
-   * Only ownership/endings.ts changes it, and the `readonly` fields of an ending below.
+   * The peer's highest incarnation that any source has shown: its heartbeats, a third node, or
+   * etcd. A clean shutdown, a fencing and an operator's confirmation only count until this number
+   * grows. Only ownership/endings.ts changes this field, `left`, `confirmedDead`, `spared` and
+   * `leaseSeenMs`.
    */
   readonly latestIncarnation: number;
-  /** True if the last daemon on the other node has announced its shutdown. */
+  /** True if the peer's last daemon has announced a clean shutdown. */
   readonly left: boolean;
+  /** When the maintenance ends that the peer announced with `--keep`. Null if there is none. */
   keepingUntilMs: number | null;
   readonly confirmedDead: Confirmation | null;
   /**
-   * Set when a node that was confirmed dead comes back: until when its absence had allowed this
-   * node to run services. That leaves it time to acknowledge our heartbeats.
+   * Set when a peer that was confirmed dead comes back. It holds the times until which the peer's
+   * absence allowed this node to run services. These still apply, so that the peer has time to
+   * acknowledge our heartbeats.
    */
   readonly spared: {readonly promiseMs: number; readonly quorumMs: number} | null;
-  /** Since when the arbiter has shown a lease of a node that is said to be off. */
+  /** Since when etcd has shown a lease of this peer, although the peer is believed to be off. */
   readonly leaseSeenMs: number | null;
-  /** What each shared disk was seen to carry of this node. */
+  /** For each shared disk, whether this peer's writes have been seen on it. */
   readonly slots: Map<DiskId, SlotTrust>;
   readonly fence: FenceRuntime;
-  /** Which proofs this node had against it at the last beat (readiness/proofs.ts). */
+  /**
+   * Which kinds of proof were available for a takeover from this peer at the last heartbeat
+   * interval (readiness/proofs.ts).
+   */
   lastMeans?: {readonly means: Means; readonly key: string};
   frozen: boolean;
   drained: boolean;
   unfit: boolean;
   leaving: boolean;
   decisionAgeMs: number;
-  /** `digestOf` its last heartbeat. */
+  /** The configuration digest in the peer's last heartbeat, as `digestOf` returns it. */
   configDigest: string;
-  /** Null until the peer is heard on any link or disk, also one that is not in force. */
+  /**
+   * Null until a heartbeat from the peer arrives on any link or disk, including one that is not
+   * part of the active configuration.
+   */
   configReport: ConfigReport | null;
   /**
-   * What this daemon has learned from a living daemon of the peer. `same` is final: this node takes
-   * part in each later change. `turned-away`: it does not accept this node.
+   * What this daemon has learned from a running daemon on the peer:
+   * - `same`: the peer has our configuration. This is final, because this node takes part in every
+   *   later change.
+   * - `other`: the peer has a different configuration.
+   * - `turned-away`: the peer does not accept this node as a member.
    */
   greeting: 'same' | 'other' | 'turned-away' | null;
-  /** True if an earlier daemon last saw it with the configuration that is still active here. */
+  /**
+   * True if an earlier daemon last saw the peer with the configuration that is still active here.
+   */
   wasInStep: boolean;
   /** True if the peer may use another configuration than this node (ownership/skew.ts). */
   isSkewed: boolean;
-  /** The incarnation that has answered like release 0.3. 0 if none has. */
+  /**
+   * The peer's incarnation that was found to run release 0.3, which is too old. 0 if there is none.
+   */
   tooOldLife: number;
   leaseMs: number;
   watchdogMs: number;
-  /** What its last heartbeat reported about its guard. Null if nothing. */
+  /**
+   * What the peer's last heartbeat reported about its guard: that it can stop all services
+   * (`whole`), or only some (`partial`). Null if it reported nothing.
+   */
   guard: 'whole' | 'partial' | null;
-  /** True if it stores a takeover on the disks before it starts (ownership/claim.ts). */
+  /**
+   * True if the peer stores a takeover claim on the disks before it takes a service over
+   * (ownership/claim.ts).
+   */
   storesClaims: boolean;
-  /** True if its heartbeats carry receipts for its writes (engine/media/receipts.ts). */
+  /**
+   * True if the peer's heartbeats carry receipts for its writes to the disks and to etcd
+   * (engine/media/receipts.ts).
+   */
   sendsReceipts: boolean;
-  /** When this node last began a start on the proof that the peer was out. */
+  /** When this node last began to start a service on the proof that the peer had stopped it. */
   passedMs: number;
-  /** What its newest heartbeat says of its lease. Null if it knows only the long one. */
+  /**
+   * Which lease the peer's newest heartbeat announces. A short lease ends within the heartbeat
+   * timeout. Null if the peer always uses the long lease.
+   */
   lease: 'short' | 'long' | null;
-  /** The disks on which its guard has asked for the long lease, as last read. */
+  /** The disks on which the peer's guard has requested the long lease, as of our last read. */
   readonly askedOn: Set<DiskId>;
-  /** When we last checked for a request, because its short lease had ended. */
+  /** When this node last looked for such a request, because the peer's short lease had ended. */
   checkedMs: number;
-  /** Its reports in `witness` were made after this time. */
+  /** The peer's reports in `witness` are known to have been made after this time. */
   reportedMs: number;
-  /** While `guard` is `partial`: the services that it has since reported as guarded. */
+  /** While `guard` is `partial`, the services that the peer has reported its guard can stop. */
   readonly guarded: Set<ServiceName>;
   peerPort: number;
   /** The load of the node. Null if the node did not report it. */
@@ -115,22 +151,25 @@ export interface PeerRuntime {
    * heartbeat that arrives later, over a slower link, is ignored.
    */
   appliedSequence: number;
-  /** When that number last grew, be it by an old slot. At first, the start of this daemon. */
+  /**
+   * When `appliedSequence` last grew, even if only by an old heartbeat from a disk. Initially, the
+   * start time of this daemon.
+   */
   signMs: number;
-  /** True if both nodes hear each other on at least one link. */
+  /** True if both nodes receive each other's heartbeats on at least one link. */
   proven: boolean;
-  /** True if both nodes have heard each other since this daemon started. */
+  /** True if `proven` has been true at some time since this daemon started. */
   heardThisLife: boolean;
   claimsTotal: number;
   claimsDigest: number;
-  /** What the peer has heard from the other nodes: for each, the newest heartbeat it received. */
+  /** For each third node, the newest heartbeat that the peer has received from it. */
   readonly witness: Map<NodeName, Witness>;
-  /** When the peer's current daemon was first heard. */
+  /** When the first heartbeat of the peer's current daemon arrived. */
   daemonSinceMs: number;
   /**
-   * True for a short time after we first hear a new daemon on the peer. The peer's previous daemon
-   * might still be running during this time, so we do not yet acknowledge the heartbeats of the new
-   * one.
+   * True for a short time after the first heartbeat of a new daemon on the peer. The peer's
+   * previous daemon might still be running during this time, so we do not yet acknowledge the
+   * heartbeats of the new one.
    */
   isYoung: boolean;
   /**
@@ -141,7 +180,7 @@ export interface PeerRuntime {
   knownDigest: number;
   /** True if this node has received the peer's current report for every service. */
   complete: boolean;
-  /** The last verdicts about the node, one for each class of services. */
+  /** The last verdicts on whether a takeover from this peer is safe, one for each service class. */
   readonly judged: Map<ServiceClass, JudgedRuntime>;
 }
 
@@ -160,7 +199,7 @@ export interface JudgedRuntime {
   /**
    * The last verdict that was written to the journal, as text. The text leaves out all times, so
    * that it can be compared with later verdicts. Empty if none was written since the peer became
-   * silent.
+   * unreachable.
    */
   written: string;
   /**
@@ -195,62 +234,89 @@ export interface Witness {
    */
   advancedMs: number;
   /**
-   * Like `advancedMs`, but without the first report about a daemon, which may be of any age. Null
-   * if there was no other report.
+   * Like `advancedMs`, but it ignores the first report about each daemon, because that report may
+   * refer to a heartbeat of any age. Null if there was no other report.
    */
   heardMs: number | null;
 }
 
-/** Whether a peer's slot follows its heartbeats (ownership/slot-trust.ts). */
+/** Whether a peer's slot keeps changing while the peer is alive (ownership/slot-trust.ts). */
 export interface SlotTrust {
-  /** True if the slot stood still while the peer was heard, and has not changed since. */
+  /**
+   * True if the slot stayed unchanged while the peer's network heartbeats arrived, and has not
+   * changed since.
+   */
   isStill: boolean;
   /** True if the peer's current daemon was seen to write to this disk. */
   isCarried: boolean;
   /**
-   * Set if the peer was heard after the last change of the slot, and reported working disks: since
-   * when, and when that had lasted for the dead time of the disk.
+   * Set while the slot is expected to change, because the peer has sent a network heartbeat and
+   * reported working disks since the last change. `sinceMs` is when that began, and `overdueMs` is
+   * when it had lasted for the disk's heartbeat timeout.
    */
   owed: {readonly sinceMs: number; overdueMs: number | null} | null;
 }
 
 /** The state of this node's attempts to fence a peer. */
 export interface FenceRuntime {
-  /** `confirmed`: the node was verified to be off, and has not been heard since. */
+  /** `confirmed` means that the peer was verified to be off, and has sent no heartbeat since. */
   state: 'none' | 'pending' | 'confirmed' | 'failed';
   /** The number of the current or last fencing attempt. */
   attempt: number;
   /**
-   * The peer's incarnation when the attempt began. After a proof, that of the daemon which it has
-   * ended.
+   * The peer's incarnation when the attempt began. After a success, the incarnation that was
+   * powered off.
    */
   incarnation: number;
-  /** The same for the incarnation that other sources have shown. */
+  /** Like `incarnation`, but for the highest incarnation that any source has shown. */
   latestIncarnation: number;
   sinceMs: number;
-  /** When the last attempt or reading began. If it gave a proof, the node was off after that. */
+  /**
+   * When the last attempt or power query began. If it succeeded, the peer was off at some time
+   * after this.
+   */
   begunMs: number;
-  /** The node from which the proof was learned (proof/reported-off.ts). Null for an own one. */
+  /**
+   * The node that reported the peer as off (proof/reported-off.ts). Null if this node found out
+   * itself.
+   */
   reportedBy: NodeName | null;
   detail: string;
-  /** True if the node was reported as off, but was heard after that. */
+  /** True if the fence device reported the peer as off, but a heartbeat arrived after that. */
   lied: boolean;
-  /** Since when it is heard, while its heartbeats may still be late ones from before the "off". */
+  /**
+   * When heartbeats began to arrive after the report "off". Set only while they may still be
+   * delayed heartbeats from before the power was cut.
+   */
   strayMs: number | null;
   automatic: boolean;
-  /** Set if the last attempt was begun because the node was silent. A sign of life ends it. */
+  /**
+   * Set if the last attempt began because the peer was unreachable. A sign of life aborts such an
+   * attempt.
+   */
   recheck: Recheck | null;
   /** When the node will be fenced automatically. Infinity if it will not. */
   dueMs: number;
-  /** Since when that is intended, and for how many fencings it waits (service/fence-turn.ts). */
+  /**
+   * Since when this node has intended to fence the peer, and how many fencing delays it waits first
+   * (service/fence-turn.ts).
+   */
   aimed: {readonly atMs: number; readonly turns: Turns};
-  /** True if the proof is a reading, and the node was not heard since the question. */
+  /**
+   * True if a power query showed the peer as off, and no heartbeat has arrived since that query.
+   */
   isUnheard: boolean;
-  /** Set if the node is to come back after an `off`, until it is heard (proof/switch-on.ts). */
+  /**
+   * Set if the peer is due to be powered on again after a fencing, until its first heartbeat. With
+   * `staysOff`, it is left off because it has failed too often (proof/switch-on.ts).
+   */
   boot: {readonly sinceMs: number; readonly level: number; readonly staysOff: boolean} | null;
-  /** The failures in a row after which it was switched on again. */
+  /**
+   * The number of failures in a row after which the peer was powered on again, and the time of the
+   * last.
+   */
   row: {readonly count: number; readonly lastMs: number};
-  /** The number of failed attempts since the node became silent. */
+  /** The number of failed attempts since the peer became unreachable. */
   failures: number;
   /** When an automatic attempt last succeeded. */
   autoAtMs: number | null;
@@ -259,27 +325,35 @@ export interface FenceRuntime {
   readonly asked: number[];
 }
 
+/**
+ * How many fencing delays a node waits, so that two nodes do not fence each other. `last` is for a
+ * node that has missed its turn.
+ */
 export type Turns = 0 | 1 | 2 | 'last';
 
-/** One `status` of a fence device. It has taken for ever if it failed. */
+/** One `status` call to a fence device. `tookMs` is Infinity if the call failed. */
 export interface Call {
   readonly askedMs: number;
   readonly tookMs: number;
 }
 
-/** The questions to the fence device of this node itself (proof/call-times.ts). */
+/**
+ * The `status` calls to this node's own fence device. They measure how quickly a peer could fence
+ * this node (proof/call-times.ts).
+ */
 export interface OwnDevice {
   attempt: number;
   askedMs: number | null;
   readonly calls: Call[];
 }
 
+/** The state of a fencing attempt that checks again for signs of life before it cuts the power. */
 export interface Recheck {
-  /** When the waiting agent may send `off`. Infinity if none waits. */
+  /** When the waiting fence agent may send its `off` command. Infinity if no agent is waiting. */
   goMs: number;
-  /** True if an `off` may have been sent. */
+  /** True if an `off` command may have been sent. */
   isSent: boolean;
-  /** True if a sign of life has ended the attempt, and its result is still to come. */
+  /** True if a sign of life has aborted the attempt, and its result has not arrived yet. */
   isRecalled: boolean;
 }
 
@@ -289,48 +363,60 @@ export interface FenceTest {
   /** True if the device has reported "on" to this daemon while the node was alive. */
   wasSeenOn: boolean;
   last: Answered | null;
-  /** A failure that does not count yet, because the node has not been heard since. */
+  /**
+   * A failed test that does not count yet, because no heartbeat has arrived from the peer since. If
+   * the peer has just died, the device may be right.
+   */
   doubted: (Omit<Answered, 'faults'> & {readonly reportedOff: boolean}) | null;
-  /** Why its last test, reading or try has failed. Only the status reads it. */
+  /** Why the last call to the device failed. This is only used for the status display. */
   error: string | null;
   /** How many tests in a row have failed. */
   failures: number;
   dueMs: number;
 }
 
-/** What the fence devices report about the power of the node. */
+/**
+ * What the fence devices report about the peer's power. A test queries a device while the peer is
+ * alive, and a reading queries it after the peer has missed a heartbeat.
+ */
 export interface PowerCheck {
-  /** One for each level. */
+  /** One test for each fencing level. */
   tests: readonly FenceTest[];
   /** The test that is running. */
   testing: {readonly attempt: number; readonly test: FenceTest; readonly atMs: number} | null;
-  /** The last calls of the first device. */
+  /** The most recent calls to the first device. */
   readonly calls: Call[];
   /**
    * A checksum of the settings of the first fence device, if it has reported "on" while the node
    * was alive. Unlike the tests, this is saved across restarts of the daemon.
    */
   known: string | null;
-  /** The reading of a silent node's power that is under way. There is only one. */
+  /** The reading that is in progress. There is at most one at a time. */
   asked: {
     readonly attempt: number;
     readonly test: FenceTest;
     readonly atMs: number;
     readonly latestIncarnation: number;
-    /** True if the node was heard since. */
+    /** True if a heartbeat has arrived since the reading began, which invalidates its result. */
     isVoid: boolean;
   } | null;
-  /** Counts the tests and the readings, so that each answer finds its question. */
+  /** Numbers the tests and the readings, so that each response can be matched to its request. */
   attempt: number;
-  /** When the last reading has ended. */
+  /** When the last reading ended. */
   endedMs: number;
-  /** When the disks were last read because the node had missed a heartbeat. */
+  /** When the disks were last read because the peer had missed a heartbeat. */
   rereadMs: number;
-  /** Counts the readings since the node fell silent. */
+  /** Counts the readings since the peer became unreachable. */
   vain: number;
-  /** For one turn: the device with `action = reboot` that has just found the node off. */
+  /**
+   * The device with `action = reboot` that has just found the peer off. It is set for only one turn
+   * of the engine.
+   */
   dark: FenceConfig | null;
-  /** How many heartbeats of nodes that are not in `nodes` had arrived at the last reading. */
+  /**
+   * How many heartbeats from nodes that are not in `nodes` had arrived at the time of the last
+   * reading.
+   */
   unknownCount: number;
 }
 
@@ -342,6 +428,7 @@ export function isShut(peer: PeerRuntime): boolean {
   return peer.frozen || peer.drained || peer.leaving;
 }
 
+/** Returns true if the peer is reachable, that is, if its heartbeats arrive on a link or disk. */
 export function isAlive(peer: PeerRuntime): boolean {
   return peer.state === 'alive' || peer.state === 'degraded';
 }
@@ -356,13 +443,14 @@ export function isOff({confirmedDead, fence}: PeerRuntime): boolean {
 const tooOldMark = 'too old: ';
 
 /**
- * The digest that counts for the sender of a heartbeat. A node that is too old gets a digest that
- * no configuration has. So it is alive while it is heard, nothing starts beside it, and neither its
- * silence nor its lease proves anything.
+ * Returns the configuration digest that counts for the sender of a heartbeat. A peer whose release
+ * is too old gets a digest that matches no configuration. Such a peer counts as alive while its
+ * heartbeats arrive, no service starts alongside it, and neither its missing heartbeats nor its
+ * expired lease prove anything.
  *
- * peer 0.4: no heartbeat tells it from 0.3. So 0.3 is refused only once it has answered on the peer
- * channel, and what keeps its data safe until then has this mark too. `storesClaims` tells both
- * from later releases.
+ * peer 0.4: its heartbeats look the same as those of 0.3. So 0.3 is rejected only after it has
+ * answered on the TCP connection between the nodes, and the code that keeps its data safe until
+ * then also carries the comment "peer 0.4". `storesClaims` distinguishes both from later releases.
  */
 export function digestOf(
   {tooOldLife}: PeerRuntime,

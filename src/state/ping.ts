@@ -1,7 +1,7 @@
 /**
- * Whether this node reaches enough of its ping targets. A target counts as reachable if it has
- * replied to a recent ping. The age of a reply is measured from when the ping was sent, so late or
- * lost replies need no special handling.
+ * Determines whether this node reaches enough of its ping targets. A target counts as reachable if
+ * it has replied to a recent ping. The age of a reply is measured from when the ping was sent, so
+ * late or lost replies need no special handling.
  */
 
 import type {Engine} from './state.ts';
@@ -17,6 +17,7 @@ export function pingReachable(engine: Engine): boolean | null {
   return config === undefined ? null : answering(engine, config).length >= config.needed;
 }
 
+/** Returns the targets that have replied to a recent ping. */
 export function answering(engine: Engine, config: PingConfig): readonly string[] {
   const keptMs = pingIntervalsKept * config.intervalMs;
   return config.targets.filter((target) => (replyAgeMs(engine, target) ?? Infinity) < keptMs);

@@ -12,7 +12,10 @@ export type LeftoverKind = 'start' | 'stop' | 'run';
 
 export interface EngineOptions {
   readonly config: ClusterConfig;
-  /** The configuration that was last in force on this node, if `config` replaces it at once. */
+  /**
+   * The configuration that was last active on this node, if `config` replaces it immediately,
+   * without the agreement of the other nodes.
+   */
   readonly former?: ClusterConfig;
   readonly node: NodeName;
   /** This daemon's incarnation (start number). It is saved to disk BEFORE the engine is created. */
@@ -20,8 +23,8 @@ export interface EngineOptions {
   /** 32 random bits that are new at each start of the daemon. */
   readonly nonce: number;
   /**
-   * Identifies the current boot of the machine. A service that can not be probed is assumed to be
-   * in the state that its last start or stop left, but only if the machine has not rebooted since.
+   * Identifies the current boot of the machine. A service that cannot be probed is assumed to be in
+   * the state that its last start or stop left, but only if the machine has not rebooted since.
    */
   readonly bootId: string;
   readonly facts: DurableFacts;
@@ -30,11 +33,20 @@ export interface EngineOptions {
    * engine later gets a `leftover` input.
    */
   readonly leftovers?: ReadonlyMap<ServiceName, LeftoverKind>;
-  /** The configuration that was last in force, if the daemon starts with another one. */
+  /**
+   * The configuration that was last active, if the daemon starts with a different one. It shows how
+   * the services that are already running were defined.
+   */
   readonly before?: ClusterConfig;
-  /** The files on disk, if the daemon starts with older ones and proposes these. */
+  /**
+   * The configuration on disk, if the daemon starts with the older one and proposes this one to the
+   * other nodes.
+   */
   readonly proposed?: ClusterConfig;
-  /** What the daemon has learned of the guard so far. Absent or empty if none is needed. */
+  /**
+   * What the daemon has learned so far from the guard, the process that enforces the lease. Absent
+   * or empty if no guard is needed.
+   */
   readonly guard?: readonly GuardReport[];
   readonly auth: Authenticator;
   /** The load of this node, for the first heartbeat. Absent or null if no service needs it. */

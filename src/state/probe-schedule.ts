@@ -1,4 +1,7 @@
-/** When all resources of a service are probed. Regular checks have their own times. */
+/**
+ * Schedules the full probes of a service, which check whether each of its resources is up. The
+ * periodic health checks of single resources are scheduled separately.
+ */
 
 import {assert} from '../base/common/assert.ts';
 
@@ -13,7 +16,7 @@ export class ProbeSchedule {
     return this.#isRunning;
   }
 
-  /** Infinity if no probe is planned. */
+  /** When the next probe is due. Infinity if none is planned. */
   get dueMs(): number {
     return this.#dueMs ?? Infinity;
   }
@@ -22,7 +25,7 @@ export class ProbeSchedule {
     return this.#dueMs !== null;
   }
 
-  /** Replaces the time of the next probe. Null plans none. */
+  /** Sets the time of the next probe. Null cancels it. */
   planAt(atMs: number | null): void {
     this.#dueMs = atMs;
   }
@@ -37,15 +40,21 @@ export class ProbeSchedule {
   }
 
   /**
-   * Asks for a probe after the one that runs: `whole` only if that leaves resources out, `repeat`
-   * in any case, `discard` in place of its result. Returns false, and does nothing, if none runs.
+   * Requests another probe after the one that is running. Returns false, and does nothing, if none
+   * is running. `wish` is one of:
+   * - `whole`: probe again only if the running probe omits some resources.
+   * - `repeat`: probe again in any case.
+   * - `discard`: probe again, and do not use the result of the running probe.
    */
   follow(wish: Wish): boolean {
     if (this.#isRunning) this.#wishes.add(wish);
     return this.#isRunning;
   }
 
-  /** Another probe must follow if the result is old or void. A void result must not be used. */
+  /**
+   * Ends the running probe. `isWhole` says whether it covered all resources. Another probe must
+   * follow if the result is old or void, and a void result must not be used.
+   */
   end(isWhole: boolean): {readonly isOld: boolean; readonly isVoid: boolean} {
     const isOld = this.#wishes.has('repeat') || (this.#wishes.has('whole') && !isWhole);
     const isVoid = this.#wishes.has('discard');

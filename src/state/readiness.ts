@@ -1,4 +1,8 @@
-/** What this node has measured about its readiness for a service, and what the others say. */
+/**
+ * Holds the readiness of each node for one service. A passive node regularly checks whether it
+ * could take the service over, for example whether the disks are visible, and reports the result in
+ * its heartbeats.
+ */
 
 import type {NodeName, ResourceId} from '../base/common/ids.ts';
 import {holdsMove, readyClaimOf, weakestOf} from '../base/common/readiness.ts';
@@ -6,47 +10,58 @@ import type {AgedCheck, Check, ReadyClaim, Transfers} from '../base/common/readi
 import type {Bid, Roles} from '../base/common/roles.ts';
 
 export interface ReadyRuntime {
-  /** The last answer of each resource since the last start or stop. */
+  /** The last check result of each resource since the service was last started or stopped. */
   readonly answers: Map<string, Answered>;
   /** The check that is running. */
   asked: Question | null;
-  /** When all resources are asked next. */
+  /** When all resources are checked next. */
   dueMs: number;
   /** How many checks in a row have found a fault. */
   faultCount: number;
-  /** What the answers were given for. A change makes the next check due. */
+  /** The situation in which the results were obtained. If it changes, a new check is due. */
   about: {readonly planCount: number; readonly runner: NodeName | null; readonly config: object};
-  /** The count of lifted freezes and drains for which a check was made due. */
+  /** How many freezes and drains had ended when a check was last scheduled for that reason. */
   lifts: number;
   /** When the last complete check began. */
   beganMs: number;
-  /** Since when another node asks for a new check. Null if none does. */
+  /** Since when another node has been requesting a new check. Null if none does. */
   wantedMs: number | null;
-  /** True while this node asks the others for a new check. */
+  /** True while this node requests a new check from the other nodes. */
   asks: boolean;
-  /** Null unless a planned move waits, and the service has scheduled copies. */
+  /**
+   * The progress of the replication transfers for which a switchover waits. Null unless a
+   * switchover is waiting and the service is replicated on a schedule.
+   */
   transfers: Transfers | null;
-  /** Null unless the resources were told to expect a start. */
+  /**
+   * Set if the resources were told to prepare for a likely start. `againMs` is when that is
+   * repeated.
+   */
   expected: {readonly holder?: NodeName; readonly againMs: number} | null;
-  /** What our heartbeats say. */
+  /** The readiness that our heartbeats report. */
   sent: ReadyClaim;
   /** What each other node reported last. A node that does not check has no entry. */
   readonly heard: Map<NodeName, Heard>;
-  /** Only for a service with a promotable resource. */
+  /** Set only for a service with a promotable resource, which has a primary and standbys. */
   election?: Election;
 }
 
+/** The state of choosing a standby to promote. Each node reports a bid with its score. */
 export interface Election {
   roles: Roles;
-  /** The question that the answers belong to. */
+  /** The check from which the current results come. */
   measured: Question | null;
-  /** The last bid of each node, also of this one. */
+  /** The last bid of each node, including this one. */
   readonly bids: Map<NodeName, Bid>;
-  /** Why this node is barred. */
+  /** Why this node's instance must not be promoted. Null if it may be. */
   bar: string | null;
-  /** Since when this node waits for the bids of others. */
+  /** Since when this node has been waiting for the other nodes' bids. */
   waitsSinceMs: number | null;
-  /** Since when the checks of the instances find a fault, and why readers have to leave. */
+  /**
+   * The health of the local standby. `faultSinceMs` is since when its checks have found a fault.
+   * `end` says why services that read from the standby must leave this node, and is null if they
+   * may stay.
+   */
   standby: {readonly faultSinceMs: number | null; readonly end: string | null};
 }
 
@@ -57,25 +72,30 @@ export interface Answered {
   readonly faults: readonly boolean[];
 }
 
-/** So many answers are remembered, to notice that a check flaps. */
+/** How many results are remembered, in order to detect a check that flaps. */
 const rememberedMax = 8;
 
+/** Returns the new result of a check, with the history from the previous result `last`. */
 export function answered(last: Answered | null, check: Check, atMs: number): Answered {
   const isFault = check.word === 'not-ready' || check.word === 'unknown';
   return {check, atMs, faults: [...(last?.faults ?? []), isFault].slice(-rememberedMax)};
 }
 
+/** A readiness check that was requested from the resources. */
 export interface Question {
   readonly sinceMs: number;
   readonly planCount: number;
-  /** Null for all resources. */
+  /** The resources to check, or null for all. */
   readonly only: readonly ResourceId[] | null;
   readonly roles?: Roles;
 }
 
+/** The readiness that a peer has reported. `claim` is the summary from its heartbeats. */
 export interface Heard {
   readonly claim: ReadyClaim;
-  /** The checks behind the claim, with their ages at `atMs`. Empty until they were fetched. */
+  /**
+   * The checks behind the summary, with their ages at `atMs`. Empty until they have been fetched.
+   */
   readonly checks: readonly AgedCheck[];
   readonly atMs: number;
 }
@@ -98,7 +118,10 @@ export function createReady(): ReadyRuntime {
   };
 }
 
-/** The checks that another node has told, unless its heartbeats have said something else since. */
+/**
+ * Returns the checks that a peer has sent, with updated ages. The result is empty if the peer's
+ * heartbeats have reported a different readiness since.
+ */
 export function heardChecks({claim, checks, atMs}: Heard, nowMs: number): readonly AgedCheck[] {
   const word = weakestOf(checks.filter(holdsMove))?.word ?? 'ready';
   if (word !== claim.word) return [];

@@ -1,36 +1,54 @@
-/** The newest record of a service's copies that this node knows, and how far it can rely on it. */
+/**
+ * Holds the newest replication record of a service that this node knows, and how far this node can
+ * rely on it. The record names the last primary (`writer`) and the replicas (`copies`) that have
+ * its confirmed writes. Only the primary makes new records. It stores them on a lease medium, that
+ * is, on the shared disks or the witness, or on a majority of the nodes.
+ */
 
 import type {CopyRecord} from '../base/common/copy-record.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {ServiceConfig} from '../config/types.ts';
 import type {Copying} from './copies.ts';
 
-/** Null for a service without copies. */
+/** Returns how a service replicates its data, or null if it has no replicas. */
 export type CopyingOf = (config: ServiceConfig) => Copying | null;
 
+/** The record that this node considers the newest. */
 export interface Belief {
   readonly record: CopyRecord | null;
-  /** True if the record names this node for a time that its saved state knows nothing of. */
+  /**
+   * True if the record names this node for a period that this node's saved state knows nothing
+   * about. The state, and perhaps the data, was then lost or restored from a backup.
+   */
   readonly isUnsure: boolean;
 }
 
 /**
- * Why a node may have made a record that this one does not know. It is kept as it arose, so that no
- * later edit or repair ends it. A new daemon doubts each node, so it needs no file.
+ * The reason why a peer may have made a record that this node does not know. A doubt is kept as it
+ * arose, so that no later configuration change or repair can clear it. Doubts need not be saved,
+ * because a new daemon begins with a doubt about every peer.
  */
 export interface Doubt {
   /**
-   * - `unheard`: this daemon has heard neither it nor a writer.
-   * - `lapsed`: this node has lost its lease since it last did.
-   * - `leased`: as the writer it may go on alone at any time, once a medium has the record.
+   * How the doubt arose:
+   * - `unheard`: this daemon has had no report from the peer, and none from a running primary.
+   * - `lapsed`: this node has been without its lease since the last such report.
+   * - `leased`: the peer, as the primary, may continue alone at any time, once it has stored a new
+   *   record on a medium.
    */
   readonly cause: 'unheard' | 'lapsed' | 'leased';
-  /** Only the disks, the arbiter and the majority of that time can tell what it has done since. */
+  /**
+   * When the doubt arose. Only the disks, the witness and the majority that were in use at that
+   * time can show what the peer has done since.
+   */
   readonly sinceMs: number;
 }
 
 export class Replica {
-  /** Told by the types, and no field of a resource: the settings that 0.3 has saved lack it. */
+  /**
+   * Derives the kind of replication from the resource types. It is not a field of a resource,
+   * because the settings that release 0.3 has saved would lack it.
+   */
   readonly copyingOf: CopyingOf;
   readonly #node: NodeName;
   #belief: Belief;
@@ -55,7 +73,10 @@ export class Replica {
     return this.#doubts;
   }
 
-  /** The last writer, if the record leaves this node out. */
+  /**
+   * The last primary, if the record does not list this node, whose replica is then behind.
+   * Otherwise null.
+   */
   get ahead(): NodeName | null {
     const node = this.#node;
     const {writer = node, copies = []} = this.record ?? {};
@@ -66,13 +87,17 @@ export class Replica {
     this.#belief = belief;
   }
 
-  /** True if a node may have started the service unseen. Without a name: any node. */
+  /**
+   * Returns true if `node` may have started the service without this node's knowledge. If `node` is
+   * omitted, it returns true if any node may have.
+   */
   mayHaveMissed(node?: NodeName): boolean {
     return [...this.#doubts].some(
       ([name, {cause}]) => cause !== 'leased' && name === (node ?? name),
     );
   }
 
+  /** Raises a doubt about each of the nodes, because this node has lost its lease. */
   lapse(nodes: readonly NodeName[], nowMs: number): void {
     for (const node of nodes) {
       const {cause, sinceMs = nowMs} = this.#doubts.get(node) ?? {};
@@ -82,18 +107,24 @@ export class Replica {
     }
   }
 
-  /** Call this for each new report of the node. It may be the last one that arrives. */
+  /**
+   * Updates the doubt about a node. Call this for each new report from it, because any report may
+   * be the last. `isLeased` is true if the node may continue without this one.
+   */
   hear(node: NodeName, {nowMs, isLeased}: {nowMs: number; isLeased: boolean}): void {
     if (isLeased) this.#doubts.set(node, {cause: 'leased', sinceMs: nowMs});
     else this.#doubts.delete(node);
   }
 
-  /** The node is off, and its last report is known. */
+  /** Clears the doubt about a node that is off, and whose last report is known. */
   settle(node: NodeName): void {
     this.#doubts.delete(node);
   }
 
-  /** A writer that runs has the newest record. Call this once that is believed. */
+  /**
+   * Clears the doubts that a running primary resolves, because it has the newest record. Call this
+   * after its record was passed to `believe`.
+   */
   hearWriter(): void {
     for (const [node, {cause}] of this.#doubts) if (cause !== 'leased') this.#doubts.delete(node);
     if (this.isUnsure) this.#belief = {...this.#belief, isUnsure: false};

@@ -1,6 +1,10 @@
 /**
- * The requests to probe a service again (engine/service/probe-freshness.ts): that of this node
- * with its answers, those of the other nodes, and the probe that this node owes.
+ * Tracks the requests that all nodes probe a service again (engine/service/probe-freshness.ts). A
+ * node makes such a request when an operator may have moved the service by hand, for example after
+ * a freeze (maintenance mode) or before a takeover.
+ *
+ * The class holds this node's request with its answers, the requests of the other nodes, and the
+ * probe that this node still owes. Requests and answers travel in the heartbeats.
  */
 
 import {assert} from '../base/common/assert.ts';
@@ -8,12 +12,16 @@ import {hashName} from '../base/common/hash.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {ProbeNumber} from '../heartbeat/types.ts';
 
-/** The id of a request has two bytes: `lifts` and `asks`. Each counts from 1 to this value. */
+/**
+ * A request's id has two bytes, `lifts` and `asks`. Each counts from 1 to this value, and then
+ * wraps.
+ */
 const countMax = 0xfe;
 const liftStep = 0x100;
-/** The answer to a request whose probe has not finished. */
+/** The value that is sent in place of an answer while the probe has not finished. */
 const notYet = 0xffff;
 
+/** A probe that this node must still run. */
 interface Owed {
   readonly sinceMs: number;
   /** When to probe. A probe without a clear result is repeated. */
@@ -23,22 +31,26 @@ interface Owed {
 }
 
 interface Request {
-  /** How many freezes have ended here. */
+  /** Counts the freezes that have ended on this node. */
   readonly lifts: number;
+  /** Counts this node's requests. */
   readonly asks: number;
   readonly askedMs: number;
   /** False once all nodes have answered. */
   readonly isOpen: boolean;
 }
 
-/** Null if none was begun, `open` until all have answered, and then the time when it expires. */
+/**
+ * The state of the probes before a takeover: null if none were requested, `open` until all nodes
+ * have answered, and then the time when the result expires.
+ */
 type TakeoverCheck = 'open' | number | null;
 
 export class Reprobe {
   readonly #hash: number;
   #request: Request;
   #answeredBy = new Set<NodeName>();
-  /** The request of each peer. While one has no answer, a probe is owed. */
+  /** The current request of each peer. While any of them is unanswered, this node owes a probe. */
   #asked = new Map<NodeName, {readonly id: number; readonly isAnswered: boolean}>();
   /** The `lifts` in the last request of each peer. */
   #liftsOf = new Map<NodeName, number>();
@@ -47,7 +59,10 @@ export class Reprobe {
   #takeoverCheck: TakeoverCheck = null;
   #sent: readonly ProbeNumber[] = [];
 
-  /** `hash` is that of this node. A request that the last daemon left open is sent again. */
+  /**
+   * `hash` is the hash of this node's name. `isOpen` is true if the previous daemon left a request
+   * open, which is then sent again.
+   */
   constructor({hash, nowMs}: {readonly hash: number; readonly nowMs: number}, isOpen: boolean) {
     this.#hash = hash;
     this.#request = {lifts: Number(isOpen), asks: Number(isOpen), askedMs: nowMs, isOpen};
@@ -68,7 +83,10 @@ export class Reprobe {
     return this.#owed?.isThawed === true;
   }
 
-  /** Our request and our answers, for the heartbeats. The same object until `send`. */
+  /**
+   * Our request and our answers, as the heartbeats carry them. The object stays the same until
+   * `send` is called.
+   */
   get sent(): readonly ProbeNumber[] {
     return this.#sent;
   }
@@ -78,7 +96,7 @@ export class Reprobe {
     return this.#isAskedSinceUp;
   }
 
-  /** The check before a takeover (engine/service/takeover-check.ts). */
+  /** The state of the probes before a takeover (engine/service/takeover-check.ts). */
   get takeoverCheck(): TakeoverCheck {
     return this.#takeoverCheck;
   }
@@ -91,16 +109,20 @@ export class Reprobe {
     this.#isAskedSinceUp = false;
   }
 
-  /** True if no answer of this node is missing. */
+  /** Returns true if the node has answered our request, or if no request is open. */
   hasProbed(node: NodeName): boolean {
     return !this.#request.isOpen || this.#answeredBy.has(node);
   }
 
+  /** Returns true if `id` is the id of our current request. */
   isAnswer(id: number): boolean {
     return id === this.#request.lifts * liftStep + this.#request.asks;
   }
 
-  /** Opens a new request. Earlier answers do not count any more. */
+  /**
+   * Opens a new request, for which earlier answers do not count. `isLift` is true if a freeze has
+   * ended.
+   */
   ask(nowMs: number, {isLift}: {readonly isLift: boolean}): void {
     const {lifts, asks} = this.#request;
     const next = {lifts: isLift ? (lifts % countMax) + 1 : lifts, asks: (asks % countMax) + 1};
@@ -110,7 +132,10 @@ export class Reprobe {
     this.#owe(nowMs, isLift);
   }
 
-  /** Returns true if this was the last of `nodes` to answer. */
+  /**
+   * Records the nodes that have answered. Returns true if all of `nodes` have now answered, which
+   * closes the request.
+   */
   noteAnswers(answered: readonly NodeName[], nodes: readonly NodeName[]): boolean {
     for (const node of answered) this.#answeredBy.add(node);
     if (!this.#request.isOpen || !nodes.every((node) => this.hasProbed(node))) return false;
@@ -118,7 +143,11 @@ export class Reprobe {
     return true;
   }
 
-  /** Takes the id of a peer's request, or 0. Returns what is new: `lift` if a freeze has ended. */
+  /**
+   * Processes the id of a peer's request, which is 0 if it has none. Returns `closed` or `asked` if
+   * the request has ended or is new, `lift` if it is new and a freeze has ended on the peer, and
+   * null if nothing has changed.
+   */
   hearRequest(node: NodeName, id: number, nowMs: number): 'closed' | 'asked' | 'lift' | null {
     if (id === (this.#asked.get(node)?.id ?? 0)) return null;
     if (id === 0) {
@@ -133,7 +162,10 @@ export class Reprobe {
     return 'lift';
   }
 
-  /** A new daemon of the peer numbers its requests from 1 again. */
+  /**
+   * Forgets a peer's requests. Call this when its daemon has restarted, because a new daemon
+   * numbers its requests from 1 again.
+   */
   forget(node: NodeName): void {
     this.#asked.delete(node);
     this.#liftsOf.delete(node);
@@ -143,11 +175,13 @@ export class Reprobe {
     this.#owed &&= {...this.#owed, dueMs};
   }
 
+  /** Records that the owed probe has run, which answers all requests of the peers. */
   noteProbed(): void {
     this.#owed = null;
     for (const [node, {id}] of this.#asked) this.#asked.set(node, {id, isAnswered: true});
   }
 
+  /** Rebuilds `sent`. */
   send(): void {
     const {lifts, asks, isOpen} = this.#request;
     const answers = [...this.#asked].map(([node, {id, isAnswered}]) => ({

@@ -1,4 +1,7 @@
-/** Which node is the primary of a service with a promotable resource, as this node sees it. */
+/**
+ * Determines which node is the primary of a service with a promotable resource, as this node sees
+ * it.
+ */
 
 import type {NodeName} from '../base/common/ids.ts';
 import {hasRoles, type Roles} from '../base/common/roles.ts';
@@ -7,6 +10,10 @@ import {isAlive, type PeerRuntime} from './peer.ts';
 import type {ServiceRuntime} from './service.ts';
 import {claimOf, type Engine} from './state.ts';
 
+/**
+ * Returns which node is the primary, which is being promoted or demoted, and which nodes are
+ * reachable or off.
+ */
 export function rolesOf({node: own, peers}: Engine, service: ServiceRuntime): Roles {
   const {config, replica, copies} = service;
   const {record} = replica;
@@ -29,7 +36,10 @@ export function rolesOf({node: own, peers}: Engine, service: ServiceRuntime): Ro
   };
 }
 
-/** What is sent to the drivers of the service. */
+/**
+ * Returns the roles as they are passed to the service's resource drivers, including the target of a
+ * switchover (`heir`). The result is empty if the service has no promotable resource.
+ */
 export function rolesToSend(engine: Engine, service: ServiceRuntime): {readonly roles?: Roles} {
   if (!hasRoles(service.config)) return {};
   const successor = service.config.nodes[service.handTo - 1];

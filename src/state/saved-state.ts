@@ -1,4 +1,10 @@
-/** The state of services and nodes that the engine saves to disk, and loads after a restart. */
+/**
+ * Defines the state of services and nodes that the engine saves to disk, and loads after a restart.
+ *
+ * A freeze is an operator's maintenance mode. An `order` is a cluster-wide directive that all nodes
+ * store, such as a freeze, a stop or a drain. An incarnation is one run of a daemon, and its number
+ * grows with each start.
+ */
 
 import type {NodeName, ResourceId, ServiceName, DiskId} from '../base/common/ids.ts';
 import type {OwnLink} from '../config/cluster/own-link.ts';
@@ -37,7 +43,7 @@ export interface ServiceFacts {
   readonly failed: 'start' | 'stop' | null;
   /**
    * The last action that was completed here, and the boot id at that time. This determines the
-   * state of a service that can not be probed.
+   * state of a service that cannot be probed.
    */
   readonly lastAction: 'started' | 'stopped' | null;
   readonly bootId: string;
@@ -51,13 +57,18 @@ export interface ServiceFacts {
    * a takeover from that peer, so they must survive a restart of this daemon.
    */
   readonly peerLatch: PeerLatch | null;
-  /** The same for a clone: the peers whose instance would outlast a lease. Absent if none. */
+  /**
+   * The equivalent of `peerLatch` for a clone: the peers whose instance would keep running after
+   * their lease has expired. Absent if there are none.
+   */
   readonly outlasting?: readonly NodeName[];
   /** Resources that an operator stopped while the service ran. Absent if there are none. */
   readonly held?: readonly ResourceId[];
   /**
-   * The newest record of the copies. `unsure`: see `Belief`. `open`: this node has made it, and
-   * another one may still act on an earlier record. `reloaded`: see `CopiesRuntime`.
+   * The newest replication record, which names the last primary and its up-to-date replicas.
+   * - `unsure`: this node's saved state was lost or restored (see `Belief`).
+   * - `open`: this node made the record, and another node may still act on an earlier one.
+   * - `reloaded`: the local instance has crashed, and may have lost writes (see `CopiesRuntime`).
    */
   readonly copies?: {
     readonly record: CopyRecord;
@@ -65,14 +76,20 @@ export interface ServiceFacts {
     readonly open?: true;
     readonly reloaded?: true;
   };
-  /** For release 0.3, and from it: the last writer, if the copy on this node is behind. */
+  /**
+   * The last primary, if the local replica is behind. It is kept for compatibility with release
+   * 0.3.
+   */
   readonly ahead?: NodeName;
   /**
    * The peer that most recently reported the service as running or possibly running. Absent if
    * there is none.
    */
   readonly holder?: NodeName;
-  /** Why the holder has reported that the service may outlive its lease. Absent if it has not. */
+  /**
+   * Why, according to the holder, the service may keep running after the holder's lease has
+   * expired. Absent if it has reported no reason.
+   */
   readonly outlives?: Outliving;
   /**
    * When a freeze ends, this node asks its peers to probe the service again. True while an answer
@@ -83,24 +100,36 @@ export interface ServiceFacts {
   readonly tries?: TriesFacts;
   /** True if the service has failed here, and nothing has shown since that the cause is gone. */
   readonly marked?: true;
-  /** What holds a failback back. Absent if nothing does. */
+  /** The state that delays or prevents a failback. Absent if there is none. */
   readonly failback?: FailbackFacts;
-  /** True if the service runs under a freeze of the node that the other nodes know of. */
+  /**
+   * True if the service may run without a lease, because the other nodes know that this node is
+   * frozen.
+   */
   readonly spared?: true;
-  /** True from its suspension until its addresses are back. That outlasts the guard. */
+  /**
+   * True from when the service is suspended (paused at the end of a lease) until its addresses have
+   * been restored. It is saved because the guard process, which suspended it, may exit before then.
+   */
   readonly suspended?: true;
   /** See `isUnseen` of `ServiceRuntime`. */
   readonly unseen?: true;
   /** See `isOf03` of `ServiceRuntime`. */
   readonly of03?: true;
-  /** The items of the inventory (`itemsText`), and the boot that they are of. Absent if none. */
+  /**
+   * The resources that this node has started (`itemsText`), and the boot in which it started them.
+   * Absent if there are none.
+   */
   readonly inventory?: string;
   readonly inventoryBoot?: string;
   /** The `StartedAs` of a renamed service that may still run under its old name (`asText`). */
   readonly startedAs?: string;
   /** The settings of a service that was removed, but may still run here (`asText`). */
   readonly removed?: string;
-  /** Set under the old name of a service: its state is saved under this name now. */
+  /**
+   * Set in the entry under a service's old name. It gives the name under which the state is now
+   * saved.
+   */
   readonly renamedTo?: ServiceName;
 }
 
@@ -147,11 +176,14 @@ export interface NodeFacts {
   readonly fences: readonly FenceFact[];
   /** Saved data about the other nodes, at most one entry for each. */
   readonly peers: readonly PeerFacts[];
-  /** The nodes that an operator has confirmed dead, and that are not back. May be absent. */
+  /** The nodes that an operator has confirmed dead, and that have not returned. May be absent. */
   readonly confirmed?: readonly Confirmation[];
   /** What is known about each shared disk, each bucket and the witness. May be absent. */
   readonly media?: readonly MediumFacts[];
-  /** The slots that stood still while their node was heard. May be absent. */
+  /**
+   * The peers whose heartbeat on a shared disk stayed unchanged while their network heartbeats
+   * arrived, which suggests that the disk is not really shared. May be absent.
+   */
   readonly stillSlots?: readonly {readonly node: NodeName; readonly disk: DiskId}[];
   /**
    * The incarnation number that this daemon switched to while running, because the peers remembered
@@ -159,7 +191,7 @@ export interface NodeFacts {
    * this node must use an even higher number.
    */
   readonly life?: number;
-  /** The digest of the configuration that this node has last put in force. Absent before that. */
+  /** The digest of the configuration that this node last activated. Absent before the first one. */
   readonly configDigest?: string;
   /** The nodes that may use another configuration than this node. May be absent. */
   readonly skewed?: readonly NodeName[];
@@ -167,11 +199,20 @@ export interface NodeFacts {
   readonly supersededBy?: readonly NodeName[];
   /** The nodes whose daemons have refused this node as unknown. May be absent. */
   readonly refusedBy?: readonly NodeName[];
-  /** The links of earlier configurations, which those nodes may still use. May be absent. */
+  /**
+   * The heartbeat links of earlier configurations, which nodes that missed a change may still use.
+   * May be absent.
+   */
   readonly formerLinks?: readonly OwnLink[];
-  /** The things that other nodes hold for the wrong service. May be absent. */
+  /**
+   * The resources that other nodes still hold for a service to which they no longer belong. May be
+   * absent.
+   */
   readonly holds?: readonly HoldElsewhere[];
-  /** The record of orders. The three freezes above repeat what it says about this node. */
+  /**
+   * All cluster-wide directives. The fields `frozen`, `drained` and `clusterFrozen` repeat what
+   * they say about this node.
+   */
   readonly orders?: readonly OrderRow[];
 }
 
@@ -181,8 +222,8 @@ export interface NodeFacts {
 export interface FenceFact {
   readonly node: NodeName;
   /**
-   * True if the node was reported as off, but was heard after that. So its fence device is not
-   * trusted.
+   * True if the node was reported as off, but a heartbeat from it arrived after that. Its fence
+   * device is therefore not trusted.
    */
   readonly lied: boolean;
   /** True if the node was recently fenced automatically. */
@@ -209,14 +250,14 @@ export interface PeerFacts {
    */
   readonly keepingUntil: string | null;
   /**
-   * The nonce of that run, and when this node first heard the run (RFC 3339). Releases up to 0.5
-   * save neither.
+   * The nonce of that run, and when its first heartbeat arrived (RFC 3339). Releases up to 0.5 save
+   * neither.
    */
   readonly nonce?: number;
   readonly since?: string;
 }
 
-/** An operator's statement that a node is off. */
+/** An operator's statement, made with `ha confirm-dead`, that a node is powered off. */
 export interface Confirmation {
   readonly node: NodeName;
   readonly by: string;
@@ -226,36 +267,46 @@ export interface Confirmation {
   readonly bootId: string;
 }
 
-/** `service`: the guard of its node can not end it. `frozen`: its node is frozen. */
+/**
+ * Why a service may keep running after its node's lease has expired. `service` means that the
+ * node's guard process cannot stop it, and `frozen` that the node is frozen.
+ */
 export type Outliving = 'service' | 'frozen';
 
 export type OrderKind = 'freeze' | 'stop' | 'drain' | 'keep' | 'confirm-dead';
 
-/** What is left of an order that was lifted. */
+/** The tombstone of a directive that was lifted. */
 export interface LiftedOrder {
   readonly id: string;
-  /** Higher than every version that the node knew when it gave or lifted the order. */
+  /** Higher than every version that the node knew when it issued or lifted the directive. */
   readonly version: number;
 }
 
+/** A directive that is active. */
 export interface StandingOrder extends LiftedOrder {
   readonly kind: OrderKind;
-  /** Absent if the order is about a node or the cluster. */
+  /** Absent if the directive is about a node or the cluster. */
   readonly service?: ServiceName;
-  /** The names that the service has had since the order, oldest first. `service` is then local. */
+  /**
+   * The names that the service has had since the directive was issued, oldest first. If this is
+   * set, `service` is the name on this node.
+   */
   readonly names?: readonly ServiceName[];
-  /** Absent if the order is for all nodes, also for those that join later. */
+  /** Absent if the directive applies to all nodes, including those that join later. */
   readonly node?: NodeName;
-  /** The nodes on which an order for all nodes was lifted. */
+  /** The nodes on which a directive for all nodes has been lifted. */
   readonly except?: readonly NodeName[];
-  /** For `keep` and `confirm-dead`: the daemon that is meant. */
+  /** For `keep` and `confirm-dead`, the incarnation to which the directive refers. */
   readonly incarnation?: number;
-  /** For `stop`: `--force`. */
+  /** For `stop`, set if the operator used `--force`. */
   readonly force?: true;
   readonly info: FreezeInfo;
-  /** Local: `info.untilMs` by the wall clock of this node. */
+  /** `info.untilMs` as a date on this node's wall clock. This field is local to the node. */
   readonly endsAt?: string;
-  /** Local: this node has not carried out the stop or the confirmation yet. */
+  /**
+   * Set if this node has not carried out the stop or the confirmation yet. This field is local to
+   * the node.
+   */
   readonly isOwed?: true;
 }
 

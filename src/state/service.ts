@@ -1,4 +1,9 @@
-/** What the engine knows about a service on its own node. */
+/**
+ * Holds what the engine knows about a service on its own node.
+ *
+ * A probe checks whether the service's resources are up. A plan is a sequence of steps that starts
+ * or stops them. A freeze is an operator's maintenance mode.
+ */
 
 import type {Verdict} from '../judge/types.ts';
 import type {MonitorAction, ServiceConfig} from '../config/types.ts';
@@ -24,9 +29,9 @@ import type {ProbeSchedule} from './probe-schedule.ts';
 import type {Reprobe} from './reprobe.ts';
 import type {Inventory} from './inventory.ts';
 
-/** What a renamed service keeps on this host until it is down. */
+/** The settings that a renamed service keeps on this host until it is down. */
 export interface StartedAs extends Pick<ServiceConfig, 'name' | 'triggers'> {
-  /** Release 0.3 has kept here the resources whose settings follow from the name. Now empty. */
+  /** Always empty. Release 0.3 stored the resources here whose settings depend on the name. */
   readonly resources: ServiceConfig['resources'];
 }
 
@@ -35,14 +40,15 @@ export interface ServiceRuntime {
   downSinceMs: number | null;
   /**
    * The service's configuration. Its `nodes` also include removed nodes that may still run the
-   * service (`former-nodes.ts`), and its `resources` those of the `inventory` as they were started.
+   * service (`former-nodes.ts`). Its `resources` include those in the `inventory`, with the
+   * definitions that they were started with.
    */
   config: ServiceConfig;
   /** The nodes as configured, without removed ones. */
   listed: readonly NodeName[];
   index: number;
   hash: number;
-  /** Null if this host knows the service by its present name: see `host-names.ts`. */
+  /** Set while the service runs on this host under a former name (host-names.ts). */
   startedAs: StartedAs | null;
   readonly inventory: Inventory;
   actor: ServiceActor;
@@ -59,11 +65,14 @@ export interface ServiceRuntime {
   readonly lease: LeaseHold;
   waiting: Cause | null;
   waitUntilMs: number | null;
-  /** The last verdict on each other node, for the journal and `ha explain`. */
+  /**
+   * The last verdict on whether a takeover from each peer is safe, for the journal and `ha
+   * explain`.
+   */
   readonly verdicts: Map<NodeName, {readonly verdict: Verdict; readonly atMs: number}>;
   readonly freeze: FreezeInfo | null;
   failed: 'start' | 'stop' | null;
-  /** Only failed-start.ts and retry.ts of engine/service change it. */
+  /** Only failed-start.ts and retry.ts in engine/service change this field. */
   readonly retry: Readonly<RetryRuntime>;
   lastAction: 'started' | 'stopped' | null;
   bootId: string;
@@ -83,7 +92,7 @@ export interface ServiceRuntime {
    * service is not probed.
    */
   leftover: LeftoverRuntime | null;
-  /** An action for some resources of the service. The state of the service does not change. */
+  /** A running action for only some resources, which does not change the state of the service. */
   side: SidePlan | null;
   /**
    * The attempts to repair the local replicas while this node is passive: how many there were, and
@@ -96,8 +105,8 @@ export interface ServiceRuntime {
   readonly copies: CopiesRuntime;
   readonly holders: Holders;
   /**
-   * True until this node sees the service run, if it has begun without a saved state. It may have
-   * been reinstalled, and forgotten a takeover.
+   * True if this node began without a saved state, and has not seen the service run since. The node
+   * may then have been reinstalled, and may have forgotten a takeover.
    */
   isUnseen: boolean;
   /**
@@ -120,17 +129,20 @@ export interface ServiceRuntime {
   /** The faults that the last probes have found. */
   faults: readonly ResourceFault[];
   readonly reprobe: Reprobe;
-  /** Only engine/placement/reach.ts changes it. */
+  /** Only engine/placement/reach.ts changes this field. */
   readonly reach: Readonly<ReachRuntime>;
   readonly tracking: TrackingRuntime;
   readonly ready: ReadyRuntime;
-  /** Only engine/service/failback.ts changes it. */
+  /** Only engine/service/failback.ts changes this field. */
   readonly failback: Readonly<FailbackRuntime>;
-  /** The restarts of each resource on this node that are not forgotten yet. */
+  /** The recent restarts of each resource on this node, which still count towards the limit. */
   readonly restarts: Map<ResourceId, Restarts>;
-  /** The programs that run here but fail their checks: engine/service/ailing.ts. */
+  /** The programs that are running here but fail their health checks (engine/service/ailing.ts). */
   readonly ailing: Map<ResourceId, Ailing>;
-  /** Of addresses, by other programs. Only engine/resources/removed-addresses.ts changes it. */
+  /**
+   * Tracks the IP addresses that other programs have removed, and the attempts to restore them.
+   * Only engine/resources/removed-addresses.ts changes this field.
+   */
   removals?: {timesMs: readonly number[]; failed: number; readonly seenUp: Set<ResourceId>};
   /** The other node that ran the service when the standby resources were last checked. */
   activePeer: NodeName | null;
@@ -145,9 +157,9 @@ export interface ServiceRuntime {
   fallback: MonitorAction | null;
   readonly announcement: Announcement;
   /**
-   * Describes a planned move away from this node. `handTo` is the target node's position in
-   * `nodes`, counted from 1, or 0 if there is no move. `handUntilMs` is when this node stops
-   * waiting for the target.
+   * Describes a switchover away from this node. `handTo` is the target node's position in `nodes`,
+   * counted from 1, or 0 if there is no switchover. `handUntilMs` is when this node stops waiting
+   * for the target.
    */
   handTo: number;
   handUntilMs: number | null;
@@ -164,19 +176,33 @@ export interface ServiceRuntime {
   readonly ordered: StartOrder;
   /** The freeze to apply after the next successful start. The service then becomes FROZEN_START. */
   freezeAfterStart: FreezeInfo | null;
-  /** True if it was stopped for a parent or for lack of a lease, and is to come back. */
+  /**
+   * True if the service should start again, because it was only stopped for lack of a lease or of a
+   * parent service that it depends on.
+   */
   resumes?: boolean;
-  /** True if a daemon of release 0.3 has had the service, on any node: see `parents_down`. */
+  /**
+   * True if the service was ever managed by release 0.3, on any node. This changes the default of
+   * the key `parents_down`.
+   */
   isOf03: boolean;
-  /** When to review the parents or the children. */
+  /** When to re-evaluate the service's dependencies on its parents or children. */
   relativesDueMs?: number;
+  /** When this node last took the service over. The key `damping` delays the next takeover. */
   takenOverAtMs: number | null;
-  /** When a takeover was last left out of the damping, because it was given back. */
+  /** When a takeover was last exempted from `damping`, because the service was given back. */
   forgivenMs?: number;
+  /** True while another node is known to run the service too (split brain). */
   dual: boolean;
-  /** True if this node was cut off or paused since it last heard all others while it ran here. */
+  /**
+   * True if this node was cut off or paused while it ran the service, and has not been in contact
+   * with all other nodes since.
+   */
   wasAway?: boolean;
-  /** True if it has taken a new epoch in the present conflict: engine/service/seniority.ts. */
+  /**
+   * True if this node has already raised its epoch in order to win the current split brain
+   * (engine/service/seniority.ts).
+   */
   hasOutbid?: boolean;
   dirty: boolean;
   /**
@@ -204,37 +230,42 @@ export interface ServiceRuntime {
   autostarted: boolean;
 }
 
-/** What the checks of a resource have found since it was last stopped or restarted. */
+/** What the health checks of a resource have found since it was last stopped or restarted. */
 export interface Checked {
-  /** When the last answer came. */
+  /** When the last result arrived. */
   readonly atMs: number;
-  /** Failed checks in a row. */
+  /** The number of failed checks in a row. */
   readonly failures: number;
   readonly wasUp: boolean;
   /** Set if the next check is due before its interval has passed. */
   readonly againMs?: number;
-  /** Set if the last check has failed although its program runs. */
+  /** Set if the last check failed although the resource's program is running. */
   readonly isAiling?: true;
-  /** True while a slow check goes on. */
+  /** True while a slow check is still running. */
   readonly isPending?: boolean;
 }
 
+/** A program that is running but fails its health check. */
 export interface Ailing {
-  /** When a start or restart last left it so. Null if none was tried. */
+  /** When a start or restart last left the program in this condition. Null if none was tried. */
   triedMs: number | null;
-  /** True if it has not passed a check since the service was started here. */
+  /** True if the program has not passed a check since the service was started here. */
   isFromStart: boolean;
-  /** Until then the other nodes are asked for a new check. */
+  /**
+   * Until this time, the other nodes are asked to check again whether they could take the service.
+   */
   asksUntilMs: number;
 }
 
 export interface Restarts {
   readonly count: number;
-  /** When the last one began. */
+  /** When the last restart began. */
   readonly atMs: number;
-  /** False for the first starts of a standby resource. */
+  /**
+   * False if these were only the initial starts of a standby resource, and not caused by a failure.
+   */
   readonly hasFailed: boolean;
-  /** Since when checks find it up. Absent until one does. */
+  /** Since when the checks have found the resource up. Absent until one does. */
   readonly wellSinceMs?: number | undefined;
 }
 
@@ -248,7 +279,10 @@ export interface RunningPlan {
   readonly repair: boolean;
   /** True if the action was cancelled, and what it has changed is being undone. */
   readonly aborted: boolean;
-  /** Set for a stop that has not begun, because it waits for the children. It has no `id` yet. */
+  /**
+   * Set for a stop that has not begun, because it waits for the dependent services to stop. Such a
+   * stop has no `id` yet.
+   */
   readonly isHeld?: true;
 }
 
@@ -284,15 +318,15 @@ export interface ResourceFault {
 export interface ReachRuntime {
   /** Whether clients can reach the service here, as this node reports it to the others. */
   word: Reach;
-  /** Why clients can not reach this node, as text. Empty if there is no fault. */
+  /** Why clients cannot reach this node, as text. Empty if there is no fault. */
   detail: string;
   /**
-   * True if clients can not reach this node at this moment. It becomes false as soon as the
+   * True if clients cannot reach this node at this moment. It becomes false as soon as the
    * connection returns. The report to the other nodes (`word`) can stay `unreachable` for some time
    * after that.
    */
   isOut: boolean;
-  /** True if clients can not reach this node because of a fault of a network interface. */
+  /** True if clients cannot reach this node because of a fault of a network interface. */
   isCut: boolean;
   /** When this node began to report `unreachable`. Null if it does not report that. */
   sinceMs: number | null;
@@ -314,10 +348,10 @@ export interface ReachRuntime {
    */
   moves: number;
   movedMs: number;
-  /** True while the service is being moved away because clients can not reach it here. */
+  /** True while the service is being moved away because clients cannot reach it here. */
   isLeft: boolean;
   /**
-   * `waiting`: why the service stays here although clients can not reach it. `dueMs`: when to check
+   * `waiting`: why the service stays here although clients cannot reach it. `dueMs`: when to check
    * this again, even if no event arrives.
    */
   waiting: Cause | null;
@@ -342,16 +376,20 @@ export interface RetryRuntime {
   /** What prevented the last start. Null if nothing is known. */
   obstacle: Obstacle | null;
   /**
-   * Set when the service fails here, until something shows that the cause is gone: a start, an
-   * operator, or a check that passes after the fault was seen (`isSeen`). Or until it is old.
+   * Set when the service fails on this node. It is cleared when it expires, or when something shows
+   * that the cause is gone: a successful start, an operator's command, or a check that passes after
+   * an earlier one has detected the fault (`isSeen`).
    */
   mark: {
     readonly detail: string;
     readonly sinceMs: number;
     readonly isSeen: boolean;
-    /** True if more than a check has failed. A new daemon does not know that. */
+    /**
+     * True if the failure was more than a failed health check of a running program. This is not
+     * saved for the next daemon.
+     */
     readonly hasEnded?: boolean;
-    /** The node that has run the service since, and whose check has failed too. */
+    /** The node that has run the service since then, and on which the check has failed too. */
     readonly sharedWith?: NodeName;
   } | null;
   /** Set in the state STOP_FAILED. */
@@ -374,9 +412,12 @@ export interface FailedStop {
   readonly successor: NodeName | null;
   readonly isRestart: boolean;
   tries: number;
-  /** Null until the first probe after a try. */
+  /** When the stop is repeated. Null until the first probe after an attempt. */
   nextMs: number | null;
-  /** The fewest resources that a probe has not found down. If it falls, a try `isDue` at once. */
+  /**
+   * The lowest number of resources that any probe has found not to be down. When it decreases,
+   * `isDue` is set, and the stop is repeated at once.
+   */
   left: number | null;
   isDue: boolean;
 }
@@ -403,7 +444,7 @@ export interface Obstacle {
   readonly isSeen: boolean;
   /** True if the last check found no obstacle. */
   readonly isGone: boolean;
-  /** True from when a check of the obstacle is due until its answer. */
+  /** True from when a check of the obstacle is due until its result arrives. */
   readonly isAsked: boolean;
   readonly nextCheckMs: number;
   /**
@@ -417,8 +458,8 @@ export interface Obstacle {
 export interface LeftoverRuntime {
   readonly kind: LeftoverKind;
   /**
-   * `ending`: the daemon is terminating the action. `lingers`: the action can not be terminated, or
-   * its processes can not be found.
+   * `ending`: the daemon is terminating the action. `lingers`: the action cannot be terminated, or
+   * its processes cannot be found.
    */
   readonly state: 'ending' | 'lingers';
   readonly detail: string;

@@ -1,13 +1,17 @@
-/** The stalls of this daemon: the times in which it could not run (engine/turn/stall.ts). */
+/**
+ * Tracks the stalls of this daemon, which are periods in which it could not run, for example
+ * because the machine was paused (engine/turn/stall.ts). After a stall, the daemon first reads
+ * (drains) all queued packets, and then waits for a grace period before it acts.
+ */
 
 import {assert} from '../base/common/assert.ts';
 
 export interface Stalls {
   readonly count: number;
   readonly worstMs: number;
-  /** When the last one began: when the engine was due, but did not run. */
+  /** When the last stall began, that is, when the engine was due but did not run. */
   readonly sinceMs: number;
-  /** When it was noticed. */
+  /** When the last stall was noticed. Null if there was none. */
   readonly lastMs: number | null;
 }
 
@@ -15,14 +19,14 @@ export class Stall {
   #history: Stalls = {count: 0, worstMs: 0, sinceMs: 0, lastMs: null};
   #isDraining = false;
   #graceEndsMs = 0;
-  /** Never beyond the last heartbeat that was sent. */
+  /** The sequence number of the last heartbeat that was sent before the recovery from the stall. */
   #sequence = 0;
 
   get history(): Stalls {
     return this.#history;
   }
 
-  /** True until all packets that have waited are read. */
+  /** True after a stall until all queued packets have been read. */
   get isDraining(): boolean {
     return this.#isDraining;
   }
@@ -32,11 +36,15 @@ export class Stall {
     return this.#graceEndsMs;
   }
 
-  /** True if a peer that acknowledges this heartbeat has heard us after the stall. */
+  /**
+   * Returns true if the last stall ended before the heartbeat with this number was sent. A peer
+   * that acknowledges that heartbeat has therefore been in contact with us since the stall.
+   */
   isBefore(ackSequence: number): boolean {
     return ackSequence > this.#sequence;
   }
 
+  /** Records a stall of `lateMs` that was just noticed. */
   begin({nowMs, lateMs}: {readonly nowMs: number; readonly lateMs: number}): void {
     const {count, worstMs} = this.#history;
     const times = {sinceMs: nowMs - lateMs, lastMs: nowMs};
@@ -44,7 +52,10 @@ export class Stall {
     this.#isDraining = true;
   }
 
-  /** `sequence` is the last heartbeat that was sent. */
+  /**
+   * Records that all queued packets have been read. `sequence` is the number of the last heartbeat
+   * that was sent.
+   */
   noteDrained(end: {readonly graceEndsMs: number; readonly sequence: number}): void {
     this.#isDraining = false;
     this.#graceEndsMs = end.graceEndsMs;

@@ -1,4 +1,11 @@
-/** The record of orders in the engine, and what is known about the records of the other nodes. */
+/**
+ * Holds the state of replicating the cluster-wide directives between the nodes. A directive, called
+ * an `order` in the code, is an operator's instruction that all nodes store, such as a freeze, a
+ * stop or a drain.
+ *
+ * Each node keeps all directives in a record (order-record.ts), and announces the record's digest
+ * in its heartbeats. If the digests differ, a node sends its changed rows in a parcel.
+ */
 
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import {createRecord, markOfDigest, type OrderRecord} from './order-record.ts';
@@ -7,50 +14,63 @@ import type {Answer, Asked, Command} from './types.ts';
 
 export interface Standing {
   readonly record: OrderRecord;
-  /** The records of the nodes that have announced one. */
+  /** What is known about the record of each peer that has announced one. */
   readonly peers: Map<NodeName, PeerRecord>;
-  /** How many orders this daemon has given. */
+  /** How many directives this daemon has issued. */
   count: number;
-  /** When the next order expires, or a parcel must be merged. */
+  /** When the next directive expires, or a received parcel must be merged. */
   dueMs: number;
   parcel: Parcel | null;
-  /** For each service, the id of the order that its freeze comes from. */
+  /** For each frozen service, the id of the directive that froze it. */
   readonly applied: Map<ServiceName, string>;
-  /** The services whose ordered stop waits until the other nodes know of it, at most until then. */
+  /**
+   * The services whose stop is delayed until the other nodes know of the directive, each with the
+   * time limit of that delay.
+   */
   readonly stopsMs: Map<ServiceName, number>;
-  /** For each confirmation from another node: when it came, and whether it replaces the lease. */
+  /**
+   * For each `ha confirm-dead` directive that came from another node, when it arrived. `isVouched`
+   * is true if the sender has not rebooted since the confirmation, which then also replaces the
+   * lease.
+   */
   readonly learned: Map<string, {readonly atMs: number; readonly isVouched: boolean}>;
   awaited: readonly Awaited[];
-  /** The commands that lift orders, and wait for those of the other nodes, at most until then. */
+  /**
+   * The commands that lift directives, and that wait until the other nodes' directives have
+   * arrived. `untilMs` is the time limit of that wait.
+   */
   readonly early: {readonly command: Command; readonly asked: Asked; readonly untilMs: number}[];
 }
 
 export interface PeerRecord {
   readonly incarnation: number;
   digest: number;
-  /** When `digest` last changed, or was ours. */
+  /** When `digest` last changed, or was last equal to ours. */
   digestMs: number;
   /** The last state of our record that the peer is known to contain. */
   agreed: {readonly mark: number; readonly digest: number};
-  /** The last digest of the peer whose rows were all merged here. */
+  /** The peer's last digest for which all rows have been merged into our record. */
   merged: number;
   inbox: Inbox | null;
 }
 
-/** Changed rows as JSON. Heartbeats carry it in pieces, again and again. */
+/** Changed rows, encoded as JSON. The heartbeats carry the parcel in pieces, and repeat it. */
 export interface Parcel {
   readonly id: number;
   readonly bytes: Uint8Array;
-  /** What it was made from. */
+  /**
+   * Identifies the data from which the parcel was built, so that it is rebuilt only after a change.
+   */
   readonly key: string;
-  /** For the links and for each disk, where the next piece begins. */
+  /** The offset of the next piece. There is one for the network links, and one for each disk. */
   readonly cursors: Map<string, number>;
 }
 
+/** A parcel from a peer that is being reassembled. */
 export interface Inbox {
   readonly id: number;
   readonly bytes: Uint8Array;
-  /** 1 for each byte that has arrived. */
+  /** Holds 1 for each byte that has arrived. */
   readonly have: Uint8Array;
   missing: number;
   /** The digest of the sender's record. */
@@ -59,15 +79,15 @@ export interface Inbox {
   isCurrent: boolean;
 }
 
-/** A command that is answered when the living nodes have its order. */
+/** A command that is answered once all reachable nodes have received its directive. */
 export interface Awaited {
   readonly id: number;
   readonly mark: number;
   readonly startedMs: number;
   readonly answer: Answer;
-  /** The service that must also have stopped. */
+  /** The service that must also have stopped before the answer, or null. */
   readonly stops: ServiceName | null;
-  /** The node that the order says is dead. */
+  /** The node that the directive confirms as dead, or null. */
   readonly dead: NodeName | null;
 }
 
@@ -86,7 +106,7 @@ export function createStanding(saved: readonly OrderRow[] = []): Standing {
   };
 }
 
-/** False if the node has announced orders that are not merged here. */
+/** Returns true unless the node has announced directives that this node has not merged yet. */
 export function hasOrdersOf({record, peers}: Standing, node: NodeName): boolean {
   const peer = peers.get(node);
   if (peer === undefined || peer.digest === peer.merged) return true;

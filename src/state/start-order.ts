@@ -1,4 +1,7 @@
-/** An order to start a service here. `orchestrate` and preferences then do not matter. */
+/**
+ * Holds an operator's pending command to start a service on this node. Such a start ignores the key
+ * `orchestrate` and the placement preferences.
+ */
 
 import {assert} from '../base/common/assert.ts';
 import type {ResourceId} from '../base/common/ids.ts';
@@ -12,15 +15,15 @@ interface Options {
 
 export class StartOrder {
   #kind: Kind | null = null;
-  /** Null without an order, so that no later start inherits `--force`. */
+  /** Null if no command is pending, so that no later start inherits `--force`. */
   #options: Options | null = null;
 
-  /** Null if no start is ordered. */
+  /** The pending command, or null if there is none. */
   get kind(): Kind | null {
     return this.#kind;
   }
 
-  /** True if the operator wants the service here, also if it has last run elsewhere. */
+  /** True if the operator wants the service on this node, even if it last ran elsewhere. */
   get isExplicit(): boolean {
     return this.#kind === 'start' || this.#kind === 'takeover';
   }
@@ -30,12 +33,14 @@ export class StartOrder {
     return this.#kind === 'start' && this.#options?.isForced === true;
   }
 
-  /** The resources to start. Null for all. */
+  /** The resources to start, or null for all. */
   get part(): Options['part'] {
     return this.#kind === 'start' ? (this.#options?.part ?? null) : null;
   }
 
-  /** Without `options`, those of an order that still waits are kept. */
+  /**
+   * Records a command. If `options` is omitted, those of a command that is still pending are kept.
+   */
   give(kind: Kind, options = this.#options): void {
     this.#kind = kind;
     this.#options = options;

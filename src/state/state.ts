@@ -1,6 +1,11 @@
 /**
- * Everything that the engine remembers. Only src/engine and src/ownership change it, and only while
- * `step` runs. Other code gets a copy from `view`.
+ * Defines everything that the engine, the daemon's decision logic, remembers. Only src/engine and
+ * src/ownership change this state, and only while `step` runs. One such call is a turn. Other code
+ * gets a copy from `view`.
+ *
+ * In the names here, `arbiter` is the witness (an etcd server that stores the leases), and a
+ * `claim` is what a node reports about a service. A slot is the area of a shared disk to which one
+ * node writes its heartbeats. The guard is the process that enforces the node's lease.
  */
 
 import type {Alarm} from '../base/common/problem-codes.ts';
@@ -39,7 +44,7 @@ export const announceCopies = 3;
 export interface Order {
   readonly id: number;
   readonly verb: string;
-  /** For the verb `part`: what was typed. */
+  /** For the verb `part`, which acts on some resources only, the command that the operator ran. */
   readonly typed?: string;
   readonly service: ServiceName;
   readonly actor: string;
@@ -55,6 +60,7 @@ export interface Order {
   readonly along: readonly ServiceName[];
 }
 
+/** The state of one network link or shared disk that carries heartbeats. */
 export interface MediumRuntime {
   readonly id: LinkId | DiskId;
   readonly kind: 'link' | 'disk';
@@ -69,13 +75,18 @@ export interface MediumRuntime {
   /** For a disk, when our last successful write and read began. */
   writeMs: number | null;
   readMs: number | null;
-  /** For a disk, the heartbeat in our slot. */
+  /** For a disk, the sequence number of the heartbeat in our slot. */
   writeSequence?: number;
-  /** For a disk, the heartbeat that was in our slot when the last read began. */
+  /**
+   * For a disk, the sequence number of the heartbeat that was in our slot when the last read began.
+   */
   readSequence?: number;
-  /** For a disk, true if our last write has found a request of the guard, and left it there. */
+  /**
+   * For a disk, true if our last write found the guard's request for the long lease in our slot,
+   * and left it there.
+   */
   isAsked?: boolean;
-  /** For a disk, true if our slot has no room for all services. */
+  /** For a disk, true if our slot is too small for the reports of all services. */
   isCramped?: boolean;
   /**
    * When this daemon began to use the link or disk. A disk lease normally counts from the last
@@ -93,8 +104,8 @@ interface LeaveOrder {
   /** The daemon exits at this time, even if services are still stopping. */
   readonly deadlineMs: number;
   /**
-   * Limits how long the shutdown waits for something other than a start or stop, such as the
-   * arbiter's response. If no start or stop has been running for this many ms, the daemon exits
+   * Limits how long the shutdown waits for something other than a start or stop, such as a response
+   * from the witness. If no start or stop has been running for this many ms, the daemon exits
    * anyway.
    */
   readonly idleMsMax: number;
@@ -103,9 +114,9 @@ interface LeaveOrder {
 }
 
 export interface Engine {
-  /** The configuration in force. */
+  /** The active configuration. */
   config: ClusterConfig;
-  /** The things that two of its services claim. */
+  /** The resources, such as addresses or disks, that the configuration assigns to two services. */
   contests: Contests;
   readonly change: ChangeRuntime;
   readonly node: NodeName;
@@ -119,9 +130,12 @@ export interface Engine {
   readonly bootId: string;
   readonly auth: Authenticator;
   readonly wallOffsetMs: number;
-  /** Like `wallOffsetMs`, for the local time that the daemon reported last. UTC until then. */
+  /**
+   * Like `wallOffsetMs`, but for the local time that the daemon last reported. Until the first
+   * report, it is for UTC.
+   */
   localOffsetMs: number;
-  /** True while `ha patch` is under way, or has stopped half way. */
+  /** True while `ha patch` is in progress, or was interrupted. */
   isPatching: boolean;
   readonly startedMs: number;
   nowMs: number;
@@ -150,12 +164,19 @@ export interface Engine {
   services: ServiceRuntime[];
   readonly byName: Map<ServiceName, ServiceRuntime>;
   readonly byHash: Map<number, ServiceRuntime>;
-  /** The renamed services, by the names that they have had. */
+  /** The renamed services, by their former names. */
   readonly byOldName: Map<ServiceName, ServiceRuntime>;
-  /** What this node holds for the wrong service. It follows from the inventories, unless stale. */
+  /**
+   * The resources that this node still holds for a service to which they no longer belong. The list
+   * is derived from the inventories, and must be recomputed if `areHoldsStale` is true.
+   */
   holds: readonly Hold[];
   areHoldsStale: boolean;
-  /** Our first heartbeat that asks about the present files, and what other nodes ask. */
+  /**
+   * The requests by which nodes ask each other whether they assign the resources to the same
+   * services. `sequence` is our first heartbeat that asks about the current configuration, and
+   * `heard` has the digest in each peer's request.
+   */
   readonly holdQuestions: {sequence: number; readonly heard: Map<NodeName, number>};
   sequence: number;
   nextBeatMs: number;
@@ -188,21 +209,26 @@ export interface Engine {
   serviceDueMs: number;
   /** The earliest time at which a timeout changes the state of another node. */
   peerDueMs: number;
-  /** When the heartbeat of another node will be overdue (readiness/expect.ts). */
+  /** When a peer's heartbeat will be overdue (readiness/expect.ts). */
   expectDueMs: number;
   readonly intents: ServiceIntent[];
   /** Events that this turn itself has caused. They are handled before the turn ends. */
   readonly internal: {readonly service: ServiceRuntime; readonly event: ServiceEvent}[];
+  /** The services that must be re-evaluated. */
   readonly dirty: ServiceRuntime[];
   readonly orders: Map<number, Order>;
-  /** Planned moves that are not finished. Each one moves several services together. */
+  /** The unfinished switchovers that move several services together. */
   readonly moves: GroupMove[];
   /** The `ha drain` commands whose clients are still waiting for a response. */
   drains: readonly Drain[];
-  /** Planned moves that wait for the other nodes to be ready. Null in a dry run, which does not. */
+  /**
+   * The switchovers that are waiting for the other nodes to be ready. Null in a dry run, which does
+   * not wait.
+   */
   preparing: readonly Preparation[] | null;
-  /** Only ownership/epoch.ts changes this. */
+  /** The saved state of the node. Only ownership/epoch.ts changes this field. */
   readonly facts: NodeFacts;
+  /** The cluster-wide directives, such as freezes and drains, that all nodes store. */
   readonly standing: Standing;
   /**
    * The saved data of each service, including services that are no longer configured. A service
@@ -213,7 +239,10 @@ export interface Engine {
   /** How many ms the other nodes are asked to refrain from a takeover during maintenance. */
   keepMs: number;
   leaveOrder: LeaveOrder | null;
-  /** The final heartbeats: the number and the time of the first, and how many are still to go. */
+  /**
+   * The final heartbeats, which announce the shutdown: the sequence number and time of the first,
+   * and how many remain to be sent.
+   */
   goodbye: {readonly sequence: number; readonly sinceMs: number; left: number} | null;
   /**
    * The sequence number of our first heartbeat that announced a shutdown with `--keep`, which
@@ -245,7 +274,9 @@ export interface Engine {
    * wait until all services have been checked, so that a service that must stop is stopped first.
    */
   readonly deferred: (Input & {readonly type: 'command' | 'plan-result'})[];
-  /** Grows when a peer changes its word about its readiness. The daemon then fetches the reason. */
+  /**
+   * Grows when a peer reports a different readiness. The daemon then fetches the reason from it.
+   */
   readyNewsCount: number;
   duplicateNode: boolean;
   /** True if a verdict was computed in this turn. */
@@ -255,8 +286,9 @@ export interface Engine {
 }
 
 /**
- * A field with many readers is `readonly`, and names the one file that changes it. That file gets
- * access here. A test has the list of such files.
+ * Returns the same object with its `readonly` fields made writable. A field with many readers is
+ * declared `readonly`, and its comment names the one file that may change it. Only that file calls
+ * this function, which a test enforces.
  */
 export function writable<Value>(value: Value): {-readonly [Field in keyof Value]: Value[Field]} {
   return value;
@@ -267,6 +299,9 @@ export function dateOf(engine: Engine, atMs: number): string {
   return new Date(engine.wallOffsetMs + atMs).toISOString();
 }
 
+/**
+ * Returns what the peer last reported about the service, or undefined if it has reported nothing.
+ */
 export function claimOf(service: ServiceRuntime, peer: PeerRuntime): PeerClaim | undefined {
   return peer.claims.get(service.config.name);
 }
@@ -282,6 +317,7 @@ export function heardAgeMs({media, peerView, nowMs}: Engine, peer: PeerRuntime):
   return ages.length === 0 ? null : Math.min(...ages);
 }
 
+/** Schedules the service to be re-evaluated. */
 export function markDirty(engine: Engine, service: ServiceRuntime): void {
   if (service.dirty) return;
   service.dirty = true;
@@ -304,7 +340,7 @@ export interface NewsRuntime {
   creditMs: number;
 }
 
-/** A planned move of several services that has begun. */
+/** A switchover of several services that has begun. */
 export interface GroupMove {
   readonly first: ServiceName;
   /** The other services, which must run on the same node as the first one. */
@@ -322,7 +358,7 @@ export interface GroupMove {
 
 /** A drain whose services are being moved. */
 export interface Drain {
-  /** Null if it was ordered on another node. */
+  /** The id of the waiting command. Null if the drain was requested on another node. */
   readonly id: number | null;
   readonly moving: readonly ServiceName[];
   /** One message for each service that stays here, with the reason. */
@@ -337,17 +373,20 @@ export interface Drain {
   restMs: number;
 }
 
-/** A planned move before it has stopped anything (commands/prepare-move.ts). */
+/** A switchover, drain or shutdown that has not stopped anything yet (commands/prepare-move.ts). */
 export interface Preparation {
-  /** Null if nobody waits for the answer here. Such a switch is a failback. */
+  /**
+   * The id of the waiting command. Null if no client waits on this node, in which case a `switch`
+   * is a failback.
+   */
   readonly id: number | null;
   readonly actor: string;
   readonly command:
     (Command & {readonly verb: 'switch' | 'shutdown'}) | (Accepting & {readonly verb: 'drain'});
   readonly sinceMs: number;
-  /** What it waits for, and since when that is unchanged. */
+  /** What the preparation is waiting for. `changedMs` is when that last changed. */
   waiting: string;
   changedMs: number;
-  /** What the operator was told last. */
+  /** The last progress message that the operator was shown. */
   shown: string;
 }

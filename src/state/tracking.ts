@@ -1,4 +1,9 @@
-/** What a node knows of a service's `[track#N]` checks, and which role it has announced. */
+/**
+ * Holds the results of a service's `[track#N]` checks, and the state of its role commands. A track
+ * check runs on every node and tests whether that node is fit for the service, like a
+ * `track_script` in keepalived. A role command, such as `on_passive`, runs when the node's role for
+ * the service changes.
+ */
 
 import type {Role} from '../config/options/role-commands.ts';
 import type {TrackCheck} from '../config/options/track-checks.ts';
@@ -10,9 +15,12 @@ export interface Run {
 }
 
 export interface CheckRuntime {
-  /** Why the check counts as failed. Null if it counts as passed, undefined before a verdict. */
+  /**
+   * Why the check counts as failed. Null if it counts as passed, and undefined if there is no
+   * verdict yet.
+   */
   fault: string | null | undefined;
-  /** How many results in a row have contradicted the verdict. */
+  /** How many results in a row have contradicted the current verdict. */
   against: number;
   sinceMs: number;
   nextMs: number;
@@ -20,9 +28,9 @@ export interface CheckRuntime {
 }
 
 export interface TrackingRuntime {
-  /** By the name of the section. */
+  /** The state of each check, by the name of its section. */
   readonly checks: Map<string, CheckRuntime>;
-  /** The role whose command ran last. Null until this daemon has seen one. */
+  /** The role whose command ran last. Null until this daemon has determined a role. */
   role: Role | 'active' | null;
   roleRun: (Run & {readonly name: string}) | null;
   runs: number;
@@ -37,7 +45,10 @@ interface Tracked {
   readonly tracking: TrackingRuntime;
 }
 
-/** `any`: all checks count. `required`: only those that the service must not run without. */
+/**
+ * Selects the checks to consider: all of them (`any`), or only those without which the service must
+ * not run (`required`).
+ */
 type Which = 'any' | 'required';
 
 function findCheck(
@@ -50,13 +61,15 @@ function findCheck(
   );
 }
 
-/** Names the first check that counts as failed on this node. Null if none does. */
+/**
+ * Returns a message about the first check that counts as failed on this node, or null if none does.
+ */
 export function trackFault(service: Tracked, which: Which): string | null {
   const id = findCheck(service, which, (fault) => typeof fault === 'string')?.id;
   return id === undefined ? null : `${id} fails: ${service.tracking.checks.get(id)!.fault}`;
 }
 
-/** The first check that has no verdict yet. Null if all have one. */
+/** Returns the name of the first check that has no verdict yet, or null if all have one. */
 export function unansweredCheck(service: Tracked, which: Which): string | null {
   return findCheck(service, which, (fault) => fault === undefined)?.id ?? null;
 }

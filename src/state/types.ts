@@ -1,6 +1,10 @@
 /**
- * The interface of the engine: the function `step(engine, input, nowMs)` gets an input and returns
- * decisions (effects). The daemon and the simulator both use this function.
+ * Defines the interface of the engine, the daemon's decision logic: the function `step(engine,
+ * input, nowMs)` gets an input and returns decisions (effects). The daemon and the simulator both
+ * use this function.
+ *
+ * `arbiter` is the witness, an etcd server that stores the leases. The guard is the process that
+ * suspends or stops services when the node's lease expires.
  */
 
 import type {ArbiterAnswer, ArbiterQuestion} from '../arbitration/arbiter.ts';
@@ -31,7 +35,10 @@ import type {OwnLink} from '../config/cluster/own-link.ts';
 import type {Roles} from '../base/common/roles.ts';
 import type {Copied, CopyRecord} from '../base/common/copy-record.ts';
 
-/** From an operator, a node or a system event. The `actor` of its input names who: `user@tty`. */
+/**
+ * A command from an operator, another node or a system event. The field `actor` of its input names
+ * the sender, for example as `user@tty`.
+ */
 export type Command =
   | {
       readonly verb: 'start' | 'stop' | 'restart';
@@ -43,12 +50,14 @@ export type Command =
        * operator accepts the loss of data.
        */
       readonly force?: boolean;
-      /** For the journal: the loss that the operator was shown. */
+      /**
+       * The data loss that the operator was shown and has accepted. It is written to the journal.
+       */
       readonly accepted?: string;
     }
   /**
-   * A planned move, carried out by the node that runs the service. If `to` is null, the service
-   * moves to the best other node. `force` moves it even if that node is not ready.
+   * A switchover, carried out by the node that runs the service. If `to` is null, the service moves
+   * to the best other node. `force` moves it even if that node is not ready.
    */
   | {
       readonly verb: 'switch';
@@ -74,7 +83,7 @@ export type Command =
   | ({readonly verb: 'drain'; readonly freeze: FreezeInfo; readonly on?: On} & Accepting)
   | {readonly verb: 'undrain'; readonly on?: On}
   | {readonly verb: 'confirm-dead'; readonly node: NodeName; readonly on?: On}
-  /** Switches `node` off now. */
+  /** Powers `node` off now. */
   | {readonly verb: 'fence'; readonly node: NodeName}
   /** Makes this node treat a shared disk, a bucket or the witness as new. */
   | {readonly verb: 'reset-medium'; readonly medium: string}
@@ -94,7 +103,8 @@ export type Command =
   /**
    * Shuts the daemon down. Without `keep`, as on SIGTERM, it stops all services and informs the
    * other nodes. With `keep`, it leaves the services running and announces maintenance for
-   * `keepMs`. With `ifReady` it is refused if a living node is not ready for one of the services.
+   * `keepMs`. With `ifReady`, it is refused if a reachable node is not ready to take one of the
+   * services.
    */
   | {
       readonly verb: 'shutdown';
@@ -105,8 +115,9 @@ export type Command =
     };
 
 /**
- * The node that an order is for, or `*` for all. The command is then answered when the living nodes
- * have the order. Without it, the order is for the node that gets the command.
+ * The node to which a directive such as a freeze applies, or `*` for all nodes. If it is given, the
+ * command is answered once all reachable nodes have received the directive. Otherwise the directive
+ * applies to the node that receives the command.
  */
 export type On = NodeName | '*';
 
@@ -116,7 +127,7 @@ export type Scope =
   | {readonly kind: 'cluster'};
 
 export type Input = News & {
-  /** More heartbeats or answers of probes have arrived. The engine acts after the last one. */
+  /** Set if more heartbeats or probe results are waiting. The engine acts after the last one. */
   readonly hasMore?: true;
   /** How long the input has waited for the engine, ms. A long wait counts as a stall. */
   readonly waitedMs?: number;
@@ -130,9 +141,9 @@ type News =
       readonly bytes: Uint8Array;
       readonly from: string;
     }
-  /** A packet from a link that is open beside those in force. */
+  /** A packet from an extra link, which is open only because of a configuration change. */
   | {readonly type: 'packet-beside'; readonly bytes: Uint8Array}
-  /** The daemon of a node has refused a connection, because it does not know this node. */
+  /** A peer's daemon has refused a connection, because it does not know this node. */
   | {readonly type: 'turned-away'; readonly node: NodeName}
   /**
    * The slot of another node, as it was just read from a shared disk. A slot is the part of the
@@ -164,7 +175,7 @@ type News =
       readonly outcome: PlanOutcome;
     }
   | {readonly type: 'probe-result'; readonly service: ServiceName; readonly probe: ServiceProbe}
-  /** The response to `check-ready`. A resource that was asked and is missing counts as unknown. */
+  /** The response to `check-ready`. A requested resource that has no result counts as unknown. */
   | {
       readonly type: 'ready-result';
       readonly service: ServiceName;
@@ -178,11 +189,11 @@ type News =
       readonly fault: string | null;
     }
   | ({readonly type: 'copied'} & Copied)
-  /** The response to `try-transfers`: its progress, and at last `faults`. */
+  /** A response to `try-transfers`. It reports progress, and the final one has `faults`. */
   | ({readonly type: 'transfers'; readonly service: ServiceName} & Transfers)
   /**
-   * The checks behind what `node` says in its heartbeats. They only supply words, and decide
-   * nothing.
+   * The checks behind the readiness that `node` reports in its heartbeats. They are only displayed,
+   * and do not affect any decision.
    */
   | {
       readonly type: 'peer-checks';
@@ -202,7 +213,7 @@ type News =
        * one.
        */
       readonly state: 'gone' | 'ended' | 'lingers';
-      /** For `lingers`: which action, and why it can not be terminated. */
+      /** For `lingers`: which action, and why it cannot be terminated. */
       readonly detail: string;
     }
   | {readonly type: 'process-ended'; readonly service: ServiceName; readonly rid: ResourceId}
@@ -214,14 +225,17 @@ type News =
       readonly attempt: number;
       readonly report: FenceReport;
     }
-  /** The device of this level reports "on", and the fencing waits for a `fence-word`. */
+  /**
+   * The fence device of this level reports that the power is on, and the fencing now waits for the
+   * effect `fence-word`.
+   */
   | {
       readonly type: 'fence-ready';
       readonly node: NodeName;
       readonly attempt: number;
       readonly level: number;
     }
-  /** One try of a fencing has failed. Further ones may follow before its result. */
+  /** One try within a fencing attempt has failed. Further tries may follow before the result. */
   | {
       readonly type: 'fence-tried';
       readonly node: NodeName;
@@ -231,7 +245,7 @@ type News =
   /** The response to `look-power`. Every request gets one, even if the device did not answer. */
   | ({readonly type: 'power'; readonly node: NodeName; readonly attempt: number} & PowerReport)
   /**
-   * The replies of ping targets, each with the time of its request. `fault` says why pings can not
+   * The replies of ping targets, each with the time of its request. `fault` says why pings cannot
    * be sent.
    */
   | {
@@ -239,7 +253,10 @@ type News =
       readonly answers: readonly {readonly target: string; readonly askedMs: number}[];
       readonly fault: string | null;
     }
-  /** The interfaces for clients whose state is known. `fault` is null if one works. */
+  /**
+   * The state of each interface that clients use, if it is known. `fault` is null if the interface
+   * works.
+   */
   | {
       readonly type: 'interfaces';
       readonly words: readonly {readonly device: string; readonly fault: string | null}[];
@@ -250,17 +267,23 @@ type News =
   | {readonly type: 'local-time'; readonly localMs: number}
   /** `ha patch` has begun or ended. */
   | {readonly type: 'patching'; readonly isOpen: boolean}
-  /** That incarnation of a peer has shown on the peer channel that it is no neighbour. */
+  /**
+   * The peer's daemon with the incarnation (start number) `life` has turned out to run a release
+   * that is too old for this one.
+   */
   | {readonly type: 'too-old'; readonly node: NodeName; readonly life: number}
-  /** The response to `ask-arbiter`. Every request gets one, even if the arbiter did not answer. */
+  /** The response to `ask-arbiter`. Every request gets one, even if the witness did not answer. */
   | {readonly type: 'arbiter-answer'; readonly answer: ArbiterAnswer}
   /** True if a record could not be written to disk, false if writing works again. */
   | {readonly type: 'storage-state'; readonly failed: boolean; readonly detail: string}
-  /** A checked configuration with another digest. It needs the other nodes to go in force. */
+  /**
+   * A validated configuration with a different digest. It becomes active only when the other nodes
+   * agree.
+   */
   | {readonly type: 'propose'; readonly config: ClusterConfig}
   /**
-   * Puts a configuration in force: one with the same digest, or the one of the effect `use-config`.
-   * Services that have not changed continue to run undisturbed.
+   * Activates a configuration: either one with the same digest, or the one that the effect
+   * `use-config` has named. Services that have not changed continue to run undisturbed.
    */
   | {readonly type: 'reload'; readonly config: ClusterConfig};
 
@@ -301,13 +324,16 @@ export interface Answer {
   readonly text: string;
   /** The node that runs the service, if the command must be forwarded to it. Otherwise null. */
   readonly askNode: NodeName | null;
-  /** What a planned move would lose, if it is refused for that. */
+  /** The data that a switchover would lose, if it is refused for that reason. */
   readonly losses?: readonly string[];
 }
 
 export type NoticeLevel = 'info' | 'warning' | 'alarm';
 
-/** A command of a service that belongs to no resource. The result is the input `command-result`. */
+/**
+ * Runs a command that belongs to a service but to none of its resources. The result is the input
+ * `command-result`.
+ */
 export interface RunCommand {
   readonly type: 'run-command';
   readonly service: ServiceName;
@@ -317,7 +343,7 @@ export interface RunCommand {
   readonly kind: 'check' | 'role';
   readonly name: string;
   readonly argv: readonly string[];
-  /** In place of `argv`. */
+  /** A URL to check, instead of running `argv`. */
   readonly url?: UrlCheck;
   readonly runAs: RunAs;
   readonly timeoutMs: number;
@@ -336,10 +362,13 @@ export type Effect =
   | {readonly type: 'persist-service'; readonly service: ServiceName; readonly facts: ServiceFacts}
   | {readonly type: 'persist-node'; readonly facts: NodeFacts}
   | {readonly type: 'send'; readonly link: LinkId; readonly bytes: Uint8Array}
-  /** Opens these links beside those in force, and closes the ones that were open beside them. */
+  /**
+   * Opens these links in addition to those of the active configuration, and closes any other extra
+   * links.
+   */
   | {readonly type: 'open-beside'; readonly links: readonly OwnLink[]}
   | {readonly type: 'send-beside'; readonly link: OwnLink; readonly bytes: Uint8Array}
-  /** The configuration with this digest may go in force now. The result is the input `reload`. */
+  /** The configuration with this digest may be activated now. The result is the input `reload`. */
   | {readonly type: 'use-config'; readonly digest: string}
   /**
    * A valid heartbeat of `node` came from a new address. Unicast heartbeats now go to that address.
@@ -365,14 +394,17 @@ export type Effect =
   | {
       readonly type: 'probe';
       readonly service: ServiceName;
-      /** Absent if all resources are asked. */
+      /** Absent if all resources are probed. */
       readonly round?: Round;
       readonly alone?: boolean;
       readonly record?: CopyRecord;
       readonly roles?: Roles;
     }
   | RunCommand
-  /** Repeats each scheduled transfer to `nodes` that has failed or is late, before a move. */
+  /**
+   * Repeats each scheduled replication transfer to `nodes` that has failed or is late, in
+   * preparation for a switchover.
+   */
   | {
       readonly type: 'try-transfers';
       readonly service: ServiceName;
@@ -386,13 +418,15 @@ export type Effect =
       readonly service: ServiceName;
       /** The resources to ask. Absent for all. */
       readonly only?: readonly ResourceId[];
-      /** Set if a planned move waits for the answer. */
+      /** Set if a switchover waits for the answer. */
       readonly isForMove?: true;
-      /** True if what another node holds, such as an address, is no obstacle. */
+      /**
+       * True if a resource that another node currently holds, such as an address, is no obstacle.
+       */
       readonly isElsewhere: boolean;
       readonly roles?: Roles;
     }
-  /** A resource of a removed service now belongs to another service, and so do its processes. */
+  /** Transfers a resource of a removed service, together with its processes, to another service. */
   | {
       readonly type: 'adopt';
       readonly from: {readonly service: ServiceName; readonly rid: ResourceId};
@@ -437,27 +471,34 @@ export type Effect =
    */
   | {readonly type: 'feed-watchdog'; readonly untilMs: number}
   | {readonly type: 'release-watchdog'}
-  /** Moves the deadlines of the guard. It is carried out before all else, and waits for no disk. */
+  /**
+   * Moves the guard's deadlines. This effect is carried out before all others, and does not wait
+   * for any disk write.
+   */
   | {readonly type: 'guard'; readonly order: GuardOrder}
   /**
-   * Switches `node` off with its fence devices, which are tried one after the other. The result is
+   * Powers `node` off with its fence devices, which are tried one after the other. The result is
    * the input `fence-result`.
    */
   | {
       readonly type: 'fence';
       readonly node: NodeName;
       readonly attempt: number;
-      /** The first device has once reported "on", so it controls this machine and no other. */
+      /**
+       * Set if the first device has once reported "on" while the node was alive, so that it is
+       * trusted to control the right machine.
+       */
       readonly known?: true;
       /**
-       * Each try first asks for the power state, and sends `off` only after the word `go`. At the
-       * `trusted` levels the state "off" is enough.
+       * If this is set, each try first queries the power state, and sends `off` only after the
+       * effect `fence-word` says `go`. At the `trusted` levels, a reported state of "off" is enough
+       * for success.
        */
       readonly rechecks?: {readonly trusted: readonly number[]};
     }
   /**
-   * `go` answers `fence-ready`. `stop` ends the fencing at any time. Like `guard`, this waits for
-   * no disk.
+   * Controls a running fencing. `go` answers `fence-ready`, and `stop` aborts the fencing at any
+   * time. Like `guard`, this effect does not wait for any disk write.
    */
   | {
       readonly type: 'fence-word';
@@ -465,7 +506,7 @@ export type Effect =
       readonly attempt: number;
       readonly word: 'go' | 'stop';
     }
-  /** Switches a fenced node on. A failure is the input `fence-tried`. */
+  /** Powers a fenced node on. A failure is reported with the input `fence-tried`. */
   | {readonly type: 'switch-on'; readonly node: NodeName; readonly level: number}
   /** Asks one fence device for its `status`. The result is the input `power`. */
   | {
@@ -475,8 +516,8 @@ export type Effect =
       readonly level: number;
     }
   /**
-   * Sends a question to the arbiter. The result is the input `arbiter-answer`, within the
-   * configured time limit.
+   * Sends a request to the witness. The result is the input `arbiter-answer`, within the configured
+   * time limit.
    */
   | {readonly type: 'ask-arbiter'; readonly id: number; readonly question: ArbiterQuestion}
   /** Resets this node now. */

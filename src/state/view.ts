@@ -1,6 +1,11 @@
 /**
- * The engine's state as the code outside the engine sees it: plain data that can be converted to
- * JSON. All ages are in ms.
+ * Defines the engine's state as the code outside the engine sees it, for example for `ha status`.
+ * It is plain data that can be converted to JSON. All ages are in ms.
+ *
+ * The node state `silent` means unreachable. `arbiter` is the witness, an etcd server that stores
+ * the leases. A `copy` is a replica. An `order` is a directive that all nodes store, such as a
+ * freeze or a drain. The guard is the process that suspends or stops services when the node's lease
+ * expires.
  */
 
 import type {Alarm} from '../base/common/problem-codes.ts';
@@ -44,8 +49,8 @@ export interface MediumPeerView {
   readonly tx: Direction;
   readonly state: 'up' | 'degraded' | 'down' | 'unknown' | 'auth' | 'held-down';
   /**
-   * The time since the peer was last heard here: since its last valid heartbeat on a network link,
-   * or since its slot last changed on a disk. Null if it was never heard.
+   * The time since the peer's last valid heartbeat on a network link, or since its heartbeat on a
+   * disk last changed. Null if none was ever received.
    */
   readonly ageMs: number | null;
   readonly deadMs: number;
@@ -59,7 +64,9 @@ export interface NodeView {
   readonly stateAgeMs: number;
   /** The time since the last sign of life. 0 for this node, and null if there was none. */
   readonly heardAgeMs: number | null;
-  /** Set while its links time out one after the other, before it counts as silent. */
+  /**
+   * Set while the node's links are timing out one after the other, before it counts as unreachable.
+   */
   readonly isOverdue?: true;
   readonly incarnation: number;
   readonly frozen: boolean;
@@ -69,7 +76,7 @@ export interface NodeView {
   /** Set if the node runs a release that is too old, and so is refused. */
   readonly takesNoOrders?: true;
   readonly configSkew: boolean;
-  /** Set if the node was added to the cluster, and has not been heard yet. */
+  /** Set if the node was added to the cluster, and has sent no heartbeat yet. */
   readonly isNew?: true;
   readonly decisionAgeMs: number;
   /** For each link, the address from which the last heartbeat of the node came. */
@@ -81,9 +88,15 @@ export interface NodeView {
    * to report this.
    */
   readonly fence?: FenceView | null;
-  /** What the node says about its guard. Absent if nothing. */
+  /**
+   * Whether the node's guard can stop all its services (`whole`) or only some (`partial`). Absent
+   * if the node does not report this.
+   */
   readonly guard?: 'whole' | 'partial';
-  /** Absent if the node has no `lease = short`. `leaseReason`: why this node has the long one. */
+  /**
+   * The node's current kind of lease, which is absent unless it has `lease = short`. `leaseReason`
+   * says why this node has the long lease.
+   */
   readonly lease?: 'short' | 'long';
   readonly leaseReason?: string;
 }
@@ -94,7 +107,7 @@ export interface FenceView {
   readonly levels: number;
   /** The result of the last attempt, as text. */
   readonly detail: string;
-  /** True if the node was reported as off, but was heard after that. */
+  /** True if the node was reported as off, but a heartbeat from it arrived after that. */
   readonly lied: boolean;
   /**
    * True if the first fence device has reported "on" while the node was alive. Null if the device
@@ -103,15 +116,20 @@ export interface FenceView {
   readonly seenOn?: boolean | null;
   /** How long this state has lasted. Null if there was no attempt. */
   readonly ageMs: number | null;
-  /** One for each device whose last call has failed, after the name of its section. */
+  /**
+   * One message for each device whose last call has failed, prefixed with the name of its section.
+   */
   readonly errors?: readonly string[];
-  /** The time until this node fences it automatically. Absent if it does not intend to. */
+  /** The time until this node fences the node automatically. Absent if that is not planned. */
   readonly leftMs?: number;
-  /** For how long `damping` still keeps this node from fencing it automatically. */
+  /** How much longer the key `damping` keeps this node from fencing the node automatically. */
   readonly dampedMs?: number;
-  /** Set if it was switched on again, and still has time to boot. */
+  /** Set if the node was powered on again, and still has time to boot. */
   readonly isBooting?: true;
-  /** The last `status` of a device, and whether the fence delay may follow from it. */
+  /**
+   * How long a `status` call to a fence device takes. `isTimed` is true if the fencing delay can be
+   * derived from such measurements.
+   */
   readonly callMs?: number;
   readonly isTimed?: boolean;
 }
@@ -123,70 +141,100 @@ export interface InstanceView {
   readonly stateAgeMs: number;
   readonly epoch: number;
   readonly owner: boolean;
-  /** Set if the node has reported that the service may outlive its lease there. */
+  /**
+   * Set if the node has reported that the service may keep running there after its lease has
+   * expired.
+   */
   readonly unguarded?: true;
-  /** Set if the node is silent, but is known not to run the service. */
+  /** Set if the node is unreachable, but is known not to run the service. */
   readonly isOut?: true;
-  /** Set if it is suspended there, or a needed resource is down or has not passed its check. */
+  /**
+   * Set if the service is suspended there, or if a required resource is down or has failed its
+   * check.
+   */
   readonly isUnwell?: true;
   /**
-   * Whether the node could take the service over. Absent if it runs the service, is not heard, or
-   * has not reported it.
+   * Whether the node could take the service over. Absent if it runs the service, is unreachable, or
+   * has not reported its readiness.
    */
   readonly readiness?: ReadinessView;
   /** Absent unless the service has a promotable resource. */
   readonly role?: RoleView;
-  /** Absent unless the service keeps a copy of its data on each node, and has run. */
+  /**
+   * The state of the node's replica. Absent unless the service is replicated and has run before.
+   */
   readonly copy?: CopyState;
   /** Further data about the service on this node. Null for other nodes. */
   readonly local: LocalInstanceView | null;
 }
 
 export interface RoleView {
-  /** `changing`: it is being promoted or demoted. */
+  /** The node's role. `changing` means that it is being promoted or demoted. */
   readonly word: 'primary' | 'standby' | 'changing' | 'down' | 'unknown';
-  /** What a standby lacks. Null if that is not known now. Absent if its type does not report it. */
+  /**
+   * How far a standby lags. Null if that is currently unknown, and absent if its resource type does
+   * not report it.
+   */
   readonly lag?: CopyOrigin['lacks'];
-  /** Only on a primary that archives its log. */
+  /** Set only on a primary that archives its log. */
   readonly archive?: {readonly lagBytes: number; readonly hasGap: boolean};
 }
 
 export interface CopyState {
   /**
-   * Whether it has every confirmed write. `in-quorum`: it is one of several, of which the furthest
-   * has. `asynchronous`: it gets each write after its confirmation.
+   * Whether the replica has every confirmed write. `in-quorum` means that it belongs to a set of
+   * replicas of which the most advanced one does. `asynchronous` means that it receives each write
+   * after that write was confirmed.
    */
   readonly word: 'complete' | 'in-quorum' | 'asynchronous' | 'incomplete' | 'unknown';
   readonly why: string;
-  /** At least so many bytes, and the writes of at most so long. What is not known is absent. */
+  /**
+   * What the replica lacks, as a lower bound in bytes and an upper bound in time. Unknown values
+   * are absent.
+   */
   readonly lacks: CopyOrigin['lacks'];
-  /** While the service is down: the living nodes whose copy is newer, and those whose may be. */
+  /**
+   * While the service is down, the reachable nodes whose replica is newer (`newer`), or may be
+   * newer (`uncompared`).
+   */
   readonly newer: readonly NodeName[];
   readonly uncompared: readonly NodeName[];
-  /** Set if the saved state of its node was lost or restored. */
+  /** Set if the saved state of the replica's node was lost or restored. */
   readonly stateLost?: true;
 }
 
-/** The numbers of a clone: those of its configuration, and its instances now. */
+/** The configured limits of a clone, and its current numbers of instances. */
 export interface FlexView {
   readonly min: number;
   readonly max: number;
   readonly target: number;
   readonly up: number;
   readonly starting: number;
-  /** Nodes on which an instance may run, such as silent ones. */
+  /** The number of nodes on which an instance may be running, such as unreachable ones. */
   readonly unknown: number;
 }
 
 export interface ReadinessView {
   readonly word: ReadyWord;
-  /** The same without the proofs: whether a planned move to the node would work. */
+  /**
+   * Like `word`, but without the checks for a takeover's proof. It says whether a switchover to the
+   * node would work.
+   */
   readonly startWord: ReadyWord;
-  /** The weakest check. Null if all have passed, or if the node has not sent its checks yet. */
+  /**
+   * The check with the worst result. Null if all have passed, or if the node has not sent its
+   * checks yet.
+   */
   readonly why: AgedCheck | null;
-  /** If the word is `ready`, the status of all services has only the copies of this node here. */
+  /**
+   * The individual checks. If `word` is `ready`, the status of all services includes only the
+   * checks of this node's replicas.
+   */
   readonly checks: readonly AgedCheck[];
-  /** The time since the resources were last checked. Absent for other nodes, and before that. */
+  /**
+   * The time since the resources were last checked. Absent for other nodes, and before the first
+   * check.
+   */
   readonly ageMs?: number;
 }
 
@@ -204,8 +252,8 @@ export interface LocalInstanceView {
   readonly probe: ServiceProbe | null;
   readonly probeAgeMs: number | null;
   /**
-   * False if the resources can not be probed, or there is no probe result yet. A service that can
-   * not be probed counts as running if its last action since this node booted was a start.
+   * False if the resources cannot be probed, or there is no probe result yet. A service that
+   * cannot be probed counts as running if its last action since this node booted was a start.
    */
   readonly verified: boolean;
   readonly progress: PlanProgress | null;
@@ -223,9 +271,12 @@ export interface LocalInstanceView {
   readonly tries?: number;
   /** Resources that an operator has stopped. Older daemons do not send this. */
   readonly held?: readonly ResourceId[];
-  /** The resources that differ from today's file. Absent if there are none. */
+  /**
+   * The resources that run with a different definition than the current file has. Absent if there
+   * are none.
+   */
   readonly older?: readonly OlderView[];
-  /** Absent if the guard does not hold the service. */
+  /** Absent if the guard has no deadline for the service. */
   readonly hold?: HoldView;
   /** How long the current action has been running, and its time limit. */
   readonly planAgeMs: number | null;
@@ -236,14 +287,17 @@ export interface LocalInstanceView {
 
 export interface RepairView {
   readonly rid: ResourceId;
-  /** Failed checks in a row, and how many make a failure. */
+  /** The number of failed checks in a row. The resource counts as failed at `failedChecksMax`. */
   readonly failedChecks: number;
   readonly failedChecksMax: number;
   readonly restarts: number;
   readonly restartsMax: number;
-  /** What a failure leads to now. */
+  /** What the next failure would lead to. */
   readonly next: 'restart' | MonitorAction;
-  /** In how many ms the restarts are forgotten if it stays well. Null if they are not. */
+  /**
+   * In how many ms the restarts are forgotten if the resource stays healthy. Null if they will not
+   * be.
+   */
   readonly forgetMs: number | null;
 }
 
@@ -270,16 +324,16 @@ export interface VerdictView {
 
 export interface OrderView extends FreezeInfo {
   readonly kind: OrderKind;
-  /** Null if the order is about a node or the cluster. */
+  /** Null if the directive is about a node or the cluster. */
   readonly service: ServiceName | null;
-  /** Null if it is for all nodes but those in `except`. */
+  /** Null if the directive applies to all nodes except those in `except`. */
   readonly node: NodeName | null;
   readonly except: readonly NodeName[];
   readonly version: number;
 }
 
 export interface ServiceView {
-  /** The standing orders about the service. Absent if there are none. */
+  /** The active directives about the service. Absent if there are none. */
   readonly orders?: readonly OrderView[];
   readonly name: ServiceName;
   readonly serviceClass: ServiceClass;
@@ -287,8 +341,9 @@ export interface ServiceView {
   readonly openha?: true;
   readonly orchestrate: 'ha' | 'start' | 'no';
   /**
-   * Why no proof would lead to a takeover: `takeover = manual`, no other copy is complete, or the
-   * copies are made on a schedule.
+   * Why there would be no takeover even with a proof: `takeover = manual` is set (`manual`), no
+   * other replica is up to date (`no-copy`), or the replicas are only updated on a schedule
+   * (`old-copy`).
    */
   readonly noTakeover?: 'manual' | 'no-copy' | 'old-copy';
   /**
@@ -296,22 +351,31 @@ export interface ServiceView {
    * if all of these have their defaults.
    */
   readonly placement?: string;
-  /** The services without which it does not start. Absent if there are none. */
+  /** The services without which this one does not start. Absent if there are none. */
   readonly needs?: readonly ServiceName[];
-  /** Set while it can not start, because a living node has its thing for another service. */
+  /**
+   * Set while the service cannot start, because a reachable node holds one of its resources for
+   * another service.
+   */
   readonly heldBy?: {readonly node: NodeName; readonly holder: ServiceName | null};
-  /** The meaning of `parents_down` that holds. Absent if the service has no parents. */
+  /** The effective value of the key `parents_down`. Absent if the service has no parents. */
   readonly parentsDown?: 'stop' | 'keep';
-  /** Absent unless the service has `failback = auto`, and runs, but prefers another node. */
+  /**
+   * Set if the service has `failback = auto`, and is running on a node other than the one it
+   * prefers.
+   */
   readonly failback?: {
     readonly to: NodeName;
-    /** Null on the nodes that do not run it. */
+    /** The status of the failback. Null on the nodes that do not run the service. */
     readonly cause: Cause | null;
-    /** The time until the move. Null unless it only waits for that time. */
+    /** The time until the move. Null if the move is waiting for anything other than that time. */
     readonly leftMs: number | null;
   };
   readonly nodes: readonly NodeName[];
-  /** The nodes that start the service only by order. Absent if there is no disaster site. */
+  /**
+   * The nodes of the disaster site, which start the service only on an operator's command. Absent
+   * if there are none.
+   */
   readonly drpnodes?: readonly NodeName[];
   /** Absent unless the service is a clone. */
   readonly flex?: FlexView;
@@ -334,13 +398,13 @@ export interface TakeoverView {
    * automatic takeover.
    */
   readonly worstMs: number | null;
-  /** The usual time, if the node hangs with its power on. */
+  /** The typical time of a takeover from a node that hangs with its power on. */
   readonly usualMs?: number;
   /** Services that would stay down, because a proof or some data is missing. */
   readonly except?: readonly ServiceName[];
   /**
-   * The longest wait that `damping` would add on this node: for the fencing of a node, or for the
-   * takeover of a service. It is part of `worstMs`.
+   * The longest wait that the key `damping` would add on this node, either to the fencing of a node
+   * or to the takeover of a service. It is included in `worstMs`.
    */
   readonly damping?: {
     readonly delays: 'fencing' | 'takeover';
@@ -355,7 +419,7 @@ export interface EngineView {
   readonly nowMs: number;
   readonly incarnation: number;
   readonly configDigest: string;
-  /** The configuration that this node has loaded, if it is not in force yet. */
+  /** The configuration that this node has loaded, if it is not active yet. */
   readonly proposal?: {readonly digest: string; readonly awaited: readonly Awaited[]};
   readonly takeover: TakeoverView;
   /** The nodes that the configuration lets the others fence after a failed stop. */
@@ -381,41 +445,48 @@ export interface EngineView {
    */
   readonly ping?: PingView | null;
   /**
-   * The arbiter, as this node sees it. Absent if none is configured, or if the daemon is too old to
+   * The witness, as this node sees it. Absent if none is configured, or if the daemon is too old to
    * report it.
    */
   readonly arbiter?: ArbiterView;
   readonly clusterFrozen: FreezeInfo | null;
   readonly nodeFrozen: FreezeInfo | null;
-  /** The standing orders about nodes and the cluster. */
+  /** The active directives about nodes and the cluster. */
   readonly orders?: readonly OrderView[];
   readonly joining: boolean;
-  /** The orders at work. The daemon adds those of the other nodes. */
+  /** The operator commands that are in progress. The daemon adds those of the other nodes. */
   readonly work?: readonly Work[];
 }
 
 export interface GuardView {
   readonly state: 'holding' | 'failed';
-  /** Why it has failed. */
+  /** Why the guard has failed. */
   readonly detail: string;
   readonly pid: number | null;
   readonly replacedCount: number;
-  /** Why it would not reset this node. Null if it would. */
+  /** Why the guard would not reset this node. Null if it would. */
   readonly noReset: string | null;
-  /** Why it could not, whatever the configuration says. Null if it could. */
+  /**
+   * Why the guard could not reset this node even if the configuration allowed it. Null if it could.
+   */
   readonly resetFault: string | null;
-  /** Why it would end services after `ha daemon stop --keep`. Null if it would not. */
+  /** Why the guard would stop services after `ha daemon stop --keep`. Null if it would not. */
   readonly keepRisk: string | null;
   readonly last: (GuardNews & {readonly ageMs: number}) | null;
 }
 
-/** How the guard of this node holds a service. */
+/** What this node's guard would do with a service when the lease expires. */
 export interface HoldView {
-  /** The time until its deadline. */
+  /** The time until the service's deadline. */
   readonly leftMs: number;
-  /** The resources that only their own stop or a reset ends. */
+  /**
+   * The resources that the guard cannot kill, so that only their normal stop or a reset stops them.
+   */
   readonly loose: readonly string[];
-  /** Set if the guard would suspend the service, and not end it: for at most this long. */
+  /**
+   * Set if the guard would suspend (pause) the service instead of killing it. The value is the
+   * longest suspension.
+   */
   readonly suspendMs?: number;
   /** Set while the service is suspended. */
   readonly suspended?: true;
@@ -448,7 +519,7 @@ export interface WatchdogView {
 export interface PingView {
   readonly needed: number;
   readonly reachable: boolean;
-  /** Why this node can not send ping requests. Null if it can. */
+  /** Why this node cannot send ping requests. Null if it can. */
   readonly fault: string | null;
   readonly targets: readonly {
     readonly address: string;
@@ -458,21 +529,21 @@ export interface PingView {
   }[];
 }
 
-/** The arbiter, as this node sees it. */
+/** The witness, as this node sees it. */
 export interface ArbiterView {
   readonly id: string;
   /**
-   * `held`: this node has its lease. `none`: the arbiter answers, but this node has no lease.
-   * `failed`: there is no usable answer.
+   * `held` means that this node has its lease, `none` that the witness answers but this node has no
+   * lease, and `failed` that there is no usable answer.
    */
   readonly state: 'held' | 'none' | 'failed';
   readonly detail: string;
-  /** Set if etcd answers, but takes no writes: why. */
+  /** Why etcd accepts no writes although it answers. Absent if writes work. */
   readonly writeFault?: string;
   /** How long our lease is still valid. Null if there is none. */
   readonly leftMs: number | null;
   readonly ttlMs: number;
-  /** The time since the last request that the arbiter answered. Null if there is none. */
+  /** The time since the last request that the witness answered. Null if there is none. */
   readonly answeredAgeMs: number | null;
   readonly revision: number;
   readonly nodes: readonly {
@@ -489,11 +560,12 @@ export interface AlarmView extends Alarm<string> {
 export interface Awaited {
   readonly node: NodeName;
   /**
-   * - `files`: it has not loaded the same files.
-   * - `silent`: it is silent, but not proved to be off.
-   * - `links`: it is not heard, or hears no other, on the links of the new configuration.
-   * - `storage`: it can not save the change, or can not announce it on the shared disks or in etcd.
-   * - `answer`: its next heartbeat is awaited.
+   * Why the configuration waits for the node:
+   * - `files`: the node has not loaded the same files.
+   * - `silent`: it is unreachable, but not proven to be off.
+   * - `links`: its heartbeats do not arrive, or it receives none, on the new configuration's links.
+   * - `storage`: it cannot save the change, or cannot announce it on the shared disks or in etcd.
+   * - `answer`: its next heartbeat has not arrived yet.
    */
   readonly why: 'files' | 'silent' | 'links' | 'storage' | 'answer';
 }

@@ -1,10 +1,12 @@
-/** An order of an operator that a node is carrying out. */
+/**
+ * Describes an operator's command that a node is currently carrying out, for the status display.
+ */
 
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
 
 export interface Work {
   readonly service: ServiceName;
-  /** As it was typed, such as `restart`. */
+  /** The command as the operator entered it, such as `restart`. */
   readonly verb: string;
   readonly by: string;
   readonly node: NodeName;
