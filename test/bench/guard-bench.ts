@@ -35,7 +35,7 @@ export async function guardBench(idleMs: number): Promise<readonly Row[]> {
 
 const servicesText = (count: number): string => (count === 1 ? '1 service' : `${count} services`);
 
-/** On the README's first configuration. */
+/** Uses the configuration that docs/benchmarks.md shows. */
 function costRows(count: number, idleMs: number): Promise<readonly Row[]> {
   let cluster: Cluster;
   const sections = ['[hb#3]', 'type = disk', `device = ${diskPath}`];

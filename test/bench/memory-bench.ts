@@ -1,5 +1,5 @@
 /**
- * The memory of all processes of the active node, with the configuration of the README, page and
+ * The memory of all processes of the active node, with the benchmarks' configuration, page and
  * alerts, and a check each second. Reads /proc of Linux.
  */
 

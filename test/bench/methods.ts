@@ -19,16 +19,17 @@ export async function methodOf(part: string, idleMs: number): Promise<string | n
   switch (part) {
     case 'hiccups':
       return (
-        `Debian's ${await versions()}. For crash, panic and switch the client asks every ` +
-        `${everyMs.server} ms, that of PostgreSQL every ${everyMs.database} ms. In an event they ` +
-        `ask every ${everyMs.event} ms, and gaps count from ${gapMsMin} ms. ` +
-        `Idle: ${idleMs / 1_000} s without a client, soon after the start.`
+        `The other products are Debian's ${await versions()}. During a crash, panic or ` +
+        `switchover the client sends a request every ${everyMs.server} ms, or every ` +
+        `${everyMs.database} ms for PostgreSQL. During a transient fault it sends one every ` +
+        `${everyMs.event} ms, and only gaps of at least ${gapMsMin} ms count. The idle cost is ` +
+        `measured for ${idleMs / 1_000} s without a client, soon after the start.`
       );
     case 'clients':
       return (
-        `At the crash one connection is ${agesMs.one / 1_000} s old, and many are ` +
-        `${agesMs.many / 1_000} s old. Each server listens on both nodes. ` +
-        'The mount is one of NFS 4.2, in an emulated machine, and its server has no grace period.'
+        `At the time of the crash, the single connection is ${agesMs.one / 1_000} s old, and ` +
+        `the many connections are ${agesMs.many / 1_000} s old. Each server listens on both ` +
+        'nodes. The mount uses NFS 4.2 in an emulated machine, and its server has no grace period.'
       );
     default:
       return null;

@@ -105,11 +105,11 @@ function readme(part: Part): string {
   const head = [
     '',
     'crash',
-    'crash, own defaults',
+    'crash, defaults',
     'panic',
-    'planned switch',
-    'worst hiccup',
-    'idle processor',
+    'switchover',
+    'worst transient fault',
+    'idle CPU',
     'idle memory',
   ];
   return table(head, rows) + paragraph(sourceOf(part));

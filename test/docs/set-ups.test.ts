@@ -6,13 +6,16 @@ import {readFiles} from '../tidy/files.ts';
 import {expectTable} from './made.ts';
 
 test('the table of the README is made from the list', () => {
-  const rows = setUps.map(({name, title, page, real, emulated}) => [
-    `[${title}](${page})`,
-    `\`npm run play -- ${name}\``,
-    real,
-    emulated ?? 'the hardware',
-  ]);
-  expectTable('README.md', '| set-up | command | real | emulated |', rows);
+  const command = (name: string): string => `\`npm run play -- ${name}\``;
+  const rows = setUps.flatMap(({name, title, page, real, emulated}) => {
+    if (emulated === undefined) return [];
+    const vm = setUps.find((one) => one.name === `${name}-vm`);
+    const variant = vm === undefined ? '-' : `${command(vm.name)}, with [${vm.real}](${vm.page})`;
+    return [[`[${title}](${page})`, command(name), real, emulated, variant]];
+  });
+  const head = '| set-up | command | real parts | emulated parts | variant in virtual machines |';
+  expectTable('README.md', head, rows);
+  expect(setUps.filter(({name}) => !rows.flat().join().includes(command(name)))).toEqual([]);
 });
 
 test('the gate has each package that a set-up installs', () => {

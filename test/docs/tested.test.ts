@@ -1,13 +1,13 @@
-/** "How far it is tested" of the README is what docs/evidence.json says. */
+/** The table of test coverage shows what docs/evidence.json records. */
 
 import {expect, test} from 'vitest';
 import {readEvidence, type Run} from '../suite/evidence.ts';
 import {slices} from '../suite/slices.ts';
-import {cellOf, tableHead, testedTable} from '../suite/tested-table.ts';
+import {cellOf, tableHead, testedPage, testedTable} from '../suite/tested-table.ts';
 import {expectPart} from './made.ts';
 
-test('the table of the README is made from the evidence', () => {
-  expectPart({page: 'README.md', after: tableHead}, testedTable(readEvidence()));
+test('the table of test coverage is made from the evidence', () => {
+  expectPart({page: testedPage, after: tableHead}, testedTable(readEvidence()));
 });
 
 test('the evidence is only about slices that exist', () => {

@@ -1,4 +1,4 @@
-/** The evidence is about commits, and the README says what the evidence says. */
+/** The evidence is about commits, and the manual says what the evidence says. */
 
 import {spawnSync} from 'node:child_process';
 import {mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
@@ -22,13 +22,13 @@ function repository() {
   };
   for (const folder of ['docs', 'src', 'test']) mkdirSync(join(root, folder));
   write('docs/evidence.json', '{}');
-  write('README.md', `Before.\n\n${tableHead}| old | row |\n\nAfter.\n`);
+  write('docs/testing.md', `Before.\n\n${tableHead}| old | row |\n\nAfter.\n`);
   write('src/a.ts', 'one');
   commit();
   return {root, write, commit};
 }
 
-test('a run replaces the last one of its slice, and the table of the README', () => {
+test('a run replaces the last one of its slice, and the table in the manual', () => {
   const {root} = repository();
   record('upgrade', passed, root);
   record('load', passed, root);
@@ -37,7 +37,7 @@ test('a run replaces the last one of its slice, and the table of the README', ()
   expect(evidence).toEqual({load: passed, upgrade: {...passed, outcome: 'failed'}});
   writeTable(evidence, root);
   const table = tableHead + testedTable(evidence);
-  expect(readFileSync(join(root, 'README.md'), 'utf8')).toBe(`Before.\n\n${table}\nAfter.\n`);
+  expect(readFileSync(join(root, 'docs/testing.md'), 'utf8')).toBe(`Before.\n\n${table}\nAfter.\n`);
 });
 
 test.each(['', '[]', '{"load": {}}', '{\n<<<<<<< HEAD\n}'])('the file %j is refused', (text) => {
@@ -52,6 +52,7 @@ test.each([
   ['docs/evidence.json', true],
   ['docs/figures.json', true],
   ['README.md', true],
+  ['docs/testing.md', true],
 ])('after a change of %s a run is about the commit: %s', (path, isAbout) => {
   const {root, write} = repository();
   const commit = testedCommit(root);

@@ -53,7 +53,8 @@ function git(root: string, ...words: readonly string[]): string | null {
 
 /** The commit that a run would test. Null if there is none, or if the files differ from it. */
 export function testedCommit(root = projectRoot): string | null {
-  const butResults = [evidenceFile, 'docs/figures.json', 'README.md'].map((path) => `:!${path}`);
+  const results = [evidenceFile, 'docs/figures.json', 'docs/testing.md', 'README.md'];
+  const butResults = results.map((path) => `:!${path}`);
   const changed = git(root, 'status', '--porcelain', '--', '.', ...butResults);
   return changed === '' ? git(root, 'rev-parse', '--short=9', 'HEAD') : null;
 }

@@ -1,4 +1,4 @@
-/** "How far it is tested" of the README, made from the evidence. */
+/** Generates the table of docs/testing.md from the recorded test runs. */
 
 import {readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
@@ -16,66 +16,68 @@ interface Row {
 const rows: readonly Row[] = [
   {
     platform: 'Debian 12 on x86-64',
-    tests: 'Real daemons, programs and packages, in namespaces and containers on one machine.',
+    tests: 'Real daemons, programs and packages run in namespaces and containers on one machine.',
     slices: /./,
   },
   {
-    platform: 'its kernel',
-    tests: 'DRBD 8.4, OpenZFS and SCSI reservations in virtual machines. DRBD 9 only emulated.',
+    platform: 'the kernel of Debian 12',
+    tests: 'DRBD 8.4, OpenZFS and SCSI reservations run in virtual machines. DRBD 9 is emulated.',
     slices: /^vm\//,
   },
   {
     platform: 'Debian 13',
     tests:
-      'The package, the tutorial, PostgreSQL 17, the witness and a suspended unit, in containers ' +
-      'with systemd 257.',
+      'The package, the tutorial, PostgreSQL 17, the witness and a suspended unit are tested ' +
+      'in containers with systemd 257.',
     slices: /^packages\/debian13$/,
   },
   {
     platform: 'RHEL, SUSE, Ubuntu',
     tests:
-      'Never run there. The rpm was installed on Debian, without its dependencies and without ' +
-      'starting the daemon.',
+      'understudy has never run there. The rpm was installed on Debian, without its dependencies ' +
+      'and without starting the daemon.',
   },
   {
     platform: 'SELinux',
     tests:
-      "The package under Debian's policy, enforcing, in a virtual machine. Red Hat's policy was " +
-      'tried by hand, up to the start of the daemon.',
+      "The package runs in a virtual machine that enforces Debian's policy. Red Hat's policy " +
+      'was tried manually, only as far as the start of the daemon.',
     slices: /^vm\/selinux$/,
   },
   {
     platform: 'Linux on ARM',
-    tests: 'The package in an emulated machine, through a failover.',
+    tests: 'The package is installed in an emulated machine, which takes part in a failover.',
     slices: /^vm\/arm$/,
   },
   {
     platform: 'FreeBSD, illumos',
-    tests: 'Never on a real kernel. Parts run against emulators on Linux.',
+    tests: 'understudy has never run on these kernels. Parts of it run against emulators on Linux.',
     slices: /^documents\/(?:freebsd|illumos)$/,
   },
   {
     platform: 'fence devices, watchdogs, storage arrays',
     tests:
-      "Never real hardware. Debian's fence agents run against simulated IPMI, libvirt and " +
-      'Proxmox. The watchdogs are `softdog` and that of QEMU. Arrays are emulated.',
+      "No real hardware was used. Debian's fence agents run against simulated IPMI, libvirt and " +
+      "Proxmox. The watchdogs are `softdog` and QEMU's. Storage arrays are emulated.",
     slices: /^documents\/arrays$/,
   },
   {
     platform: 'AWS, Azure, Google, Hetzner, OpenStack',
-    tests: 'Never a real cloud. Their own clients run against our mocks; of Azure only the login.',
+    tests:
+      "No real cloud was used. The providers' own clients run against our mocks, and for Azure " +
+      'only the login is tested.',
     slices: /^providers\//,
   },
   {
-    platform: 'the rules, in memory',
-    tests: 'Simulated clusters, models, planted defects, mutations and spoiled input.',
+    platform: 'the safety rules',
+    tests: 'They are checked by simulation, formal models, planted defects, mutation and fuzzing.',
     slices: /^(?:seeds|search|planted|mutants|fuzz)\/|^gate\/seeds$/,
   },
   {
     platform: 'speed and size',
     tests:
-      'Benchmarks on two cores. Some [targets are missed](docs/internals/benchmark-parts.md), ' +
-      'and the long benchmarks fail for that.',
+      'The benchmarks run on two cores. Some [targets are missed](internals/benchmark-parts.md), ' +
+      'which makes the long benchmarks fail.',
     slices: /^bench\//,
   },
 ];
@@ -108,12 +110,13 @@ export function testedTable(evidence: Evidence): string {
   return lines.join('');
 }
 
-export const tableHead = '| platform | tests | their last runs |\n|---|---|---|\n';
+export const testedPage = 'docs/testing.md';
+export const tableHead = '| platform | what is tested | last runs of its slices |\n|---|---|---|\n';
 
 export function writeTable(evidence: Evidence, root = projectRoot): void {
-  const path = join(root, 'README.md');
+  const path = join(root, testedPage);
   const [before, after] = readFileSync(path, 'utf8').split(tableHead);
-  if (after === undefined) throw new Error(`expected in README.md: ${tableHead}`);
+  if (after === undefined) throw new Error(`expected in ${testedPage}: ${tableHead}`);
   const rest = after.replace(/^(?:\|.*\n)*/, '');
   writeFileSync(path, `${before}${tableHead}${testedTable(evidence)}${rest}`);
 }

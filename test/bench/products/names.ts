@@ -13,7 +13,7 @@ export const compared = {
   crash: 'crash: the client gets no answer for',
   byDefault: 'crash with its own default times',
   panic: 'panic: the client gets no answer for',
-  planned: 'planned switch: the client gets no answer for',
+  planned: 'switchover: the client gets no answer for',
   cold: 'both nodes start: until the first answer',
   cpu: 'idle: processor time of the active node',
   memory: 'idle: PSS of the active node',

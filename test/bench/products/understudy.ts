@@ -70,7 +70,7 @@ export const understudyForAddress = (address: string): Product => ({
   install: (cluster) => withFiles(cluster, clusterConf('1s'), withAddress('address', address)),
 });
 
-/** The first configuration of the README, with an address. */
+/** The configuration that docs/benchmarks.md shows, with an address. */
 const withServer = (dead: string, beatMs: number): Product => ({
   name: names.understudy,
   hardware: {disk: 'faulty'},

@@ -81,8 +81,9 @@ export function recipeTest(name: string, recipe: Recipe): void {
 /** `gaps`: of the power cuts, the shortest first. */
 function publishGaps(page: string, plannedMs: number, gaps: readonly number[]): void {
   const cuts = {value: gaps[gaps.length >> 1]!, worst: gaps.at(-1)!, runs: gaps.length};
-  const how = `The page, typed on two nodes${isLong ? ', beside other tests' : ''}.`;
-  publish(`recipes/${page}`, `${how} A client writes every 200 ms.`, [
+  const load = isLong ? ', while other tests were running' : '';
+  const how = `The recipe ran as printed on two nodes${load}.`;
+  publish(`recipes/${page}`, `${how} A client sent a request every 200 ms.`, [
     row({what: 'the rehearsal with `ha switch`', value: plannedMs, unit: 'ms', runs: 1}),
     row({what: 'power cuts of the active node', unit: 'ms', ...cuts}),
   ]);
