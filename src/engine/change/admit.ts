@@ -1,9 +1,10 @@
 /**
- * Decides whether files may come into force on this node (docs/reference/rules.md). The start of a
- * daemon, a reload, `ha apply` and the agreement of the nodes all ask here.
+ * Decides whether this node may apply a set of configuration files (docs/reference/rules.md). The
+ * start of the daemon, a reload, `ha apply` and the agreement protocol all use this one decision.
  *
- * A node ignores those that its files do not list, and would start a second instance of what they
- * run. So a node leaves the cluster or a service only with a proof, or by its own word.
+ * The main danger is the removal of a node. A node ignores machines that its configuration does not
+ * list, and would start a second instance of whatever they run. A node may therefore leave the
+ * cluster or a service only if it is proved to be off, or has itself reported that it runs nothing.
  */
 
 import {renamesBetween} from '../../config/service/renames.ts';
@@ -17,21 +18,24 @@ import {topologyBarrier} from '../clones/topology.ts';
 import {takenName} from '../service/renamed.ts';
 import {mayBeDropped} from './agreement.ts';
 
-/** What a daemon knows before its engine exists. */
+/** What a starting daemon knows before its engine exists. */
 export interface Starting {
-  /** The configuration that was last in force on this node. */
+  /** The configuration that was last active on this node. */
   readonly config: ClusterConfig;
   readonly saved: DurableFacts;
   readonly bootId: string;
 }
 
 /**
- * - `use`: the files change nothing that must agree on all nodes.
- * - `propose`: the old configuration stays in force until the nodes agree. The agreement asks again
- *   before it decides, so a daemon that starts may propose what it can not prove yet.
- * - `try`: only at a start. Nothing runs here, and the old links and disks may be gone. The daemon
- *   uses the files, and goes back if the other nodes use the old ones.
- * - `refuse`: `lines` has the cause and what to type.
+ * How the new files may be applied:
+ * - `use`: They change nothing on which the nodes must agree, so they are applied at once.
+ * - `propose`: The old configuration stays active until all nodes agree. The agreement protocol
+ *   repeats this check before it decides, so a starting daemon may propose a change that it cannot
+ *   yet prove to be safe.
+ * - `try`: Only for a starting daemon. No service runs here, and the old links and disks may no
+ *   longer exist. The daemon uses the new files, and reverts if the other nodes still use the old
+ *   ones.
+ * - `refuse`: `lines` holds the reason and the command that resolves it.
  */
 export type Admission =
   | {readonly way: 'use' | 'propose' | 'try'}
@@ -40,7 +44,7 @@ export type Admission =
 export function admit(files: ClusterConfig, known: Engine | Starting): Admission {
   const isSame = files.digest === known.config.digest;
   if ('saved' in known) {
-    // The digest is saved first, so the last daemon may have ended before it had saved the files.
+    // The digest is saved before the files, so the last daemon may have exited between the two.
     if (isSame || files.digest === known.saved.node.configDigest) return {way: 'use'};
     return {way: mayRunHere(known) || dropsMetNode(files, known) ? 'propose' : 'try'};
   }
@@ -49,14 +53,20 @@ export function admit(files: ClusterConfig, known: Engine | Starting): Admission
   return lines === null ? {way: isSame ? 'use' : 'propose'} : {way: 'refuse', lines};
 }
 
-/** The other nodes judge such a service by the old configuration. */
+/**
+ * Returns true if a service may still be running on this node since before the daemon's restart.
+ * The other nodes judge such a service by the old configuration.
+ */
 function mayRunHere({saved, bootId}: Starting): boolean {
   return [...saved.services.values()].some(
     (one) => one.bootId === bootId && (one.lastAction === 'started' || one.underWay !== null),
   );
 }
 
-/** Nothing that is saved proves that a node runs nothing now. */
+/**
+ * Returns true if the files remove a node that this node has had contact with. The saved state
+ * cannot prove that such a node runs nothing now.
+ */
 function dropsMetNode(files: ClusterConfig, {config, saved}: Starting): boolean {
   const isMet = (name: NodeName): boolean =>
     saved.node.peers.some(({node}) => node === name) ||
@@ -64,7 +74,10 @@ function dropsMetNode(files: ClusterConfig, {config, saved}: Starting): boolean 
   return [...droppedNodes(config, files)].some(isMet);
 }
 
-/** The nodes that leave the cluster, or a service. A removed service may come back renamed. */
+/**
+ * Returns the nodes that leave the cluster or any service. A service that seems to be removed may
+ * really have been renamed, so it is compared with every added service.
+ */
 function droppedNodes(before: ClusterConfig, after: ClusterConfig): ReadonlySet<NodeName> {
   const names = new Map(renamesBetween(before, after).map(({from, to}) => [from, to]));
   const lists = new Map(after.services.map(({name, nodes}) => [name, nodes]));
@@ -78,7 +91,11 @@ function droppedNodes(before: ClusterConfig, after: ClusterConfig): ReadonlySet<
   return new Set([...before.nodes.filter((node) => !after.nodes.includes(node)), ...ofServices]);
 }
 
-/** A node that only leaves a service takes part in the agreement, and says there what it runs. */
+/**
+ * Returns an error and a hint if the files remove a node from the cluster that may still run
+ * services. A node that only leaves a service needs no such check, because it takes part in the
+ * agreement and reports what it runs.
+ */
 function unprovenNode(files: ClusterConfig, engine: Engine): readonly [string, string] | null {
   for (const peer of engine.peers.values()) {
     const {name, state} = peer;

@@ -1,9 +1,10 @@
 /**
- * Says when a proposed configuration may go in force on this node (docs/reference/rules.md). Every
- * other node must be off, or have taken each of these steps: 1. `loaded`: it has the same files. 2.
- * `proposed`: the new links work for it. The old configuration still proves a takeover. 3.
- * `decided`: it has heard that of all nodes. From now on its old lease proves nothing. 4. `ready`:
- * it has heard that all nodes have decided, so it relies on no old lease of theirs.
+ * Decides when a proposed configuration may become active on this node (docs/reference/rules.md).
+ * Every other node must either be off, or have passed through these steps:
+ * 1. `loaded`: It has the same files.
+ * 2. `proposed`: The new links work for it. Takeovers still use the old configuration.
+ * 3. `decided`: It knows that all nodes have proposed. From now on, its old lease proves nothing.
+ * 4. `ready`: It knows that all nodes have decided, so it no longer relies on their old leases.
  */
 
 import {overlaps, ownLinks} from '../../config/cluster/own-link.ts';
@@ -28,7 +29,10 @@ export function stepOf({isTried, decidedMs, isReady}: Proposal): ProposalReport[
   return isReady ? 'ready' : 'decided';
 }
 
-/** The nodes that keep this node from its next step. After `ready`, that is to use the proposal. */
+/**
+ * Returns the nodes that this node is waiting for before its next step, each with the reason. The
+ * step after `ready` is to activate the proposal.
+ */
 export function awaited(
   engine: Engine,
   proposal: Proposal,
@@ -39,35 +43,44 @@ export function awaited(
     return why === null ? [] : [{node: peer.name, why}];
   });
   const own = engine.storageFault === null ? null : 'storage';
-  const why = own ?? (step === 'ready' && nodes.length === 0 ? unmarked(engine, proposal) : null);
+  const why =
+    own ?? (step === 'ready' && nodes.length === 0 ? whyDecisionUnstored(engine, proposal) : null);
   return why === null ? nodes : [{node: engine.node, why}, ...nodes];
 }
 
+/** Returns why the peer has not reached `step` of the proposal yet, or null if it has. */
 function lackOf(
   engine: Engine,
   peer: PeerRuntime,
   {proposal, step}: {readonly proposal: Proposal; readonly step: ProposalReport['step']},
 ): Awaited['why'] | null {
-  const {configReport: word} = peer;
+  const {configReport: report} = peer;
   const {config, sinceMs, newsMs} = proposal;
-  const isBeside = word !== null && engine.nowMs - word.besideMs < engine.config.timing.deadMs;
+  const isBeside = report !== null && engine.nowMs - report.besideMs < engine.config.timing.deadMs;
   if (isUnmet(engine, peer)) return peer.state === 'joining' ? 'answer' : null;
-  if (word === null || !(isAlive(peer) || isBeside)) return 'silent';
-  const isInForce = word.digest === config.digest && word.proposal === null;
-  if (!isInForce && word.proposal?.digest !== config.digest) return 'files';
-  // A node that has died a moment ago must not get a change decided that blocks its takeover.
-  if (word.atMs < newsMs) return 'answer';
-  if (word.proposal === null) return null;
-  const isReached = word.besideMs >= sinceMs || keepsLink(engine.config, config, engine.node, peer);
+  if (report === null || !(isAlive(peer) || isBeside)) return 'silent';
+  const isInForce = report.digest === config.digest && report.proposal === null;
+  if (!isInForce && report.proposal?.digest !== config.digest) return 'files';
+  // Require a report that is newer than the proposal. Otherwise the change could be decided with a
+  // node that has just died, and would then block the takeover of its services.
+  if (report.atMs < newsMs) return 'answer';
+  if (report.proposal === null) return null;
+  const isReached =
+    report.besideMs >= sinceMs || keepsLink(engine.config, config, engine.node, peer);
   if (!isReached && proposal.decidedMs === null) return 'links';
-  if (word.proposal.step === 'loaded' && step !== 'loaded') {
+  if (report.proposal.step === 'loaded' && step !== 'loaded') {
     if (peer.unfit) return 'storage';
     return engine.nowMs - newsMs > engine.config.timing.beatMs ? 'links' : 'answer';
   }
-  return proposalSteps.indexOf(word.proposal.step) < proposalSteps.indexOf(step) ? 'answer' : null;
+  return proposalSteps.indexOf(report.proposal.step) < proposalSteps.indexOf(step)
+    ? 'answer'
+    : null;
 }
 
-/** False if all links to the peer are new, so that they can and must be tried first. */
+/**
+ * Returns true if at least one existing link to the peer survives the change. If all links are new,
+ * they must be tested before the change is decided.
+ */
 function keepsLink(
   before: ClusterConfig,
   after: ClusterConfig,
@@ -79,7 +92,7 @@ function keepsLink(
   return after.links.length === 0 || isKept(node) || isKept(peer.name);
 }
 
-/** True if the change need not wait for the peer. */
+/** Returns true if the change need not wait for the peer, because the peer runs nothing. */
 function hasEnded(engine: Engine, peer: PeerRuntime, {config}: Proposal): boolean {
   return config.nodes.includes(peer.name)
     ? runsNothing(engine, peer)
@@ -87,8 +100,8 @@ function hasEnded(engine: Engine, peer: PeerRuntime, {config}: Proposal): boolea
 }
 
 /**
- * True if the peer is known to be off, or its daemon has shut down and reported every service as
- * down. A shutdown alone is not enough, because it leaves frozen services running.
+ * Returns true if the peer is known to be off, or if its daemon has shut down and reported every
+ * service as down. A shutdown alone is not enough, because it leaves frozen services running.
  */
 function runsNothing(engine: Engine, peer: PeerRuntime): boolean {
   const isDownThere = (service: ServiceRuntime): boolean =>
@@ -98,8 +111,9 @@ function runsNothing(engine: Engine, peer: PeerRuntime): boolean {
 }
 
 /**
- * True if the peer may leave the cluster with `files`. A node that was off during that change has
- * no proof of its own, and relies on a living node that has put the files in force meanwhile.
+ * Returns true if `files` may remove the peer from the cluster. If this node was off during that
+ * change, it has no proof of its own, and relies on a reachable node that has already applied the
+ * files.
  */
 export function mayBeDropped(engine: Engine, peer: PeerRuntime, files: ClusterConfig): boolean {
   if (runsNothing(engine, peer)) return true;
@@ -111,10 +125,11 @@ export function mayBeDropped(engine: Engine, peer: PeerRuntime, files: ClusterCo
 }
 
 /**
- * A node that comes back with the old files looks for our lease where they say. So the decision is
- * left there first, if a node is off or if this node will not write there again.
+ * Returns why the decision has not yet been stored on the old heartbeat disks or witness, or null
+ * if it is stored or need not be. A node that returns with the old files looks for our lease there.
+ * So the decision must be stored first if a node is off, or if this node will stop writing there.
  */
-function unmarked(engine: Engine, proposal: Proposal): Awaited['why'] | null {
+function whyDecisionUnstored(engine: Engine, proposal: Proposal): Awaited['why'] | null {
   const {config, peers} = engine;
   const ended = [...peers.values()].filter((peer) => hasEnded(engine, peer, proposal));
   if (ended.length === 0 && leasesKey(config) === leasesKey(proposal.config)) return null;

@@ -1,6 +1,8 @@
 /**
- * Carries a change of the configuration through its steps (agreement.ts), and keeps the links open
- * on which a node with other files can be heard and told.
+ * Drives a configuration change through the steps of the agreement protocol (agreement.ts). It also
+ * keeps extra links open "beside" the active ones: those of the proposed configuration, and those
+ * of the former one while a peer still uses it. Nodes with different files can thus still
+ * communicate.
  */
 
 import {overlaps, ownLinks, type OwnLink} from '../../config/cluster/own-link.ts';
@@ -24,7 +26,7 @@ import {admit} from './admit.ts';
 import {awaited, stepOf} from './agreement.ts';
 import {activeStates} from '../../base/common/words.ts';
 
-/** The pause before the daemon is asked again to put a configuration in force, ms. */
+/** How long to wait before asking the daemon again to activate a configuration, in ms. */
 const askAgainMs = 2_000;
 
 export function onChangeNews(
@@ -37,10 +39,10 @@ export function onChangeNews(
   onPropose(engine, input.config);
 }
 
-/** Files with the digest of the present proposal continue it. */
+/** Starts a proposal for `config`, or continues the current one if it has the same digest. */
 function onPropose(engine: Engine, config: ClusterConfig, {isFromStart = false} = {}): void {
   const {change, nowMs} = engine;
-  // To put the former files back must not close the way back to them.
+  // If the operator restores the former files, the option of reverting to them must remain.
   if (change.former?.digest !== config.digest) change.former = null;
   if (change.proposal?.config.digest === config.digest) {
     change.proposal.config = config;
@@ -58,7 +60,10 @@ function onPropose(engine: Engine, config: ClusterConfig, {isFromStart = false} 
   refreshBeside(engine);
 }
 
-/** Call this when `engine.config` has replaced `before`. Any proposal ends with that. */
+/**
+ * Ends any proposal, and updates the state that depends on the configuration. Call this after
+ * `engine.config` has replaced `before`.
+ */
 export function noteInForce(engine: Engine, before: ClusterConfig): void {
   const {change, config, node, facts} = engine;
   const isOther = before.digest !== config.digest;
@@ -71,11 +76,14 @@ export function noteInForce(engine: Engine, before: ClusterConfig): void {
   keepDigest(engine);
   refreshSkew(engine, isOther ? before.nodes : []);
   const earlier = [...(isOther ? ownLinks(before, node) : []), ...(facts.formerLinks ?? [])];
-  saveFormerLinks(engine, spare(earlier, ownLinks(config, node)));
+  saveFormerLinks(engine, withoutConflicts(earlier, ownLinks(config, node)));
   refreshBeside(engine);
 }
 
-/** Call this when an engine is created. */
+/**
+ * Initialises the state of a change that the daemon found at its start. Call this when the engine
+ * is created.
+ */
 export function beginChange(engine: Engine, {former, proposed}: EngineOptions): void {
   if (proposed !== undefined) return onPropose(engine, proposed, {isFromStart: true});
   if (former === undefined) return refreshBeside(engine);
@@ -83,7 +91,10 @@ export function beginChange(engine: Engine, {former, proposed}: EngineOptions): 
   engine.change.former = former;
 }
 
-/** Called once per turn, before the heartbeats are sent. */
+/**
+ * Advances the proposal as far as the peers' reports allow. Called once per turn, before the
+ * heartbeats are sent.
+ */
 export function tendChange(engine: Engine): void {
   const {proposal, former} = engine.change;
   saveLeftOut(engine);
@@ -95,39 +106,47 @@ export function tendChange(engine: Engine): void {
   if (proposal.isTried && haveAll('proposed')) proposal.decidedMs ??= engine.nowMs;
   proposal.isReady = proposal.decidedMs !== null && haveAll('decided');
   if (stepOf(proposal) !== before) engine.announce = true;
-  if (proposal.isReady && haveAll('ready')) use(engine, proposal.config);
+  if (proposal.isReady && haveAll('ready')) activate(engine, proposal.config);
 }
 
-/** Why the proposal may not be decided. What has allowed it at first may be over by now. */
+/**
+ * Returns why the proposal must not be decided, or null. The check is repeated because the
+ * conditions that admitted the proposal may no longer hold.
+ */
 export function refusalOf(engine: Engine, proposal: Proposal): readonly [string, string] | null {
   const admission = proposal.decidedMs === null ? admit(proposal.config, engine) : null;
   return admission?.way === 'refuse' ? admission.lines : null;
 }
 
 /**
- * This daemon has started with new files, and has run nothing under them. If the other nodes turn
- * out to use the former configuration, it returns to that, so that it can take over from them.
+ * Reverts to the former configuration if the other nodes still use it, so that this node can take
+ * over from them. This applies only to a daemon that started with new files and has not run any
+ * service under them.
  */
 function considerGoingBack(engine: Engine, former: ClusterConfig): void {
   const {config, change, services} = engine;
-  const words = [...engine.peers.values()].flatMap(({configReport}) => configReport ?? []);
+  const reports = [...engine.peers.values()].flatMap(({configReport}) => configReport ?? []);
   const isUsed =
-    words.some(({digest}) => digest === config.digest) ||
+    reports.some(({digest}) => digest === config.digest) ||
     services.some(({state}) => activeStates.includes(state));
   if (isUsed || engine.peers.size === 0) {
     change.former = null;
     return keepDigest(engine);
   }
-  // A slot may be of any age, and the disks of the former configuration may hold other data by now.
-  const usesFormer = ({configReport: word, heardThisLife}: PeerRuntime): boolean =>
-    word?.digest === former.digest &&
-    word.proposal?.digest !== config.digest &&
-    (heardThisLife || word.besideMs > -Infinity);
-  if ([...engine.peers.values()].some(usesFormer)) use(engine, former);
+  // Only a live report counts. A disk slot may be of any age, and the disks of the former
+  // configuration may hold other data by now.
+  const usesFormer = ({configReport: report, heardThisLife}: PeerRuntime): boolean =>
+    report?.digest === former.digest &&
+    report.proposal?.digest !== config.digest &&
+    (heardThisLife || report.besideMs > -Infinity);
+  if ([...engine.peers.values()].some(usesFormer)) activate(engine, former);
 }
 
-/** The digest is on disk first: after a crash this node must not use what the others have left. */
-function use(engine: Engine, {digest}: ClusterConfig): void {
+/**
+ * Asks the daemon to activate a configuration. Its digest is saved first, so that after a crash
+ * this node does not return to a configuration that the others have abandoned.
+ */
+function activate(engine: Engine, {digest}: ClusterConfig): void {
   const {change, nowMs} = engine;
   if (nowMs - change.askedMs < askAgainMs || engine.storageFault !== null) return;
   change.askedMs = nowMs;
@@ -135,29 +154,37 @@ function use(engine: Engine, {digest}: ClusterConfig): void {
   engine.out.push({type: 'use-config', digest});
 }
 
-/** Takes back a saved digest that has not gone in force. */
+/**
+ * Resets the saved digest to that of the active configuration, in case a digest was saved but never
+ * activated.
+ */
 function keepDigest(engine: Engine): void {
   const {digest} = engine.config;
   if ((engine.facts.configDigest ?? digest) !== digest) remember(engine, {configDigest: digest});
 }
 
-/** What our heartbeats say of a change. */
+/** Returns the part of our heartbeats that describes the current proposal. */
 export function proposalReport({change: {proposal}}: Engine): Pick<Frame, 'proposal'> {
   if (proposal === null) return {};
   return {proposal: {digest: proposal.config.digest, step: stepOf(proposal)}};
 }
 
-/** True if the frame says something else about the configuration than the peer has said before. */
+/**
+ * Returns true if the heartbeat's configuration or proposal differs from the peer's last report.
+ */
 export function isConfigNews(peer: PeerRuntime, frame: Frame): boolean {
-  const {configReport: word} = peer;
+  const {configReport: report} = peer;
   return (
-    word?.digest !== digestOf(peer, frame) ||
-    word.proposal?.digest !== frame.proposal?.digest ||
-    word.proposal?.step !== frame.proposal?.step
+    report?.digest !== digestOf(peer, frame) ||
+    report.proposal?.digest !== frame.proposal?.digest ||
+    report.proposal?.step !== frame.proposal?.step
   );
 }
 
-/** Call this with each frame of the peer that has passed all checks. */
+/**
+ * Records the configuration and proposal that a peer reports. Call this for each of the peer's
+ * heartbeats that has passed all checks.
+ */
 export function hearConfig(engine: Engine, peer: PeerRuntime, frame: Frame): void {
   const {incarnation, sequence, proposal = null} = frame;
   const digest = digestOf(peer, frame);
@@ -181,7 +208,9 @@ export function hearConfig(engine: Engine, peer: PeerRuntime, frame: Frame): voi
   refreshBeside(engine);
 }
 
-/** Call this for a peer that is alive. */
+/**
+ * Records whether a reachable peer has shown the same configuration as this node or another one.
+ */
 export function noteGreeting(engine: Engine, peer: PeerRuntime): void {
   const greeting = peer.isSkewed ? 'other' : peer.heardThisLife ? 'same' : null;
   if (peer.greeting === 'same' || peer.greeting === greeting) return;
@@ -190,12 +219,16 @@ export function noteGreeting(engine: Engine, peer: PeerRuntime): void {
   markAllDirty(engine);
 }
 
-/** For a peer that is alive: it has other files, and does not acknowledge our heartbeats. */
+/**
+ * Returns true if a reachable peer may have removed this node: it has a different configuration,
+ * and does not acknowledge our heartbeats.
+ */
 const mayNotListUs = (peer: PeerRuntime): boolean => peer.isSkewed && !peer.proven;
 
 /**
- * A node that was removed learns it in this way. On multicast links it still hears the peer, but
- * must not take over when that is off: the peer would start beside it after its next boot.
+ * Records that a peer has refused this node's connection, which is how a removed node learns of its
+ * removal. The removed node still receives the peer's multicast heartbeats, but must not take over
+ * when the peer is off, because the peer would start the service too after its next boot.
  */
 function onTurnedAway(engine: Engine, node: NodeName): void {
   const peer = engine.peers.get(node);
@@ -205,7 +238,10 @@ function onTurnedAway(engine: Engine, node: NodeName): void {
   markAllDirty(engine);
 }
 
-/** Such a packet shows that the peer is not off, but it renews no promise and ends no silence. */
+/**
+ * Handles a heartbeat that arrived on a link outside the active configuration. It shows that the
+ * peer is not off, but it renews no lease and does not make the peer count as reachable.
+ */
 function onPacketBeside(engine: Engine, bytes: Uint8Array): void {
   const decoded = decodeFrame(bytes, engine.auth);
   const peer = decoded.ok ? engine.peersByHash.get(decoded.value.sender) : undefined;
@@ -213,7 +249,8 @@ function onPacketBeside(engine: Engine, bytes: Uint8Array): void {
   const frame = decoded.value;
   const known = peer.configReport ?? engine.facts.peers.find(({node}) => node === peer.name);
   const {incarnation = 0, sequence = 0} = known ?? {};
-  // Its copies on the links in force have the next numbers, and may have arrived first.
+  // The same heartbeat is sent on the active links with the following sequence numbers, and those
+  // may have arrived first.
   const isRecent = frame.incarnation === incarnation && frame.sequence > sequence - 2 * mediaMax;
   if (frame.incarnation <= incarnation && !isRecent) return;
   if (peer.configReport === null && isRecent && frame.sequence < sequence) return;
@@ -230,14 +267,20 @@ function saveFormerLinks(engine: Engine, links: readonly OwnLink[]): void {
 function refreshBeside(engine: Engine): void {
   const {change, config, facts, node} = engine;
   const proposed = change.proposal === null ? [] : ownLinks(change.proposal.config, node);
-  const links = spare([...proposed, ...(facts.formerLinks ?? [])], ownLinks(config, node));
+  const links = withoutConflicts(
+    [...proposed, ...(facts.formerLinks ?? [])],
+    ownLinks(config, node),
+  );
   if (isSame(links, change.beside)) return;
   change.beside = links;
   engine.out.push({type: 'open-beside', links});
 }
 
-/** Those of `links` that can be open at the same time as `open`, the first ones first. */
-function spare(links: readonly OwnLink[], open: readonly OwnLink[]): readonly OwnLink[] {
+/**
+ * Returns those `links` that can be opened without conflicting with `open` or with each other.
+ * Earlier entries take precedence.
+ */
+function withoutConflicts(links: readonly OwnLink[], open: readonly OwnLink[]): readonly OwnLink[] {
   const free: OwnLink[] = [];
   for (const link of links) {
     const isTaken = (other: OwnLink): boolean => other.id === link.id && overlaps(other, link);

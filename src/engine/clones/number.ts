@@ -1,7 +1,8 @@
 /**
- * Keeps a clone at `flex_target`: which nodes start an instance, and which stop one. Nodes that
- * know the same agree. Others may start one too many, but never above `flex_max`
- * (ownership/instance.ts).
+ * Keeps the number of instances of a clone (a service that runs on several nodes) at `flex_target`,
+ * by deciding whether this node should start or stop one. Nodes with the same information reach the
+ * same decision. Nodes with different information may start one instance too many, but
+ * ownership/instance.ts keeps the total within `flex_max`.
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
@@ -20,7 +21,7 @@ import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
 
-/** For so many dead times a node waits for the probe, or the start, of another one. */
+/** A node waits this many dead times for another node's probe or start. */
 const patienceDeads = 2;
 
 const ofInstance: Preferences = {
@@ -30,7 +31,10 @@ const ofInstance: Preferences = {
   first: outranked,
 };
 
-/** Like `proposeStart`, for either topology. */
+/**
+ * Proposes a start on this node, like `proposeStart`, but handles clones as well as failover
+ * services.
+ */
 export function proposeHere(
   engine: Engine,
   service: ServiceRuntime,
@@ -44,6 +48,7 @@ export function proposeHere(
   return refusal;
 }
 
+/** Refuses the start if the clone already has enough instances, or may have. */
 function unneeded({engine, service}: StartRequest): Refusal | null {
   const {ordered, handTo, config} = service;
   const {target} = config.flex!;
@@ -51,7 +56,7 @@ function unneeded({engine, service}: StartRequest): Refusal | null {
     return no('hand-over-pending', `the instance moves to ${config.nodes[handTo - 1] ?? '?'}`);
   if (ordered.kind === 'restart' || handedBy(engine, service) !== null) return null;
   const peers = peersOf(engine, service);
-  // It may know of an order to stop.
+  // A peer that has not sent its first heartbeat yet may know of an operator's stop.
   const unheard = peers.find(({state}) => state === 'joining');
   if (unheard !== undefined) return no('peer-state-unknown', `${unheard.name} was not heard yet`);
   if (ordered.kind !== null && config.orchestrate !== 'ha') return null;
@@ -61,7 +66,7 @@ function unneeded({engine, service}: StartRequest): Refusal | null {
     const move = `ha switch ${config.name} --node ${taken.at(-1)} --to ${engine.node}`;
     const way =
       ordered.kind === null || target === 0 ? '' : `; raise it, or move an instance: ${move}`;
-    // The end of a maintenance is no event.
+    // No event marks the end of a peer's maintenance, so check again after a dead time.
     const waitMs = peers.some(({keepingUntilMs}) => keepingUntilMs !== null)
       ? engine.config.timing.deadMs
       : null;
@@ -76,6 +81,7 @@ function unneeded({engine, service}: StartRequest): Refusal | null {
   return {...no('waiting-for-probe', `an instance may run on ${names}`), waitMs};
 }
 
+/** Returns how much longer to wait for the peer to report whether it runs an instance. */
 function probeWaitMs(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): number {
   if (!isAlive(peer)) return 0;
   const {state = 'UNKNOWN', sinceMs} = claimOf(service, peer) ?? {};
@@ -88,14 +94,14 @@ function probeWaitMs(engine: Engine, service: ServiceRuntime, peer: PeerRuntime)
   return beganMs + patienceDeads * engine.config.timing.deadMs - engine.nowMs;
 }
 
-/** The other nodes that have an instance, or are about to get one. */
+/** Returns the other nodes that run an instance or are about to. */
 function placesTaken(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
   const {nodes} = service.config;
   const places = peersOf(engine, service).flatMap((peer) => {
     const {state = 'UNKNOWN', handTo = 0} = claimOf(service, peer) ?? {};
     if (!isAlive(peer)) return isLeftAlone(engine, service, peer) ? peer.name : [];
     if (handTo !== 0) return nodes[handTo - 1] ?? [];
-    // Of the nodes that announce a start at once, the later ones in `nodes` give way.
+    // If several nodes announce a start at once, those that come later in `nodes` give way.
     const isLater = nodes.indexOf(peer.name) > nodes.indexOf(engine.node);
     if (state === 'START_READY') return service.state === state && isLater ? [] : peer.name;
     return isUpState(state) || state === 'STARTING' || state === 'STOPPING' ? peer.name : [];
@@ -103,7 +109,10 @@ function placesTaken(engine: Engine, service: ServiceRuntime): readonly NodeName
   return [...new Set(places)];
 }
 
-/** True if only an operator replaces the instance of a node that is not heard. */
+/**
+ * Returns true if the instance on an unreachable peer must not be replaced automatically, for
+ * example because it is frozen.
+ */
 function isLeftAlone(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const state = claimOf(service, peer)?.state ?? 'UNKNOWN';
   if (!isUpState(state) || isOff(peer) || service.ordered.kind !== null) return false;
@@ -111,7 +120,10 @@ function isLeftAlone(engine: Engine, service: ServiceRuntime, peer: PeerRuntime)
   return isKept || state === 'FROZEN_START' || peer.frozen || engine.config.takeover === 'manual';
 }
 
-/** The best placed nodes fill the free places. If they do not, the next ones follow one by one. */
+/**
+ * Refuses the start while better placed nodes could fill the free places. If those nodes do not
+ * start, the next ones in the placement order follow one at a time.
+ */
 function outranked({engine, service}: StartRequest): Refusal | null {
   const {state, ordered, config} = service;
   if (state === 'START_READY' || ordered.kind !== null || handedBy(engine, service) !== null)
@@ -134,7 +146,7 @@ function outranked({engine, service}: StartRequest): Refusal | null {
   };
 }
 
-/** The other nodes whose instance is up, and is not about to leave. */
+/** Returns the other nodes whose instance is running and is not about to move or stop. */
 export function stayingOthers(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
   const stays = (peer: PeerRuntime): boolean =>
     isUpState(instanceOn(engine, service, peer.name)) &&
@@ -147,7 +159,10 @@ export function stayingOthers(engine: Engine, service: ServiceRuntime): readonly
     .map(({name}) => name);
 }
 
-/** True if `flex_target` other instances have a better claim to stay than that of this node. */
+/**
+ * Returns true if this node's instance is surplus, because `flex_target` other instances rank
+ * higher.
+ */
 export function isSurplus(engine: Engine, service: ServiceRuntime): boolean {
   const {config, listed} = service;
   const {target} = config.flex!;
@@ -162,14 +177,14 @@ export function isSurplus(engine: Engine, service: ServiceRuntime): boolean {
     if (!listed.includes(node)) return 0;
     return dependentsOn(engine, service, node).length > 0 ? 2 : 1;
   };
-  // Two nodes may know different loads, and would then both stop.
+  // Do not rank by load, because two nodes may see different loads and would then both stop.
   const order = (isPlacedByLoad([config]) ? config.nodes : placedNodes(engine, service))
     .filter((node) => node === engine.node || others.includes(node))
     .toSorted((one, other) => weight(other) - weight(one));
   return order.indexOf(engine.node) >= target;
 }
 
-/** The services that run on `node`, and need the instance there. */
+/** Returns the services that run on `node` and depend on the clone's instance there. */
 export function dependentsOn(
   engine: Engine,
   clone: ServiceRuntime,

@@ -1,7 +1,7 @@
 /**
- * Takes the instance of a clone off this node: for a switch, for a drain, or because there are too
- * many. Its successor starts first, if `flex_max` leaves room for both. The services that need the
- * instance move before it stops.
+ * Removes a clone's instance from this node, because of a switchover, a drain or a surplus of
+ * instances. The replacement instance starts first if `flex_max` leaves room for both. Services
+ * that depend on the instance move away before it stops.
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
@@ -23,7 +23,10 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, markDirty, type Engine} from '../../state/state.ts';
 import {dependentsOn, isSurplus, stayingOthers} from './number.ts';
 
-/** Called for each service that is STARTED here. */
+/**
+ * Advances the removal of the instance, if one is due. Called for each service that is STARTED on
+ * this node.
+ */
 export function tendInstance(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   if (service.config.flex === undefined || service.state !== 'STARTED') return;
   const own = ['hand-over-pending', 'too-few-instances', 'node-drained'];
@@ -31,12 +34,12 @@ export function tendInstance(engine: Engine, service: ServiceRuntime, reading: R
   const why = retire(engine, service, reading);
   if (why === null) return;
   if (own.includes(why.reason)) service.waiting ??= why;
-  // Not all that is awaited here changes the state of this service.
+  // Poll once per beat, because not every awaited event changes the state of this service.
   const againMs = engine.nowMs + engine.config.timing.beatMs;
   service.waitUntilMs = Math.min(service.waitUntilMs ?? Infinity, againMs);
 }
 
-/** Takes the next step, and returns what the instance then waits for. */
+/** Takes the next step of the removal. Returns what the instance is waiting for, or null. */
 function retire(engine: Engine, service: ServiceRuntime, reading: Reading): Cause | null {
   if (engine.nowMs >= (service.handUntilMs ?? Infinity)) endHandOver(engine, service);
   if (engine.leaving !== 'no') return null;
@@ -53,7 +56,7 @@ function retire(engine: Engine, service: ServiceRuntime, reading: Reading): Caus
   });
 }
 
-/** Begins the move of the instance to the node with this index in `nodes`. */
+/** Begins to move the instance to the node with this index in `nodes`. */
 export function moveInstance(engine: Engine, service: ServiceRuntime, successor: number): void {
   handOver(engine, service, successor);
   announceService(engine, service);
@@ -66,7 +69,8 @@ function followSuccessor(engine: Engine, service: ServiceRuntime, reading: Readi
   const state = peer === undefined ? 'UNKNOWN' : instanceOn(engine, service, successor);
   const isUp = isUpState(state);
   const isComing = state === 'STARTING' || (peer !== undefined && isAble(engine, service, peer));
-  // A drain has its own conditions for the stop.
+  // Cancel the move if the successor cannot start. On a drained node, also cancel it once the
+  // successor runs, because the drain has its own conditions for the stop.
   if (isUp ? engine.facts.drained !== null : !isComing) {
     endHandOver(engine, service);
     return retire(engine, service, reading);
@@ -91,7 +95,7 @@ function leaveDrained(engine: Engine, service: ServiceRuntime): Cause | null {
   return null;
 }
 
-/** Why the running instance stays on this drained node. Null while it is leaving. */
+/** Returns why the running instance stays on this drained node, or null if it is leaving. */
 export function whyStays(engine: Engine, service: ServiceRuntime): string | null {
   if (service.handTo !== 0) return null;
   if (engine.facts.drained === null) return `${engine.node} was undrained`;
@@ -100,11 +104,15 @@ export function whyStays(engine: Engine, service: ServiceRuntime): string | null
   return typeof next === 'object' && next.reason !== 'hand-over-pending' ? next.detail : null;
 }
 
-/** A number is the index of the successor. */
+/**
+ * Decides what a drain does next with the instance. Returns 'stop', the index of the node to which
+ * it moves, or the reason to wait.
+ */
 function nextInDrain(engine: Engine, service: ServiceRuntime): 'stop' | number | Cause {
   const {name, nodes, flex} = service.config;
   const peers = peersOf(engine, service).filter((peer) => isAlive(peer) && peer.proven);
-  // Two nodes that are drained at once must know of each other, or each would count on the other.
+  // Two nodes that are drained at once must know of each other's drain. Otherwise each would rely
+  // on the other's instance.
   const unaware = lacking(engine, engine.standing.record.mark);
   const busy = peers.find(
     (peer) => unaware.includes(peer) || (claimOf(service, peer)?.handTo ?? 0) !== 0,
@@ -127,7 +135,10 @@ function nextInDrain(engine: Engine, service: ServiceRuntime): 'stop' | number |
   return cause('too-few-instances', `${left}. ${way}`);
 }
 
-/** Names a service that needs the instance, and could go neither to `successor` nor elsewhere. */
+/**
+ * Returns why the instance must stay for a dependent service, or null. That is the case if the
+ * dependent can move neither to `successor` nor to any other node.
+ */
 export function strandedBy(
   engine: Engine,
   service: ServiceRuntime,
@@ -149,7 +160,10 @@ export function strandedBy(
   return null;
 }
 
-/** A dependent that is not moved here is stopped by its `hard_affinity`. */
+/**
+ * Moves the dependent services away, and stops the instance once they have left. A dependent that
+ * cannot be moved is stopped later by its `hard_affinity` rule.
+ */
 function stopAfterDependents(
   engine: Engine,
   service: ServiceRuntime,
@@ -174,7 +188,10 @@ function isMoving({moves}: Engine, {config: {name}}: ServiceRuntime): boolean {
   return moves.some(({first, along}) => first === name || along.includes(name));
 }
 
-/** No other node acts in a dry run. */
+/**
+ * Returns true if the engine is a copy that simulates a command, in which case no other node will
+ * react.
+ */
 export function isDryRun({preparing}: Engine): boolean {
   return preparing === null;
 }

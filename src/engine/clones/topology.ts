@@ -1,11 +1,14 @@
-/** A clone becomes a failover service only while at most one instance may run. */
+/**
+ * Prevents a configuration change from turning a clone into a failover service while the clone may
+ * still run on more than one node.
+ */
 
 import type {ClusterConfig} from '../../config/types.ts';
 import {isDown} from '../../state/claims.ts';
 import {instanceOn} from '../../state/instances.ts';
 import type {Engine} from '../../state/state.ts';
 
-/** Returns an error and a hint, or null if the new configuration may be used. */
+/** Returns an error and a hint, or null if the new configuration may be applied. */
 export function topologyBarrier(
   engine: Engine,
   {services}: ClusterConfig,

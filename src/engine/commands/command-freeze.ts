@@ -1,7 +1,7 @@
 /**
- * Handles the commands that give or lift a freeze, a stop or a drain. Each one changes the record
- * of orders, which is saved BEFORE the operator gets the response. A freeze by itself neither
- * starts nor stops a service.
+ * Handles the commands that impose or lift a freeze, a stop or a drain. Each of them changes the
+ * record of orders (the directives that all nodes store), which is saved BEFORE the operator
+ * receives the reply. A freeze by itself neither starts nor stops a service.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -39,7 +39,10 @@ export function onFreezeCommand(engine: Engine, command: Command, asked: Asked):
   } else carryOut(engine, command, asked);
 }
 
-/** Carries out the lifts that have waited. Called once per turn. */
+/**
+ * Carries out the postponed `unfreeze` and `undrain` commands that are now due. Called once per
+ * turn.
+ */
 export function resumeLifts(engine: Engine): void {
   for (const one of engine.standing.early.splice(0)) {
     if (engine.nowMs < one.untilMs && isPremature(engine, one.command))
@@ -48,7 +51,10 @@ export function resumeLifts(engine: Engine): void {
   }
 }
 
-/** A lift ends only the orders that this node knows, so it waits for those that are on the way. */
+/**
+ * Returns true if an `unfreeze` or `undrain` must be postponed. It lifts only the orders that this
+ * node knows, so it waits for orders that are still on their way from other nodes.
+ */
 function isPremature(engine: Engine, command: Command): boolean {
   if ((command.verb !== 'unfreeze' && command.verb !== 'undrain') || !('on' in command))
     return false;
@@ -97,7 +103,7 @@ function refusalOf(engine: Engine, command: Command): Answer | null {
   return command.verb === 'drain' ? drainRefusal(engine) : null;
 }
 
-/** The node that a command is for. Undefined for all nodes. */
+/** Returns the node to which a command applies, or undefined if it applies to all nodes. */
 function nodeOf({node}: Engine, on: On | undefined): NodeName | undefined {
   return on === '*' ? undefined : (on ?? node);
 }
@@ -107,24 +113,30 @@ function finish(engine: Engine, {on}: {readonly on?: On}, asked: Asked, text: st
   else awaitNodes(engine, asked, answer(exitCodes.done, text));
 }
 
-/** Gives the order of a command that has one, or else lifts the orders about the subject. */
-function write(engine: Engine, subject: Subject, command: Command): void {
+/**
+ * Issues the command's order if it is a freeze or a drain, and otherwise lifts the orders about the
+ * subject.
+ */
+function writeOrder(engine: Engine, subject: Subject, command: Command): void {
   if ('freeze' in command) giveOrder(engine, {...subject, info: command.freeze});
   else liftOrders(engine, subject);
 }
 
 function onDrain(engine: Engine, command: Of<'drain' | 'undrain'>, asked: Asked): void {
   const node = nodeOf(engine, command.on)!;
-  write(engine, {kind: 'drain', node}, command);
+  writeOrder(engine, {kind: 'drain', node}, command);
   obeyNodeOrders(engine);
 
   if (command.verb === 'undrain') finish(engine, command, asked, `${node} accepts services again`);
   else if (node === engine.node) beginDrain(engine, asked, command);
-  else awaitNodes(engine, asked, unwatched(engine, node, `${node} is drained`));
+  else awaitNodes(engine, asked, replyForOtherNode(engine, node, `${node} is drained`));
 }
 
-/** The answer to an order that another node carries out. It is done only if that node is off. */
-function unwatched({peers}: Engine, node: NodeName, text: string): Answer {
+/**
+ * Returns the reply to a command that another node must carry out. The command counts as complete
+ * only if that node is off, because this node does not follow its progress.
+ */
+function replyForOtherNode({peers}: Engine, node: NodeName, text: string): Answer {
   const {state} = peers.get(node)!;
   if (state === 'left' || state === 'dead') return answer(exitCodes.done, text);
   return answer(exitCodes.running, `${text}, but services may still run there. See: ha status`);
@@ -136,15 +148,15 @@ function onFreeze(engine: Engine, command: Of<'freeze' | 'unfreeze'>, asked: Ask
   const node = scope.kind === 'cluster' ? undefined : nodeOf(engine, command.on);
   const where = node === undefined ? {} : {node};
   if (scope.kind !== 'service') {
-    write(engine, {kind: 'freeze', ...where}, command);
+    writeOrder(engine, {kind: 'freeze', ...where}, command);
     obeyNodeOrders(engine);
     markAllDirty(engine);
     return finish(engine, command, asked, `${node ?? 'the cluster'} is ${word}`);
   }
   const service = engine.byName.get(scope.service)!;
-  // A freeze that has not entered the record yet must not outlive this command.
+  // First add any local freeze to the record, so that this command replaces or lifts it too.
   obeyOrders(engine, service);
-  write(engine, {kind: 'freeze', service: scope.service, ...where}, command);
+  writeOrder(engine, {kind: 'freeze', service: scope.service, ...where}, command);
   if (verb === 'freeze') obeyOrders(engine, service);
   else if ((node ?? engine.node) === engine.node) {
     unfreezeHere(engine, service, cause('unfrozen', `unfrozen by ${asked.actor}`));
@@ -178,11 +190,12 @@ function freezeStop(
   obeyOrders(engine, service);
   if (node === undefined)
     awaitNodes(engine, asked, answer(exitCodes.done, `${name} is stopped`), {stops: name});
-  else awaitNodes(engine, asked, unwatched(engine, node, `${name} must stop on ${node}`));
+  else awaitNodes(engine, asked, replyForOtherNode(engine, node, `${name} must stop on ${node}`));
 }
 
 /**
- * The command `freeze-start` of OpenHA: starts the service if it is stopped, and then freezes it.
+ * Handles OpenHA's command `freeze-start`, which starts the service if it is stopped and then
+ * freezes it.
  */
 function freezeStart(
   engine: Engine,

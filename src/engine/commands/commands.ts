@@ -1,6 +1,7 @@
 /**
- * Handles commands from operators and other nodes. Each command is checked, recorded with its
- * sender, and passed to the state machine. A command that takes time is tracked until it finishes.
+ * Handles commands from operators and other nodes. Each command is validated, recorded in the
+ * journal with its sender, and passed to the service's state machine. A command that takes time is
+ * tracked until it finishes.
  */
 
 import {killSuspended} from '../resources/suspension.ts';
@@ -158,8 +159,9 @@ function onServiceCommand(
 }
 
 /**
- * Answers an order that would set the state of a suspended service. It does not run, and only a
- * permit resumes it. It is not stopped either, before its processes are killed.
+ * Handles a command that would declare the state of a suspended service, and returns true if it was
+ * such a command. Declaring it as running is refused, because only the ownership rules may resume
+ * it. Declaring it as stopped kills its paused processes.
  */
 function declaresSuspended(
   engine: Engine,
@@ -184,9 +186,9 @@ function declaresSuspended(
 }
 
 /**
- * True if `ha start` applies to single resources instead of the whole service. That is so if the
- * command selects resources, or if the service already runs here and an operator has stopped some
- * of its resources.
+ * Returns true if `ha start` applies to individual resources instead of the whole service. That is
+ * the case if the command selects resources, or if the service already runs here and an operator
+ * has stopped some of its resources.
  */
 function isOfPart({state, held}: ServiceRuntime, {select}: PartCommand): boolean {
   const runs = state === 'STARTED' || state === 'FROZEN_START';
@@ -265,7 +267,10 @@ function restartRefusal(engine: Engine, service: ServiceRuntime): Answer | null 
   );
 }
 
-/** True if only a part of the service was found up, and no earlier action may still change that. */
+/**
+ * Returns true if the probe found only part of the service running, and no earlier action can still
+ * change that.
+ */
 function isFoundInPart({state, probe, leftover, interrupted}: ServiceRuntime): boolean {
   return state === 'UNKNOWN' && probe?.partial === true && (leftover ?? interrupted) === null;
 }
@@ -295,10 +300,9 @@ function orderRestart(
  * Handles `ha stop`, which works as in OpenHA: the service stops on this node. What follows depends
  * on the service:
  * - If another node can take over the service, that node starts it.
- * - If no other node can take over the service, it is frozen, so that it does not start again by
- * itself.
+ * - If no other node can, the service is frozen, so that it does not start again by itself.
  * - If the service was already frozen, it stays frozen.
- * - If the service only moves when an operator orders it, it stays stopped without a freeze.
+ * - If the service never moves automatically, it stays stopped without a freeze.
  */
 function orderStop(
   engine: Engine,
@@ -392,8 +396,8 @@ function clear(
 }
 
 /**
- * OpenHA's force-start and force-stop: the operator tells the daemon the state of the service. No
- * script is called.
+ * Handles OpenHA's `force-start` and `force-stop`, with which the operator tells the daemon the
+ * state of the service. No script is called.
  */
 function declare(engine: Engine, service: ServiceRuntime, running: boolean, asked: Asked): void {
   const word = running ? 'STARTED' : 'STOPPED';
@@ -415,8 +419,8 @@ function declare(engine: Engine, service: ServiceRuntime, running: boolean, aske
 }
 
 /**
- * If a freeze or drain prevents a start here, returns the command that ends it. Otherwise returns
- * null.
+ * Returns the command that ends the freeze or drain that prevents a start here, or null if there is
+ * none.
  */
 function liftOf({facts, node}: Engine, {config, freeze}: ServiceRuntime): string | null {
   if (freeze !== null) return `ha unfreeze ${config.name}`;

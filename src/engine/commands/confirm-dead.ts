@@ -1,7 +1,8 @@
 /**
- * Handles `ha confirm-dead`. An operator confirms that a node is off. This counts as the proof for
- * a takeover (rule D23 in docs/reference/rules.md). The command is refused if the node shows a sign
- * of life.
+ * Handles `ha confirm-dead`, with which an operator confirms that a node is powered off. The
+ * confirmation counts as the proof for a takeover (rule D23 in docs/reference/rules.md), and is
+ * stored as an order that all nodes receive. The command is refused if the node shows a sign of
+ * life.
  */
 
 import type {Asked, Command} from '../../state/types.ts';
@@ -49,21 +50,25 @@ export function confirmDead(
   else awaitNodes(engine, asked, answer(exitCodes.done, text), {dead: node});
 }
 
+/** Records that the peer counts as dead from now on. */
 function countOut(engine: Engine, confirmation: Confirmation): void {
   confirm(engine, engine.peers.get(confirmation.node)!, confirmation);
-  // The operator has explained the lost contact, so no start waits for it to be stable.
+  // The operator has explained the loss of contact, so starts need not wait for a stable lease.
   for (const service of engine.services) service.lease.trust();
 }
 
 /**
- * Applies the confirmations that were typed on other nodes, and lifts for all nodes those that a
- * sign of life has contradicted here. Called once per turn.
+ * Applies the confirmations that operators have given on other nodes. If a sign of life contradicts
+ * one, it is lifted for all nodes. Called once per turn.
  */
 export function obeyConfirmations(engine: Engine): void {
   for (const order of ordersAbout(engine.standing.record, null)) {
     const peer = order.kind === 'confirm-dead' ? engine.peers.get(order.node!) : undefined;
     if (peer === undefined) continue;
-    const holds = order.isOwed === true ? heed(engine, peer, order) : peer.confirmedDead !== null;
+    const holds =
+      order.isOwed === true
+        ? applyForeignConfirmation(engine, peer, order)
+        : peer.confirmedDead !== null;
     if (holds) continue;
     engine.standing.learned.delete(order.id);
     writeRows(engine, [liftOf(engine, order)]);
@@ -71,10 +76,15 @@ export function obeyConfirmations(engine: Engine): void {
 }
 
 /**
- * Returns false if the node lives. This node may have heard it a moment later than the one that
- * took the confirmation, so an earlier sign of life only makes it wait.
+ * Applies a confirmation from another node if that is safe, and returns false if the peer has
+ * proved to be alive. This node may have received the peer's last heartbeat a moment later than the
+ * confirming node did. A sign of life that is older than the confirmation therefore only delays it.
  */
-function heed(engine: Engine, peer: PeerRuntime, order: StandingOrder): boolean {
+function applyForeignConfirmation(
+  engine: Engine,
+  peer: PeerRuntime,
+  order: StandingOrder,
+): boolean {
   const {standing, nowMs} = engine;
   const {id, incarnation = 0, info} = order;
   const learned = standing.learned.get(id) ?? {atMs: nowMs, isVouched: false};
@@ -83,9 +93,10 @@ function heed(engine: Engine, peer: PeerRuntime, order: StandingOrder): boolean 
     const ageMs = nowMs - learned.atMs;
     return ageMs <= Math.min(heardAgeMs(engine, peer) ?? Infinity, patienceMs(engine));
   }
-  // It says nothing about a later daemon.
+  // The confirmation does not cover a daemon that the peer has started since.
   if (incarnation < lastIncarnation(engine, peer)) return true;
-  // It replaces the lease only if it came from a node that has watched for a return ever since.
+  // The confirmation replaces the lease only if it comes from a node that has not rebooted since,
+  // because only such a node would have noticed the peer's return.
   const isWhole = learned.isVouched || isCountedOut(engine, peer);
   standing.learned.delete(id);
   saveObeyed(engine, order);
@@ -99,7 +110,10 @@ function heed(engine: Engine, peer: PeerRuntime, order: StandingOrder): boolean 
   return true;
 }
 
-/** Another node has seen a sign of life, unless a new confirmation has replaced this one. */
+/**
+ * Withdraws a confirmation that another node has lifted after a sign of life, unless a newer
+ * confirmation has replaced it.
+ */
 export function onConfirmationLifted(engine: Engine, {id, node}: StandingOrder): void {
   const peer = engine.peers.get(node!);
   engine.standing.learned.delete(id);

@@ -1,7 +1,7 @@
 /**
- * `ha drain`: a node moves its services to other nodes and accepts no new ones. The operator
- * usually wants to switch the machine off next. So the command responds only when all moves have
- * finished, and the response lists where each service now runs.
+ * Handles `ha drain`, which makes a node move its services to other nodes and accept no new ones.
+ * The operator usually wants to power the machine off next, so the reply is sent only when all
+ * moves have finished, and lists where each service now runs.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -23,9 +23,8 @@ import {countInstances} from '../../state/instances.ts';
 import {isDown} from '../../state/claims.ts';
 
 /**
- * When all moves have ended but a moved service does not run on any node yet, the drain command
- * waits for it a little longer before it replies. This is that wait, as a multiple of the dead
- * time.
+ * How many dead times the reply waits if all moves have ended but a moved service does not run on
+ * any node yet.
  */
 const restDeads = 2;
 
@@ -43,7 +42,7 @@ export function beginDrain(engine: Engine, asked: Order, {acceptsLoss}: Acceptin
   if (!prepare(engine, {...asked, command})) drainServices(engine, asked, command);
 }
 
-/** Moves the services that another node can take. The others continue to run here. */
+/** Moves the services that another node can take over. The others continue to run here. */
 export function drainServices(engine: Engine, asked: Order, {acceptsLoss}: Accepting): void {
   if (engine.facts.drained === null) {
     const text = `${engine.node} was undrained before its services moved`;
@@ -63,7 +62,7 @@ export function drainServices(engine: Engine, asked: Order, {acceptsLoss}: Accep
     }
     if (state !== 'STARTED') continue;
     if (config.flex !== undefined) {
-      // An instance leaves a drained node by itself (clones/retire.ts).
+      // A clone's instance leaves a drained node by itself (clones/retire.ts).
       const held = isDryRun(engine) ? whyStays(engine, service) : null;
       if (held === null) moving.push(service);
       else staying.push(`${config.name} stays: ${held}`);
@@ -99,7 +98,10 @@ export function drainServices(engine: Engine, asked: Order, {acceptsLoss}: Accep
   settleDrains(engine);
 }
 
-/** True if the service needs a clone that is leaving, and so may find a node later. */
+/**
+ * Returns true if the service depends on a clone that is leaving this node, so that a target for
+ * the service may become available later.
+ */
 function followsInstance(engine: Engine, {config}: ServiceRuntime): boolean {
   return config.placement.hardAffinity
     .flatMap((name) => engine.byName.get(name) ?? [])
@@ -113,7 +115,10 @@ function isLeaving(engine: Engine, service: ServiceRuntime): boolean {
   return state === 'STOPPING' || (state === 'STARTED' && whyStays(engine, service) === null);
 }
 
-/** Where a service runs that has left this node. Null if it has not, or is below `flex_min`. */
+/**
+ * Returns where a moved service now runs. Returns null if it has not arrived anywhere, or if it is
+ * a clone with fewer than `flex_min` instances.
+ */
 function newPlace(engine: Engine, service: ServiceRuntime): string | null {
   const {flex} = service.config;
   if (flex === undefined) return runnerOf(engine, service);

@@ -1,8 +1,7 @@
 /**
  * Responds to DRBD's `fence-peer` handler. DRBD calls the handler when it has lost its peer, to ask
- * whether this node may go on writing alone. This needs the same proof as a takeover of class
- * `data`, regardless of the service's class. If the answer is yes, it is recorded before DRBD
- * receives it.
+ * whether this node may continue writing alone. This needs the same proof as a takeover of class
+ * `data`, regardless of the service's class. A positive answer is recorded before DRBD receives it.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';

@@ -1,6 +1,6 @@
 /**
- * Carries out a failback that is due, as `ha switch` does: the other node checks once more, and
- * only then is anything stopped.
+ * Moves a service back to its preferred node when an automatic failback is due. As with `ha
+ * switch`, the target node first checks its readiness again, and only then is the service stopped.
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
@@ -14,15 +14,18 @@ import type {Command} from '../../state/types.ts';
 import {prepare} from './prepare-move.ts';
 
 const actor = 'understudy';
-/** No failback begins while so many moves wait for their check. */
+/** No failback begins while this many moves are waiting for a readiness check. */
 const waitingMax = 8;
 
-/** The node to which the service is to move now, or null. */
+/** Returns the node to which the service should fail back now, or null. */
 function dueTarget({nowMs}: Engine, {state, failback: {word}}: ServiceRuntime): NodeName | null {
   return state === 'STARTED' && word !== null && (word.dueMs ?? Infinity) <= nowMs ? word.to : null;
 }
 
-/** Called at each heartbeat. A move that already waits for a check comes first. */
+/**
+ * Requests a readiness check for each failback that is due. Called at each heartbeat. A service
+ * that is already waiting for another move is skipped.
+ */
 export function beginFailbacks(engine: Engine): void {
   for (const service of engine.services) {
     if ((engine.preparing?.length ?? Infinity) >= waitingMax) return;
@@ -34,7 +37,10 @@ export function beginFailbacks(engine: Engine): void {
   }
 }
 
-/** Call this when the wait for the check is over. Anything may have changed meanwhile. */
+/**
+ * Carries out the failback after the wait for the readiness check. All conditions are tested again,
+ * because they may have changed during the wait.
+ */
 export function failBack(engine: Engine, command: Command & {readonly verb: 'switch'}): void {
   const service = engine.byName.get(command.service);
   const {to} = command;

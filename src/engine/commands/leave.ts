@@ -2,7 +2,7 @@
  * Shuts the daemon down. The daemon stops every service, verifies this with probes, and then
  * informs the other nodes. They can take over at once, because a clean shutdown is itself a proof
  * (P4 in docs/reference/rules.md). With `keep`, the services keep running, and the other nodes are
- * asked to wait.
+ * asked to wait. The final heartbeat, which announces the shutdown, is called the goodbye.
  */
 
 import {longestChildrenWaitMs} from '../../config/service/order.ts';
@@ -23,8 +23,8 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {Command, Asked} from '../../state/types.ts';
 
 /**
- * How many times the final heartbeat is sent, in case a copy gets lost. If no copy arrived, the
- * other nodes would have to wait for the dead time.
+ * How many times the final heartbeat is sent, in case one gets lost. If none arrived, the other
+ * nodes would have to wait for the dead time.
  */
 const goodbyeCount = 3;
 const slackMs = 10_000;
@@ -60,7 +60,10 @@ export function beginLeave(
   markAllDirty(engine);
 }
 
-/** A node that is away now learns of the maintenance from any node that has heard of it. */
+/**
+ * Stores the maintenance as an order, so that a node that is unreachable now can learn of it from
+ * any other node later.
+ */
 function orderKeep(engine: Engine, by: string): void {
   const {node, incarnation, nowMs, keepMs} = engine;
   const untilMs = nowMs + keepMs;
@@ -102,9 +105,9 @@ export function continueLeave(engine: Engine): void {
   // this node after the exit. Disarming has to wait as long as a peer could take over a service
   // that keeps running here.
   if ((holdsLeave(engine) || guardHoldsLeave(engine)) && !late) return;
-  // If the services are to keep running (`keep`), delay the exit until our record in the arbiter
+  // If the services are to keep running (`keep`), delay the exit until our entry in the witness
   // says so. Our last heartbeat says the same, but a peer that is restarting right now would miss
-  // the heartbeat. That peer can still read the record.
+  // the heartbeat. That peer can still read the entry.
   if (kept && !isMemberWritten(engine) && !late) return;
   if (!kept && failed.length === 0 && !isLeaseGiven(engine) && !late) return;
   if (!kept) engine.leaving = 'gone';
@@ -116,7 +119,7 @@ export function continueLeave(engine: Engine): void {
     : 'the other nodes were informed, and the daemon exits';
   const outcome = exit === exitCodes.done ? informed : `the daemon exits, but ${names}`;
   const text = `${outcome}${sayLeftArmed(engine)}${sayLeftGuarded(engine)}`;
-  // Send the normal response even if the shutdown can not be recorded on disk. The record is not
+  // Send the normal reply even if the shutdown cannot be recorded on disk. The record is not
   // essential, because the daemon probes every service when it starts again.
   reply(engine, order.id, answer(exit, text), {unrecorded: 'same'});
   engine.leaveOrder = null;
@@ -132,8 +135,9 @@ export function countGoodbye(engine: Engine): void {
 }
 
 /**
- * Makes the daemon exit once the final heartbeats are sent, and are on each disk that works. A
- * daemon that starts later finds the goodbye only there.
+ * Makes the daemon exit once the final heartbeats have been sent, and written to every working
+ * heartbeat disk. A peer whose daemon starts later can learn of the clean shutdown only from the
+ * disk.
  */
 export function endLeave(engine: Engine): void {
   const {goodbye, config, media, nowMs} = engine;

@@ -1,4 +1,7 @@
-/** `ha switch` and a shutdown by order, before and after their wait for the other nodes. */
+/**
+ * Handles the planned moves `ha switch` and `ha daemon stop`. Each first waits until the other
+ * nodes have checked their readiness (prepare-move.ts), and is carried out or refused afterwards.
+ */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {lacksCopy} from '../service/copy-record.ts';
@@ -41,12 +44,15 @@ export function onSwitch(
     chooseHere(engine, service);
     markDirty(engine, service);
   }
-  const waits = command.force !== true && isOpen(engine, service, command);
+  const waits = command.force !== true && isWorthWaiting(engine, service, command);
   if (!waits || !prepare(engine, {...asked, command})) switchNow(engine, service, command, asked);
 }
 
-/** False if the switch is refused however ready the other nodes are. */
-function isOpen(engine: Engine, service: ServiceRuntime, {to}: Switch): boolean {
+/**
+ * Returns true if the switchover is worth waiting for, and false if it would be refused however
+ * ready the other nodes are.
+ */
+function isWorthWaiting(engine: Engine, service: ServiceRuntime, {to}: Switch): boolean {
   if (neededBy(engine, service, {moves: true}) ?? stopRefusal(service, false)) return false;
   if (targetsOf(engine, service, to).some((peer) => isReconnecting(engine, peer))) return true;
   return (
@@ -54,7 +60,10 @@ function isOpen(engine: Engine, service: ServiceRuntime, {to}: Switch): boolean 
   );
 }
 
-/** The newest switch of a service counts. So one to this node calls off a move that waits. */
+/**
+ * Cancels a waiting switchover of the same service, or a waiting shutdown, because the newest
+ * command wins. An operator can thus call off a move by switching to the current node.
+ */
 function withdrawSwitches(engine: Engine, {service}: Switch): void {
   const replaced = engine.preparing?.find(
     ({command}) =>
@@ -68,8 +77,8 @@ function withdrawSwitches(engine: Engine, {service}: Switch): void {
 }
 
 /**
- * The node that runs the service stops it, checks with a probe that it is down, and then tells the
- * target node to start it.
+ * Carries out the switchover. The owner stops the service, verifies with a probe that it is down,
+ * and then tells the target node to start it.
  */
 function switchNow(engine: Engine, service: ServiceRuntime, command: Switch, asked: Asked): void {
   if (isNeeded(engine, service, {asked, moves: true})) return;
@@ -116,7 +125,7 @@ function shutDownNow(engine: Engine, command: Shutdown, asked: Asked): void {
   else reply(engine, asked.id, refusal);
 }
 
-/** Carries out the moves that have waited enough. Called in each turn. */
+/** Carries out the planned moves whose wait is over. Called once per turn. */
 export function tendPlannedMoves(engine: Engine): void {
   if (engine.preparing === null || engine.preparing.length === 0) return;
   for (const {id, actor, command} of endedPreparations(engine)) {
@@ -136,7 +145,10 @@ function switchAgain(engine: Engine, command: Switch, asked: Asked): void {
   reply(engine, asked.id, answer(exitCodes.noSuch, `no service is called ${command.service} now`));
 }
 
-/** Whoever has ordered the move may not be waiting any more. */
+/**
+ * Writes refusals to the log too, because the operator's command may no longer be waiting for the
+ * reply.
+ */
 function logRefusal(engine: Engine, from: number): void {
   for (const effect of engine.out.slice(from)) {
     if (effect.type !== 'reply' || effect.answer.exit === exitCodes.done) continue;

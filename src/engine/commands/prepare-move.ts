@@ -1,7 +1,7 @@
 /**
- * A planned move checks before it stops anything. This node asks the others for a new check, and
- * waits for their answers, and for a copy that is catching up. Then the command is carried out, and
- * is refused there if no node is ready.
+ * Makes a planned move (a switchover, drain or shutdown) wait before it stops anything. This node
+ * asks the others for a fresh readiness check, and waits for their results and for any replica that
+ * is catching up. The command is then carried out, or refused if no node is ready.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -18,15 +18,21 @@ import type {Answer, Input} from '../../state/types.ts';
 import {stayingOthers} from '../clones/number.ts';
 import {isDataCopy} from '../../drivers/traits.ts';
 
-/** The wait ends if nothing has changed for so long, and at the latest after `waitMsMax`. */
+/** The wait ends after this long without progress, and after `waitMsMax` in any case. */
 const stillMsMax = 60_000;
 const waitMsMax = 1_800_000;
-/** How long a refusal waits for its reason, which comes over another connection. */
+/**
+ * How long to wait for the reason why a peer is not ready. The reason arrives over TCP, separately
+ * from the heartbeat that reports the result.
+ */
 const reasonMsMax = 1_500;
 
 type Move = Pick<Preparation, 'id' | 'actor' | 'command'>;
 
-/** Returns true if the move has to wait. `endedPreparations` then returns it later. */
+/**
+ * Starts the wait for a move. Returns false if there is nothing to wait for. Otherwise
+ * `endedPreparations` returns the move once the wait is over.
+ */
 export function prepare(engine: Engine, move: Move): boolean {
   const {nowMs, preparing} = engine;
   if (preparing === null) return false;
@@ -42,7 +48,11 @@ export function prepare(engine: Engine, move: Move): boolean {
   return true;
 }
 
-/** The last transfer follows the stop. Only this node knows whether transfers work at all. */
+/**
+ * Asks the daemon to test the service's scheduled replication, such as rsync. The final transfer
+ * runs after the service has stopped, so a broken transfer must be found beforehand, and only this
+ * node can test it.
+ */
 function tryTransfers(engine: Engine, service: ServiceRuntime, move: Move): void {
   const {ready, config} = service;
   if (ready.transfers !== null || !config.resources.some(isDataCopy)) return;
@@ -58,15 +68,21 @@ export function onTransfers(engine: Engine, news: Input & {readonly type: 'trans
   if (ready !== undefined) ready.transfers = ready.asks || 'progress' in news ? news : null;
 }
 
-/** Removes and returns the moves that have waited enough. Carry them out, then `askOthers`. */
+/**
+ * Removes and returns the moves whose wait is over. The caller must carry them out and then call
+ * `askOthers`.
+ */
 export function endedPreparations(engine: Engine): readonly Preparation[] {
   const all = engine.preparing ?? [];
-  const ended = all.filter((one) => !goesOnWaiting(engine, one));
+  const ended = all.filter((one) => !keepsWaiting(engine, one));
   if (ended.length > 0) engine.preparing = all.filter((one) => !ended.includes(one));
   return ended;
 }
 
-/** Lets the heartbeats ask for a new check of just those services that wait to be moved. */
+/**
+ * Makes the heartbeats request a fresh readiness check for exactly those services that are waiting
+ * to be moved.
+ */
 export function askOthers(engine: Engine): void {
   const asked = new Set((engine.preparing ?? []).flatMap((one) => servicesOf(engine, one)));
   for (const service of engine.services) {
@@ -90,7 +106,7 @@ function servicesOf(engine: Engine, {command}: Move): readonly ServiceRuntime[] 
   return first === undefined || !runs(first) ? [] : [first, ...companionsOf(engine, first)];
 }
 
-/** The living nodes that are open for the service. */
+/** Returns the reachable nodes that could accept the service. */
 function candidates(
   engine: Engine,
   service: ServiceRuntime,
@@ -106,12 +122,16 @@ function candidates(
     );
 }
 
-/** After a change of nodes or links it takes some heartbeats to show that a peer hears us again. */
+/**
+ * Returns true if the peer has not yet acknowledged our heartbeats after a recent change of the
+ * nodes or links. That takes a few heartbeats, and is no fault.
+ */
 export function isReconnecting({nowMs, viewSinceMs, config}: Engine, peer: PeerRuntime): boolean {
   return isAlive(peer) && !peer.proven && nowMs - viewSinceMs < config.timing.deadMs;
 }
 
-function goesOnWaiting(engine: Engine, move: Preparation): boolean {
+/** Returns true while the move should keep waiting, and reports its progress to the operator. */
+function keepsWaiting(engine: Engine, move: Preparation): boolean {
   const {nowMs} = engine;
   let found: Wait | null = null;
   for (const service of servicesOf(engine, move)) found ??= waitOf(engine, service, move);
@@ -134,7 +154,10 @@ interface Wait {
   readonly isShown: boolean;
 }
 
-/** Null if the first node that may become ready is ready now, or if none will be. */
+/**
+ * Returns what the move of this service is waiting for. Returns null if the first suitable node is
+ * ready, or if waiting would not make any node ready.
+ */
 function waitOf(engine: Engine, service: ServiceRuntime, move: Preparation): Wait | null {
   const {name} = service.config;
   const {transfers} = service.ready;
@@ -165,7 +188,10 @@ function waitOf(engine: Engine, service: ServiceRuntime, move: Preparation): Wai
   return later;
 }
 
-/** Refuses a shutdown that would leave a service to nodes that are known not to be ready. */
+/**
+ * Returns a refusal if a shutdown would leave a service to nodes that are not known to be ready, or
+ * would lose data. Otherwise returns null.
+ */
 export function shutdownRefusal(engine: Engine, move: Move): Answer | null {
   for (const service of servicesOf(engine, move)) {
     const reasons = candidates(engine, service, move).map(({name: node}) =>
@@ -183,12 +209,18 @@ export function shutdownRefusal(engine: Engine, move: Move): Answer | null {
   return move.command.acceptsLoss === true ? null : lossRefusal(losses);
 }
 
-/** What a move of the service, and of those that go with it, would lose. */
+/**
+ * Describes the data that a move to `to` would lose, for the service and for those that move with
+ * it.
+ */
 export function lossesOf(engine: Engine, service: ServiceRuntime, to: NodeName): readonly string[] {
   return [service, ...companionsOf(engine, service)].flatMap((one) => lossOn(one, to));
 }
 
-/** `ha` asks the operator, and gives the order again with `acceptsLoss`. */
+/**
+ * Returns a refusal that lists the losses, or null if there are none. `ha` then asks the operator,
+ * and repeats the command with `acceptsLoss`.
+ */
 export function lossRefusal(losses: readonly string[]): Answer | null {
   const text = `${losses.join('; ')}. To accept that, add --yes`;
   return losses.length === 0 ? null : {...answer(exitCodes.unsafe, text), losses};

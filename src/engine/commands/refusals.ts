@@ -1,4 +1,4 @@
-/** Answers that several commands give when they can not be carried out here. */
+/** Builds the replies that several commands share when they cannot be carried out on this node. */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {neededBy} from '../placement/relations.ts';
@@ -34,6 +34,7 @@ export function redirect(engine: Engine, service: ServiceRuntime, asked: Asked):
   return true;
 }
 
+/** Returns the refusal for a service whose current state does not allow the command. */
 export function busy(engine: Engine, service: ServiceRuntime): ReturnType<typeof answer> {
   const {name} = service.config;
   if (service.lease.suspension !== null && service.plan === null) {

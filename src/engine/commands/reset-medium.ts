@@ -1,6 +1,7 @@
 /**
- * `ha hb --reset MEDIUM`. An operator runs it after repairing a disqualified medium, or before
- * attaching one that was restored from a backup or a replica.
+ * Handles `ha hb --reset MEDIUM`, which makes this node treat a heartbeat disk, bucket or witness
+ * as new. An operator runs it after repairing a medium that was disqualified as unreliable, or
+ * before attaching one that was restored from a backup or a replica.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';

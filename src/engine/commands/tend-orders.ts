@@ -1,4 +1,8 @@
-/** Merges the orders of the other nodes, lets orders expire, and applies what has changed. */
+/**
+ * Maintains the record of orders, which are the operator directives that all nodes store, such as
+ * freezes and drains. It merges the orders received from other nodes, lets temporary orders expire,
+ * and applies the changes.
+ */
 
 import type {Cause} from '../../base/common/words.ts';
 import {settleAwaited} from '../orders/awaited.ts';
@@ -18,7 +22,10 @@ import {resumeLifts} from './command-freeze.ts';
 import {beginDrain} from './drain.ts';
 import {isAlive} from '../../state/peer.ts';
 
-/** Called once per turn, but after a stall only when all services have been checked. */
+/**
+ * Called once per turn. After a stall of the daemon, it is called only once all services have been
+ * checked.
+ */
 export function tendOrders(engine: Engine): void {
   const {standing, nowMs} = engine;
   if (nowMs >= standing.dueMs) {
@@ -55,7 +62,10 @@ function mergeParcels(engine: Engine): void {
   }
 }
 
-/** The first node on whose clock an order ends lifts it for all. A keep is overdue instead. */
+/**
+ * Lifts the temporary orders that have expired. The first node on whose clock an order expires
+ * lifts it for all nodes. A `--keep` order never expires, and only becomes overdue.
+ */
 function expire(engine: Engine): void {
   const {standing, nowMs} = engine;
   const endMs = ({kind, info}: StandingOrder): number =>
@@ -83,7 +93,8 @@ function apply(engine: Engine, changes: readonly OrderChange[], lifted: Cause): 
     if (name === undefined) markAllDirty(engine);
     const service = name === undefined ? undefined : engine.byName.get(name);
     if (name === undefined || service === undefined) continue;
-    // The service may not have been probed since this daemon started.
+    // The order may not be marked as applied yet, if the service has not been probed since this
+    // daemon started.
     const {applied} = engine.standing;
     if (before !== null && binds(before, engine.node) && !applied.has(name))
       applied.set(name, before.id);
@@ -92,7 +103,10 @@ function apply(engine: Engine, changes: readonly OrderChange[], lifted: Cause): 
   }
 }
 
-/** An unfreeze counts here even if the service was frozen only on the node that is now silent. */
+/**
+ * Updates the assumed state of an unreachable node whose freeze was lifted. This applies even if
+ * the service was frozen only on that node.
+ */
 function thawIfLifted(engine: Engine, service: ServiceRuntime, before: StandingOrder): void {
   const node = service.config.flex === undefined ? service.holders.latch?.node : before.node;
   if (node === undefined || !binds(before, node)) return;
@@ -105,7 +119,10 @@ function thawIfLifted(engine: Engine, service: ServiceRuntime, before: StandingO
   markDirty(engine, service);
 }
 
-/** Each node's journal has the orders, wherever they were typed. */
+/**
+ * Writes an order that was learned from another node to the journal, so that every node's journal
+ * has all orders.
+ */
 function recordLearned(engine: Engine, {before, now}: OrderChange, from: string): void {
   const order = (now ?? before)!;
   const {kind, service = null, node, info, version} = order;
@@ -124,7 +141,10 @@ function recordLearned(engine: Engine, {before, now}: OrderChange, from: string)
     record(engine, {kind: 'command', service, cause: why, data: {command, actor: info.by, from}});
 }
 
-/** The command that gives this order. Null for those that are no command of this node. */
+/**
+ * Returns the command that would issue this order, or null for a `--keep`, which only the node
+ * itself can issue.
+ */
 function commandOf({kind, service, node, info: freeze}: StandingOrder): Command | null {
   const on = node ?? '*';
   if (kind === 'keep') return null;

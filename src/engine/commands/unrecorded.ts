@@ -1,6 +1,6 @@
 /**
- * The response to a command that could not be saved, because the state directory can not be
- * written. The command has already taken effect, but the daemon would forget it at a restart.
+ * Builds the reply to a command whose effect could not be saved, because the state directory is not
+ * writable. The command has already taken effect, but the daemon would forget it at a restart.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';

@@ -1,4 +1,7 @@
-/** Compares what runs here with what is wanted, and asks for the commands that end a difference. */
+/**
+ * Finds the running resources whose settings differ from the current configuration, and suggests
+ * the commands that would restart them with the new settings.
+ */
 
 import type {ResourceId} from '../../base/common/ids.ts';
 import {asStarted, startedOf} from '../../config/service/as-started.ts';
@@ -9,7 +12,10 @@ import type {Engine} from '../../state/state.ts';
 import type {Item} from '../../state/inventory.ts';
 import {failedStarts, itemOf} from './items.ts';
 
-/** The resources that were started with other settings, or whose probe asks for a restart. */
+/**
+ * Returns the resources that were started with other settings, or whose probe reports a pending
+ * restart.
+ */
 export function differingRids({inventory, config, probe}: ServiceRuntime): readonly ResourceId[] {
   const items = config.resources === inventory.written ? [] : inventory.items;
   const edited = items.flatMap(({resource: {rid, older}}) =>
@@ -21,7 +27,10 @@ export function differingRids({inventory, config, probe}: ServiceRuntime): reado
   return [...new Set([...edited, ...outdated])];
 }
 
-/** What would run here with its old settings under these files, each as `SERVICE/RID`. */
+/**
+ * Returns the resources that would keep running here with their old settings if `next` were
+ * applied, each as `SERVICE/RID`.
+ */
 export function olderUnder({byName}: Engine, next: ClusterConfig): readonly string[] {
   return next.services.flatMap(({name, resources}) => {
     const service = byName.get(name);
@@ -37,7 +46,10 @@ export function olderUnder({byName}: Engine, next: ClusterConfig): readonly stri
   });
 }
 
-/** The smallest commands that end these resources here, and start what is wanted instead. */
+/**
+ * Returns the least disruptive commands that stop these resources here and start them with their
+ * current settings.
+ */
 export function commandsToRenew(
   {config: cluster, node}: Engine,
   service: ServiceRuntime,
@@ -55,7 +67,10 @@ export function commandsToRenew(
   return restartPlan({cluster, wanted, node, runs, differing});
 }
 
-/** What a restart of the service leaves as it is: its standby resources. */
+/**
+ * Returns a note for the operator about the changed standby resources, which a restart of the
+ * service leaves running. The note is empty if there are none.
+ */
 export function leftByRestart(engine: Engine, service: ServiceRuntime): string {
   const stays = (rid: ResourceId): boolean =>
     service.config.resources.some((one) => one.rid === rid && one.standby && !one.part);

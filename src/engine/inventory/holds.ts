@@ -1,6 +1,8 @@
 /**
- * The things that a node holds for one service, although today's files give them to another. Each
- * node sends its own in its heartbeats, and `ownership/things-free.ts` holds the successors back.
+ * Tracks holds. A "thing" is an object that a resource occupies, such as an IP address, a disk or a
+ * mount point. A hold exists when a node still has a thing in use for one service (the holder),
+ * although the current configuration gives it to another (the successor). Each node reports its
+ * holds in its heartbeats, and `ownership/things-free.ts` keeps the successors from starting.
  */
 
 import {hashName} from '../../base/common/hash.ts';
@@ -16,7 +18,10 @@ import {markAllDirty, type Engine} from '../../state/state.ts';
 import {probeAnew, setInventory} from './items.ts';
 import {addHoldsElsewhere} from './new-files.ts';
 
-/** Call it before anything is decided, and before a heartbeat is sent. */
+/**
+ * Recomputes this node's holds if the inventory has changed. Call this before any decision, and
+ * before a heartbeat is sent.
+ */
 export function refreshHolds(engine: Engine): void {
   if (!engine.areHoldsStale && engine.holds.length === 0) return;
   const known = new Map(engine.holds.map((hold) => [keyOf(hold), hold]));
@@ -57,7 +62,8 @@ function holdsOf({config}: Engine, service: ServiceRuntime): readonly Hold[] {
         .flatMap((thing) => successorsOf(config, thing, holding))
         .map((one) => ({holder: holder.name, rid: resource.rid, ...one}));
     });
-  // A service that had the same disk or address was a copy, so its scripts ran the same programs.
+  // A successor with the same disk or address was a duplicate of the removed service, so equal
+  // scripts of the two ran the same programs.
   const found = without([]);
   const twins = found
     .filter(({thing}) => thing.scope === 'cluster')
@@ -66,8 +72,9 @@ function holdsOf({config}: Engine, service: ServiceRuntime): readonly Hold[] {
 }
 
 /**
- * What our heartbeats say. If there are too many holds, each heartbeat has another part of them. A
- * node that asks with other claims than ours is told that our list settles nothing.
+ * Returns the holds that our next heartbeat reports. If they do not all fit, each heartbeat carries
+ * a different subset. The list is also marked as incomplete if a peer asks under a configuration
+ * that assigns things differently, because our list then does not answer its question.
  */
 export function heldReport(engine: Engine): Pick<Frame, 'held'> {
   const {holds, sequence, config, facts, holdQuestions} = engine;
@@ -86,8 +93,9 @@ export function heldReport(engine: Engine): Pick<Frame, 'held'> {
 }
 
 /**
- * Any heartbeat can add a hold. Only a new one under our own files takes one back, and not while
- * the holder is frozen or unknown there: that node may have lost its inventory.
+ * Updates the known holds of a peer from its heartbeat. Any heartbeat can add a hold. Only a
+ * current heartbeat under our own configuration can remove one, and not while the holder is frozen
+ * or UNKNOWN on that peer, because the peer may have lost its inventory.
  */
 export function hearHolds(
   engine: Engine,
@@ -121,7 +129,7 @@ export function hearHolds(
   if (addHoldsElsewhere(engine, reported, isOver)) wakeSuccessors(engine);
 }
 
-/** A node that is off, or has left the cluster, holds nothing and asks nothing. */
+/** Forgets the holds and questions of nodes that are powered off or have left the cluster. */
 export function dropEndedHolds(engine: Engine): void {
   const {heard} = engine.holdQuestions;
   const isGone = (node: NodeName): boolean => {
@@ -135,7 +143,10 @@ export function dropEndedHolds(engine: Engine): void {
   if (addHoldsElsewhere(engine, [], ({node}) => isGone(node))) wakeSuccessors(engine);
 }
 
-/** A running successor starts what it has gained after its next probe. */
+/**
+ * Re-evaluates the services after a hold has changed. A successor that is already running is
+ * probed, and then starts the resources that have become free.
+ */
 function wakeSuccessors(engine: Engine): void {
   markAllDirty(engine);
   for (const service of engine.services) {

@@ -1,7 +1,12 @@
 /**
- * Keeps the inventory of a service. A resource enters it before its start, or when it is adopted,
- * and leaves it with its stop. Meanwhile `config.resources` has it as it was started, so that
- * plans, probes and the guard need not know of edits.
+ * Maintains a service's inventory, which lists the resources that are in use on this node, each
+ * with the settings with which it was started. A resource enters the inventory before its start or
+ * when it is adopted, and leaves it after its stop. In between, `config.resources` shows it as it
+ * was started, so that start and stop plans, probes and the guard need not know about later edits.
+ *
+ * `written` holds the resources as the current configuration defines them. A resource is "retired"
+ * if that configuration has removed or disabled it. A "thing" is an object that a resource
+ * occupies, such as an IP address or a disk.
  */
 
 import type {ResourceId} from '../../base/common/ids.ts';
@@ -33,7 +38,10 @@ export function itemOf({inventory}: ServiceRuntime, rid: ResourceId): Item | und
   return inventory.items.find(({resource}) => resource.rid === rid);
 }
 
-/** Changes the inventory, and lets the configuration of the service follow. The caller saves. */
+/**
+ * Changes the inventory, and updates the service's effective configuration to match. The caller
+ * must save the change.
+ */
 export function setInventory(
   engine: Engine,
   service: ServiceRuntime,
@@ -46,7 +54,7 @@ export function setInventory(
   engine.areHoldsStale ||=
     concernsOthers || [before, service.inventory].some(({items}) => items.some(isOlder));
   const resources = resourcesOf(engine, service);
-  // What an operator has stopped is not missed once the service has lost it.
+  // Forget that an operator stopped a resource once that resource is no longer part of the service.
   for (const rid of service.held) {
     if (!resources.some((one) => one.rid === rid && (!one.disabled || one.older))) {
       service.held.delete(rid);
@@ -58,7 +66,10 @@ export function setInventory(
   engine.guard.isStale = true;
 }
 
-/** Today's resources, with each item in place of the section that stands for it. */
+/**
+ * Returns the effective resources of the service: the configured ones, with each running resource
+ * in the form in which it was started.
+ */
 function resourcesOf(engine: Engine, service: ServiceRuntime): readonly ResourceConfig[] {
   const {written, items, tried, moving} = service.inventory;
   const older = items.filter(({resource}) => resource.older && !tried.includes(resource.rid));
@@ -69,25 +80,29 @@ function resourcesOf(engine: Engine, service: ServiceRuntime): readonly Resource
     overlap(taken, one, engine.config) || older.some((item) => waitsFor(item, one, engine.config));
   const all = written.map((one) => {
     const own = itemOf(service, one.rid);
-    if (own !== undefined) return older.includes(own) ? inForce(own) : one;
+    if (own !== undefined) return older.includes(own) ? effectiveResource(own) : one;
     return waits(one) && !one.disabled ? {...one, disabled: true, older: 'taken' as const} : one;
   });
   for (const item of older.filter(({resource}) => all.every(({rid}) => rid !== resource.rid))) {
     const after = items[items.indexOf(item) - 1]?.resource.rid;
-    all.splice(all.findIndex(({rid}) => rid === after) + 1, 0, inForce(item));
+    all.splice(all.findIndex(({rid}) => rid === after) + 1, 0, effectiveResource(item));
   }
   if (moving === null) return all;
   return withFolderMoved(all, moving.next, {from: service.config.name, to: moving.to});
 }
 
-/** The service does not depend on what is retired. */
-function inForce({resource}: Item): ResourceConfig {
+/**
+ * Returns the item's resource. A retired one is made optional, because the service no longer
+ * depends on it.
+ */
+function effectiveResource({resource}: Item): ResourceConfig {
   return isRetired(resource) ? {...resource, optional: true, monitor: false} : resource;
 }
 
 /**
- * False if the successor may adopt the thing: its holder has no more use for it, and no other node
- * runs the successor. Otherwise the successor must neither see the thing here nor stop it.
+ * Returns true if the successor must neither see nor stop the held thing on this node. Returns
+ * false if it may adopt the thing, because the holder no longer needs it and no other node runs the
+ * successor.
  */
 export function isKeptFrom({byName}: Engine, successor: ServiceRuntime, hold: Hold): boolean {
   const holder = byName.get(hold.holder);
@@ -99,8 +114,9 @@ export function isKeptFrom({byName}: Engine, successor: ServiceRuntime, hold: Ho
 }
 
 /**
- * True if the first probe of a new service says nothing yet, because another service has its thing
- * here. The service stays UNKNOWN, which also keeps a node of release 0.3 from starting it.
+ * Returns true if the first probe of a new service is inconclusive, because another service still
+ * holds one of its things here. The service then stays UNKNOWN, which also keeps a node of release
+ * 0.3 from starting it.
  */
 export function isAwaitingThing(
   {holds}: Engine,
@@ -113,14 +129,17 @@ export function isAwaitingThing(
   return isHeld && epoch === 0 && probe.state !== 'up';
 }
 
-/** The probe under way, and the last one, have looked for something else. */
+/**
+ * Discards the running probe and schedules a new one, because the set of resources to look for has
+ * changed.
+ */
 export function probeAnew(engine: Engine, service: ServiceRuntime): void {
   service.probes.follow('discard');
   service.probes.planAt(engine.nowMs);
   markDirty(engine, service);
 }
 
-/** Enters the resources with these ids, unless they are in the inventory. */
+/** Adds the resources with these ids to the inventory, unless they are already in it. */
 export function take(engine: Engine, service: ServiceRuntime, rids: readonly ResourceId[]): void {
   const {written, items} = service.inventory;
   const isOn = (rid: ResourceId): boolean =>
@@ -136,7 +155,10 @@ export function take(engine: Engine, service: ServiceRuntime, rids: readonly Res
   setInventory(engine, service, {items: all});
 }
 
-/** Call it only with evidence that these resources have ended, or belong to another service. */
+/**
+ * Removes the items for which `isOver` is true. Call this only with evidence that these resources
+ * have stopped, or now belong to another service.
+ */
 export function release(
   engine: Engine,
   service: ServiceRuntime,
@@ -156,24 +178,34 @@ export function release(
   if (gone.some(({resource}) => resource.older !== undefined)) probeAnew(engine, service);
 }
 
-/** True if it is up as a standby, and today's file wants it only where the service runs. */
+/**
+ * Returns true if the resource is running as a standby resource, but the current configuration
+ * wants it only on the service's owner.
+ */
 function isFormerStandby(service: ServiceRuntime, {rid, standby}: ResourceConfig): boolean {
   const {written} = service.inventory;
   return standby && onlyStandsBy(service) && written.some((one) => one.rid === rid && !one.standby);
 }
 
+/** Returns true if the service is passive here, and only its standby resources are in use. */
 export function onlyStandsBy({state, inventory}: ServiceRuntime): boolean {
   return !activeStates.includes(state) && inventory.items.every(({resource}) => resource.standby);
 }
 
-/** An operator confirms the end of what is retired, unless the last probe has found it up. */
+/**
+ * Removes the retired resources, after an operator has confirmed that they are stopped. Those that
+ * the last probe found running stay.
+ */
 export function forgetRetired(engine: Engine, service: ServiceRuntime): void {
   const isUp = (rid: ResourceId): boolean =>
     service.probe?.resources.some((one) => one.rid === rid && one.state === 'up') === true;
   release(engine, service, ({resource}) => isRetired(resource) && !isUp(resource.rid));
 }
 
-/** Call it before a plan leaves the engine. What it starts is saved first. */
+/**
+ * Updates the inventory for a start or stop plan. Call this before the plan leaves the engine, so
+ * that resources are saved before they are started.
+ */
 export function notePlan(engine: Engine, service: ServiceRuntime, plan: ActionPlan): void {
   const rids = plan.steps.map(({rid}) => rid);
   if (plan.kind === 'stop') return setInventory(engine, service, {ending: {plan: plan.id, rids}});
@@ -183,6 +215,7 @@ export function notePlan(engine: Engine, service: ServiceRuntime, plan: ActionPl
   setInventory(engine, service, {begun: [...new Set([...service.inventory.begun, ...apart])]});
 }
 
+/** Removes the resources of a stop plan from the inventory once the plan has succeeded. */
 export function notePlanEnd(
   engine: Engine,
   service: ServiceRuntime,
@@ -193,7 +226,10 @@ export function notePlanEnd(
   release(engine, service, ({resource}) => ending.rids.includes(resource.rid));
 }
 
-/** Call it when the state has changed. A service is adopted as a whole, and is down as a whole. */
+/**
+ * Updates the inventory after the service's state has changed. A service that was found running is
+ * adopted as a whole, and one that is down releases everything except its standby resources.
+ */
 export function noteState(engine: Engine, service: ServiceRuntime, wasActive: boolean): void {
   const {state, inventory, held} = service;
   if (isDown(state)) return release(engine, service, ({resource}) => !resource.standby);
@@ -208,8 +244,8 @@ export function noteState(engine: Engine, service: ServiceRuntime, wasActive: bo
 }
 
 /**
- * Call it with each probe. Returns false if the probe was a try of today's definition that has
- * failed, and says nothing about the service.
+ * Updates the inventory from a probe result. Returns false if the result must be ignored, because
+ * the probe only tried out a script's new definition and did not find the resource.
  */
 export function noteProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   if (service.plan !== null || service.side !== null) return true;
@@ -236,8 +272,9 @@ export function noteProbe(engine: Engine, service: ServiceRuntime, probe: Servic
 }
 
 /**
- * A standby or an optional resource stays in the inventory when its start fails, because no
- * rollback stops it. If it is surely down, a corrected file counts for the next try.
+ * Removes a standby or optional resource whose start has failed and whose configuration has changed
+ * since, so that the next attempt uses the corrected settings. No rollback removes such a resource,
+ * so this is done once a probe shows that it is certainly down.
  */
 function followStarts(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
   const {begun} = service.inventory;
@@ -252,7 +289,9 @@ function followStarts(engine: Engine, service: ServiceRuntime, probe: ServicePro
   release(engine, service, ({resource}) => corrected.includes(resource.rid));
 }
 
-/** The items whose start has begun, and which the probe has found surely down. */
+/**
+ * Returns the resources whose start has begun, and which the probe has found to be certainly down.
+ */
 export function failedStarts(
   {inventory}: ServiceRuntime,
   probe: ServiceProbe | null,
@@ -264,8 +303,9 @@ export function failedStarts(
 }
 
 /**
- * A script that is gone may only have moved. If today's definition finds the resource up, it is the
- * same program, and that definition replaces the old one.
+ * Handles a running resource whose script no longer exists, because the script may only have been
+ * moved. The next probe tries the current definition. If that finds the resource running, it
+ * replaces the old one. Returns false if such a trial has failed.
  */
 function followScripts(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   const {items, written, tried} = service.inventory;
@@ -296,8 +336,9 @@ function followScripts(engine: Engine, service: ServiceRuntime, probe: ServicePr
 }
 
 /**
- * Call it before a plan is built. No plan uses a definition that is only being tried. After a
- * failed stop, a stop command that was corrected in the file counts.
+ * Prepares the inventory before a plan is built. It cancels any trial of a new definition, because
+ * no plan may use one. After a failed stop, it also takes over a stop command that was corrected in
+ * the configuration.
  */
 export function prepareItems(engine: Engine, service: ServiceRuntime): void {
   const {items, written, tried} = service.inventory;

@@ -1,4 +1,7 @@
-/** Carries the inventories over to other files: at a reload, and when a daemon starts. */
+/**
+ * Carries the inventories (the resources in use on this node, see items.ts) over to a new
+ * configuration, at a reload and when the daemon starts.
+ */
 
 import type {ServiceName} from '../../base/common/ids.ts';
 import {asStarted, startedOf} from '../../config/service/as-started.ts';
@@ -17,8 +20,9 @@ import type {Engine} from '../../state/state.ts';
 import {onlyStandsBy, probeAnew, setInventory} from './items.ts';
 
 /**
- * Enters what the last daemon has left running. If that has saved no inventory, as release 0.3,
- * it is all of the service as it `was` last in force.
+ * Restores the inventory of resources that the previous daemon left running. If that daemon saved
+ * no inventory, as in release 0.3, the whole service is assumed to run as the last active
+ * configuration (`was`) defined it.
  */
 export function openInventory(
   engine: Engine,
@@ -38,7 +42,10 @@ export function openInventory(
   setInventory(engine, service, {items: saved ?? startedOf(resources, engine.config)});
 }
 
-/** The service has the resources `written` from now on. `before` was in force until now. */
+/**
+ * Compares the running resources with their new definitions (`written`), and marks those that
+ * differ. `before` is the configuration that was active until now.
+ */
 export function followFile(
   engine: Engine,
   service: ServiceRuntime,
@@ -49,7 +56,8 @@ export function followFile(
   const isPassive = onlyStandsBy(service);
   const items = old.map((item) => {
     const today = isRemoved ? item.resource : asStarted(item, written, engine.config);
-    // No stop of the service will come here, so an operator must be told to end it.
+    // The service will not be stopped on this passive node, so mark the resource as changed. The
+    // operator is then told to stop it.
     const isStranded = isPassive && item.resource.standby && !today.standby;
     const resource = isStranded ? {...item.resource, older: 'changed' as const} : today;
     if (resource.older === undefined && !isRemoved) return {resource, things: item.things};
@@ -62,7 +70,10 @@ export function followFile(
   }
 }
 
-/** While the files gave a thing to its service, these services have claimed it too. */
+/**
+ * Returns the services that shared the item's things (addresses, disks and so on) in the last
+ * configuration that gave those things to this service.
+ */
 function lastSharers(
   {byOldName}: Engine,
   {things, sharers = []}: Item,
@@ -79,7 +90,10 @@ function lastSharers(
   return named.length > 0 ? named.flat() : sharers.map(now);
 }
 
-/** Call it when a service gets the name of `next`. Only its folder moves at once. */
+/**
+ * Updates the inventory when a service is renamed to `next.name`. Only the service's directory
+ * moves at once. Its other resources keep running under the old name.
+ */
 export function followName(
   engine: Engine,
   service: ServiceRuntime,
@@ -94,9 +108,9 @@ export function followName(
 }
 
 /**
- * Another node may still have the old files, and does not know yet that it holds a thing for the
- * wrong service. So each thing that has changed its service counts as held, until that node says
- * otherwise under the new files.
+ * Assumes that the peers still hold each thing that the new configuration moves to another service,
+ * until they report otherwise under the new configuration. A peer may still have the old files, and
+ * then does not know that it holds the thing for the wrong service.
  */
 export function presumeHolds(engine: Engine, before: ClusterConfig): void {
   if (before === engine.config) return;
@@ -122,7 +136,10 @@ export function presumeHolds(engine: Engine, before: ClusterConfig): void {
   if (addHoldsElsewhere(engine, holds)) engine.announce = true;
 }
 
-/** `isOver` picks the known ones that `added` replaces. */
+/**
+ * Saves `added` as holds on other nodes, and removes the known holds for which `isOver` is true.
+ * Returns true if anything has changed.
+ */
 export function addHoldsElsewhere(
   engine: Engine,
   added: readonly HoldElsewhere[],

@@ -1,9 +1,10 @@
 /**
- * Several services on one node can hold the same thing. They may share a read-only mount, or the
- * active configuration may give them one address by mistake. Only the last holder removes it.
+ * Keeps one service from removing an object (a "thing", such as a mount or an IP address) that
+ * another service on this node still uses. The services may share a read-only mount, or the active
+ * configuration may give both the same address by mistake. Only the last holder removes the thing.
  *
- * Plans, probes and the guard all follow `sharedOf`. A service that stops leaves such a resource to
- * the other holder, and then sees it as down.
+ * Start and stop plans, probes and the guard all use `sharedOf`. A service that stops leaves such a
+ * resource to the other holder, and from then on sees it as down.
  */
 
 import {resourceId, type ResourceId} from '../../base/common/ids.ts';
@@ -29,7 +30,7 @@ interface Shared {
   readonly item: Item;
 }
 
-/** The resources of the service that another service holds on this node. */
+/** Returns the resources of the service that another service also holds on this node. */
 function sharedOf(engine: Engine, service: ServiceRuntime): readonly Shared[] {
   if (!mayShare(engine, service)) return [];
   const own = service.config.resources
@@ -48,13 +49,16 @@ function sharedOf(engine: Engine, service: ServiceRuntime): readonly Shared[] {
       return item === undefined ? [] : [{rid, thing, holder, item}];
     });
     for (const one of common) {
-      if (!found.has(one.rid) && isSame(service, one, common)) found.set(one.rid, one);
+      if (!found.has(one.rid) && isSameObject(service, one, common)) found.set(one.rid, one);
     }
   }
   return [...found.values()];
 }
 
-/** Most services share nothing, and need not be compared with all others. */
+/**
+ * Returns false if the service certainly shares nothing. That is true of most services, which then
+ * need not be compared with all others.
+ */
 function mayShare({config, holds}: Engine, service: ServiceRuntime): boolean {
   const {name, removed} = service.config;
   return (
@@ -65,17 +69,20 @@ function mayShare({config, holds}: Engine, service: ServiceRuntime): boolean {
   );
 }
 
-/** A stop ends only its own use of a port, or of a device that it has mounted read-only. */
+/**
+ * Returns true if a stop would take the thing away from other users. For a port or a device that is
+ * mounted read-only, a stop ends only the service's own use.
+ */
 function isRemovable(thing: Thing): boolean {
   return !isPort(thing) && thing.sharedAs !== 'read-only';
 }
 
 /**
- * One script can serve several services and tell them apart by name. Equal commands therefore count
- * as one program only if one service is a copy of the other, with the same address or disk, and the
- * daemon has not started both.
+ * Returns true if both services really hold the same object. One script can serve several services
+ * and tell them apart by name. Equal commands therefore count as one program only if one service
+ * duplicates the other, with the same address or disk, and the daemon has not started both.
  */
-function isSame(service: ServiceRuntime, one: Shared, common: readonly Shared[]): boolean {
+function isSameObject(service: ServiceRuntime, one: Shared, common: readonly Shared[]): boolean {
   if (one.thing.scope !== 'service') return true;
   const isCopy = common.some(
     ({thing}) => thing.scope === 'cluster' && thing.sharedAs === undefined,
@@ -84,9 +91,9 @@ function isSame(service: ServiceRuntime, one: Shared, common: readonly Shared[])
 }
 
 /**
- * Returns the plan without the stops that would take something from another service. Call it for
- * each plan before it runs. What a stop leaves out passes to the other holder at once, so if
- * two services stop together, the second one removes them.
+ * Returns the plan without the stops that would take something from another service. Call this for
+ * each plan before it runs. A skipped resource passes to the other holder at once, so if two
+ * services stop together, the second one removes it.
  */
 export function spareShared(engine: Engine, service: ServiceRuntime, plan: ActionPlan): ActionPlan {
   const shared = sharedOf(engine, service);
@@ -94,7 +101,7 @@ export function spareShared(engine: Engine, service: ServiceRuntime, plan: Actio
   const isFree = ({rid}: PlanStep): boolean => shared.every((one) => one.rid !== rid);
   if (plan.kind === 'stop') {
     for (const one of shared) {
-      if (plan.steps.some(({rid}) => rid === one.rid)) leave(engine, service, one);
+      if (plan.steps.some(({rid}) => rid === one.rid)) leaveToHolder(engine, service, one);
     }
     return {...plan, steps: plan.steps.filter(isFree)};
   }
@@ -107,7 +114,8 @@ export function spareShared(engine: Engine, service: ServiceRuntime, plan: Actio
   };
 }
 
-function leave(engine: Engine, service: ServiceRuntime, shared: Shared): void {
+/** Passes a shared resource to its other holder instead of stopping it. */
+function leaveToHolder(engine: Engine, service: ServiceRuntime, shared: Shared): void {
   const {rid, thing, holder, item} = shared;
   const detail = `${rid} is not stopped, because ${holder.config.name} still uses ${thing.text}`;
   notice(engine, 'info', service, cause('thing-held', detail));
@@ -122,7 +130,10 @@ function leave(engine: Engine, service: ServiceRuntime, shared: Shared): void {
   release(engine, service, (one) => one === own);
 }
 
-/** True if the stop of `holder` removes all that the item holds. A volume leaves its group up. */
+/**
+ * Returns true if a stop of this service would remove everything that the item holds. For example,
+ * stopping a logical volume does not cover its volume group.
+ */
 function covers({inventory}: ServiceRuntime, {things}: Item): boolean {
   const held = inventory.items.flatMap((item) => item.things);
   return things
@@ -130,7 +141,10 @@ function covers({inventory}: ServiceRuntime, {things}: Item): boolean {
     .every((thing) => held.some((one) => meet(one, thing) && one.within !== thing.id));
 }
 
-/** Adds the item to the holder as a resource without a section, which ends with its next stop. */
+/**
+ * Adds the item to the holder as a resource without a configuration section, so that the holder's
+ * next stop removes it. Returns the item's new id.
+ */
 function inherit(
   engine: Engine,
   holder: ServiceRuntime,
@@ -170,7 +184,7 @@ export function withoutShared(
     config.resources.some((one) => one.rid === rid && one.standby);
   const isOwnUp = ({rid, state: seen}: ResourceProbe): boolean =>
     seen === 'up' && !isStandby(rid) && foreign.every((one) => one.rid !== rid);
-  // A service that is wholly up at its first probe is adopted, like the other holder before it.
+  // A service that is fully up at its first probe is adopted, as the other holder was.
   const isFound = state === 'UNKNOWN' && service.bootId !== engine.bootId && probe.state === 'up';
   const isUsed =
     isFound ||
@@ -186,12 +200,13 @@ export function withoutShared(
   return {...probe, ...mergeProbes(resources, config.resources)};
 }
 
-/** The guard takes a new object for a change, so each configuration is made only once. */
+/** Caches the results of `guardConfigOf`, because the guard treats a new object as a change. */
 const made = new WeakMap<ServiceConfig, Map<string, ServiceConfig>>();
 
 /**
- * The service as the guard must end it. A shared resource is left out, unless the guard also ends
- * the other holder. In that case another node may take over both, so the resource must be removed.
+ * Returns the service's configuration as the guard must use it to stop the service. A shared
+ * resource is left out, unless the guard also stops the other holder. In that case another node may
+ * take over both services, so the resource must be removed.
  */
 export function guardConfigOf(engine: Engine, service: ServiceRuntime): ServiceConfig {
   const config = hostConfigOf(service);

@@ -1,6 +1,8 @@
 /**
- * Answers a command for the cluster when the living nodes have its order, and names the nodes that
- * learn it later. A stop is answered when the service has also stopped on the living nodes.
+ * Delays the reply to a cluster-wide command, such as `ha freeze` or `ha stop`, until every
+ * reachable node has stored the resulting order (the directive that all nodes obey). The reply
+ * names the nodes that will learn of the order later. The reply to a stop also waits until the
+ * service has stopped on all reachable nodes.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -17,6 +19,7 @@ import type {Answer, Asked} from '../../state/types.ts';
 import {lacking} from './exchange.ts';
 import {keepOffMs} from './obey-service.ts';
 
+/** Registers a command whose reply `done` is sent once the reachable nodes have its order. */
 export function awaitNodes(
   {standing, nowMs}: Engine,
   {id}: Asked,
@@ -27,7 +30,7 @@ export function awaitNodes(
   standing.awaited = [...standing.awaited, {id, mark, startedMs: nowMs, answer: done, stops, dead}];
 }
 
-/** Called once per turn. */
+/** Sends the replies whose waiting is over. Called once per turn. */
 export function settleAwaited(engine: Engine): void {
   if (engine.standing.awaited.length === 0) return;
   engine.standing.awaited = engine.standing.awaited.filter((awaited) => {
@@ -37,7 +40,10 @@ export function settleAwaited(engine: Engine): void {
   });
 }
 
-/** Long enough for a node that has just failed to count as silent. */
+/**
+ * Returns how long to wait for a peer's confirmation. It is long enough for a peer that has just
+ * failed to be declared unreachable.
+ */
 export function patienceMs({config}: Engine): number {
   return 2 * Math.max(config.timing.deadMs, ...config.disks.map(({deadMs}) => deadMs));
 }
@@ -62,6 +68,7 @@ function outcomeOf(engine: Engine, awaited: Awaited): Answer | null {
   return answer(isOpen ? exitCodes.running : ended.exit, text);
 }
 
+/** Returns the reply to a stop command, or null while the service is still stopping somewhere. */
 function stopEnded(
   engine: Engine,
   service: ServiceRuntime,

@@ -1,7 +1,11 @@
 /**
- * Carries the record of orders over links and disks. Each heartbeat has its digest. While a peer
- * lacks rows, the heartbeats also carry a parcel with the rows that have changed since the two
- * last agreed. A parcel is merged whole, so an order that replaces another leaves no gap.
+ * Replicates the record of orders (the stored freezes, stops, drains and confirmations) between the
+ * nodes. Every heartbeat carries the digest of the sender's record. While a peer lacks some rows,
+ * the heartbeats also carry pieces of a parcel, which holds the rows that have changed since the
+ * two nodes last agreed. A parcel is merged atomically, so there is no gap between an order and the
+ * one that replaces it.
+ *
+ * A `mark` is a local version number of the record, which increases with every change.
  */
 
 import type {Frame, OrdersPiece} from '../../heartbeat/types.ts';
@@ -17,10 +21,10 @@ import {withOwnName} from './follow-renames.ts';
 
 const nothing = {mark: 0, digest: 0} as const;
 
-/** A peer whose record still differs after this many dead times is sent all rows. */
+/** If a peer's record still differs from ours after this many dead times, it is sent all rows. */
 const differsDeads = 2;
 
-/** Handles what a heartbeat says about the orders of its sender. */
+/** Processes the digest and the parcel piece that a peer's heartbeat carries. */
 export function hearOrders(
   engine: Engine,
   peer: PeerRuntime,
@@ -50,7 +54,10 @@ function recordOf({standing, nowMs}: Engine, {name, incarnation}: PeerRuntime): 
   return fresh;
 }
 
-/** If our record once had the peer's digest, the peer has all that we had then. */
+/**
+ * Records how much of our record the peer has. If our record once had the peer's digest, then the
+ * peer has every row that we had at that time.
+ */
 export function noteAgreed({standing}: Engine, peer: PeerRecord): void {
   const mark = markOfDigest(standing.record, peer.digest);
   if (mark === undefined) return;
@@ -58,7 +65,10 @@ export function noteAgreed({standing}: Engine, peer: PeerRecord): void {
   peer.merged = peer.digest;
 }
 
-/** Adds a piece to the parcel of a peer. Returns true if the parcel is complete. */
+/**
+ * Adds a piece to the parcel that is being received from a peer. Returns true if the parcel is now
+ * complete.
+ */
 function collect(peer: PeerRecord, piece: OrdersPiece, isCurrent: boolean): boolean {
   const {id, total, from, bytes} = piece;
   if (total > orderParcelBytesMax || from + bytes.length > total) return false;
@@ -79,19 +89,26 @@ function collect(peer: PeerRecord, piece: OrdersPiece, isCurrent: boolean): bool
 
 export interface Delivery {
   readonly rows: readonly OrderRow[];
-  /** The ids of the confirmations that replace the lease on the sender. */
+  /**
+   * The ids of the `confirm-dead` orders that the sender accepts in place of a lease, because it
+   * has not rebooted since it learned of them.
+   */
   readonly vouched: readonly unknown[];
 }
 
-/** Opens the parcel of a peer if it is complete. The caller must merge its rows at once. */
+/**
+ * Returns the rows of the peer's parcel, or null if the parcel is incomplete or malformed. The
+ * caller must merge the rows at once.
+ */
 export function takeParcel(engine: Engine, peer: PeerRecord): Delivery | null {
   const {inbox} = peer;
   if (inbox === null || inbox.missing > 0) return null;
   peer.inbox = null;
   const {base, rows, vouched} = contentOf(inbox);
   if (typeof base !== 'number' || !Array.isArray(rows)) return null;
-  const read = rows.flatMap((row) => arrived(engine, row) ?? []);
-  // The parcel may have been made for a third node, which has rows that we lack.
+  const read = rows.flatMap((row) => rowFromWire(engine, row) ?? []);
+  // The parcel may have been made for a third node. It then omits rows that this node may still
+  // lack.
   const hasBase = base === peer.merged || markOfDigest(engine.standing.record, base) !== undefined;
   if (hasBase && read.length === rows.length) peer.merged = inbox.digest;
   return {rows: read, vouched: inbox.isCurrent && Array.isArray(vouched) ? vouched : []};
@@ -101,13 +118,16 @@ function contentOf({bytes}: Inbox): Readonly<Record<string, unknown>> {
   try {
     return {...(JSON.parse(new TextDecoder().decode(bytes)) as object)};
   } catch {
-    // It counts as not received.
+    // A malformed parcel is treated as if it had not arrived.
     return {};
   }
 }
 
-/** On the way, `untilMs` is the time that is left, so the clocks need not agree. */
-function arrived(engine: Engine, value: unknown): OrderRow | null {
+/**
+ * Converts a received row to its local form. On the wire, `untilMs` is the remaining time rather
+ * than a point in time, so the nodes' clocks need not agree.
+ */
+function rowFromWire(engine: Engine, value: unknown): OrderRow | null {
   const row = readRow(value, (_, {untilMs}) =>
     typeof untilMs === 'number' && Math.abs(untilMs) < 2 ** 42 ? engine.nowMs + untilMs : null,
   );
@@ -121,7 +141,10 @@ function arrived(engine: Engine, value: unknown): OrderRow | null {
   };
 }
 
-function leaving({nowMs}: Engine, row: OrderRow): OrderRow {
+/**
+ * Converts a row to the form in which it is sent, without the fields that are local to this node.
+ */
+function rowToWire({nowMs}: Engine, row: OrderRow): OrderRow {
   if (!stands(row)) return row;
   const {isOwed: _, endsAt: __, info, ...order} = row;
   const untilMs = info.untilMs === null ? null : Math.ceil(info.untilMs - nowMs);
@@ -129,14 +152,15 @@ function leaving({nowMs}: Engine, row: OrderRow): OrderRow {
 }
 
 /**
- * The parcel for the nodes that lack rows, or null. Nodes that hear us come first. `isUrgent` is
- * false if only absent nodes lack them: they find the parcel on the disks, also if we are off then.
+ * Returns the parcel to send to peers that lack rows, or null if none does. Peers that receive our
+ * heartbeats are served first. `isUrgent` is false if only unreachable peers lack rows. Those find
+ * the parcel on the heartbeat disks, even if this node is powered off by then.
  */
 export function parcelDue(engine: Engine): {parcel: Parcel; isUrgent: boolean} | null {
   const {record, peers} = engine.standing;
   if (record.mark === 0) return null;
   const needs = [...engine.peers.values()].flatMap((peer) => {
-    // An absent node may come back with an empty state directory.
+    // An unreachable node may return with an empty state directory, so it is offered all rows.
     if (!isAlive(peer)) return [{rank: 0, agreed: nothing}];
     const agreed = peers.get(peer.name)?.agreed;
     const lacks = agreed !== undefined && agreed.mark < record.mark;
@@ -155,31 +179,42 @@ export function parcelDue(engine: Engine): {parcel: Parcel; isUrgent: boolean} |
 function pack(engine: Engine, agreed: PeerRecord['agreed'], key: string): Parcel {
   const rows = rowsSince(engine.standing.record, agreed.mark);
   const vouched = rows.filter((row) => stands(row) && isVouched(engine, row)).map(({id}) => id);
-  const sent = rows.map((row) => leaving(engine, row));
+  const sent = rows.map((row) => rowToWire(engine, row));
   const text = JSON.stringify({base: agreed.digest, rows: sent, vouched});
   return {id: hashName(text), bytes: new TextEncoder().encode(text), key, cursors: new Map()};
 }
 
-/** True if this node has counted the confirmation without a reboot since it was given. */
+/**
+ * Returns true for a `confirm-dead` order that this node has applied and has not rebooted since.
+ */
 function isVouched({peers, bootId}: Engine, {kind, node, isOwed}: StandingOrder): boolean {
   if (kind !== 'confirm-dead' || node === undefined || isOwed === true) return false;
   return peers.get(node)?.confirmedDead?.bootId === bootId;
 }
 
-/** What is left of the parcel for the links, or for one disk. */
+/**
+ * Returns the part of the parcel that has not been sent yet over `way`, which names either the
+ * network links or one disk.
+ */
 export function nextPiece({id, bytes, cursors}: Parcel, way: string): OrdersPiece {
   const from = cursors.get(way) ?? 0;
   return {id, total: bytes.length, from, bytes: bytes.subarray(from)};
 }
 
-/** Returns true if more of the parcel is left. Otherwise it begins anew. */
+/**
+ * Advances the parcel's cursor for `way`. Returns true if more of the parcel remains. Otherwise the
+ * cursor returns to the beginning.
+ */
 export function notePieceSent({bytes, cursors}: Parcel, way: string, written: number): boolean {
   const next = (cursors.get(way) ?? 0) + written;
   cursors.set(way, next % bytes.length);
   return next < bytes.length;
 }
 
-/** The living nodes with a record that are not known to have what ours had at `mark`. */
+/**
+ * Returns the reachable peers that are not yet known to have every row that our record had at
+ * `mark`. Peers that report no record are ignored.
+ */
 export function lacking(engine: Engine, mark: number): readonly PeerRuntime[] {
   return [...engine.peers.values()].filter(
     (peer) => isAlive(peer) && (engine.standing.peers.get(peer.name)?.agreed.mark ?? mark) < mark,

@@ -1,10 +1,11 @@
 /**
- * Lets orders follow a renamed service. An order keeps its id, so that a lift finds it under any
- * name, and lists the names that its service has had. Each node takes the last one that it knows.
- * So the order binds a node that has the rename still before it, and one that has missed it.
+ * Keeps orders (stored operator directives, such as a freeze) attached to a service that is
+ * renamed. An order keeps its id, so it can be lifted under any name, and it lists all names that
+ * its service has had. Each node uses the latest of these names that it knows. The order therefore
+ * also binds a node that has not applied the rename yet.
  *
- * An order about a removed service lists its one name, and follows no rename that another node has
- * seen: on the node that gave it, the new name is another service.
+ * An order about a removed service lists exactly one name, and does not follow renames that other
+ * nodes have seen. On the node that issued the order, the new name denotes a different service.
  */
 
 import type {ServiceName} from '../../base/common/ids.ts';
@@ -29,7 +30,10 @@ function withName(order: StandingOrder, service: ServiceName): StandingOrder {
   return {...order, service, names: names.at(-1) === service ? names : [...names, service]};
 }
 
-/** Call it when the services of this node have changed. */
+/**
+ * Points each order at the name under which this node now knows its service. Call this whenever the
+ * set of services has changed.
+ */
 export function chooseNames(engine: Engine): void {
   const {record} = engine.standing;
   const renamed = standingOrders(record).flatMap((order) => {
@@ -40,13 +44,13 @@ export function chooseNames(engine: Engine): void {
   if (renamed.length > 0) remember(engine, {orders: rowsSince(record, 0)});
 }
 
-/** An order from another node, with the name that its service has here. */
+/** Returns an order from another node, with its service renamed to the name that is used here. */
 export function withOwnName({byName, storedFacts}: Engine, order: StandingOrder): StandingOrder {
   if (order.service === undefined) return order;
   const service = (order.names ?? [order.service]).findLast((name) => byName.has(name));
   if (service !== undefined) return {...order, service};
   if (order.names?.length === 1) return order;
-  // It was given on a node that has not seen the rename.
+  // The order comes from a node that has not seen the rename, so follow the renames saved here.
   const seen = new Set<ServiceName>();
   let name: ServiceName | undefined = order.service;
   while (name !== undefined && !byName.has(name) && !seen.has(name)) {

@@ -1,4 +1,7 @@
-/** Applies the orders about nodes: freeze, drain, and the maintenance of `--keep`. */
+/**
+ * Applies the orders (stored operator directives) that concern whole nodes: a freeze, a drain, and
+ * the maintenance that `ha daemon stop --keep` announces.
+ */
 
 import {setNodeFreezes, type NodeFreezes} from '../../ownership/epoch.ts';
 import {noteLift} from '../service/probe-freshness.ts';
@@ -19,7 +22,10 @@ function orderFor(engine: Engine, field: keyof NodeFreezes): StandingOrder | nul
   return longestOf(nodeOrders(engine.standing.record, kind, node));
 }
 
-/** Enters the freezes and the drain that an earlier release has saved. Called at the start. */
+/**
+ * Creates orders for the freezes and the drain that an earlier release saved without one. Called
+ * when the daemon starts.
+ */
 export function enterNodeFreezes(engine: Engine): void {
   for (const field of fields) {
     const info = engine.facts[field];
@@ -29,9 +35,10 @@ export function enterNodeFreezes(engine: Engine): void {
 }
 
 /**
- * Freezes and drains this node as the record says. During a freeze or drain, an operator could have
- * moved services by hand, so at its end all nodes must probe all services again. `noteLift` first
- * saves that these probes are due, so that they are not forgotten if the daemon restarts.
+ * Brings this node's freeze and drain state in line with the record of orders. During a freeze or
+ * drain an operator could have moved services by hand, so when one ends, all nodes must probe all
+ * services again. `noteLift` first saves that these probes are due, so that a restart of the daemon
+ * does not lose them.
  */
 export function obeyNodeOrders(engine: Engine): void {
   const {facts} = engine;
@@ -53,8 +60,9 @@ export function obeyNodeOrders(engine: Engine): void {
 }
 
 /**
- * Heeds the maintenance of a node whose own announcement did not arrive here. A daemon lifts what
- * says that an earlier one of its node is kept, or that its node is dead.
+ * Applies the `--keep` order of a peer whose own announcement did not reach this node. Also lifts
+ * any order that says that this node is dead or in maintenance, because the running daemon
+ * disproves it.
  */
 export function obeyKeeps(engine: Engine): void {
   for (const order of ordersAbout(engine.standing.record, null)) {

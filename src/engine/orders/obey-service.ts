@@ -1,6 +1,7 @@
 /**
- * Keeps the freeze of a service on this node in step with the record of orders. A freeze that comes
- * from no order enters the record: one of the daemon itself, or one that release 0.2 has saved.
+ * Keeps the local freeze of a service in line with the record of orders, that is, with the operator
+ * directives that all nodes store. A freeze that has no order yet is added to the record. This
+ * applies to a freeze that the daemon imposed itself, and to one that release 0.2 saved.
  */
 
 import {proofNeeded, proofRank} from '../../judge/types.ts';
@@ -24,10 +25,13 @@ import {claimOf, markDirty, type Engine} from '../../state/state.ts';
 import {lacking} from './exchange.ts';
 import {giveOrder, saveObeyed} from './write.ts';
 
-/** How long an ordered stop waits for the other nodes to have the order, ms. */
+/** How long a requested stop waits for the other nodes to store the order, in ms. */
 export const keepOffMs = 2_000;
 
-/** Called before each decision about the service, and when its orders have changed. */
+/**
+ * Freezes, unfreezes or stops the service as its orders require. Called before each decision about
+ * the service, and whenever its orders have changed.
+ */
 export function obeyOrders(engine: Engine, service: ServiceRuntime, lifted?: Cause): void {
   const {record, applied, stopsMs} = engine.standing;
   const {name} = service.config;
@@ -52,7 +56,7 @@ export function obeyOrders(engine: Engine, service: ServiceRuntime, lifted?: Cau
 
 const unfrozenElsewhere = cause('unfrozen', 'unfrozen on another node');
 
-/** Enters a freeze that is already set on this node into the record. */
+/** Adds an order to the record for a freeze that is already in effect on this node. */
 export function enterFreeze(
   engine: Engine,
   {config: {name: service}}: ServiceRuntime,
@@ -73,7 +77,7 @@ export function freezeHere(engine: Engine, service: ServiceRuntime, freeze: Free
   markDirty(engine, service);
 }
 
-/** Stops a service whose freeze is set. */
+/** Stops the service on this node. The caller must already have set the service's freeze. */
 export function stopHere(
   engine: Engine,
   service: ServiceRuntime,
@@ -88,8 +92,9 @@ export function stopHere(
 }
 
 /**
- * Carries out a stop, once. A service that runs here stops only when the living nodes have the
- * order, so that none of them takes over even if this node fails next.
+ * Carries out a stop order exactly once. A running service stops only after the reachable nodes
+ * have stored the order, or after `keepOffMs`, so that none of them takes over even if this node
+ * fails right afterwards.
  */
 function obeyStop(engine: Engine, service: ServiceRuntime, owed: readonly StandingOrder[]): void {
   const {stopsMs, record} = engine.standing;
@@ -112,7 +117,9 @@ function obeyStop(engine: Engine, service: ServiceRuntime, owed: readonly Standi
   freezeHere(engine, service, freeze!);
 }
 
-/** Ends the freeze. The state becomes UNKNOWN, and a probe shows whether the service runs. */
+/**
+ * Ends the local freeze. The state becomes UNKNOWN until a probe shows whether the service runs.
+ */
 export function unfreezeHere(engine: Engine, service: ServiceRuntime, why: Cause): void {
   engine.standing.applied.delete(service.config.name);
   if (frozenOf(service) !== null) noteLift(engine, service);
@@ -126,18 +133,18 @@ export function unfreezeHere(engine: Engine, service: ServiceRuntime, why: Cause
   markDirty(engine, service);
 }
 
-/** Stores an operator's confirmation that the service does not run on the silent nodes. */
+/** Records an operator's confirmation that the service does not run on the unreachable nodes. */
 export function forgetSilentPeers(engine: Engine, service: ServiceRuntime): void {
   service.holders.confirmStopped();
   reportSilent(engine, service, ['FROZEN_START', 'STOP_FAILED'], 'STOPPED');
 }
 
 /**
- * Updates what we assume about silent nodes when a service is unfrozen here.
- * A silent node has not received the unfreeze. If it was running the frozen service, it keeps doing
- * so even after its lease has expired. A takeover could then run the service twice, so we block it
- * by recording the state STOP_FAILED for the silent node. If the service's class tolerates running
- * twice, we record STOPPED instead.
+ * Updates the assumed state of unreachable nodes when a service is unfrozen here. Such a node has
+ * not received the unfreeze, so if it was running the frozen service, it keeps doing so even after
+ * its lease has expired. A takeover could then cause a split brain, and recording STOP_FAILED for
+ * that node prevents it. If the service's class tolerates a split brain, STOPPED is recorded
+ * instead.
  */
 export function thawSilentPeers(engine: Engine, service: ServiceRuntime): void {
   const {serviceClass} = service.config;

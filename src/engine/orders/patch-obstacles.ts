@@ -1,4 +1,8 @@
-/** What `ha patch` reads from the status: the order of the nodes, and what holds a step back. */
+/**
+ * Answers the questions that the rolling update (`ha patch`) asks about the cluster status: in
+ * which order to patch the nodes, and what currently prevents a step. Each `why...` function
+ * returns the reason as text, or null if nothing is in the way.
+ */
 
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {PatchStop} from '../../base/common/patch.ts';
@@ -20,14 +24,20 @@ function runnerOf(service: ServiceView): NodeName | undefined {
   return runnersOf(service)[0];
 }
 
-/** True for a clone that keeps `flex_min` with one instance less, and starts that one again. */
+/**
+ * Returns true if a clone service would still have `flex_min` instances after losing one, and would
+ * restart the lost one automatically.
+ */
 function hasOneToSpare(service: ServiceView): boolean {
   return (
     service.orchestrate === 'ha' && runnersOf(service).length > (service.flex?.min ?? Infinity)
   );
 }
 
-/** The nodes that could take the service from `from`. A drain never moves it to the other site. */
+/**
+ * Returns the instances that could take the service over from `from`. A drain never moves a service
+ * between the primary site and the disaster recovery site.
+ */
 function successorsOf(service: ServiceView, from: NodeName): InstanceView[] {
   const {instances, drpnodes = [], flex} = service;
   if (flex !== undefined)
@@ -43,8 +53,9 @@ export function servicesOn({services}: PatchScene, node: NodeName): readonly Ser
 }
 
 /**
- * Nodes with fewer primaries come first, because a standby must not be older than its primary. Then
- * those with fewer services. Among equals, the operator's own node is the last.
+ * Returns the order in which to patch the nodes. Nodes with fewer database primaries come first,
+ * because a standby must not run an older version than its primary. Ties go to the node with fewer
+ * services, and the node on which the operator works comes last.
  */
 export function patchOrder(scene: PatchScene): readonly NodeName[] {
   const weight = ({name, local}: NodeView): number =>
@@ -69,7 +80,10 @@ export function absence({name, state, keeping, leaving}: NodeView): string {
   return state === 'joining' ? `${name} was not heard yet` : `${name} is ${state}`;
 }
 
-/** What no waiting ends. */
+/**
+ * Returns a condition that stops the patch because waiting would not resolve it, such as a freeze
+ * or a change of the membership. Returns null if there is none.
+ */
 export function surpriseIn(scene: PatchScene, members: readonly NodeName[]): Surprise | null {
   const {nodes, clusterFrozen} = scene;
   if (nodes.length !== members.length || nodes.some(({name}) => !members.includes(name))) {
@@ -87,7 +101,7 @@ export function surpriseIn(scene: PatchScene, members: readonly NodeName[]): Sur
   return null;
 }
 
-/** Why a patch would not come to its end, as far as that is known before it begins. */
+/** Returns why a patch could not finish, as far as that can be known before it begins, or null. */
 export function patchRefusal(scene: PatchScene): Surprise | null {
   const absent = scene.nodes.find((node) => !isHeard(node));
   if (absent !== undefined) return {reason: 'node', text: absence(absent)};
@@ -110,8 +124,11 @@ export function patchRefusal(scene: PatchScene): Surprise | null {
   return surpriseIn(scene, patchOrder(scene));
 }
 
-/** Why the service is neither running nor resting on purpose. Null if it is. */
-function unrest(service: ServiceView): string | null {
+/**
+ * Returns why the service is neither running nor deliberately stopped, or null if it is one of
+ * these.
+ */
+function whyUnsettled(service: ServiceView): string | null {
   const {name, instances, orchestrate} = service;
   const busy = instances.find(
     ({state}) => state !== 'STARTED' && state !== 'FROZEN_START' && !downStates.has(state),
@@ -124,7 +141,7 @@ function unrest(service: ServiceView): string | null {
   return isResting || runnerOf(service) !== undefined ? null : `${name} runs nowhere`;
 }
 
-function unready({name}: ServiceView, {node, state, readiness}: InstanceView): string | null {
+function whyUnready({name}: ServiceView, {node, state, readiness}: InstanceView): string | null {
   if (state === 'STOPPED' && readiness?.word === 'ready') return null;
   const why = readiness?.why?.detail ?? (state === 'STOPPED' ? 'it has not said so' : state);
   return `${node} is not ready for ${name}: ${why}`;
@@ -143,21 +160,24 @@ function drainedNode({nodes}: PatchScene): string | null {
 }
 
 export function whyNotSettled({services}: PatchScene): string | null {
-  return firstOf(services, unrest);
+  return firstOf(services, whyUnsettled);
 }
 
-/** Why this node can not be drained yet. */
+/** Returns why this node cannot be drained yet. */
 export function whyNotLeave(scene: PatchScene): string | null {
   return (
     drainedNode(scene) ??
     whyNotSettled(scene) ??
     firstOf(servicesOn(scene, scene.node), (service) =>
-      firstOf(successorsOf(service, scene.node), (successor) => unready(service, successor)),
+      firstOf(successorsOf(service, scene.node), (successor) => whyUnready(service, successor)),
     )
   );
 }
 
-/** Why this node can not be worked on: it is not drained, or a service may still run here. */
+/**
+ * Returns why the patch command must not run on this node: the node is not drained, or a service
+ * may still run here.
+ */
 export function whyNotEmpty({node, nodes, services}: PatchScene): string | null {
   if (!nodes.some(({local, drained}) => local && drained)) return `${node} is no longer drained`;
   return firstOf(services, ({name, instances}) => {
@@ -166,7 +186,10 @@ export function whyNotEmpty({node, nodes, services}: PatchScene): string | null 
   });
 }
 
-/** Why this node does not count as back. `isChecked`: was the service checked after the work? */
+/**
+ * Returns why this node is not yet back in service after its patch. `isChecked` says whether the
+ * readiness of a service has been checked since the patch.
+ */
 export function whyNotBack(
   scene: PatchScene,
   isChecked: (service: ServiceName) => boolean,
@@ -180,7 +203,7 @@ export function whyNotBack(
       service.orchestrate === 'ha' && runnersOf(service).length < (service.flex?.target ?? 0);
     if (isShort) return `${service.name} has not started on ${node} again`;
     const stale = isChecked(service.name) ? null : `${service.name} was not checked again yet`;
-    return unready(service, own) ?? stale;
+    return whyUnready(service, own) ?? stale;
   };
   return drainedNode(scene) ?? whyNotSettled(scene) ?? firstOf(services, lack);
 }

@@ -1,9 +1,12 @@
 /**
- * Decides what a node does next for `ha patch`. The daemon saves a `write` BEFORE it asks again.
+ * Decides this node's next step in a rolling update (`ha patch`). The nodes share a patch record,
+ * which names the node whose turn it is and the step that it has reached. When the decision is
+ * `write`, the daemon must save the new record BEFORE it asks for another decision.
  *
- * Nothing is advanced or started unless every node has just answered that it has the same record,
- * and that no command runs there. The command is started only by the daemon process that wrote the
- * step. So whoever finds the step after a restart can wait for its outcome, but never repeats it.
+ * A step advances or starts only if every node has just confirmed that it has the same record and
+ * is not running the patch command. Only the daemon process that wrote a step starts its command. A
+ * daemon that finds the step after a restart may therefore wait for the outcome, but never runs the
+ * command a second time.
  */
 
 import {formatDuration} from '../../base/common/duration.ts';
@@ -14,21 +17,23 @@ import {absence, isHeard, isOlder, surpriseIn} from './patch-obstacles.ts';
 import {whyNotBack, whyNotEmpty, whyNotLeave, whyNotSettled} from './patch-obstacles.ts';
 import type {PatchScene, Surprise} from './patch-obstacles.ts';
 
-/** A run of the command, a drain, an undrain, or the call of the reboot. */
+/** The state of a step's work, which is the patch command, a drain, an undrain or a reboot. */
 export type Job =
   | {readonly state: 'none' | 'running' | 'done'}
   | {readonly state: 'failed'; readonly text: string; readonly lines: readonly string[]};
 
 export interface PatchSight {
   readonly scene: PatchScene;
-  /** Names this daemon process. */
+  /** Identifies this daemon process. */
   readonly life: string;
   readonly bootId: string;
-  /** How long this daemon has known this version of the record. */
+  /** For how long this daemon has known the current version of the patch record. */
   readonly ageMs: number;
-  /** Why not all nodes have just agreed. Null if they have. */
+  /** Why the nodes have not all just confirmed the same record, or null if they have. */
   readonly discord: string | null;
-  /** The job of this step. That of `run` outlives the daemon. */
+  /**
+   * The work of the current step. The command of the step `run` survives a restart of the daemon.
+   */
   readonly job: Job;
   readonly isChecked: (service: ServiceName) => boolean;
 }
@@ -36,19 +41,26 @@ export interface PatchSight {
 export type PatchMove =
   | {readonly type: 'wait'; readonly why: string}
   | {readonly type: 'write'; readonly patch: Patch}
-  /** Begins the job of the step. */
+  /** Starts the work of the current step. */
   | {readonly type: 'begin'};
 
-/** A node that has just returned is not heard by all at the same moment. */
+/**
+ * How long a node may be unreachable before the patch stops. The delay is needed because a node
+ * that has just returned does not reach all peers at the same moment.
+ */
 const absentMsMin = 10_000;
-/** The command is ended by its own process. This is the time to do that and to tell it. */
+/**
+ * The time that the command's supervising process gets to kill it after its timeout and to report
+ * that.
+ */
 const endingMs = 60_000;
 
+/** Returns what this node should do next: wait, save a new record, or start the step's work. */
 export function nextMove(patch: Patch, sight: PatchSight): PatchMove {
   if (stateOf(patch) !== 'running') return wait('');
-  // A daemon that is ending sees nothing that counts. The next one, or another node, decides.
+  // A daemon that is shutting down has no reliable view, so its successor or another node decides.
   if (sight.scene.nodes.some((node) => node.local && !isHeard(node))) return wait('');
-  if (holderOf(patch) !== sight.scene.node) return watch(patch, sight);
+  if (holderOf(patch) !== sight.scene.node) return watchHolder(patch, sight);
   const move = ownMove(patch, sight);
   const limitMs =
     patch.step === 'run' && sight.job.state !== 'none' ? runMs(patch) : readyMs(patch);
@@ -60,8 +72,11 @@ export function nextMove(patch: Patch, sight: PatchSight): PatchMove {
 const readyMs = ({order}: Patch): number => order.readyMs;
 const runMs = ({order}: Patch): number => order.commandMs + endingMs + order.readyMs;
 
-/** The node whose turn it is can not tell that it is gone. So the others do. */
-function watch(patch: Patch, {scene, ageMs}: PatchSight): PatchMove {
+/**
+ * Watches the node whose turn it is, and stops the patch if that node disappears or makes no
+ * progress. A failed node cannot report that itself.
+ */
+function watchHolder(patch: Patch, {scene, ageMs}: PatchSight): PatchMove {
   const name = holderOf(patch);
   const holder = scene.nodes.find((node) => node.name === name);
   const mark = (found: Surprise): PatchMove => ({
@@ -85,6 +100,7 @@ function watch(patch: Patch, {scene, ageMs}: PatchSight): PatchMove {
   return mark({reason: 'late', text: `${name} does not tell how far it is`});
 }
 
+/** Returns the next move of the node whose turn it is. */
 function ownMove(patch: Patch, sight: PatchSight): PatchMove {
   const {scene, job, ageMs} = sight;
   const {step} = patch;
@@ -101,7 +117,7 @@ function ownMove(patch: Patch, sight: PatchSight): PatchMove {
   if (surprise !== null) return stop(patch, surprise);
   const absent = scene.nodes.find((node) => !isHeard(node));
   if (absent !== undefined) {
-    // After its own restart this node may be the one that does not hear yet.
+    // After its own restart, this node may simply not be receiving heartbeats yet.
     const isOwnFault = isRebooted || (step === 'run' && job.state === 'done');
     const isGone = !isOwnFault && absent.state !== 'joining' && ageMs > absentMsMin;
     return isGone ? stop(patch, {reason: 'node', text: absence(absent)}) : wait(absence(absent));
@@ -118,7 +134,10 @@ const interrupted = {
   reboot: {reason: 'reboot', text: 'the daemon was restarted, but the node has not rebooted'},
 } as const;
 
-/** The job of the step has not begun, or is done. */
+/**
+ * Returns the next move once all nodes agree on the record. The step's work has either not begun or
+ * is done.
+ */
 function agreedMove(patch: Patch, sight: PatchSight): PatchMove {
   const {scene, job, life} = sight;
   const isDone = job.state === 'done';
@@ -130,7 +149,8 @@ function agreedMove(patch: Patch, sight: PatchSight): PatchMove {
       return unless(whyNotLeave(scene), {step: 'drain'});
     case 'drain':
       if (!isDone) return {type: 'begin'};
-      // A drain that was repeated after a restart does not wait for what the first one has moved.
+      // A drain that is repeated after a restart does not wait for the moves of the first attempt,
+      // so wait for them here.
       return ifEmpty(patch, sight, unless(whyNotSettled(scene), toRun));
     case 'run':
       if (isDone) return advance(patch, afterCommand(patch, sight));
@@ -144,7 +164,10 @@ function agreedMove(patch: Patch, sight: PatchSight): PatchMove {
   }
 }
 
-/** A daemon that the command has restarted does not know at first what runs here. */
+/**
+ * Returns `move` if no service runs on this node, and otherwise stops the patch. It waits while a
+ * state is UNKNOWN, because a daemon that the command has restarted must probe its services first.
+ */
 function ifEmpty(patch: Patch, {scene}: PatchSight, move: PatchMove): PatchMove {
   const why = whyNotEmpty(scene);
   if (why === null) return move;
@@ -161,8 +184,9 @@ function afterCommand({order}: Patch, {life, bootId}: Own): Partial<Patch> {
 }
 
 /**
- * The record after `ha patch continue` or `skip`, on the node whose turn it is, or why not. The
- * command runs again only if the operator was told that it has failed or may have run.
+ * Returns the patch record after `ha patch continue` or `skip`, or the reason for refusing. Called
+ * on the node whose turn it is. The command runs again only if the operator was told that it failed
+ * or that its outcome is unknown.
  */
 export function resume(
   patch: Patch,

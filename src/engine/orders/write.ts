@@ -1,4 +1,7 @@
-/** Gives and lifts orders. Each change of the record is saved BEFORE anything is done about it. */
+/**
+ * Issues and lifts orders, which are the operator directives that all nodes store: freezes, stops,
+ * drains and confirmations. Every change of the record is saved BEFORE anything acts on it.
+ */
 
 import {hex32, mix32} from '../../base/common/hash.ts';
 import type {NodeName} from '../../base/common/ids.ts';
@@ -17,10 +20,10 @@ import {binds} from '../../state/order-row.ts';
 import type {OrderRow, StandingOrder} from '../../state/saved-state.ts';
 import type {Engine} from '../../state/state.ts';
 
-/** What an order is about. Without `node` it is about all nodes. */
+/** What an order applies to. Without `node`, it applies to all nodes. */
 export type Subject = Pick<StandingOrder, 'kind' | 'service' | 'node'>;
 
-/** Gives an order. It replaces those about its subject that this node knows. */
+/** Issues an order, which replaces all known orders about the same subject. */
 export function giveOrder(engine: Engine, order: Omit<StandingOrder, 'id' | 'version'>): void {
   const {standing, hash, nonce, incarnation} = engine;
   standing.count += 1;
@@ -31,7 +34,7 @@ export function giveOrder(engine: Engine, order: Omit<StandingOrder, 'id' | 'ver
   writeRows(engine, [...liftsOf(engine, order), {id, version, ...order, ...names}]);
 }
 
-/** Lifts the orders about a subject that this node knows. */
+/** Lifts all orders about a subject that this node knows of. */
 export function liftOrders(engine: Engine, subject: Subject): void {
   writeRows(engine, liftsOf(engine, subject));
 }
@@ -47,17 +50,20 @@ function liftsOf(engine: Engine, {kind, service, node}: Subject): readonly Order
   if (node === undefined) return ordersAbout(record, service).map(lift);
   return ordersAbout(record, service)
     .filter((order) => binds(order, node))
-    .map((order) => (order.node === node ? lift(order) : without(engine, order, node)));
+    .map((order) => (order.node === node ? lift(order) : exemptNode(engine, order, node)));
 }
 
-/** Takes one node out of an order for all nodes. With the last node the order is lifted. */
-function without(engine: Engine, order: StandingOrder, node: NodeName): OrderRow {
+/**
+ * Exempts one node from an order that applies to all nodes. Once every node is exempt, the order is
+ * lifted.
+ */
+function exemptNode(engine: Engine, order: StandingOrder, node: NodeName): OrderRow {
   const except = [...(order.except ?? []), node];
   const nodes = engine.byName.get(order.service!)?.config.nodes ?? engine.config.nodes;
   return nodes.every((one) => except.includes(one)) ? liftOf(engine, order) : {...order, except};
 }
 
-/** Merges rows into the record, saves it, and tells the other nodes. */
+/** Merges rows into the record, saves it, and announces the change to the other nodes. */
 export function writeRows(engine: Engine, rows: readonly OrderRow[]): readonly OrderChange[] {
   const {standing} = engine;
   const {mark} = standing.record;
@@ -79,7 +85,10 @@ function save(engine: Engine): void {
   remember(engine, {orders: rowsSince(engine.standing.record, 0)});
 }
 
-/** False if no further order may be given. Orders about removed services make room first. */
+/**
+ * Returns true if the record has room for another order. If it is full, the orders about services
+ * that no longer exist are lifted first.
+ */
 export function makeRoom(engine: Engine): boolean {
   const {record} = engine.standing;
   if (record.rows.size < standingOrdersMax) return true;

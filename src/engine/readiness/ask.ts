@@ -1,6 +1,9 @@
 /**
- * Asks the resources of a service that does not run here whether they could start, and keeps their
- * answers. No answer starts or stops anything.
+ * Runs the readiness checks on a passive node: it asks the drivers of a service's resources whether
+ * they could start here, and stores their answers. An answer never starts or stops anything.
+ *
+ * This file also maintains the failure mark (`retry.mark`), which records that the service has
+ * failed on this node.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -20,24 +23,32 @@ import {markDirty, type Engine} from '../../state/state.ts';
 import {isVacant} from '../../base/common/roles.ts';
 import {setMark} from '../service/failed-start.ts';
 
-/** Without the key `ready_interval`, a check is as frequent as the probe of a stopped service. */
+/**
+ * Unless `ready_interval` is set, checks run at this multiple of the monitor interval, which is as
+ * often as a stopped service is probed.
+ */
 const monitorFactor = 6;
 const unmonitoredMs = 60_000;
-/** The pause between checks during a planned move, and the first one after a fault was found. */
+/** The pause between checks during a planned move, and the first pause after a failed check. */
 const soonMs = 2_000;
 
 function intervalMs({config}: ServiceRuntime): number {
   return config.readyMs ?? (monitorFactor * config.monitorMs || unmonitoredMs);
 }
 
-/** False while something happens to the service here. A service with one node has no takeover. */
+/**
+ * Returns true if a check may begin now. It may not while the service is active or busy on this
+ * node. A service with only one node needs no check, because it has no takeover.
+ */
 function mayAsk({state, plan, side, probes, config, retry, ready}: ServiceRuntime): boolean {
   if (!isDown(state) || plan !== null || side !== null || config.removed === true) return false;
-  // A promotion waits for the answer, and a probe may hang on the primary that is gone.
+  // Do not wait for a running probe during an election. The promotion needs the answer, and the
+  // probe may hang on the failed primary.
   if (ready.election !== undefined && isVacant(ready.election.roles)) return true;
   return retry.obstacle?.isAsked === true || (!probes.isRunning && config.nodes.length > 1);
 }
 
+/** Starts a readiness check of the service if one is due. */
 export function askResources(engine: Engine, service: ServiceRuntime): void {
   const {ready, retry, config, planCount} = service;
   followEvents(engine, service);
@@ -46,7 +57,7 @@ export function askResources(engine: Engine, service: ServiceRuntime): void {
   if (only === null && engine.nowMs < ready.dueMs) return;
   const sent = ready.election && {roles: ready.election.roles};
   ready.asked = {sinceMs: engine.nowMs, planCount, only, ...sent};
-  // An event during the check makes another one due.
+  // An event that occurs during the check lowers `dueMs` again, and so causes another check.
   if (only === null) ready.dueMs = Infinity;
   const peers = [...engine.peers.values()];
   engine.out.push({
@@ -59,7 +70,10 @@ export function askResources(engine: Engine, service: ServiceRuntime): void {
   });
 }
 
-/** A check is due after an action here, a start elsewhere, a reload, and when another node asks. */
+/**
+ * Makes a check due after a local start or stop, after a start on another node, after a reload, and
+ * when another node requests one.
+ */
 function followEvents(engine: Engine, service: ServiceRuntime): void {
   const {ready, planCount, config} = service;
   const {about} = ready;
@@ -72,7 +86,8 @@ function followEvents(engine: Engine, service: ServiceRuntime): void {
     ready.about = {planCount, runner, config};
     ready.dueMs = ready.faultCount = 0;
   }
-  // The node may have been worked on during a freeze or a drain. A running check began before.
+  // Check again after a freeze or drain ends, because the node may have been changed during it. A
+  // check that is already running began too early to count.
   if (ready.lifts !== service.reprobe.request.lifts && ready.asked === null) {
     ready.lifts = service.reprobe.request.lifts;
     ready.dueMs = 0;
@@ -82,12 +97,14 @@ function followEvents(engine: Engine, service: ServiceRuntime): void {
   );
   if (isWanted && ready.wantedMs === null) {
     ready.dueMs = 0;
-    // The check follows the probe, which tells whether the standby resources still run.
+    // Probe first, to find out whether the standby resources still run. The check follows the
+    // probe.
     if (standbyOf(service).length > 0 && mayAsk(service)) requestProbe(engine, service);
   }
   ready.wantedMs = isWanted ? (ready.wantedMs ?? engine.nowMs) : null;
 }
 
+/** Stores the answers of a finished check, and schedules the next one. */
 export function onReadyResult(
   engine: Engine,
   input: {readonly service: ServiceName; readonly checks: readonly Check[]},
@@ -98,7 +115,7 @@ export function onReadyResult(
   const {ready} = service;
   ready.asked = null;
   markDirty(engine, service);
-  // An action has begun since, so the answers are about the past.
+  // A start or stop has begun since the check was requested, so its answers are out of date.
   if (asked.planCount !== service.planCount) return;
   if (asked.only !== null) return onObstacle(service, input.checks);
   for (const {rid, disabled} of service.config.resources) {
@@ -113,7 +130,10 @@ export function onReadyResult(
   ready.dueMs = Math.min(ready.dueMs, engine.nowMs + pauseMs(service, asked));
 }
 
-/** A check that passes says nothing about a failure, unless it has seen a fault since. */
+/**
+ * Clears the failure mark when the checks pass again after having failed. A check that has always
+ * passed cannot show that the cause of the failure is gone.
+ */
 function followMark(engine: Engine, service: ServiceRuntime, checks: readonly Check[]): void {
   const {retry} = service;
   if (retry.mark === null || checks.length === 0) return;
@@ -123,7 +143,10 @@ function followMark(engine: Engine, service: ServiceRuntime, checks: readonly Ch
   persistChanged(engine, service);
 }
 
-/** Only a start could show more, and none may ever come. So a mark ends after this time, ms. */
+/**
+ * How long a failure mark lasts, in ms. Only a start could show that the cause is gone, and none
+ * may ever come, so the mark must expire.
+ */
 export const markMs = 300_000;
 
 function markEndsMs({retry: {mark}, config}: ServiceRuntime): number {
@@ -132,13 +155,16 @@ function markEndsMs({retry: {mark}, config}: ServiceRuntime): number {
 }
 
 export function expireMark(engine: Engine, service: ServiceRuntime): void {
-  if (engine.nowMs < markEndsMs(service) && !isMendedElsewhere(engine, service)) return;
+  if (engine.nowMs < markEndsMs(service) && !hasRecoveredElsewhere(engine, service)) return;
   setMark(service, null);
   persistChanged(engine, service);
 }
 
-/** A check that has failed here, then on the active node, and passes there now, had one cause. */
-function isMendedElsewhere(engine: Engine, service: ServiceRuntime): boolean {
+/**
+ * Returns true if a health check that failed here has also failed on the new owner, and now passes
+ * there. Both failures then had a common cause, which is gone.
+ */
+function hasRecoveredElsewhere(engine: Engine, service: ServiceRuntime): boolean {
   const {mark} = service.retry;
   if (mark === null || mark.hasEnded === true) return false;
   const runner = runnerOf(engine, service, ['STARTED', 'FROZEN_START']);
@@ -152,7 +178,10 @@ function unanswered(about: string): Check {
   return {about, word: 'unknown', detail: 'the check gave no answer'};
 }
 
-/** After a fault the pauses begin short and double, unless the configuration names the interval. */
+/**
+ * Returns the pause before the next check. After a failed check the pauses start short and double,
+ * unless `ready_interval` is set.
+ */
 function pauseMs(service: ServiceRuntime, {sinceMs}: Question): number {
   const {wantedMs, faultCount} = service.ready;
   if (wantedMs !== null) return sinceMs < wantedMs ? 0 : soonMs;
@@ -164,16 +193,19 @@ function pauseMs(service: ServiceRuntime, {sinceMs}: Question): number {
   return backoff(soonMs, Math.min(faultCount - 1, 20), intervalMs(service));
 }
 
-/** A check waits for a free place. If it takes this much longer than it may, no answer counts. */
+/**
+ * How long a check may wait in the daemon's queue. Once it exceeds its own timeout by this much,
+ * the earlier answers no longer count.
+ */
 const queuedMsMax = 30_000;
 
-/** When the running check is overdue. Infinity if none runs. */
+/** Returns the time at which the running check becomes overdue, or Infinity if none is running. */
 export function overdueMs({ready: {asked}, config}: ServiceRuntime): number {
   if (asked === null) return Infinity;
   return asked.sinceMs + queuedMsMax + Math.max(0, ...config.resources.map(({probeMs}) => probeMs));
 }
 
-/** When the readiness of the service must be checked again, even without an event. */
+/** Returns when the service's readiness must be evaluated again, even without an event. */
 export function readyDueMs(service: ServiceRuntime): number {
   return Math.min(checkDueMs(service), markEndsMs(service));
 }

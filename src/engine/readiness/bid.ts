@@ -1,6 +1,8 @@
 /**
- * For a service with a promotable resource: has the instances probed as soon as the roles
- * change, and makes this node's bid of their answers.
+ * Computes this node's bid in the election of a primary, for a service with a promotable resource
+ * such as a database. The bid says whether the local instance may be promoted, and its score ranks
+ * it against the other nodes. Whenever the roles (primary and standbys) change, the local instance
+ * is checked again, and the bid is built from the results.
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
@@ -19,7 +21,10 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {tendStandby} from './standby-health.ts';
 
-/** Call it BEFORE a start is proposed: a bid from other roles must not count. */
+/**
+ * Updates this node's bid, and announces it if it has changed. Call this BEFORE a start is
+ * proposed, because a bid that was made under earlier roles must not count.
+ */
 export function tendBid(engine: Engine, service: ServiceRuntime): void {
   if (!hasRoles(service.config)) {
     if (service.ready.election !== undefined) delete service.ready.election;
@@ -27,7 +32,7 @@ export function tendBid(engine: Engine, service: ServiceRuntime): void {
   }
   const election = electionOf(engine, service);
   followRoles(engine, service, election);
-  // The start of a service also starts what an operator has stopped.
+  // An operator's start of the service also starts the instances that an operator had stopped.
   if (service.ordered.kind !== null) {
     for (const {rid} of probesOfPart(service, 'instance')) service.held.delete(rid);
   }
@@ -41,7 +46,11 @@ export function tendBid(engine: Engine, service: ServiceRuntime): void {
   announceService(engine, service);
 }
 
-/** An agent follows the writer if it is ready beside it. Its node then gets into the record. */
+/**
+ * Records whether the local instance of an OCF agent is replicating from the current primary (the
+ * writer). It is assumed to do so if its check passes while that primary runs. The replication
+ * record then lists this node as up to date.
+ */
 function noteFollowing(engine: Engine, service: ServiceRuntime, {roles, measured}: Election): void {
   const {replica, copies, ready, config} = service;
   const isBeside = (one?: Roles): boolean =>
@@ -59,14 +68,17 @@ function noteFollowing(engine: Engine, service: ServiceRuntime, {roles, measured
   markDirty(engine, service);
 }
 
-/** The record says what an instance had. This notes whether it can have lost that since. */
+/**
+ * Records whether the local instance may have lost data since the replication record listed it as
+ * up to date, for example because an in-memory database has crashed.
+ */
 function noteContinuity(engine: Engine, service: ServiceRuntime, {primary}: Roles): void {
   const {replica, copies, config, freeze} = service;
   const hasEnded = probesOfPart(service, 'instance').some(isDead);
   if (hasEnded || (primary === null && freeze !== null)) copies.isWatched = false;
   else copies.isWatched ||= primary === replica.record?.writer;
   const isPrimary = primary === engine.node;
-  // The instance of the last writer saves its data when it is stopped.
+  // The last primary's instance saves its data when it is stopped, so that stop loses nothing.
   const isLost = hasEnded && (isPrimary || replica.record?.writer !== engine.node);
   const isWhole = copies.follows || isPrimary;
   const isReloaded =
@@ -81,7 +93,7 @@ export function hearBid(engine: Engine, service: ServiceRuntime, node: NodeName,
   if (hasRoles(service.config) && noteBid(engine, service, node, bid)) markDirty(engine, service);
 }
 
-/** Returns true if it is news. */
+/** Stores a node's bid. Returns true if it differs from the previous one. */
 function noteBid(engine: Engine, service: ServiceRuntime, node: NodeName, bid: Bid): boolean {
   const {bids} = electionOf(engine, service);
   const known = bids.get(node);
@@ -107,14 +119,16 @@ function followRoles(engine: Engine, service: ServiceRuntime, election: Election
   if (JSON.stringify(roles) === JSON.stringify(election.roles)) return;
   election.roles = roles;
   const {ready, plan, side} = service;
-  // Answers that change with the roles do not flap.
+  // An answer that changes together with the roles does not count as flapping.
   for (const [rid, known] of ready.answers) ready.answers.set(rid, {...known, faults: []});
-  // A check during a promotion or a demotion would only hold up the one after it.
+  // Skip the check during a promotion or demotion, because it would only delay the one that
+  // follows.
   if (roles.primary === null && !isVacant(roles)) return;
   ready.dueMs = ready.faultCount = 0;
   if (plan === null && side === null) probeAgain(engine, service);
 }
 
+/** Returns this node's bid, and in `bar` the reason if its instance must not be promoted. */
 function ownBid(
   engine: Engine,
   service: ServiceRuntime,
@@ -131,9 +145,11 @@ function ownBid(
     (stray && `${stray.rid} was not demoted`) ??
     (barring && `${barring.about}: ${barring.detail}`) ??
     null;
-  // A dry run asks nobody, and goes by the last answers.
+  // A dry run performs no checks, and uses the last answers instead.
   const isDry = engine.preparing === null;
-  // Nobody starts an instance of a service that an operator has stopped.
+  // The bid is final once it reflects the current roles, or once a dead instance will not be
+  // restarted. A stopped service (FROZEN_STOP) restarts no instance, so there only the check
+  // counts.
   const isMeasured =
     dead === undefined || service.state === 'FROZEN_STOP'
       ? isDry || (measured?.roles === roles && measured.planCount === planCount)

@@ -1,4 +1,8 @@
-/** Lists everything that decides whether this node could start a service that it does not run. */
+/**
+ * Collects the readiness checks of a passive node, that is, everything that determines whether this
+ * node could start a service that it does not run. The result of each check is a `word`, such as
+ * `ready`, `not-ready` or `unknown`.
+ */
 
 import {notChecked, type AgedCheck, type Check} from '../../base/common/readiness.ts';
 import {isPlain, parentOf} from '../../config/options/placement.ts';
@@ -12,7 +16,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {overdueMs} from './ask.ts';
 
-/** A check flaps if it has changed its mind so often among its remembered answers. */
+/** A check is flapping if its result has changed this often among its remembered answers. */
 const flapsMin = 4;
 
 export function startChecks(engine: Engine, service: ServiceRuntime): readonly AgedCheck[] {
@@ -39,7 +43,9 @@ function stateChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly A
   ];
 }
 
-/** A standby resource must run before the service can start. */
+/**
+ * Reports the standby resources that are down, because they must run before the service can start.
+ */
 function standbyChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly AgedCheck[] {
   const standby = standbyOf(service);
   const {probe, probeAtMs, restarts, held, side, config} = service;
@@ -54,7 +60,7 @@ function standbyChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly
       if (!held.has(rid) && tries === 1 && side !== null) {
         return {...found, word: 'unknown', detail: 'its standby is being started'};
       }
-      // It is restarted by itself, so another start would show nothing new.
+      // The daemon restarts this resource by itself, so do not suggest a manual start.
       if (ailing === true && !held.has(rid)) {
         return {...found, word: 'not-ready', detail: `its standby fails its check: ${detail}`};
       }
@@ -64,7 +70,10 @@ function standbyChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly
     });
 }
 
-/** The service does not start where a `[track#N]` with `required = yes` fails. */
+/**
+ * Reports the `[track#N]` checks with `required = yes` that do not pass, because they prevent a
+ * start.
+ */
 function requiredChecks({nowMs}: Engine, {config, tracking}: ServiceRuntime): readonly AgedCheck[] {
   return (config.trackChecks ?? []).flatMap(({id: about, required}): readonly AgedCheck[] => {
     const {fault, sinceMs = nowMs} = tracking.checks.get(about) ?? {};
@@ -88,6 +97,7 @@ function resourceChecks({nowMs}: Engine, service: ServiceRuntime): readonly Aged
     });
 }
 
+/** Returns a check's last result, downgraded to `unknown` if it is flapping or overdue. */
 export function believed({check, faults}: Answered, isOverdue: boolean): Check {
   const {about, word, detail} = check;
   const flaps = faults.filter((one, index) => index > 0 && one !== faults[index - 1]).length;
@@ -99,18 +109,24 @@ export function believed({check, faults}: Answered, isOverdue: boolean): Check {
   return {about, word: 'unknown', detail: 'its check is overdue, because other checks hang'};
 }
 
-/** The active node knows best whether its writes arrive here. */
+/**
+ * Reports a local replica that lacks the owner's last writes. The owner's report decides, because
+ * it knows best whether its writes arrive here.
+ */
 function copyChecks({node}: Engine, service: ServiceRuntime): readonly AgedCheck[] {
   if (isUnawaited(service, node)) return [];
   const {replica, config} = service;
   const {ahead} = replica;
-  // A planned move brings a scheduled copy up to date.
+  // Scheduled replication is always behind, and a planned move brings it up to date.
   if (ahead === null || (replica.copyingOf(config)?.kind ?? 'scheduled') === 'scheduled') return [];
   const detail = `its copy lacks the last writes of ${ahead}`;
   return [{about: 'copy', word: 'behind', detail, ageMs: 0}];
 }
 
-/** Only a start can show that the cause is gone, so this holds back no planned move. */
+/**
+ * Reports an earlier failure of the service on this node. It does not block a planned move, because
+ * only a start can show that the cause is gone.
+ */
 function failureChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly AgedCheck[] {
   const {mark} = service.retry;
   if (mark === null || service.state === 'START_FAILED') return [];
@@ -130,8 +146,8 @@ function placementChecks(engine: Engine, {config}: ServiceRuntime): readonly Age
   const {placement} = config;
   if (isPlain(placement)) return [];
   const found = {about: 'placement', word: 'not-ready', ageMs: 0} as const;
-  // What `hard_affinity` asks for is taken over too, so it need not be up here yet.
-  // That the node of the primary has no standby is no fault, and a standby reports its own.
+  // Services named in `hard_affinity` are taken over too, so they need not run here yet. Likewise,
+  // it is no fault that the primary's node has no standby, and a standby reports its own faults.
   const awaited = [...placement.hardAffinity, ...(placement.hardStandby ?? [])];
   const barred = unfitFor(engine, config, engine.node, awaited);
   if (barred !== null) return [{...found, detail: barred}];
@@ -139,7 +155,10 @@ function placementChecks(engine: Engine, {config}: ServiceRuntime): readonly Age
   return lost === null ? [] : [{...found, detail: lost, isMendedByMove: true}];
 }
 
-/** Names a service that this one needs, and that would be lost with the active node. */
+/**
+ * Describes a service that this one depends on and that would not survive the loss of the owner.
+ * Returns null if there is none.
+ */
 function lostRelative(engine: Engine, {name, placement}: ServiceConfig): string | null {
   const active = upNode(engine, name);
   for (const other of placement.hardAffinity) {

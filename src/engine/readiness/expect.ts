@@ -1,6 +1,8 @@
 /**
- * Tells the addresses of a service that a start here is likely, so that their search for other
- * hosts runs during a wait that is due anyway. This permits nothing and delays nothing.
+ * Tells the address drivers that a service is likely to start on this node soon. Before a driver
+ * adds an IP address, it probes the network for another host that uses it (the "search"). The early
+ * notice lets that search overlap with the dead time, which must pass anyway. It neither permits
+ * nor delays a start.
  */
 
 import {hasAddress, probeCount, searchTimes} from '../../config/times/address-search.ts';
@@ -13,17 +15,23 @@ import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 
-/** A start that has not come so long after the dead time or the daemon's start is not expected. */
+/**
+ * A start is no longer expected this long after the owner's heartbeats stopped or this daemon
+ * started.
+ */
 const patienceMs = 60_000;
 
-/** An expectation is repeated at each beat, and outlasts one that is late. */
+/**
+ * Returns for how long a notice is valid. Notices are repeated at each beat, and this time covers
+ * one late repetition.
+ */
 export function expectedMs(config: ClusterConfig): number {
   return 2 * config.timing.beatMs + leadMs(config);
 }
 
 const leads = new WeakMap<ClusterConfig, number>();
 
-/** The search begins so long before the dead time ends. */
+/** Returns how long before the end of the dead time the search begins. */
 function leadMs(config: ClusterConfig): number {
   if (!leads.has(config))
     leads.set(config, Math.ceil((probeCount + 0.5) * searchTimes(config).gapMs));
@@ -42,7 +50,9 @@ export function tendExpectation(engine: Engine, service: ServiceRuntime): void {
   engine.out.push({type: 'expect-start', service: config.name, forMs, ...found});
 }
 
-/** When the heartbeat of a node will next be overdue. Infinity if no service cares. */
+/**
+ * Returns when a peer's heartbeat will next be overdue, or Infinity if no service has an address.
+ */
 export function expectDueMs(engine: Engine): number {
   if (!hasAddresses(engine.config)) return Infinity;
   let dueMs = Infinity;
@@ -56,7 +66,7 @@ export function expectDueMs(engine: Engine): number {
 function expectationOf(engine: Engine, service: ServiceRuntime): Omit<Expectation, 'forMs'> | null {
   const {state, ready, config} = service;
   const {nowMs, startedMs} = engine;
-  // Other resources may start before the address.
+  // Keep the expectation during the start, because other resources may start before the address.
   if (state === 'STARTING') return ready.expected === null ? null : {};
   if (state !== 'UNKNOWN' && state !== 'STOPPED' && state !== 'START_READY') return null;
   const runner = [...engine.peers.values()].find((peer) => claimsToRun(service, peer));
@@ -69,13 +79,15 @@ function expectationOf(engine: Engine, service: ServiceRuntime): Omit<Expectatio
 }
 
 /**
- * The search only begins when a heartbeat is missing. A fence device may end the dead time then.
+ * Returns when the search should begin if the peer sends no further heartbeat. That is shortly
+ * before the dead time ends, or at the first missed heartbeat if a fence device could end the dead
+ * time early.
  */
 function overdueMs({peerView, config}: Engine, {name, fence, lease}: PeerRuntime): number {
   const mayEndEarly = fence.power.known !== null && config.links.length > 0;
   let atMs = -Infinity;
   for (const track of peerView.tracksOf(name)) {
-    // The short lease ends the dead time of the disks.
+    // With the short lease, a takeover does not wait for the disks' dead time.
     if (lease === 'short' && track.medium.kind === 'disk') continue;
     if (!mayEndEarly) atMs = Math.max(atMs, track.lastMs + track.medium.deadMs - leadMs(config));
     atMs = Math.max(atMs, track.freshUntilMs(lateBeats));

@@ -1,6 +1,8 @@
 /**
- * Works out whether this node could prove another one out, with the proofs that pass their tests
- * now. Readiness and "takeover possible" both come from here. No verdict does.
+ * Predicts whether this node could take over if a peer failed now, given which of its means of
+ * proof (fence devices, heartbeat disks, the witness and ping targets) currently pass their tests.
+ * The readiness report and the status's "takeover possible" come from here. Real takeover decisions
+ * never do.
  */
 
 import {hasAddress} from '../../config/times/address-search.ts';
@@ -33,6 +35,7 @@ import {believed} from './checks.ts';
 
 const passes = ({word}: AgedCheck): boolean => word === 'ready' || word === 'n/a';
 
+/** Returns which means of proof this node could currently use against the peer. */
 export function meansAgainst(engine: Engine, peer: PeerRuntime): Means {
   if (isOff(peer)) return allMeans;
   return {
@@ -46,21 +49,24 @@ export function meansAgainst(engine: Engine, peer: PeerRuntime): Means {
 
 const keyOf = (means: Means): string => Object.values(means).join();
 
-/** Services with the same class and the same nodes share one forecast. */
+/** Caches the forecasts, which are equal for services with the same class and the same nodes. */
 const forecasts = new WeakMap<ClusterConfig, Map<string, Takeover>>();
 
 interface Circumstances {
   readonly fencing?: FenceTimes;
-  /** True if the active node has the short lease. */
+  /** True if the owner currently has the short lease. */
   readonly isShort?: boolean;
   readonly means: Means;
-  /** True if the service may outlive its lease on the active node. */
+  /** True if the service may keep running on the owner after its lease expires. */
   readonly unguarded: boolean;
-  /** True if the active node vouches for no watchdog, whatever its configuration says. */
+  /** True if the owner reports no armed watchdog, whatever its configuration says. */
   readonly unwatched?: boolean;
 }
 
-/** The takeover of a service with these means. Null if there is none. */
+/**
+ * Returns the forecast for a takeover of the service under these circumstances, or null if none
+ * would be possible.
+ */
 export function takeoverWith(
   {config}: Engine,
   service: ServiceConfig,
@@ -68,7 +74,7 @@ export function takeoverWith(
 ): Takeover | null {
   const {serviceClass, nodes} = service;
   const searches = hasAddress(service);
-  // A lease might be a proof for an address too, but this node could not serve it.
+  // A lease could justify taking over an address too, but a disconnected node could not serve it.
   if (proofNeeded[serviceClass] === 'P1' && !means.isConnected) return null;
   const known = forecasts.get(config) ?? new Map<string, Takeover>();
   const key = [
@@ -93,7 +99,10 @@ export function takeoverWith(
   return takeover.possible ? takeover : null;
 }
 
-/** The peer that runs the service, if the configuration promises that this node takes it over. */
+/**
+ * Returns the peer that runs the service, if the configuration provides for an automatic takeover
+ * by this node. Otherwise returns null.
+ */
 function promisedFrom(engine: Engine, service: ServiceRuntime): PeerRuntime | null {
   const {config} = service;
   if (config.orchestrate !== 'ha' || proofNeeded[config.serviceClass] === 'P0') return null;
@@ -108,8 +117,9 @@ export function isUnguarded(peer: PeerRuntime, {config}: ServiceRuntime): boolea
 }
 
 /**
- * True if the configuration promises a takeover by this node, but the proof would fail now. The
- * heartbeats use the means of the last beat, and the status those of this moment.
+ * Returns true if the configuration provides for a takeover by this node, but the proof could not
+ * be obtained now. Heartbeats use the means as of the last beat, while the status passes in the
+ * current ones.
  */
 export function lacksProof(
   engine: Engine,
@@ -126,7 +136,9 @@ export function lacksProof(
   return takeoverWith(engine, service.config, now) === null;
 }
 
-/** The tests of the proofs that could serve a takeover of the service by this node. */
+/**
+ * Returns the test results of all means of proof that this node could use to take over the service.
+ */
 export function proofChecks(engine: Engine, service: ServiceRuntime): readonly AgedCheck[] {
   const peer = promisedFrom(engine, service);
   if (peer === null) return [];
@@ -146,7 +158,10 @@ function strongChecks(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
   ];
 }
 
-/** Each daemon watches its own guard, and reports in its heartbeats what that can end. */
+/**
+ * Reports whether the owner's guard can stop the service. Each daemon watches its own guard, and
+ * reports that in its heartbeats.
+ */
 function guardChecks(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): AgedCheck[] {
   const byLease = {means: {...allMeans, hasFence: false}, unguarded: false};
   if (peer.guard === null || takeoverWith(engine, service.config, byLease) === null) return [];
@@ -157,7 +172,10 @@ function guardChecks(engine: Engine, service: ServiceRuntime, peer: PeerRuntime)
     : [{...found, word: 'ready', detail: `the guard of ${peer.name} holds ${name}`}];
 }
 
-/** Only listed if the lease would be a proof for this service with a watchdog, and none without. */
+/**
+ * Reports the owner's watchdog, but only if an expired lease would be a sufficient proof with the
+ * watchdog and not without it.
+ */
 function watchdogChecks(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): AgedCheck[] {
   const byLease = {means: {...allMeans, hasFence: false}, unguarded: isUnguarded(peer, service)};
   const isProof = (unwatched: boolean): boolean =>
@@ -170,7 +188,10 @@ function watchdogChecks(engine: Engine, service: ServiceRuntime, peer: PeerRunti
   return [{...found, word: 'not-ready', detail, remedy: `ha status --node ${peer.name}`}];
 }
 
-/** Called at each beat. If a proof has come or gone, the services that it concerns report it. */
+/**
+ * Re-evaluates the readiness of the affected services when a means of proof has become available or
+ * unavailable. Called at each beat.
+ */
 export function tendProofs(engine: Engine): void {
   let isChanged = false;
   for (const peer of engine.peers.values()) {
@@ -185,9 +206,12 @@ export function tendProofs(engine: Engine): void {
   }
 }
 
-// What each means of proof was last seen to do: fence devices, etcd, disks, ping and the guard.
+// The following functions report the last test result of each means of proof.
 
-/** One check for each level. A device without `status` can not be tested: it is `n/a`. */
+/**
+ * Returns one check for each fencing level. A device without a `status` action cannot be tested,
+ * and is reported as `n/a`.
+ */
 function fenceChecks(engine: Engine, peer: PeerRuntime): readonly AgedCheck[] {
   return fencesOf(engine, peer.name).map((device) => fenceCheck(engine, peer, device));
 }
@@ -205,7 +229,10 @@ function fenceCheck({nowMs}: Engine, {name, fence}: PeerRuntime, device: FenceCo
   return {...believed(last, false), ageMs: nowMs - last.atMs};
 }
 
-/** A single lost answer does not count while the lease holds. */
+/**
+ * Reports whether this node can use the witness (`arbiter`). A single lost response is ignored
+ * while the lease is still valid.
+ */
 export function arbiterChecks(engine: Engine): readonly AgedCheck[] {
   const {arbiter, config, nowMs} = engine;
   if (config.arbiter === null) return [];
@@ -224,7 +251,10 @@ export function arbiterChecks(engine: Engine): readonly AgedCheck[] {
   return [{...found, word, detail: `the witness takes no writes: ${write.fault.detail}`, ageMs}];
 }
 
-/** Empty if the witness can prove that the peer is out. A lease that it never had cannot expire. */
+/**
+ * Reports why the witness could not prove that the peer has stopped, or nothing if it could. For
+ * example, a lease that the peer never had cannot expire.
+ */
 function memberChecks(engine: Engine, peer: PeerRuntime): readonly AgedCheck[] {
   const {arbiter, config, nowMs} = engine;
   if (config.arbiter === null) return [];
@@ -270,7 +300,10 @@ function diskCheck(engine: Engine, peer: PeerRuntime, disk: DiskConfig): AgedChe
   return {...found, word: 'ready', detail: `${it} carries the heartbeats`};
 }
 
-/** Empty while the ping targets answer. Otherwise this node may be the one that is cut off. */
+/**
+ * Reports unanswered ping targets, which suggest that this node is the one that is cut off. Returns
+ * nothing while they answer.
+ */
 function pingChecks(engine: Engine): readonly AgedCheck[] {
   const targets = engine.config.pings.get(engine.node);
   if (targets === undefined || pingReachable(engine) !== false) return [];

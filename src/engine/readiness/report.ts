@@ -1,4 +1,8 @@
-/** Makes one word of the checks of a service, sends it to the other nodes, and hears theirs. */
+/**
+ * Exchanges readiness between the nodes. It reduces this node's checks of a service to one result
+ * (the `word`, such as `ready` or `not-ready`), announces that in the heartbeats, and stores the
+ * results that the other nodes announce.
+ */
 
 import {isPlain} from '../../config/options/placement.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
@@ -21,7 +25,10 @@ export function isActiveHere({state}: Pick<ServiceRuntime, 'state'>): boolean {
   return ['STARTING', 'STARTED', 'FROZEN_START', 'STOPPING'].includes(state);
 }
 
-/** True if a takeover is hindered, but a planned move is not: by a late copy, for example. */
+/**
+ * Returns true if something hinders a takeover but not a planned move, such as a replica that is
+ * behind.
+ */
 export function needsMove(engine: Engine, service: ServiceRuntime): boolean {
   const isMended = ({isMendedByMove}: Check): boolean => isMendedByMove === true;
   const {retry, ready, config} = service;
@@ -32,6 +39,7 @@ export function needsMove(engine: Engine, service: ServiceRuntime): boolean {
   return mayBe && startChecks(engine, service).some(isMended);
 }
 
+/** Runs the due checks, and announces this node's readiness for the service if it has changed. */
 export function tendReadiness(engine: Engine, service: ServiceRuntime): void {
   const {ready, config} = service;
   expireMark(engine, service);
@@ -50,12 +58,14 @@ export function tendReadiness(engine: Engine, service: ServiceRuntime): void {
   const claim = {word, isUnproved, asks, isFresh, hasFailed, loses, hasEnded};
   const sent = readyClaimOf(readyBitsOf({...claim, isUnwell: isUnwell(service)}));
   if (sent === ready.sent) return;
-  // The word counts for placement, which this turn has already decided.
+  // The result affects placement, which was already decided in this turn, so evaluate the service
+  // again.
   if (sent.word !== ready.sent.word && service.state === 'STOPPED') markDirty(engine, service);
   ready.sent = sent;
   announceService(engine, service);
 }
 
+/** Stores the readiness that a peer reports in its heartbeat. */
 export function hearReady(
   engine: Engine,
   service: ServiceRuntime,
@@ -72,6 +82,7 @@ export function hearReady(
   markDirty(engine, service);
 }
 
+/** Stores the detailed check results that a peer has sent over TCP. */
 export function onPeerChecks(
   engine: Engine,
   report: {

@@ -1,4 +1,7 @@
-/** Finds out whether the instances on this node can serve readers: see placement/standbys.ts. */
+/**
+ * Decides whether the database standby on this node is healthy enough to serve read-only clients.
+ * placement/standbys.ts uses the result to place the services that follow a standby.
+ */
 
 import {standbysOf} from '../../config/options/placement.ts';
 import {weakestOf} from '../../base/common/readiness.ts';
@@ -13,10 +16,16 @@ import type {Election} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 
-/** A standby misses its primary before the heartbeats do. So a fault counts after so many. */
+/**
+ * A standby's fault counts only after this many dead times, because a standby notices the loss of
+ * its primary before the heartbeats do.
+ */
 const deadTimes = 2;
 
-/** Returns true if readers may come here. Only a service that another one names is checked. */
+/**
+ * Updates the standby's health, and returns true if read-only clients may be directed to it. Only a
+ * service whose standbys another service depends on is checked.
+ */
 export function tendStandby(engine: Engine, service: ServiceRuntime, election: Election): boolean {
   const {config, ready, state} = service;
   const isNamed = engine.services.some((one) =>
@@ -26,7 +35,7 @@ export function tendStandby(engine: Engine, service: ServiceRuntime, election: E
   const probesOf = (part: Part) => probesOfPart(service, part).filter(countsAtAll);
   const instances = probesOf('instance');
   const checks = instances.flatMap(({rid}) => ready.answers.get(rid)?.check ?? []);
-  // Without a primary there is nothing to keep up with.
+  // Without a primary, the standby cannot replicate, so its checks are ignored.
   const forReaders = checks.filter(({isMendedByMove}) => isMendedByMove !== true);
   const weakest = election.roles.primary === null ? null : weakestOf(forReaders);
   const fault = weakest?.word === 'behind' ? null : weakest;
