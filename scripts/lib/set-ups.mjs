@@ -55,7 +55,7 @@ export const setUps = [
   {
     name: 'zfs',
     title: 'ZFS replica served over iSCSI',
-    page: 'docs/disaster-recovery.md#copy-the-datasets',
+    page: 'docs/disaster-recovery.md#replicate-zfs-datasets',
     real: 'zfs-fuse, ssh, tgt, libiscsi',
     emulated: 'systemctl, zfs allow',
     files: ['test/cluster/zfs-iscsi.test.ts'],

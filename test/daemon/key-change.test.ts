@@ -1,4 +1,4 @@
-/** The three steps of docs/operations.md, "Change the key", on two daemons that run. */
+/** The three steps of docs/operations.md, "Change the cluster key", on two daemons that run. */
 
 import {afterAll, beforeAll, expect, test} from 'vitest';
 import {nodeName} from '../../src/base/common/ids.ts';

@@ -93,7 +93,7 @@ function stationsBelow(heading: string): readonly Station[] {
   return rows.map(([, module = '', name = '', does = '']) => ({module, name, does}));
 }
 
-const walks = ['A packet, and then silence', 'A command'];
+const walks = ['A takeover', 'A command'];
 
 /** Names of the functions that were called. */
 async function calledDuring(play: () => void): Promise<ReadonlySet<string>> {
@@ -117,9 +117,9 @@ describe('docs/internals/architecture.md', () => {
   });
 
   test('shows the folders of the engine', () => {
-    const [, engine = ''] = text.split('\n### Folders\n');
+    const [, engine = ''] = text.split('\n### Directories\n');
     const begin = '```mermaid\n';
-    const after = `\n### Folders\n${engine.slice(0, engine.indexOf(begin))}${begin}`;
+    const after = `\n### Directories\n${engine.slice(0, engine.indexOf(begin))}${begin}`;
     expectPart({page: path, after, before: '```'}, pictureOf(engineFolders()));
   });
 
@@ -128,7 +128,7 @@ describe('docs/internals/architecture.md', () => {
       .map((file) => file.path.split('/'))
       .filter((parts) => parts[1] === module && parts.length > 3)
       .map((parts) => parts[2]!);
-    const [, table = ''] = text.split('\n### Folders\n');
+    const [, table = ''] = text.split('\n### Directories\n');
     const [, row = ''] = table.split(`\n| \`${module}\` | \``);
     const named = [...`\`${row.split('\n')[0]!}`.matchAll(/`([\w-]+)`/g)].map((match) => match[1]!);
     expect(named.toSorted()).toEqual([...new Set(folders)].toSorted());

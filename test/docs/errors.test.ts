@@ -62,7 +62,7 @@ const errorsPage = 'docs/reference/errors.md';
 const head = '| code | meaning | what to do |';
 
 test.each([
-  ['Start of the daemon', startErrors],
+  ['Daemon startup', startErrors],
   ['State directory and journal', storageErrors],
   ['Requests to the daemon', requestErrors],
   ['Plans', planErrors],
@@ -103,7 +103,7 @@ test('each declared code is given somewhere, and the texts are loaded nowhere', 
 
 test('each message of an upgrade that the page quotes is one of the package', () => {
   const script = readFileSync(join(projectRoot, 'conf/packages/upgrade.sh'), 'utf8');
-  const rows = [...sectionOf(errorsPage, 'Upgrade of the package').matchAll(/^\| `(.+?)` \|/gm)];
+  const rows = [...sectionOf(errorsPage, 'Package upgrade').matchAll(/^\| `(.+?)` \|/gm)];
   expect(rows).not.toEqual([]);
   expect(rows.map(([, words]) => words!).filter((words) => !script.includes(words))).toEqual([]);
 });

@@ -20,7 +20,7 @@ import {expect, onTestFinished, test} from 'vitest';
 import {projectRoot} from '../tidy/files.ts';
 
 const page = readFileSync(join(projectRoot, 'docs/internals/development.md'), 'utf8');
-const example = /## Add a type of resource.*?```ts\n(.*?)```/s.exec(page)![1]!;
+const example = /## Add a resource type.*?```ts\n(.*?)```/s.exec(page)![1]!;
 
 const use = `
 const {readlink} = await import('node:fs/promises');

@@ -74,7 +74,7 @@ clusterTest(
     await client.served();
     await node1.powerOn();
     await untilShows(node1, /1236/);
-    await typeBlocks(machines, section('A new copy'));
+    await typeBlocks(machines, section('Clone a new standby'));
     await expectWell('a primary with a write that its standby lacks', node2);
     expect(await sql(node1, 'select count(*) from numbers where number = -1')).toBe('0');
     expect(await client.lost()).toEqual([]);

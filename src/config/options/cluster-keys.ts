@@ -42,7 +42,7 @@ export const clusterKeys = {
     {default: true, scoped: true, feeds: 'neverReset'},
   ),
   no_quorum: key.choice(
-    'What a node does when it [loses quorum](reference/rules.md#three-nodes-and-more), in a ' +
+    'What a node does when it [loses quorum](reference/rules.md#quorum), in a ' +
       'cluster of three or more nodes. `stop` and `self-fence` cannot be combined with a disk ' +
       'heartbeat or a witness.',
     {

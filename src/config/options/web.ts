@@ -25,7 +25,7 @@ export const webKeys = {
     {choices: ['everyone', 'token'], default: 'everyone', scoped: true},
   ),
   orders: key.boolean(
-    'Whether clients with a token may send [operator commands](reference/http.md#orders).',
+    'Whether clients with a token may send [operator commands](reference/http.md#operator-commands).',
     {default: false, scoped: true},
   ),
   names: key.text(

@@ -7,7 +7,7 @@ import {partBlocks} from '../../recipes/kit/blocks.ts';
 import {callsOf, storiesOn, untilWarns} from './story.ts';
 
 const anew = partBlocks('docs/migration.md#patroni').find(
-  ({section}) => section === 'Make a standby anew',
+  ({section}) => section === 'Reinitialize a standby',
 );
 const story = storiesOn(recipeSection('Set up'));
 const kill = `kill -KILL $(head -n 1 ${dataFolder}/postmaster.pid)`;
