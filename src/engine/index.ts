@@ -117,7 +117,7 @@ export function runningEpoch(engine: Engine, name: ServiceName): number | null {
  * Returns the node and epoch of a replicated service's last primary, according to the service's
  * replication record. Returns null if they are not known.
  */
-export function runOf(engine: Engine, name: ServiceName): LastRun | null {
+export function lastPrimaryOf(engine: Engine, name: ServiceName): LastRun | null {
   const service = engine.byName.get(name);
   if (service === undefined) return null;
   const {replica, copies, state} = service;

@@ -20,7 +20,7 @@ import {answer, cause, notice, persistChanged, record, reply} from '../state/emi
 import {chooseNames, renameOrders} from './orders/follow-renames.ts';
 import {reconsider} from './service/failed-start.ts';
 import {withdrawStart} from './service/orders.ts';
-import {asRemoved, mayStillRun, standsBy} from './service/removed.ts';
+import {asRemoved, mayStillRun, hasStandbyResourceUp} from './service/removed.ts';
 import {avoidTakenName, renameService} from './service/renamed.ts';
 import {knownIncarnations} from './turn/peer-memory.ts';
 import {leasesLeft} from '../ownership/node-lease.ts';
@@ -189,7 +189,7 @@ function reloadServices(engine: Engine, old: ClusterConfig): void {
     if (facts === undefined) noteNewToLeft(engine, service);
     announceService(engine, service);
   }
-  letGo(engine);
+  dropRemovedServices(engine);
   chooseNames(engine);
 }
 
@@ -232,7 +232,7 @@ function warnIfUnlisted(engine: Engine, service: ServiceRuntime): void {
  * Removes services that are no longer configured, once they have stopped and no command is waiting
  * for them.
  */
-export function letGo(engine: Engine): void {
+export function dropRemovedServices(engine: Engine): void {
   // There is nothing to remove, because all services are configured.
   if (engine.services.length === engine.config.services.length) return;
   const wanted = new Set(engine.config.services.map(({name}) => name));
@@ -277,6 +277,6 @@ function forgetSettings(engine: Engine, service: ServiceName): void {
 function isAtRest(engine: Engine, one: ServiceRuntime): boolean {
   const {config, ordered, side} = one;
   const isAwaited = [...engine.orders.values()].some(({service}) => service === config.name);
-  if (mayStillRun(engine, one) || standsBy(one)) return false;
+  if (mayStillRun(engine, one) || hasStandbyResourceUp(one)) return false;
   return ordered.kind === null && side === null && !isAwaited;
 }

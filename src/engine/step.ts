@@ -32,7 +32,7 @@ import {newsDueMs, sendDue} from './turn/frames.ts';
 import {recordJudged} from './proof/verdict-log.ts';
 import {continueLeave, countGoodbye, endLeave} from './commands/leave.ts';
 import {onLeftover} from './service/leftovers.ts';
-import {outliveLater} from './turn/recovered-incarnation.ts';
+import {raiseIncarnationIfBehind} from './turn/recovered-incarnation.ts';
 import {sendEvent} from './service/machine.ts';
 import {tendTakeoverCheck} from './service/takeover-check.ts';
 import {wakeOverdue} from './service/orders.ts';
@@ -43,7 +43,7 @@ import {onPower} from './proof/power-check.ts';
 import {onProbeResult} from './turn/probes.ts';
 import {onCommandResult} from './service/role-commands.ts';
 import {onInterfaces, tendReach} from './placement/reach.ts';
-import {letGo, onReload} from './reload.ts';
+import {dropRemovedServices, onReload} from './reload.ts';
 import {dropEndedHolds, refreshHolds} from './inventory/holds.ts';
 import {onProcessEnded} from './resources/checks.ts';
 import {handOn} from './resources/hand-on.ts';
@@ -217,7 +217,7 @@ function act(engine: Engine): readonly ServiceRuntime[] {
     refreshDuplicate(engine);
   }
   if (beat) {
-    outliveLater(engine);
+    raiseIncarnationIfBehind(engine);
     tendReach(engine);
     tendProofs(engine);
     for (const service of engine.services) tendTakeoverCheck(engine, service);
@@ -244,7 +244,7 @@ function act(engine: Engine): readonly ServiceRuntime[] {
   continueMoves(engine);
   if (engine.config.fences.length > 0) driveFencing(engine, () => new Reading(engine));
   if (beat) {
-    letGo(engine);
+    dropRemovedServices(engine);
     tendSavedTrust(engine);
     for (const service of engine.services) noteSpared(engine, service);
     settleDrains(engine);

@@ -13,7 +13,7 @@ import {hasShortLease} from '../config/times/short-lease.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {Engine, MediumRuntime} from '../state/state.ts';
 import {leaseOf} from './arbiter.ts';
-import {isCountedOut} from './quorum.ts';
+import {isExcludedAsDead} from './quorum.ts';
 import {slotDoubt} from './slot-trust.ts';
 
 /** Returns true if a majority of the shared disks works, or if the witness works. */
@@ -49,14 +49,17 @@ function mayAppearToHaveShortLease({config, media, ownLease}: Engine): boolean {
   const written = config.disks.length - media.filter(isUnwritten).length;
   const isOld =
     hasShortLease(config) && config.disks.length > 0 && 2 * written <= config.disks.length;
-  return isOld || hasUnawareMedium({config, ownLease});
+  return isOld || mediumMayShowShortLease({config, ownLease});
 }
 
 /**
  * Returns true if a shared disk or the witness may still show this node's lease as short, because
  * it has not confirmed a request for the long lease.
  */
-export function hasUnawareMedium({config, ownLease}: Pick<Engine, 'config' | 'ownLease'>): boolean {
+export function mediumMayShowShortLease({
+  config,
+  ownLease,
+}: Pick<Engine, 'config' | 'ownLease'>): boolean {
   const media = [...config.disks, ...(config.arbiter === null ? [] : [config.arbiter])];
   return media.some(({id}) => ownLease.unaware.has(id));
 }
@@ -79,7 +82,7 @@ function isSeenOff(engine: Engine, peer: PeerRuntime): boolean {
  * are dead, and no disk or witness works on which their return could be seen. The confirmations
  * then replace the lease, both for the guard and for the daemon.
  */
-export function isBeyondLease(engine: Engine): boolean {
-  for (const peer of engine.peers.values()) if (!isCountedOut(engine, peer)) return false;
+export function confirmationsReplaceLease(engine: Engine): boolean {
+  for (const peer of engine.peers.values()) if (!isExcludedAsDead(engine, peer)) return false;
   return !hasMedium(engine);
 }

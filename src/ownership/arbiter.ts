@@ -49,7 +49,7 @@ export function markOf(engine: Engine, peer: NodeName): Mark | null {
  * Schedules a request that writes a takeover claim against `peer` to the witness. This node needs
  * the claim before it can take a service over from `peer`.
  */
-export function wantMark(engine: Engine, peer: PeerRuntime): void {
+export function requestTakeoverClaim(engine: Engine, peer: PeerRuntime): void {
   if (engine.config.arbiter !== null && markOf(engine, peer.name) === null) {
     engine.arbiter.wanted.add(peer.name);
   }
@@ -59,7 +59,7 @@ export function wantMark(engine: Engine, peer: PeerRuntime): void {
  * Returns true if the peer has recorded on the witness that this service keeps running when the
  * peer's lease expires, for example because it is frozen there or failed to stop.
  */
-export function isHeldThere(engine: Engine, peer: string, service: ServiceName): boolean {
+export function outlivesPeerLease(engine: Engine, peer: string, service: ServiceName): boolean {
   const isMeant = (name: string): boolean =>
     name === service || engine.byOldName.get(name as ServiceName)?.config.name === service;
   for (const [node, {member}] of engine.arbiter.rows) {

@@ -15,7 +15,7 @@ import {isDown} from '../state/claims.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
-import {endsWithGoodbye} from './endings.ts';
+import {endsWithCleanShutdown} from './endings.ts';
 import {isUnbrokenSince} from './medium-trust.ts';
 import {readsSlotOf} from './slot-trust.ts';
 
@@ -80,7 +80,7 @@ function reportsNoStart(engine: Engine, service: ServiceRuntime, peer: PeerRunti
   if (claim === undefined || claim.unseen === true || !peer.complete || peer.isSkewed) return false;
   // peer 0.4: its slot may lag behind its state, so the slot is known to hold the peer's last
   // report only if it announces a clean shutdown.
-  const isLastReport = peer.storesClaims || endsWithGoodbye(engine, peer);
+  const isLastReport = peer.storesClaims || endsWithCleanShutdown(engine, peer);
   const isUnprobed = claim.state === 'UNKNOWN' && (!claim.owner || claim.epoch < service.epoch);
   return isLastReport && (isDown(claim.state) || isUnprobed);
 }

@@ -17,10 +17,10 @@ import {isComplete, isRival, type CopyRecord} from '../base/common/copy-record.t
 import type {NodeName} from '../base/common/ids.ts';
 import type {Bid} from '../base/common/roles.ts';
 import {isAcross} from '../config/times/sites.ts';
-import {isAlive, isShut, type PeerRuntime} from '../state/peer.ts';
+import {isAlive, acceptsNoServices, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
-import {unheardOf, unsafe, type Question} from './doubts.ts';
+import {refuseIfNewerDataMayExist, unsafe, type Question} from './doubts.ts';
 import {no, type Refusal} from './refusal.ts';
 
 const noBid = {isFinal: false, score: 0};
@@ -29,7 +29,7 @@ const noBid = {isFinal: false, score: 0};
  * Returns a refusal if starting the service on this node could lose writes, and null otherwise.
  * `gone` lists the unreachable nodes that are proven to have stopped the service.
  */
-export function doubtCopy(
+export function refuseUnsafePromotion(
   engine: Engine,
   service: ServiceRuntime,
   gone: readonly PeerRuntime[],
@@ -41,7 +41,7 @@ export function doubtCopy(
   const {record} = replica;
   const lack =
     record && (refuseIfRecordsConflict(question, record) ?? refuseIfReplicaStale(question, record));
-  return lack ?? unheardOf(question, gone);
+  return lack ?? refuseIfNewerDataMayExist(question, gone);
 }
 
 /** Refuses if another node's record names a different primary for the same epoch. */
@@ -136,7 +136,7 @@ function willMeasure(service: ServiceRuntime, writer: PeerRuntime): boolean {
   // peer 0.4: that release reports no position after `ha stop`. `storesClaims` is set only by later
   // releases.
   const isAsked = state === 'STOPPED' || (state === 'FROZEN_STOP' && writer.storesClaims);
-  return isAsked && !isShut(writer) && !writer.unfit;
+  return isAsked && !acceptsNoServices(writer) && !writer.unfit;
 }
 
 /**

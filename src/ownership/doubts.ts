@@ -17,7 +17,7 @@ import {isComplete} from '../base/common/copy-record.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {isLeasedByMajority, leavesByStore} from '../config/times/inequalities.ts';
-import {hasHeard} from '../state/claims.ts';
+import {hasReceivedStates} from '../state/claims.ts';
 import type {Copying} from '../state/copies.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {Doubt} from '../state/replica.ts';
@@ -45,7 +45,10 @@ export function unsafe(reason: 'copy-behind' | 'copy-unheard', detail: string): 
  * Returns a refusal if another node may have newer data than the known record shows, and null
  * otherwise. `gone` lists the unreachable nodes that are proven to have stopped the service.
  */
-export function unheardOf(question: Question, gone: readonly PeerRuntime[]): Refusal | null {
+export function refuseIfNewerDataMayExist(
+  question: Question,
+  gone: readonly PeerRuntime[],
+): Refusal | null {
   const {engine, service} = question;
   if (needsNoOtherNode(question)) return null;
   const doubted = [...service.replica.doubts.keys()].filter(
@@ -125,7 +128,7 @@ function willRead(engine: Engine, service: ServiceRuntime, writer: PeerRuntime):
  * that only on a medium. That is so while this node promises to read the stored record, and until
  * the peer knows that the promise is withdrawn.
  */
-export function mayGoOnUnheard(
+export function mayContinueWithoutUs(
   engine: Engine,
   service: ServiceRuntime,
   peer: PeerRuntime,
@@ -136,7 +139,9 @@ export function mayGoOnUnheard(
   // If our heartbeats have no room for all services (`isPartial`), the peer's acknowledgement does
   // not show that it has received the withdrawal.
   return (
-    sent.word.readsStore === true || engine.isPartial || !hasHeard(engine, peer, sent.sequence)
+    sent.word.readsStore === true ||
+    engine.isPartial ||
+    !hasReceivedStates(engine, peer, sent.sequence)
   );
 }
 

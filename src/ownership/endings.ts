@@ -12,7 +12,7 @@ import {heardAgeMs, markAllDirty, writable, type Engine} from '../state/state.ts
 import type {NodeName} from '../base/common/ids.ts';
 import {isOff, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceClass} from '../config/types.ts';
-import {hasQuorum, hearsayOf, isCountedOut, quorumLeaseEndMs} from './quorum.ts';
+import {hasQuorum, hearsayOf, isExcludedAsDead, quorumLeaseEndMs} from './quorum.ts';
 import {
   isBoundByLease,
   isLeasedByMajority,
@@ -95,7 +95,7 @@ export function noteHeartbeat(engine: Engine, peer: PeerRuntime): void {
  * Records that the peer has shut down cleanly. Call this for a clean-shutdown message that is known
  * to be recent.
  */
-export function noteGoodbye(engine: Engine, peer: PeerRuntime): void {
+export function noteCleanShutdown(engine: Engine, peer: PeerRuntime): void {
   if (peer.left || !isLastReport(engine, peer)) return;
   writable(peer).left = true;
   markAllDirty(engine);
@@ -105,7 +105,11 @@ export function noteGoodbye(engine: Engine, peer: PeerRuntime): void {
  * Discards the peer's clean-shutdown message if it may no longer be the peer's last report. It is
  * always discarded when a new daemon has started on the peer.
  */
-export function doubtGoodbye(engine: Engine, peer: PeerRuntime, {isNewDaemon = false} = {}): void {
+export function discardStaleShutdown(
+  engine: Engine,
+  peer: PeerRuntime,
+  {isNewDaemon = false} = {},
+): void {
   writable(peer).left &&= !isNewDaemon && isLastReport(engine, peer);
 }
 
@@ -116,7 +120,7 @@ export function doubtGoodbye(engine: Engine, peer: PeerRuntime, {isNewDaemon = f
  */
 export function unconfirm(engine: Engine, peer: PeerRuntime): void {
   if (peer.confirmedDead === null) return;
-  if (isCountedOut(engine, peer)) {
+  if (isExcludedAsDead(engine, peer)) {
     const quorumMs = quorumLeaseEndMs(engine, 'proven');
     writable(peer).spared = {promiseMs: engine.nowMs + promiseMs(engine.config), quorumMs};
   }
@@ -196,7 +200,7 @@ function isLastReport({peerView}: Engine, peer: PeerRuntime): boolean {
  * message may be of any age, because a new daemon can find it on a shared disk. The caller must
  * make sure that no later daemon can have gone unnoticed.
  */
-export function endsWithGoodbye(engine: Engine, peer: PeerRuntime): boolean {
+export function endsWithCleanShutdown(engine: Engine, peer: PeerRuntime): boolean {
   return peer.leaving && peer.keepingUntilMs === null && isLastReport(engine, peer);
 }
 
@@ -214,7 +218,7 @@ export function isOutdated(engine: Engine, peer: PeerRuntime, serviceClass: Serv
   const {config, nowMs} = engine;
   const leaseCount = leasesOf(config).length;
   if (!peer.left && !isOff(peer)) return false;
-  if (isCountedOut(engine, peer) || seesLease(engine, peer)) return false;
+  if (isExcludedAsDead(engine, peer) || seesLease(engine, peer)) return false;
   const isFenced = peer.fence.state === 'confirmed';
   if (!peer.left && !isFenced) return true;
   if (leaseCount === 0) return false;

@@ -27,7 +27,7 @@ import {isHeld, markOf, leaseOf} from './arbiter.ts';
 import {hasQuorum, quorumEvidence, hearsayOf} from './quorum.ts';
 import {NodeLease} from './node-lease.ts';
 import type {Engine, MediumRuntime} from '../state/state.ts';
-import {fencesOf, isSpent, wentOff} from '../state/fences.ts';
+import {fencesOf, isInFenceCooldown, wentOff} from '../state/fences.ts';
 import {outlivesOn} from '../state/guard.ts';
 import {pingReachable} from '../state/ping.ts';
 import {judgedBurst} from '../base/common/limits.ts';
@@ -154,7 +154,7 @@ export function peerEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence {
  */
 function fenceEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence['fence'] {
   const {name, fence} = peer;
-  if (fence.state === 'none' && isSpent(engine, peer)) return 'damped';
+  if (fence.state === 'none' && isInFenceCooldown(engine, peer)) return 'damped';
   return fence.state === 'none' && fencesOf(engine, name).length === 0 ? null : fence.state;
 }
 

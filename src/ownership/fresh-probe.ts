@@ -29,7 +29,7 @@ export function hasProbed({reprobe}: ServiceRuntime, peer: PeerRuntime): boolean
 }
 
 /** Returns how many more ms a start may wait for a peer's probe result. 0 after the timeout. */
-export function patienceMs({nowMs, config}: Engine, {reprobe}: ServiceRuntime): number {
+export function remainingProbeWaitMs({nowMs, config}: Engine, {reprobe}: ServiceRuntime): number {
   const sinceMs = Math.max(reprobe.request.askedMs, reprobe.owed?.sinceMs ?? -Infinity);
   return Math.max(0, sinceMs + probeWaitInDeadTimes * config.timing.deadMs - nowMs);
 }
@@ -60,7 +60,7 @@ export function awaitedProbe(
   const {name} = service.config;
   const answer = `no clear answer about whether ${name} runs there`;
   const detail = `the service might have been moved by hand, and ${peer.name} has given ${answer}`;
-  const waitMs = patienceMs(engine, service);
+  const waitMs = remainingProbeWaitMs(engine, service);
   const exit = exitCodes.noProof;
   if (waitMs > 0) return {ok: false, exit, cause: cause('waiting-for-probe', detail), waitMs};
   const whose = isLastToProbe(engine, service, peer) ? ({isOurs: true} as const) : {};

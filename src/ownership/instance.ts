@@ -5,14 +5,14 @@
  * the service or might run it, counts as one instance.
  */
 
-import {hasHeard} from '../state/claims.ts';
+import {hasReceivedStates} from '../state/claims.ts';
 import {cause} from '../state/emit.ts';
 import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import type {Reading} from './evidence.ts';
 import {unlearnedOrders} from './orders-rule.ts';
-import {passPeer, passPeers, wayIfOff} from './pass-peers.ts';
+import {passPeer, passPeers, confirmDeadHint} from './pass-peers.ts';
 import {no, ours, type Over, type Refusal} from './refusal.ts';
 import {hasOtherConfig} from './skew.ts';
 
@@ -102,7 +102,9 @@ export function instanceAcknowledged(question: Question): Refusal | null {
   const isFull = holders.size + ready.length >= service.config.flex!.max;
   const late = peersOf(engine, service).filter(
     (peer) =>
-      isAlive(peer) && peer.proven && !hasHeard(engine, peer, service.announcement.sequence),
+      isAlive(peer) &&
+      peer.proven &&
+      !hasReceivedStates(engine, peer, service.announcement.sequence),
   );
   if (!isFull && late.length === 0) return null;
   const who = (isFull ? ready : late).map(({name}) => name).join(', ');
@@ -118,5 +120,5 @@ function mayOutlast(service: ServiceRuntime, peer: PeerRuntime): Refusal | null 
   if (isSent || isAlive(peer) || isOff(peer) || !service.holders.outlasting.includes(peer.name))
     return null;
   const what = `the instance on ${peer.name} was frozen or unguarded, or failed to stop`;
-  return ours(no('peer-state-unknown', `${what}; ${wayIfOff(peer)}`));
+  return ours(no('peer-state-unknown', `${what}; ${confirmDeadHint(peer)}`));
 }

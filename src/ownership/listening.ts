@@ -14,7 +14,7 @@ import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 import {isOutdated} from './endings.ts';
 import {hasSuperseded} from './left-out.ts';
-import {isCountedOut} from './quorum.ts';
+import {isExcludedAsDead} from './quorum.ts';
 import {no, ours, type Refusal} from './refusal.ts';
 import {hasOtherConfig, isUnmet} from './skew.ts';
 
@@ -35,9 +35,9 @@ const connectMs = 5_000;
  * Refuses the start if a peer may have a newer configuration than this node, or has rejected this
  * node as unknown. Returns null otherwise.
  */
-export function uninformed(engine: Engine, {config}: ServiceRuntime): Refusal | null {
+export function refuseIfConfigMayBeStale(engine: Engine, {config}: ServiceRuntime): Refusal | null {
   for (const peer of engine.peers.values()) {
-    if (peer.greeting === 'same' || isCountedOut(engine, peer)) continue;
+    if (peer.greeting === 'same' || isExcludedAsDead(engine, peer)) continue;
     if (peer.greeting === 'turned-away') return ours(no('config-skew', turnedAwayText(peer)));
     const refusal = config.nodes.includes(peer.name)
       ? mayHaveRemovedUs(engine, peer)

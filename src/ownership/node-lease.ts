@@ -37,7 +37,7 @@ import type {Leases, LeasesLeft} from '../state/own-leases.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {arbiterLeaseEndMs} from './arbiter.ts';
 import {whyNoLease} from './medium-trust.ts';
-import {quorumLeaseEndMs, isCountedOut, shortQuorumEndMs} from './quorum.ts';
+import {quorumLeaseEndMs, isExcludedAsDead, shortQuorumEndMs} from './quorum.ts';
 import type {Engine} from '../state/state.ts';
 
 /**
@@ -136,7 +136,7 @@ export class NodeLease {
     this.#leases = [...leases, ...former.leases];
     this.#linkDeadMs = Math.min(promiseMs(engine.config), former.promisedMs);
     this.#diskMs = diskLeaseEndMs(engine, basis, engine.ownLease.unaware);
-    this.#arbiterMs = isAwareArbiter(engine)
+    this.#arbiterMs = witnessKnowsLongLease(engine)
       ? Math.max(arbiterMs(engine, basis), engine.lastLease?.arbiterMs ?? -Infinity)
       : -Infinity;
     this.#quorumMs = quorumMs(engine, basis);
@@ -231,7 +231,7 @@ export class NodeLease {
 }
 
 /** Returns true unless the witness may still show this node's lease as short. */
-export function isAwareArbiter({config, ownLease}: Engine): boolean {
+export function witnessKnowsLongLease({config, ownLease}: Engine): boolean {
   return config.arbiter === null || !ownLease.unaware.has(config.arbiter.id);
 }
 
@@ -327,7 +327,7 @@ function promisesOf(engine: Engine, basis: LeaseBasis): ReadonlyMap<NodeName, nu
     const untilMs = (echoMs ?? engine.viewSinceMs) + deadMs;
     const left = ({promisesMs}: LeasesLeft): number | undefined => promisesMs.get(name);
     const givenMs = capByExpiryAtReload(engine, untilMs, {renewedMs: echoMs, basis, left});
-    const sparedMs = isCountedOut(engine, peer) ? engine.nowMs + deadMs : spared?.promiseMs;
+    const sparedMs = isExcludedAsDead(engine, peer) ? engine.nowMs + deadMs : spared?.promiseMs;
     promises.set(name, Math.max(givenMs, sparedMs ?? -Infinity));
   }
   return promises;

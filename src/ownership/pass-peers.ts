@@ -20,8 +20,8 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import {isDownByReport, tooWeakAcross} from './other-site.ts';
 import {ours, no, stalled, type Over, type Refusal} from './refusal.ts';
-import {isHeldThere, renewsLease, wantMark} from './arbiter.ts';
-import {spentMs} from '../state/fences.ts';
+import {outlivesPeerLease, renewsLease, requestTakeoverClaim} from './arbiter.ts';
+import {fenceCooldownMs} from '../state/fences.ts';
 import {awaitedProbe} from './fresh-probe.ts';
 import {unlearnedOrders} from './orders-rule.ts';
 import {tooOldText} from '../base/common/too-old.ts';
@@ -136,7 +136,7 @@ export function passPeer(question: PeerQuestion): PeerAnswer {
   const {verdict} = judged;
   noteVerdict(engine, {service, peer, judged});
   const {reason} = verdict.cause;
-  if (reason === 'arbiter-wait' || reason === 'disk-wait') wantMark(engine, peer);
+  if (reason === 'arbiter-wait' || reason === 'disk-wait') requestTakeoverClaim(engine, peer);
   // After a stall of this daemon, the refusal carries a timer, because an unreachable peer sends no
   // heartbeat that would trigger the next check.
   if (reading.own.stalled) return stalled(engine);
@@ -151,7 +151,7 @@ export function passPeer(question: PeerQuestion): PeerAnswer {
 function withoutProof({engine, peer}: PeerQuestion, verdict: Verdict): Refusal | null {
   if (verdict.decision === 'take') return null;
   const {cause: why} = verdict;
-  const waitMs = why.reason === 'fenced-recently' ? spentMs(engine, peer) : verdict.waitMs;
+  const waitMs = why.reason === 'fenced-recently' ? fenceCooldownMs(engine, peer) : verdict.waitMs;
   const refusal = {ok: false, cause: why, waitMs, exit: exitCodes.noProof} as const;
   return isUnderWay(engine, peer, verdict) ? refusal : ours(refusal);
 }
@@ -162,11 +162,11 @@ function withoutProof({engine, peer}: PeerQuestion, verdict: Verdict): Refusal |
  * example because the service is frozen there or its stop has failed.
  */
 function outlivesProof({engine, service, peer}: PeerQuestion, {proof}: Verdict): Refusal | null {
-  if (proof !== 'P4' && isHeldThere(engine, peer.name, service.config.name)) {
+  if (proof !== 'P4' && outlivesPeerLease(engine, peer.name, service.config.name)) {
     return no(
       'peer-frozen',
       `according to the witness, the service may still run on ${peer.name}, ` +
-        `because it was frozen or unguarded there, or failed to stop; ${wayIfOff(peer)}`,
+        `because it was frozen or unguarded there, or failed to stop; ${confirmDeadHint(peer)}`,
     );
   }
   if (isOff(peer)) return null;
@@ -174,14 +174,14 @@ function outlivesProof({engine, service, peer}: PeerQuestion, {proof}: Verdict):
   if (peer.left && !isDown(last)) {
     return no(
       'peer-state-unknown',
-      `the daemon on ${peer.name} exited without stopping the service; ${wayIfOff(peer)}`,
+      `the daemon on ${peer.name} exited without stopping the service; ${confirmDeadHint(peer)}`,
     );
   }
   if (last !== 'STOP_FAILED') return null;
   return no(
     'peer-stop-failed',
     `${peer.name} failed to stop the service and then became silent, ` +
-      `so the service may still run there; ${wayIfOff(peer)}`,
+      `so the service may still run there; ${confirmDeadHint(peer)}`,
   );
 }
 
@@ -189,7 +189,7 @@ function outlivesProof({engine, service, peer}: PeerQuestion, {proof}: Verdict):
  * Returns the hint to use `ha confirm-dead`. That command affects all services, so the operator
  * must check that the whole node is off.
  */
-export function wayIfOff({name}: PeerRuntime): string {
+export function confirmDeadHint({name}: PeerRuntime): string {
   return `if ${name} is off, type: ha confirm-dead ${name} --i-have-checked`;
 }
 

@@ -20,14 +20,14 @@ import type {NodeName} from '../base/common/ids.ts';
  * operator has confirmed that it is dead. The confirmation must date from this machine's current
  * boot: see `isOutdated` in endings.ts.
  */
-export function isCountedOut({bootId}: Engine, {confirmedDead}: PeerRuntime): boolean {
+export function isExcludedAsDead({bootId}: Engine, {confirmedDead}: PeerRuntime): boolean {
   return confirmedDead?.bootId === bootId;
 }
 
 /** Returns the number of voting nodes, including this one. */
 export function nodesCounted(engine: Engine): number {
   let count = 1;
-  for (const peer of engine.peers.values()) if (!isCountedOut(engine, peer)) count += 1;
+  for (const peer of engine.peers.values()) if (!isExcludedAsDead(engine, peer)) count += 1;
   return count;
 }
 

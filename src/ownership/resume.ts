@@ -16,7 +16,7 @@
 
 import {isClusterWide, rivalriesOf} from '../config/service/rivals.ts';
 import {isLeasedByMajority, promiseMs} from '../config/times/inequalities.ts';
-import {claimsToRun, hasHeard} from '../state/claims.ts';
+import {claimsToRun, hasReceivedStates} from '../state/claims.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
@@ -26,7 +26,7 @@ import {hasForgotten} from './doubts.ts';
 import type {Reading} from './evidence.ts';
 import {isUnbrokenSince, witnessVouches} from './medium-trust.ts';
 import {peersOf} from './instance.ts';
-import {contenders, isAwareArbiter, NodeLease} from './node-lease.ts';
+import {contenders, witnessKnowsLongLease, NodeLease} from './node-lease.ts';
 import {passPeer} from './pass-peers.ts';
 import {no, type Refusal} from './refusal.ts';
 
@@ -47,7 +47,7 @@ export function takenOver({engine, service}: Question): Refusal | null {
  * configured with one of the same resources. That other service may have started the resource
  * meanwhile, and the remaining rules only establish that this service has stayed down elsewhere.
  */
-export function notSimple({engine, service: {config}}: Question): Refusal | null {
+export function refuseIfChangedOrShared({engine, service: {config}}: Question): Refusal | null {
   const isChanged = config.resources.some(({older}) => older !== undefined && older !== 'renamed');
   const isAwaited = engine.holds.some(({holder}) => holder === config.name);
   if (config.removed === true || isChanged || isAwaited)
@@ -199,7 +199,7 @@ function mayHaveForgotten(question: Question, peer: PeerRuntime): Refusal | null
 function isWitnessAwaited(engine: Engine, sinceMs: number): boolean {
   const {config, arbiter} = engine;
   if (config.arbiter === null || arbiter.fault !== null || arbiter.markedUs !== null) return false;
-  const hasLease = isHeld(engine) && isAwareArbiter(engine);
+  const hasLease = isHeld(engine) && witnessKnowsLongLease(engine);
   return !hasLease && isUnbrokenSince(engine, config.arbiter.id, sinceMs);
 }
 
@@ -220,7 +220,8 @@ function hasNotClaimed(question: Question, peer: PeerRuntime): boolean {
  * one while a claim exists.
  */
 function witnessHasNoClaim({engine, service}: Question, peer: PeerRuntime): boolean {
-  const isUnclaimed = isHeld(engine) && isAwareArbiter(engine) && engine.arbiter.markedUs === null;
+  const isUnclaimed =
+    isHeld(engine) && witnessKnowsLongLease(engine) && engine.arbiter.markedUs === null;
   return isUnclaimed && witnessVouches(engine, peer, service.lease.suspension!.endMs);
 }
 
@@ -231,7 +232,7 @@ function witnessHasNoClaim({engine, service}: Question, peer: PeerRuntime): bool
 function unacknowledged({engine, service}: Question, peer: PeerRuntime): Refusal | null {
   const echoMs = engine.peerView.echoSentMs(peer.name) ?? -Infinity;
   const isRecent = engine.nowMs < echoMs + promiseMs(engine.config) / 2;
-  if (isRecent && peer.complete && hasHeard(engine, peer, service.announcement.sequence))
+  if (isRecent && peer.complete && hasReceivedStates(engine, peer, service.announcement.sequence))
     return null;
   return no('unacknowledged', `${peer.name} has not yet acknowledged the suspension`);
 }

@@ -11,7 +11,7 @@
 import {activeStates, plainStates, type ServiceState} from '../base/common/words.ts';
 import {isClusterWide, rivalriesOf, type Rivalry} from '../config/service/rivals.ts';
 import {proofNeeded, proofRank} from '../judge/types.ts';
-import {hasHeard, isDown} from '../state/claims.ts';
+import {hasReceivedStates, isDown} from '../state/claims.ts';
 import {cause} from '../state/emit.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
@@ -20,7 +20,7 @@ import {handedBy} from './epoch.ts';
 import type {Reading} from './evidence.ts';
 import {owedProbe} from './fresh-probe.ts';
 import {peersOf} from './instance.ts';
-import {passPeer, wayIfOff} from './pass-peers.ts';
+import {passPeer, confirmDeadHint} from './pass-peers.ts';
 import {no, ours, type Refusal} from './refusal.ts';
 
 interface Question {
@@ -77,7 +77,7 @@ export function rivalsYield(question: Question): Refusal | null {
   const {engine, service} = question;
   return firstRefusalAmongRivals(question, (rival) => {
     const late = rival.peers.find(
-      (peer) => isAlive(peer) && !hasHeard(engine, peer, service.announcement.sequence),
+      (peer) => isAlive(peer) && !hasReceivedStates(engine, peer, service.announcement.sequence),
     );
     if (late !== undefined)
       return no('unacknowledged', `${late.name} has yet to hear of this start`);
@@ -158,7 +158,7 @@ function refuseIfRivalMayRun(
     : needsLease(service);
   const needed = mayOutlive ? 'P4' : proofNeeded[service.config.serviceClass];
   if (proofRank(proof) >= proofRank(needed)) return null;
-  return held(`may run on ${peer.name}, which is silent; ${wayIfOff(peer)}`);
+  return held(`may run on ${peer.name}, which is silent; ${confirmDeadHint(peer)}`);
 }
 
 function needsLease({config}: ServiceRuntime): boolean {

@@ -8,7 +8,7 @@ import {claimOf, type Engine} from '../state/state.ts';
 import {claimsToRun} from '../state/claims.ts';
 import {isAlive, type PeerClaim, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {hasProbed, patienceMs} from './fresh-probe.ts';
+import {hasProbed, remainingProbeWaitMs} from './fresh-probe.ts';
 
 /** A peer that also runs the service. `claim` is what the peer reports about the service. */
 interface Rival {
@@ -39,7 +39,7 @@ export function findRival(engine: Engine, service: ServiceRuntime): Rival | null
  */
 function mayBeOld(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   if (claimOf(service, peer)?.state === 'STARTING' || hasProbed(service, peer)) return false;
-  return patienceMs(engine, service) > 0;
+  return remainingProbeWaitMs(engine, service) > 0;
 }
 
 function isStronger(service: ServiceRuntime, left: Rival, right: Rival): boolean {

@@ -16,7 +16,7 @@ import {hasShortLease} from '../config/times/short-lease.ts';
 import type {PeerEvidence} from '../judge/types.ts';
 import type {PeerRuntime, Witness} from '../state/peer.ts';
 import type {Engine} from '../state/state.ts';
-import {endsWithGoodbye, lastIncarnation} from './endings.ts';
+import {endsWithCleanShutdown, lastIncarnation} from './endings.ts';
 import {isAnswering, isLaterThanOurs, majorityOf} from './quorum.ts';
 import {readsSlotOf} from './slot-trust.ts';
 
@@ -46,7 +46,7 @@ function uncertaintyWaitMs(engine: Engine, peer: PeerRuntime): number {
     return member?.left === true && member.life >= lastIncarnation(engine, peer) ? 0 : Infinity;
   }
   if (peer.lease !== 'short' || peer.incarnation < peer.latestIncarnation) return Infinity;
-  if (peer.heardThisLife || endsWithGoodbye(engine, peer)) return 0;
+  if (peer.heardThisLife || endsWithCleanShutdown(engine, peer)) return 0;
   return Math.max(...leasesOf(engine.config).map(({leaseMs}) => leaseMs)) / 2;
 }
 

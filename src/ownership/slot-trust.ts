@@ -73,7 +73,7 @@ export function readsSlotOf(
  * Forgets that the peer was seen to write to the disks. Call this when a new daemon has started on
  * the peer, because it may use a different disk than the previous one.
  */
-export function forgetCarried({slots}: PeerRuntime): void {
+export function forgetPeerWritesSeen({slots}: PeerRuntime): void {
   for (const trust of slots.values()) Object.assign(trust, {isCarried: false, owed: null});
 }
 
@@ -94,7 +94,7 @@ export function expectSlots({config, nowMs}: Engine, peer: PeerRuntime, diskless
  * Notes that the disk carries the peer's writes. Call this for a disk heartbeat that the peer has
  * certainly written since this daemon started.
  */
-export function noteCarried(engine: Engine, peer: PeerRuntime, disk: DiskId): void {
+export function notePeerWriteSeen(engine: Engine, peer: PeerRuntime, disk: DiskId): void {
   const trust = trustOf(peer, disk);
   trust.isCarried = true;
   trust.owed = null;

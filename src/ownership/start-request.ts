@@ -13,16 +13,16 @@ import {Reading} from './evidence.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {awaitedProbe, owedProbe} from './fresh-probe.ts';
 import {awaitsWatchdog} from './watchdog-rule.ts';
-import {claimsToRun, hasHeard} from '../state/claims.ts';
+import {claimsToRun, hasReceivedStates} from '../state/claims.ts';
 import {forbidden, frozenBy, removed, unsteady, withoutLease} from './own-conditions.ts';
 import {instanceAcknowledged, passOthers} from './instance.ts';
 import {hasClaimed} from './claim.ts';
-import {doubtCopy} from './copies.ts';
-import {mayHaveRun, notSimple, takenOver, unrenewed} from './resume.ts';
-import {uninformed} from './listening.ts';
+import {refuseUnsafePromotion} from './copies.ts';
+import {mayHaveRun, refuseIfChangedOrShared, takenOver, unrenewed} from './resume.ts';
+import {refuseIfConfigMayBeStale} from './listening.ts';
 import {rivalsYield, unrivalled, unshared} from './rival-services.ts';
 import {unlearnedOrders} from './orders-rule.ts';
-import {heldThing} from './things-free.ts';
+import {refuseIfResourceHeld} from './things-free.ts';
 
 /**
  * Further conditions that the caller supplies, such as placement. They can delay a start, but never
@@ -39,9 +39,9 @@ const rules: Readonly<Record<Exclude<Rule, Preference>, Check>> = {
   allowed: ({engine, service}) => forbidden(engine, service),
   unfrozen: ({engine, service}) => frozenBy(engine, service) ?? unlearnedOrders(engine),
   probed: ({service}) => owedProbe(service),
-  thingsFree: heldThing,
+  thingsFree: refuseIfResourceHeld,
   peersOut,
-  informed: ({engine, service}) => uninformed(engine, service),
+  informed: ({engine, service}) => refuseIfConfigMayBeStale(engine, service),
   unrivalled,
   rivalsYield,
   unshared,
@@ -56,7 +56,7 @@ const rules: Readonly<Record<Exclude<Rule, Preference>, Check>> = {
   acknowledged,
   armed,
   untaken: takenOver,
-  simple: notSimple,
+  simple: refuseIfChangedOrShared,
   renewed: unrenewed,
   unchanged: mayHaveRun,
 };
@@ -154,7 +154,7 @@ function vouched(request: StartRequest): Refusal | null {
 
 /** Requires that the local replica, if the service has one, can be promoted without data loss. */
 function copyWhole({engine, service, over}: StartRequest): Refusal | null {
-  return doubtCopy(
+  return refuseUnsafePromotion(
     engine,
     service,
     over.map(({peer}) => peer),
@@ -174,7 +174,7 @@ function acknowledged({engine, service, over}: StartRequest): Refusal | null {
     return no('unacknowledged', 'the disk or the witness does not know of this start yet');
   }
   const late = livingPeers(engine, service).filter(
-    (peer) => !hasHeard(engine, peer, service.announcement.sequence),
+    (peer) => !hasReceivedStates(engine, peer, service.announcement.sequence),
   );
   if (late.length === 0) return null;
   const who = `${late.map(({name}) => name).join(', ')} ${late.length === 1 ? 'has' : 'have'}`;

@@ -14,7 +14,7 @@ import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 import type {Reading} from './evidence.ts';
-import {passPeer, wayIfOff} from './pass-peers.ts';
+import {passPeer, confirmDeadHint} from './pass-peers.ts';
 import {ours, type Refusal} from './refusal.ts';
 
 interface Question {
@@ -29,7 +29,7 @@ interface Question {
 }
 
 /** Refuses if this node or a peer may hold one of the service's resources for another service. */
-export function heldThing(question: Question): Refusal | null {
+export function refuseIfResourceHeld(question: Question): Refusal | null {
   const {engine, service, isElsewhere = false} = question;
   const {name} = service.config;
   const here = engine.holds.find(
@@ -48,7 +48,7 @@ export function heldThing(question: Question): Refusal | null {
     const purpose = hold.isAsked ? 'to give it these files' : `to see which, type on ${peer.name}`;
     const way = isAlive(peer)
       ? `${purpose}: ha ${hold.isAsked ? 'apply' : 'status'}`
-      : wayIfOff(peer);
+      : confirmDeadHint(peer);
     const holder = hold.holder ?? 'a removed service';
     return held(`${peer.name} may still run a resource of ${name} as part of ${holder}; ${way}`);
   }

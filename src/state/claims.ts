@@ -165,7 +165,7 @@ export function forgetClaims(peer: PeerRuntime): void {
  * heartbeats, one acknowledgement is not enough: the peer must also report that it is missing no
  * states. False if `sequence` is 0, which means "not sent yet".
  */
-export function hasHeard(engine: Engine, peer: PeerRuntime, sequence: number): boolean {
+export function hasReceivedStates(engine: Engine, peer: PeerRuntime, sequence: number): boolean {
   if (engine.isPartial && peer.lacksClaims) return false;
   return sequence > 0 && peer.ackSequence >= sequence;
 }

@@ -14,8 +14,8 @@ export function fencesOf({config}: Engine, node: NodeName): readonly FenceConfig
  * Returns true if the peer was fenced automatically so recently that it may not be fenced again
  * yet.
  */
-export function isSpent(engine: Engine, peer: PeerRuntime): boolean {
-  return spentMs(engine, peer) > 0;
+export function isInFenceCooldown(engine: Engine, peer: PeerRuntime): boolean {
+  return fenceCooldownMs(engine, peer) > 0;
 }
 
 /**
@@ -23,7 +23,7 @@ export function isSpent(engine: Engine, peer: PeerRuntime): boolean {
  * reboot`, a node that keeps failing is eventually left off (switch-on.ts), so its fencing is
  * delayed only if the key `damping` is set explicitly.
  */
-export function spentMs(engine: Engine, {name, fence}: PeerRuntime): number {
+export function fenceCooldownMs(engine: Engine, {name, fence}: PeerRuntime): number {
   const {config, nowMs} = engine;
   if (fence.autoAtMs === null) return 0;
   const isRebooted = fencesOf(engine, name)[0]?.action === 'reboot';

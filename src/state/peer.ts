@@ -424,7 +424,7 @@ export interface PowerCheck {
  * True if the other node is frozen, drained or leaving the cluster. Such a node starts no service
  * until an operator acts or its daemon is restarted.
  */
-export function isShut(peer: PeerRuntime): boolean {
+export function acceptsNoServices(peer: PeerRuntime): boolean {
   return peer.frozen || peer.drained || peer.leaving;
 }
 

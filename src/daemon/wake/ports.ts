@@ -4,7 +4,7 @@ import {networkInterfaces} from 'node:os';
 import type {IpResource} from '../../drivers/ip/address/type.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {DriverRegistry} from '../../drivers/registry.ts';
-import {runOf, type Engine, type RecordEntry} from '../../engine/index.ts';
+import {lastPrimaryOf, type Engine, type RecordEntry} from '../../engine/index.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {parseAddress, type IpAddress} from '../../base/common/ip-address.ts';
@@ -76,7 +76,7 @@ export function factsOf({node, config, engine, driverFor}: Surroundings) {
     },
     runsElsewhere(name) {
       const live = engine();
-      return live !== null && (runOf(live, name)?.node ?? node) !== node;
+      return live !== null && (lastPrimaryOf(live, name)?.node ?? node) !== node;
     },
     async seatsOf(name) {
       const service = engine()?.byName.get(name);

@@ -14,7 +14,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import {hasMedium} from '../../ownership/alone.ts';
 import {isWritten} from '../../ownership/deadline.ts';
 import {isOutdated} from '../../ownership/endings.ts';
-import {hasQuorum, isCountedOut} from '../../ownership/quorum.ts';
+import {hasQuorum, isExcludedAsDead} from '../../ownership/quorum.ts';
 import {isMemberWritten} from '../proof/arbiter.ts';
 import type {Proposal} from '../../state/change.ts';
 import {isDown} from '../../state/claims.ts';
@@ -139,7 +139,7 @@ function whyDecisionUnstored(engine: Engine, proposal: Proposal): Awaited['why']
   if (isMarked) return null;
   if (hasMedium(engine)) return 'answer';
   const mayReturn = ended.some(
-    (peer) => !isCountedOut(engine, peer) && proposal.config.nodes.includes(peer.name),
+    (peer) => !isExcludedAsDead(engine, peer) && proposal.config.nodes.includes(peer.name),
   );
   const hasLease = config.disks.length > 0 || config.arbiter !== null;
   return mayReturn && (hasLease || hasQuorum(engine) === false) ? 'storage' : null;

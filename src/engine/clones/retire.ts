@@ -14,7 +14,7 @@ import {isUpState} from '../placement/relations.ts';
 import {moveAway} from '../service/companions.ts';
 import {chooseTarget, endHandOver, firstObstacle, handOver} from '../service/hand-over.ts';
 import {sendEvent} from '../service/machine.ts';
-import {isHandsOff} from '../service/moved-by-hand.ts';
+import {isUnderFreeze} from '../service/moved-by-hand.ts';
 import {announceService} from '../../state/claims.ts';
 import {cause} from '../../state/emit.ts';
 import {instanceOn} from '../../state/instances.ts';
@@ -45,7 +45,7 @@ function retire(engine: Engine, service: ServiceRuntime, reading: Reading): Caus
   if (engine.leaving !== 'no') return null;
   if (reading.own.stalled) return cause('stalled', 'the other instances are not known');
   if (service.handTo !== 0) return followSuccessor(engine, service, reading);
-  if (isHandsOff(engine, service)) return null;
+  if (isUnderFreeze(engine, service)) return null;
   if (engine.facts.drained !== null) return leaveDrained(engine, service);
   if (service.plan !== null || !isSurplus(engine, service)) return null;
   const where = stayingOthers(engine, service).join(', ') || 'no node';
@@ -99,7 +99,7 @@ function leaveDrained(engine: Engine, service: ServiceRuntime): Cause | null {
 export function whyStays(engine: Engine, service: ServiceRuntime): string | null {
   if (service.handTo !== 0) return null;
   if (engine.facts.drained === null) return `${engine.node} was undrained`;
-  if (isHandsOff(engine, service)) return 'a freeze holds it';
+  if (isUnderFreeze(engine, service)) return 'a freeze holds it';
   const next = nextInDrain(engine, service);
   return typeof next === 'object' && next.reason !== 'hand-over-pending' ? next.detail : null;
 }

@@ -45,7 +45,7 @@ import {confirmDead} from './confirm-dead.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
 import {setMark} from '../service/failed-start.ts';
 import {activeStates} from '../../base/common/words.ts';
-import {heldThing} from '../../ownership/things-free.ts';
+import {refuseIfResourceHeld} from '../../ownership/things-free.ts';
 import {forgetRetired} from '../inventory/items.ts';
 
 export function onCommand(engine: Engine, command: Command, asked: Asked): void {
@@ -253,7 +253,7 @@ function restartRefusal(engine: Engine, service: ServiceRuntime): Answer | null 
   const refused = startRefusal(engine, service);
   if (refused !== null) return refused;
   const question = {engine, service, reading: new Reading(engine)};
-  const passed = heldThing(question) ?? passOthers(question);
+  const passed = refuseIfResourceHeld(question) ?? passOthers(question);
   const unmet = unmetHere(engine, service);
   // Waiting for a probe result blocks a start only briefly. The result will have arrived by the
   // time the restart has stopped the service, so this is no reason to refuse the restart.

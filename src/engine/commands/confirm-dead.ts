@@ -15,7 +15,7 @@ import {confirm, lastIncarnation, noteIncarnation, unconfirm} from '../../owners
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {peerEvidence} from '../../ownership/evidence.ts';
 import {signOfLife} from '../../judge/signs-of-life.ts';
-import {isCountedOut} from '../../ownership/quorum.ts';
+import {isExcludedAsDead} from '../../ownership/quorum.ts';
 import {awaitNodes, patienceMs} from '../orders/awaited.ts';
 import {giveOrder, liftOf, saveObeyed, writeRows} from '../orders/write.ts';
 import {nodeOrders, ordersAbout} from '../../state/order-record.ts';
@@ -97,7 +97,7 @@ function applyForeignConfirmation(
   if (incarnation < lastIncarnation(engine, peer)) return true;
   // The confirmation replaces the lease only if it comes from a node that has not rebooted since,
   // because only such a node would have noticed the peer's return.
-  const isWhole = learned.isVouched || isCountedOut(engine, peer);
+  const isWhole = learned.isVouched || isExcludedAsDead(engine, peer);
   standing.learned.delete(id);
   saveObeyed(engine, order);
   noteIncarnation(engine, peer, incarnation);

@@ -9,7 +9,7 @@ import {ordersMax} from '../../base/common/limits.ts';
 import type {Accepting} from '../../base/common/readiness.ts';
 import type {Answer, Asked} from '../../state/types.ts';
 import {answer, cause, reply} from '../../state/emit.ts';
-import {orderDelayMs} from '../service/children-first.ts';
+import {orderingDelayMs} from '../service/children-first.ts';
 import {moveAway} from '../service/companions.ts';
 import {chooseTarget} from '../service/hand-over.ts';
 import {ranHere} from '../service/machine.ts';
@@ -91,7 +91,7 @@ export function drainServices(engine: Engine, asked: Order, {acceptsLoss}: Accep
     losses,
     deadlineMs:
       engine.nowMs +
-      2 * Math.max(0, ...moving.map((one) => orderBudgetMs(one) + orderDelayMs(engine, one))),
+      2 * Math.max(0, ...moving.map((one) => orderBudgetMs(one) + orderingDelayMs(engine, one))),
     restMs: engine.nowMs + restDeads * engine.config.timing.deadMs,
   };
   engine.drains = [...engine.drains, drain];

@@ -5,7 +5,7 @@
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {doubtCopy} from '../../ownership/copies.ts';
+import {refuseUnsafePromotion} from '../../ownership/copies.ts';
 import {answer, record, reply} from '../../state/emit.ts';
 import {Reading, noteJudged} from '../../ownership/evidence.ts';
 import {withdrawHandOver} from '../service/hand-over.ts';
@@ -37,7 +37,7 @@ export function vouch(engine: Engine, service: ServiceRuntime, command: Vouch, a
   }
   // Refuse if the local replica may be outdated. Skip this check if this node is already the
   // writer, because its replica then has the latest data.
-  const stale = command.writes ? null : doubtCopy(engine, service, [peer]);
+  const stale = command.writes ? null : refuseUnsafePromotion(engine, service, [peer]);
   if (stale !== null) {
     reply(engine, asked.id, answer(exitCodes.unsafe, stale.cause.detail));
     return;

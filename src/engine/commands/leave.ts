@@ -8,7 +8,7 @@
 import {longestChildrenWaitMs} from '../../config/service/order.ts';
 import {longestStopMs, stopAllMs} from '../../failover/stop-time.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {isLeaseGiven, isMemberWritten} from '../proof/arbiter.ts';
+import {releaseWitnessLease, isMemberWritten} from '../proof/arbiter.ts';
 import {answer, cause, notice, record, reply} from '../../state/emit.ts';
 import {sendEvent} from '../service/machine.ts';
 import {abortPlan} from '../service/plans.ts';
@@ -17,8 +17,8 @@ import {stopStandby} from '../resources/standby.ts';
 import {giveOrder} from '../orders/write.ts';
 import {rememberSlots} from '../proof/last-node.ts';
 import {dateOf, markAllDirty, type Engine, type MediumRuntime} from '../../state/state.ts';
-import {guardHoldsLeave, sayLeftGuarded} from '../proof/guard.ts';
-import {holdsLeave, sayLeftArmed} from '../proof/watchdog.ts';
+import {guardDelaysExit, guardExitWarning} from '../proof/guard.ts';
+import {watchdogDelaysExit, watchdogExitWarning} from '../proof/watchdog.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Command, Asked} from '../../state/types.ts';
 
@@ -104,12 +104,12 @@ export function continueLeave(engine: Engine): void {
   // Delay the exit until the watchdog can be disarmed. A watchdog that is left armed would reset
   // this node after the exit. Disarming has to wait as long as a peer could take over a service
   // that keeps running here.
-  if ((holdsLeave(engine) || guardHoldsLeave(engine)) && !late) return;
+  if ((watchdogDelaysExit(engine) || guardDelaysExit(engine)) && !late) return;
   // If the services are to keep running (`keep`), delay the exit until our entry in the witness
   // says so. Our last heartbeat says the same, but a peer that is restarting right now would miss
   // the heartbeat. That peer can still read the entry.
   if (kept && !isMemberWritten(engine) && !late) return;
-  if (!kept && failed.length === 0 && !isLeaseGiven(engine) && !late) return;
+  if (!kept && failed.length === 0 && !releaseWitnessLease(engine) && !late) return;
   if (!kept) engine.leaving = 'gone';
   engine.announce = true;
   const exit = !kept && failed.length > 0 ? exitCodes.failed : exitCodes.done;
@@ -118,7 +118,7 @@ export function continueLeave(engine: Engine): void {
     ? 'the daemon exits, but the other nodes might not have been informed'
     : 'the other nodes were informed, and the daemon exits';
   const outcome = exit === exitCodes.done ? informed : `the daemon exits, but ${names}`;
-  const text = `${outcome}${sayLeftArmed(engine)}${sayLeftGuarded(engine)}`;
+  const text = `${outcome}${watchdogExitWarning(engine)}${guardExitWarning(engine)}`;
   // Send the normal reply even if the shutdown cannot be recorded on disk. The record is not
   // essential, because the daemon probes every service when it starts again.
   reply(engine, order.id, answer(exit, text), {unrecorded: 'same'});

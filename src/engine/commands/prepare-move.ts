@@ -11,7 +11,7 @@ import {lossOn, unreadyOn, unreadyText} from '../placement/ready-nodes.ts';
 import {companionsOf} from '../placement/relations.ts';
 import {targetsOf} from '../service/hand-over.ts';
 import {answer, cause, notice} from '../../state/emit.ts';
-import {isAlive, isShut, type PeerRuntime} from '../../state/peer.ts';
+import {isAlive, acceptsNoServices, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, markDirty, type Engine, type Preparation} from '../../state/state.ts';
 import type {Answer, Input} from '../../state/types.ts';
@@ -118,7 +118,10 @@ function candidates(
   return targetsOf(engine, service, command.verb === 'switch' ? command.to : null)
     .filter(({name}) => !up.includes(name))
     .filter(
-      (peer) => isAlive(peer) && !isShut(peer) && claimOf(service, peer)?.state !== 'FROZEN_STOP',
+      (peer) =>
+        isAlive(peer) &&
+        !acceptsNoServices(peer) &&
+        claimOf(service, peer)?.state !== 'FROZEN_STOP',
     );
 }
 

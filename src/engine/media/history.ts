@@ -70,7 +70,7 @@ export function acceptIfShared(engine: Engine, trust: MediumTrust): void {
   const others = peers.filter((peer) => !isSharedWith(engine, trust, peer));
   const isExcused = (peer: PeerRuntime): boolean =>
     peer.confirmedDead !== null || (others.length < peers.length && (peer.left || isOff(peer)));
-  if (others.every(isExcused)) accept(engine, trust);
+  if (others.every(isExcused)) acceptReplacedMedium(engine, trust);
 }
 
 /**
@@ -83,7 +83,7 @@ function isSharedWith(engine: Engine, trust: MediumTrust, {name}: PeerRuntime): 
 }
 
 /** Lets a replaced medium grant leases again. Its history stays broken. */
-export function accept(engine: Engine, trust: MediumTrust): void {
+export function acceptReplacedMedium(engine: Engine, trust: MediumTrust): void {
   if (trust.replaced === null) return;
   trust.replaced = null;
   saveTrust(engine);

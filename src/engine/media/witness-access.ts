@@ -9,7 +9,13 @@ import type {ArbiterOutcome, ArbiterRow} from '../../arbitration/arbiter.ts';
 import {isHeld} from '../../ownership/arbiter.ts';
 import type {MediumTrust} from '../../state/medium-trust.ts';
 import type {Engine} from '../../state/state.ts';
-import {accept, acceptIfShared, breakHistory, noteIdentity, noteVersion} from './history.ts';
+import {
+  acceptReplacedMedium,
+  acceptIfShared,
+  breakHistory,
+  noteIdentity,
+  noteVersion,
+} from './history.ts';
 import {checkReceipt, disqualify, noteConfirmed} from './receipts.ts';
 import {onMediumOf} from './saved-trust.ts';
 
@@ -57,7 +63,7 @@ export function checkWitnessAnswer(
  * Accepts a witness that was rebuilt or restored. An operator does this with `ha daemon reload`.
  */
 export function acceptWitness(engine: Engine): void {
-  if (engine.config.arbiter !== null) accept(engine, trustOf(engine));
+  if (engine.config.arbiter !== null) acceptReplacedMedium(engine, trustOf(engine));
 }
 
 /**

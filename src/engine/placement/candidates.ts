@@ -5,7 +5,7 @@
  */
 
 import {isDisasterNode} from '../../config/times/sites.ts';
-import {isShut, isAlive, type PeerRuntime} from '../../state/peer.ts';
+import {acceptsNoServices, isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
 import {withReady} from './ready-nodes.ts';
@@ -27,7 +27,7 @@ export function isCandidate(engine: Engine, service: ServiceRuntime, peer: PeerR
  */
 export function isAble(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   if (!isAlive(peer) || !peer.proven) return false;
-  if (isShut(peer) || peer.unfit) return false;
+  if (acceptsNoServices(peer) || peer.unfit) return false;
   const claim = claimOf(service, peer);
   // A peer can start the service if it reports the state STOPPED and has not set the flag `unable`.
   // It also can if it reports START_READY. In that state the flag is ignored, because the peer has

@@ -132,7 +132,7 @@ function markNext(engine: Engine, config: ArbiterConfig): void {
  * service runs here and none will start, and repeat the call until it returns true. It returns
  * false while the release request is pending.
  */
-export function isLeaseGiven({arbiter, config}: Engine): boolean {
+export function releaseWitnessLease({arbiter, config}: Engine): boolean {
   if (config.arbiter === null || arbiter.releasing === 'over') return true;
   if (arbiter.lease.id === null && arbiter.releasing === 'no') return true;
   if (arbiter.releasing === 'no') arbiter.releasing = 'asked';

@@ -19,7 +19,7 @@ import {isLeasedByMajority} from '../../config/times/inequalities.ts';
 import type {CopyReport, ServiceClaim} from '../../heartbeat/types.ts';
 import {
   hasForgotten,
-  mayGoOnUnheard,
+  mayContinueWithoutUs,
   promisesToRead,
   settleDoubts,
 } from '../../ownership/doubts.ts';
@@ -127,7 +127,7 @@ export function hearCopies(
   // because the peer may have withdrawn it in a heartbeat to our previous daemon.
   const report = reported && (isCurrent ? reported : {...reported, readsStore: undefined});
   const mayWrite = report !== undefined && config.nodes.includes(peer.name);
-  const isLeased = mayWrite && mayGoOnUnheard(engine, service, peer);
+  const isLeased = mayWrite && mayContinueWithoutUs(engine, service, peer);
   const heard = {nowMs: engine.nowMs, isLeased};
   if (replica.copyingOf(config) === null)
     return isNews ? replica.hear(peer.name, heard) : undefined;

@@ -28,7 +28,7 @@ import {markAllDirty, type Engine} from '../../state/state.ts';
 import type {FenceFact} from '../../state/saved-state.ts';
 import type {Asked, Input} from '../../state/types.ts';
 import type {FenceView} from '../../state/view.ts';
-import {fencesOf, spentMs} from '../../state/fences.ts';
+import {fencesOf, fenceCooldownMs} from '../../state/fences.ts';
 import {peerEvidence} from '../../ownership/evidence.ts';
 import {lacksMedium} from '../../judge/judge.ts';
 import {judgeLeases} from '../../judge/leases.ts';
@@ -207,7 +207,7 @@ export function recheckPeer(engine: Engine, peer: PeerRuntime): void {
   const {recheck, attempt} = fence;
   if (fence.state !== 'pending' || recheck === null) return;
   const sign = fence.asked.length > 0 ? null : whyNotSilent(engine, peer);
-  if (sign !== null) return recall(engine, peer, sign);
+  if (sign !== null) return cancelFencing(engine, peer, sign);
   // Wait for the grace time after a stall of this daemon, because the peer's heartbeats may not
   // have arrived yet.
   recheck.goMs = Math.max(recheck.goMs, engine.stall.graceEndsMs);
@@ -232,7 +232,11 @@ export function whyNotSilent(engine: Engine, peer: PeerRuntime): string | null {
 }
 
 /** Cancels the pending attempt to fence a peer. `sign` is the reason, for the log. */
-export function recall(engine: Engine, {name: node, fence}: PeerRuntime, sign: string): void {
+export function cancelFencing(
+  engine: Engine,
+  {name: node, fence}: PeerRuntime,
+  sign: string,
+): void {
   const {attempt} = fence;
   const recheck = Object.assign(fence.recheck!, {isRecalled: true, goMs: Infinity});
   const {isSent} = recheck;
@@ -401,7 +405,7 @@ export function fenceView(engine: Engine, peer: PeerRuntime): FenceView | null {
   const errors = power.tests.flatMap(({device, error}) =>
     error === null ? [] : `[${sectionOf(device)}] ${error}`,
   );
-  const dampedMs = spentMs(engine, peer);
+  const dampedMs = fenceCooldownMs(engine, peer);
   const coming = {
     ...(errors.length > 0 && {errors}),
     ...(dueMs !== Infinity && {leftMs: Math.max(0, dueMs - engine.nowMs)}),

@@ -21,9 +21,14 @@ import type {Ask, GuardNews, GuardReport, Term} from '../../guard/types.ts';
 import type {Frame} from '../../heartbeat/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {Cause} from '../../base/common/words.ts';
-import {hasMedium, hasUnawareMedium, isAlone, isBeyondLease} from '../../ownership/alone.ts';
+import {
+  hasMedium,
+  mediumMayShowShortLease,
+  isAlone,
+  confirmationsReplaceLease,
+} from '../../ownership/alone.ts';
 import {addressesEndMs, deadlineOf, type BothLeases} from '../../ownership/deadline.ts';
-import {isCountedOut} from '../../ownership/quorum.ts';
+import {isExcludedAsDead} from '../../ownership/quorum.ts';
 import type {Reading} from '../../ownership/evidence.ts';
 import {isLeased, longEndsMs, mayAttestP3, NodeLease} from '../../ownership/node-lease.ts';
 import {announceService, isDown} from '../../state/claims.ts';
@@ -51,7 +56,7 @@ export function guardFlags({guard, config}: Engine): Pick<Frame, 'guard'> {
  * of the node ends them. Until the running service has been examined, every resource that might be
  * of that kind is included.
  */
-export function looseOf({guard}: Engine, {config}: ServiceRuntime): readonly string[] {
+export function unkillableResources({guard}: Engine, {config}: ServiceRuntime): readonly string[] {
   const doubtful = () => leasedResources(config).filter((one) => reachOf(one) !== 'always');
   return guard.measured.get(config.name)?.loose ?? doubtful().map(({rid}) => rid);
 }
@@ -143,7 +148,7 @@ export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void
  */
 function longLeaseRequestOf(engine: Engine): Ask | null {
   const {ownLease, guard, config, leaving, services} = engine;
-  if (!hasUnawareMedium(engine)) return null;
+  if (!mediumMayShowShortLease(engine)) return null;
   if (leaving !== 'no' && services.every(({state}) => isDown(state))) return null;
   const {diskMs, arbiterMs} = longEndsMs(engine);
   return {
@@ -262,7 +267,7 @@ function termOf(
   const {state, plan, config} = service;
   const isStopping = (state === 'STOPPING' && plan?.isHeld !== true) || plan?.aborted === true;
   if (isBound) {
-    if (isBeyondLease(engine)) return null;
+    if (confirmationsReplaceLease(engine)) return null;
     const {deadlines, spent} = engine.guard;
     const heldMs = deadlines.get(config.name) ?? spent.get(config.name) ?? Infinity;
     const suspends = (): boolean => willSuspend(engine, service);
@@ -288,7 +293,7 @@ function noteUnguarded(engine: Engine, service: ServiceRuntime, isBound: boolean
   const {guard} = engine;
   const {name} = service.config;
   const mayOutlive = (): boolean =>
-    noResetWhy(engine) !== null && looseOf(engine, service).length > 0;
+    noResetWhy(engine) !== null && unkillableResources(engine, service).length > 0;
   const isUnguarded =
     isBound && !sharesMachine(engine.config) && (guard.state === 'failed' || mayOutlive());
   if (isUnguarded === guard.unguarded.has(name)) return;
@@ -335,7 +340,7 @@ function needsGuard(engine: Engine, service: ServiceRuntime): boolean {
  * that is meant to keep running. The delay is limited, because the other nodes either learn of the
  * shutdown within two lease renewals or not at all.
  */
-export function guardHoldsLeave(engine: Engine): boolean {
+export function guardDelaysExit(engine: Engine): boolean {
   const {guard, config, nowMs} = engine;
   if (guard.deadlines.size === 0) return false;
   guard.leavesMs ??= nowMs;
@@ -344,7 +349,7 @@ export function guardHoldsLeave(engine: Engine): boolean {
 }
 
 /** Returns a suffix for the shutdown message, which names the services that the guard will end. */
-export function sayLeftGuarded({guard}: Engine): string {
+export function guardExitWarning({guard}: Engine): string {
   if (guard.deadlines.size === 0) return '';
   const names = [...guard.deadlines.keys()].join(', ');
   return `; the guard will end ${names}, because another node could take over`;
@@ -356,7 +361,7 @@ export function sayLeftGuarded({guard}: Engine): string {
 export function guardKeepRisk(engine: Engine): string | null {
   const {guard} = engine;
   const deaf = [...engine.peers.values()].filter(
-    (peer) => !peer.left && !isCountedOut(engine, peer) && !(isAlive(peer) && peer.proven),
+    (peer) => !peer.left && !isExcludedAsDead(engine, peer) && !(isAlive(peer) && peer.proven),
   );
   if (guard.deadlines.size === 0 || deaf.length === 0 || hasMedium(engine)) return null;
   return `this node has no contact with ${deaf.map(({name}) => name).join(', ')}`;

@@ -7,7 +7,7 @@
  */
 
 import type {ArbiterQuestion} from '../../arbitration/arbiter.ts';
-import {isCountedOut} from '../../ownership/quorum.ts';
+import {isExcludedAsDead} from '../../ownership/quorum.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
 
 /**
@@ -21,10 +21,10 @@ export function noteAware(engine: Engine): void {
     const peer = peers.get(id as never);
     const disk = media.find((medium) => medium.id === id);
     // A peer must have acknowledged a heartbeat from a later step than the one that first carried
-    // the request. Third nodes rely on that when they compare sequence numbers (see `witnessesOf`
-    // in ownership/short-lease.ts).
+    // the request. Third nodes rely on that when they compare sequence numbers (see
+    // `nonGrantingPeers` in ownership/short-lease.ts).
     const isAware = peer
-      ? (peerView.echoSentMs(peer.name) ?? 0) > ownLease.askedMs || isCountedOut(engine, peer)
+      ? (peerView.echoSentMs(peer.name) ?? 0) > ownLease.askedMs || isExcludedAsDead(engine, peer)
       : disk
         ? (disk.writeSequence ?? 0) >= ownLease.askedSequence
         : id !== config.arbiter?.id;

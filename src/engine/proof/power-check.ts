@@ -18,7 +18,7 @@ import {lateBeats, powerDeviceOf} from '../../config/times/fence-time.ts';
 import {deviceMark} from '../../config/times/fence-seen.ts';
 import type {PowerReport} from '../../failover/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {isCountedOut} from '../../ownership/quorum.ts';
+import {isExcludedAsDead} from '../../ownership/quorum.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import {areDisksRead} from '../../state/fences.ts';
 import {isAlive, type FenceTest, type PowerCheck, type PeerRuntime} from '../../state/peer.ts';
@@ -202,7 +202,7 @@ export function lacksProof(engine: Engine, peer: PeerRuntime): boolean {
 function isUnproved(engine: Engine, peer: PeerRuntime): boolean {
   const {state, fence} = peer;
   const isOpen =
-    isAlive(peer) || state === 'silent' || (state === 'dead' && !isCountedOut(engine, peer));
+    isAlive(peer) || state === 'silent' || (state === 'dead' && !isExcludedAsDead(engine, peer));
   return isOpen && !fence.lied && (fence.state === 'none' || fence.state === 'failed');
 }
 

@@ -5,8 +5,8 @@
  */
 
 import {isWritten} from '../../ownership/deadline.ts';
-import {isCountedOut} from '../../ownership/quorum.ts';
-import {hasHeard, isDown} from '../../state/claims.ts';
+import {isExcludedAsDead} from '../../ownership/quorum.ts';
+import {hasReceivedStates, isDown} from '../../state/claims.ts';
 import {persistChanged} from '../../state/emit.ts';
 import {isTooOld, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -62,7 +62,7 @@ export function isKnown(
 ): boolean {
   const others = [...engine.peers.values()].filter(({name}) => config.nodes.includes(name));
   const knows = (peer: PeerRuntime): boolean =>
-    hasHeard(engine, peer, sequence) || isCountedOut(engine, peer);
+    hasReceivedStates(engine, peer, sequence) || isExcludedAsDead(engine, peer);
   return others.every(knows) || (!engine.isPartial && isOnMedium(engine, atMs));
 }
 

@@ -13,14 +13,14 @@ import {feedSlackMs, feedsPerTimeout} from '../../config/times/inequalities.ts';
 import type {WatchdogConfig} from '../../config/types.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import type {Cause, ServiceState} from '../../base/common/words.ts';
-import {hasHeard} from '../../state/claims.ts';
+import {hasReceivedStates} from '../../state/claims.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import type {WatchdogRuntime} from '../../state/own-leases.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
-import {isCountedOut} from '../../ownership/quorum.ts';
+import {isExcludedAsDead} from '../../ownership/quorum.ts';
 import {needsP3, watchdogOf} from '../../ownership/watchdog-rule.ts';
 
 const retryAfterMs = 10_000;
@@ -320,7 +320,7 @@ function isWatchdogNeeded(engine: Engine): boolean {
  * Returns true if the daemon must delay its exit because the watchdog cannot be disarmed yet. The
  * caller limits the delay with a timeout.
  */
-export function holdsLeave(engine: Engine): boolean {
+export function watchdogDelaysExit(engine: Engine): boolean {
   const {state, mayRelease} = engine.watchdog;
   // Delay the exit until the watchdog device has been opened. Opening it arms the watchdog, and a
   // daemon that exited now could not disarm it.
@@ -335,7 +335,7 @@ export function holdsLeave(engine: Engine): boolean {
  * Returns a suffix for the shutdown message that says what the watchdog will do if the daemon exits
  * now. Empty if it will do nothing.
  */
-export function sayLeftArmed(engine: Engine): string {
+export function watchdogExitWarning(engine: Engine): string {
   const {state, mayRelease, timeoutMs} = engine.watchdog;
   if (state !== 'armed' || (mayRelease && !isWatchdogNeeded(engine))) return '';
   const why = mayRelease
@@ -407,7 +407,9 @@ function isFreezeKnown(engine: Engine, service: ServiceRuntime): boolean {
 /** True if all other nodes of the service have received our heartbeat number `sequence`. */
 function isKnown(engine: Engine, service: ServiceRuntime, sequence: number): boolean {
   const others = [...engine.peers.values()].filter(({name}) => service.config.nodes.includes(name));
-  return others.every((peer) => hasHeard(engine, peer, sequence) || isCountedOut(engine, peer));
+  return others.every(
+    (peer) => hasReceivedStates(engine, peer, sequence) || isExcludedAsDead(engine, peer),
+  );
 }
 
 /**
@@ -426,5 +428,5 @@ export function isKeepKnown(engine: Engine): boolean {
 
 /** Returns true if the peer need not be told that our services keep running without a daemon. */
 function isExcused(engine: Engine, peer: PeerRuntime): boolean {
-  return peer.left || isCountedOut(engine, peer);
+  return peer.left || isExcludedAsDead(engine, peer);
 }

@@ -9,11 +9,11 @@ import type {PlanOutcome} from '../../failover/types.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
 import {askPermit} from '../service/permits.ts';
-import {isHandsOff} from '../service/moved-by-hand.ts';
+import {isUnderFreeze} from '../service/moved-by-hand.ts';
 import {cause, notice} from '../../state/emit.ts';
 import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {takeTurn, those} from './passive-copies.ts';
+import {tryAfterBackoff, those} from './passive-copies.ts';
 import {beginSide, endSide} from './resource-plans.ts';
 
 /**
@@ -24,14 +24,14 @@ export function claimElected(engine: Engine, service: ServiceRuntime): void {
   if (state !== 'STARTED' || probes.isRunning || plan !== null || side !== null) return;
   const elected = those(service, (one) => one.elected === true && one.state === 'up');
   const rids = elected.filter((rid) => !held.has(rid));
-  if (rids.length === 0 || isHandsOff(engine, service)) return;
+  if (rids.length === 0 || isUnderFreeze(engine, service)) return;
   // Wait one dead time, because the start may raise our `advskew`. The other nodes must raise
   // theirs first, or one of them could preempt the address.
   const {deadMs} = engine.config.timing;
   if (engine.nowMs < sinceMs + deadMs) return service.probes.planBy(sinceMs + deadMs);
   const answered = askPermit('start.part', new StartRequest(engine, service, new Reading(engine)));
   if (!answered.ok) return service.probes.planBy(engine.nowMs + deadMs);
-  if (!takeTurn(engine, service)) return;
+  if (!tryAfterBackoff(engine, service)) return;
   const why = cause('adopted', `${rids.join(', ')} was only elected; claiming it for the service`);
   notice(engine, 'info', service, why);
   const order = {kind: 'start', purpose: 'claim', rids, order: null, next: null, why} as const;

@@ -18,7 +18,7 @@ import {refreshHolds} from '../inventory/holds.ts';
 import {isKeptFrom, itemOf, release} from '../inventory/items.ts';
 import {isUpState} from '../placement/relations.ts';
 import {sendEvent} from '../service/machine.ts';
-import {isHandsOff} from '../service/moved-by-hand.ts';
+import {isUnderFreeze} from '../service/moved-by-hand.ts';
 import {beginSide} from './resource-plans.ts';
 import {pauseAfter} from '../service/retry-pace.ts';
 
@@ -83,7 +83,7 @@ function stopForSuccessor(engine: Engine, holder: ServiceRuntime, hold: Hold): v
   )
     return;
   const isFree = engine.leaving === 'no' && engine.storageFault === null;
-  if (holder.state !== 'STARTED' || isHandsOff(engine, holder) || !isFree) return;
+  if (holder.state !== 'STARTED' || isUnderFreeze(engine, holder) || !isFree) return;
   const count = stops?.count ?? 0;
   const next = {count: count + 1, nextMs: engine.nowMs + pauseAfter(count, holder.config.retry)};
   engine.holds = engine.holds.map((one) =>

@@ -11,7 +11,7 @@ import {claimsToRun} from '../../state/claims.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {FaultKind, ResourceFault, ServiceRuntime} from '../../state/service.ts';
 import {isDead, isExcused, isUnfit, isWanted, policyFor} from './dead-resources.ts';
-import {isSought} from '../service/moved-by-hand.ts';
+import {isBeingLocated} from '../service/moved-by-hand.ts';
 import type {Engine} from '../../state/state.ts';
 
 /**
@@ -27,7 +27,7 @@ export const unansweredProbes = 3;
 export function noteHealth(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
   // Do nothing while the service is being repaired or stopped. The next probe shows the result.
   if (service.plan !== null || service.side?.purpose === 'address') return;
-  const mayBeMoved = isSought(engine, service, probe);
+  const mayBeMoved = isBeingLocated(engine, service, probe);
   service.faults = probe.resources.flatMap((seen) => {
     const kind = kindOf(service, seen) ?? strayKind(engine, service, seen);
     if (kind === null) return [];

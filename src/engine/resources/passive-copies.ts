@@ -34,7 +34,7 @@ interface NeededStop {
  * Reconnects a local replica, or marks it as outdated, if the last probe shows that this is needed.
  * Called for a service that does not run here and is not frozen. Retries with growing pauses.
  */
-export function keepRest(engine: Engine, service: ServiceRuntime): void {
+export function tendPassiveReplicas(engine: Engine, service: ServiceRuntime): void {
   const {probe, plan, side, probes} = service;
   if (probe === null || probes.isRunning || plan !== null || side !== null) return;
   const stray = strayPrimary(engine, service);
@@ -43,7 +43,7 @@ export function keepRest(engine: Engine, service: ServiceRuntime): void {
     service.rest = null;
     return;
   }
-  if (!takeTurn(engine, service)) return;
+  if (!tryAfterBackoff(engine, service)) return;
   if (stray !== null) notice(engine, 'alarm', service, stray.why);
   const order = {kind: 'stop', purpose: 'rest', order: null, next: null, ...debt} as const;
   const error = beginSide(engine, service, order);
@@ -54,7 +54,7 @@ export function keepRest(engine: Engine, service: ServiceRuntime): void {
  * Returns true if the backoff after the last attempt has passed, and then counts a new attempt.
  * Otherwise schedules a probe for the end of the backoff.
  */
-export function takeTurn(engine: Engine, service: ServiceRuntime): boolean {
+export function tryAfterBackoff(engine: Engine, service: ServiceRuntime): boolean {
   const {rest} = service;
   if (rest !== null && rest.nextMs > engine.nowMs) {
     service.probes.planBy(rest.nextMs);
@@ -66,7 +66,7 @@ export function takeTurn(engine: Engine, service: ServiceRuntime): boolean {
   return true;
 }
 
-/** Handles the result of the action that `keepRest` began. */
+/** Handles the result of the action that `tendPassiveReplicas` began. */
 export function restEnded(
   engine: Engine,
   service: ServiceRuntime,

@@ -35,7 +35,7 @@ import {no} from '../../ownership/refusal.ts';
 import {hasRoles} from '../../base/common/roles.ts';
 import {lacksCopy} from '../service/copy-record.ts';
 import {readyOn} from '../placement/ready-nodes.ts';
-import {heldThing} from '../../ownership/things-free.ts';
+import {refuseIfResourceHeld} from '../../ownership/things-free.ts';
 import {idleTexts, type RepairPolicy} from '../../config/service/repair-policy.ts';
 import {followersOf} from '../../failover/plan.ts';
 
@@ -115,7 +115,7 @@ export function onResourceDown(engine: Engine, service: ServiceRuntime, probe: S
   }
   // Leave the service as it is while another service still holds one of its resources, because it
   // could not be started again, either here or on another node.
-  const held = heldThing({engine, service, reading: new Reading(engine)});
+  const held = refuseIfResourceHeld({engine, service, reading: new Reading(engine)});
   if (held !== null) {
     service.probes.planBy(engine.nowMs + otherMs);
     return waitFor(engine, service, cause('thing-held', `${detail}; ${held.cause.detail}`));

@@ -12,7 +12,7 @@ import type {Part} from '../../base/common/roles.ts';
 import type {Cause} from '../../base/common/words.ts';
 import type {ResourceProbe} from '../../failover/types.ts';
 import {sendEvent} from '../service/machine.ts';
-import {isHandsOff} from '../service/moved-by-hand.ts';
+import {isUnderFreeze} from '../service/moved-by-hand.ts';
 import {runnerOf} from '../service/orders.ts';
 import {wasStartedHere} from '../service/owed-stop.ts';
 import {cause, notice} from '../../state/emit.ts';
@@ -37,7 +37,7 @@ export function strayPrimary(
   const rids = probesOfPart(service, 'primary').flatMap(({rid, state}) =>
     state === 'up' ? [rid] : [],
   );
-  if (rids.length === 0 || isHandsOff(engine, service) || service.reprobe.isThawed) return null;
+  if (rids.length === 0 || isUnderFreeze(engine, service) || service.reprobe.isThawed) return null;
   const detail = `${rids.join(', ')} is up on ${engine.node}, which does not own the service`;
   return {rids, why: cause('stray-primary', `${detail}; demoting it`)};
 }

@@ -19,7 +19,7 @@ import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {sendEvent, sendResume} from '../service/machine.ts';
 import {isLeased} from '../../ownership/node-lease.ts';
-import {isHandsOff} from '../service/moved-by-hand.ts';
+import {isUnderFreeze} from '../service/moved-by-hand.ts';
 import {abortPlan, abortSide, probeAnew} from '../service/plans.ts';
 
 const suspendable: readonly ServiceState[] = ['STARTING', 'STARTED', 'FROZEN_START', 'UNKNOWN'];
@@ -73,7 +73,7 @@ export function stopForgotten(
   probe: ServiceProbe,
 ): boolean {
   const isFrozen = probe.resources.some(({frozen}) => frozen === true);
-  if (!isFrozen || !isLeased(engine, service) || isHandsOff(engine, service)) return false;
+  if (!isFrozen || !isLeased(engine, service) || isUnderFreeze(engine, service)) return false;
   stop(
     engine,
     service,

@@ -16,9 +16,9 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {moveAway} from './companions.ts';
 import {chooseTarget, targetsOf} from './hand-over.ts';
-import {heldBy, isBusy} from './held.ts';
+import {whyNoAutomaticMove, isBusy} from './held.ts';
 import {sendEvent} from './machine.ts';
-import {isHandsOff} from './moved-by-hand.ts';
+import {isUnderFreeze} from './moved-by-hand.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';
 
 /**
@@ -28,7 +28,7 @@ import {no, type Refusal} from '../../ownership/refusal.ts';
 export function keepAffinity(engine: Engine, service: ServiceRuntime): void {
   const {state, plan, config} = service;
   if (state !== 'STARTED' || plan !== null || isPlain(config.placement)) return;
-  if (config.removed === true || engine.leaving !== 'no' || isHandsOff(engine, service)) return;
+  if (config.removed === true || engine.leaving !== 'no' || isUnderFreeze(engine, service)) return;
   const broken =
     missingPartner(engine, service) ??
     missingStandby(engine, service) ??
@@ -66,7 +66,7 @@ function followStandby(engine: Engine, service: ServiceRuntime): void {
     .filter((node) => readerRank(engine, name, node) < readerRank(engine, name, engine.node));
   if (better.length === 0) return;
   probeLater(engine, service);
-  if (heldBy(engine, service) !== null || isBusy(engine, service)) return;
+  if (whyNoAutomaticMove(engine, service) !== null || isBusy(engine, service)) return;
   const to = better.find(
     (node) =>
       readyOn(engine, service, node)?.hasFailed !== true &&

@@ -33,7 +33,11 @@ const stayingMs = 5_000;
  * that an operator requested or that is part of a switchover fails instead, so that the requester
  * learns of the problem. For a service with a promotable resource, the result is always false.
  */
-export function endures(engine: Engine, service: ServiceRuntime, isRepair: boolean): boolean {
+export function toleratesAiling(
+  engine: Engine,
+  service: ServiceRuntime,
+  isRepair: boolean,
+): boolean {
   if (hasRoles(service.config)) return false;
   if (isRepair) return true;
   const isOrdered = service.ordered.kind !== null || handedBy(engine, service) !== null;
@@ -41,7 +45,11 @@ export function endures(engine: Engine, service: ServiceRuntime, isRepair: boole
 }
 
 /** Records that a start or restart has left the resource `rid` ailing. */
-export function noteVainStart(engine: Engine, service: ServiceRuntime, rid: ResourceId): void {
+export function noteStartLeftAiling(
+  engine: Engine,
+  service: ServiceRuntime,
+  rid: ResourceId,
+): void {
   const known = noteAiling(engine, service, rid);
   known.triedMs = engine.nowMs;
   known.isFromStart ||= service.state === 'STARTING';

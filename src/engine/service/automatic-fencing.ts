@@ -20,7 +20,13 @@ import type {FenceConfig} from '../../config/types.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import {cause, notice} from '../../state/emit.ts';
 import {noteJudged, type Reading} from '../../ownership/evidence.ts';
-import {beginFence, recheckPeer, recall, rememberFences, whyNotSilent} from '../proof/fencing.ts';
+import {
+  beginFence,
+  recheckPeer,
+  cancelFencing,
+  rememberFences,
+  whyNotSilent,
+} from '../proof/fencing.ts';
 import {testDevices} from '../proof/fence-test.ts';
 import {bootLeftMs, isMissing} from '../proof/missing-node.ts';
 import {betterPlaced} from '../placement/candidates.ts';
@@ -28,11 +34,11 @@ import {claimOf, type Engine} from '../../state/state.ts';
 import {checkPower, powerDueMs} from '../proof/power-check.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {fencesOf, isSpent} from '../../state/fences.ts';
+import {fencesOf, isInFenceCooldown} from '../../state/fences.ts';
 import {isFrozenPeer} from '../../ownership/orders-rule.ts';
-import {wantMark} from '../../ownership/arbiter.ts';
+import {requestTakeoverClaim} from '../../ownership/arbiter.ts';
 import {isBooting, switchOn} from '../proof/switch-on.ts';
-import {holds, lastOffMs, mayShootBack, turnEndsMs, turnMs, turnsOf} from './fence-turn.ts';
+import {holds, lastOffMs, peerMayFenceUs, turnEndsMs, turnMs, turnsOf} from './fence-turn.ts';
 import type {Cause} from '../../base/common/words.ts';
 
 const retryMs = 30_000;
@@ -46,7 +52,8 @@ const retryMsMax = 300_000;
 export function driveFencing(engine: Engine, reading: () => Reading): void {
   const mayFire = mayFenceOthers(engine);
   for (const peer of engine.peers.values()) {
-    if (peer.fence.autoAtMs !== null && !isSpent(engine, peer)) peer.fence.autoAtMs = null;
+    if (peer.fence.autoAtMs !== null && !isInFenceCooldown(engine, peer))
+      peer.fence.autoAtMs = null;
     enforceTurnDeadline(engine, peer);
     recheckPeer(engine, peer);
     const why = mayFire ? whyFence(engine, peer, reading) : null;
@@ -116,7 +123,9 @@ function whyFence(engine: Engine, peer: PeerRuntime, reading: () => Reading): st
 function mayFence(engine: Engine, peer: PeerRuntime): boolean {
   if (fencesOf(engine, peer.name).length === 0 || isFrozenPeer(engine, peer)) return false;
   const isKnown = isMissing(engine, peer) || (peer.heardThisLife && !peer.isSkewed);
-  return isKnown && !peer.fence.lied && !isSpent(engine, peer) && !isBooting(engine, peer);
+  return (
+    isKnown && !peer.fence.lied && !isInFenceCooldown(engine, peer) && !isBooting(engine, peer)
+  );
 }
 
 /** Returns true if the service can fail over automatically between this node and the peer. */
@@ -156,7 +165,7 @@ function whyFenceUnreachable(engine: Engine, {service, peer, reading}: FencingCa
   // Request a takeover claim (a `mark`) in the witness. The witness accepts the claim as soon as
   // the peer's lease has expired, so this node learns of the expiry before its own next lease
   // renewal.
-  if (found.reason === 'arbiter-wait' && holds(service)) wantMark(engine, peer);
+  if (found.reason === 'arbiter-wait' && holds(service)) requestTakeoverClaim(engine, peer);
   if (decision !== 'fence' && found.reason !== 'fence-failed') return null;
   if (holds(service)) return `is silent and might start ${name}, which already runs here`;
   const waits = isWaitingFor(engine, service, ['fencing', 'fence-failed', 'fenced-recently']);
@@ -256,7 +265,7 @@ function scheduleFencing(engine: Engine, peer: PeerRuntime, why: string | null):
  * If this node should have gone first but is already too late for that, it goes last.
  */
 function turnOf(engine: Engine, peer: PeerRuntime): PeerRuntime['fence']['aimed'] {
-  const turns = mayShootBack(engine, peer) ? turnsOf(engine, peer) : 0;
+  const turns = peerMayFenceUs(engine, peer) ? turnsOf(engine, peer) : 0;
   const isLate =
     turns === 0 && peer.fence.state === 'none' && engine.nowMs > turnEndsMs(engine, peer);
   return isLate ? {atMs: peer.stateSinceMs, turns: 'last'} : {atMs: engine.nowMs, turns};
@@ -273,7 +282,7 @@ function enforceTurnDeadline(engine: Engine, peer: PeerRuntime): void {
   if (aimed.turns !== 0 || failures > 0) return;
   const lastMs = lastOffMs(engine, peer);
   if (engine.nowMs > lastMs) {
-    recall(engine, peer, `it is late, and ${peer.name} may be fencing this node by now`);
+    cancelFencing(engine, peer, `it is late, and ${peer.name} may be fencing this node by now`);
   } else if (recheck.goMs !== Infinity) {
     recheck.goMs = Math.min(recheck.goMs, lastMs - engine.config.timing.beatMs / 4);
   }

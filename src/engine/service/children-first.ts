@@ -52,7 +52,7 @@ export function beginStop(
 ): void {
   const {nowMs, config} = engine;
   const waitMs = childrenWaitMs(config.services, service.config.name);
-  if (service.handUntilMs !== null) service.handUntilMs += orderDelayMs(engine, service);
+  if (service.handUntilMs !== null) service.handUntilMs += orderingDelayMs(engine, service);
   const isFree = waitMs === 0 || !isUpState(from) || safetyReasons.has(why.reason);
   if (isFree && service.lease.suspension === null) {
     startPlan(engine, service, {type: 'stop', cause: why});
@@ -78,7 +78,7 @@ export function beginStop(
  * Returns the longest time, in ms, by which start and stop ordering can delay a move of the
  * service. It includes the service's parents, because they may be moving as well.
  */
-export function orderDelayMs({config: {services}}: Engine, {config}: ServiceRuntime): number {
+export function orderingDelayMs({config: {services}}: Engine, {config}: ServiceRuntime): number {
   const line = withAncestors(services, config);
   const waitMs = Math.max(...line.map(({name}) => childrenWaitMs(services, name)));
   return line.length === 1 ? waitMs : waitMs + 2 * startsMs(line.slice(1));
@@ -169,7 +169,7 @@ function awaitedChildren(
       const follows =
         (state === 'STARTED' || state === 'STARTING' || state === 'START_READY') &&
         stopsChild(engine, tie) &&
-        keepsOrder(engine, node) &&
+        obeysStopOrdering(engine, node) &&
         parentState(engine, tie, {on: node, reading}) === 'down';
       return follows ? [{name, node, state}] : [];
     });
@@ -195,7 +195,7 @@ export function awaitsItsMove({moves}: Engine, {name}: Tie['child']): boolean {
  * Returns true if `node` stops its children when their parent stops. A node does not do so if it is
  * frozen or is shutting down with `--keep`, or if no heartbeat has ever arrived from it.
  */
-export function keepsOrder({peers, facts, leaving}: Engine, node: NodeName): boolean {
+export function obeysStopOrdering({peers, facts, leaving}: Engine, node: NodeName): boolean {
   const peer = peers.get(node);
   if (facts.clusterFrozen !== null) return false;
   if (peer === undefined) return facts.frozen === null && leaving !== 'keeping';

@@ -10,10 +10,10 @@ import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {sendEvent} from './machine.ts';
-import {isHandsOff} from './moved-by-hand.ts';
+import {isUnderFreeze} from './moved-by-hand.ts';
 import {abortPlan} from './plans.ts';
 import {dateOf, type Engine} from '../../state/state.ts';
-import {patienceMs} from '../../ownership/fresh-probe.ts';
+import {remainingProbeWaitMs} from '../../ownership/fresh-probe.ts';
 import {cedeOwnership, setFreeze, takeOwnership} from '../../ownership/epoch.ts';
 import type {Reading} from '../../ownership/evidence.ts';
 import {endAbsence, forgiveTakeover, isSenior, noteAbsence} from './seniority.ts';
@@ -35,7 +35,7 @@ export function resolveConflict(
   // wait while an action is running here: no probe is possible then, and this node already knows
   // that the resources are active.
   const awaitsProbe = service.reprobe.owed !== null && service.plan === null;
-  if (awaitsProbe && patienceMs(engine, service) > 0) return false;
+  if (awaitsProbe && remainingProbeWaitMs(engine, service) > 0) return false;
   const rival = findRival(engine, service);
   if (rival === null) {
     service.dual = service.hasOutbid = false;
@@ -46,7 +46,7 @@ export function resolveConflict(
   // During a freeze, an operator may be moving the service by hand. So if one of the two instances
   // was started by hand, leave both running until the freeze ends.
   const isByHand = service.byHand || !claim.owner;
-  if (isByHand && isHandsOff(engine, service)) return false;
+  if (isByHand && isUnderFreeze(engine, service)) return false;
   // A service of class `data` that runs on two nodes is frozen on both. The peer may have frozen
   // its instance already (FROZEN_START), so the test is "not STARTING" rather than "STARTED".
   if (
@@ -91,7 +91,7 @@ export function conflictDueMs(engine: Engine, service: ServiceRuntime): number {
   const {state, reprobe} = service;
   const isAsking = reprobe.owed !== null || reprobe.request.isOpen;
   if (!isAsking || (state !== 'STARTED' && state !== 'STARTING')) return Infinity;
-  const leftMs = patienceMs(engine, service);
+  const leftMs = remainingProbeWaitMs(engine, service);
   return leftMs > 0 ? engine.nowMs + leftMs : Infinity;
 }
 

@@ -32,7 +32,7 @@ import type {Grounds} from '../../failover/grounds.ts';
 import type {PlanOutcome, PlanProgress, ServiceProbe} from '../../failover/types.ts';
 import {hasPromisedToRead, settleDoubts} from '../../ownership/doubts.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
-import {announceService, hasHeard, isDown} from '../../state/claims.ts';
+import {announceService, hasReceivedStates, isDown} from '../../state/claims.ts';
 import type {Copying, Feed} from '../../state/copies.ts';
 import {persistChanged} from '../../state/emit.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
@@ -434,7 +434,7 @@ function closeOldRecords(engine: Engine, service: ServiceRuntime): void {
       return (isStored && hasPromisedToRead(engine, service, peer)) || sends(peer);
     // peer 0.4: Such a peer may really run release 0.3, which ignores records. It learns that its
     // replica is behind only from the flag `isAhead`.
-    const isSent = copies.isAhead && hasHeard(engine, peer, copies.sent?.sequence ?? 0);
+    const isSent = copies.isAhead && hasReceivedStates(engine, peer, copies.sent?.sequence ?? 0);
     return isComplete(record, peer.name) || (isAlive(peer) && isSent);
   };
   const unaware = peers.filter((peer) => !knows(peer)).map(({name}) => name);

@@ -23,11 +23,11 @@ import {reachOn} from '../placement/reach.ts';
 import {companionsOf, isUpState, parentElsewhere, stateOn} from '../placement/relations.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import {createFailback, type FailbackWord} from '../../state/failback.ts';
-import {isAlive, isShut, type PeerRuntime} from '../../state/peer.ts';
+import {isAlive, acceptsNoServices, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine, writable} from '../../state/state.ts';
 import {firstObstacle} from './hand-over.ts';
-import {heldBy, isBusy} from './held.ts';
+import {whyNoAutomaticMove, isBusy} from './held.ts';
 
 /** After this many consecutive failbacks that did not last, the service stays where it is. */
 export const failbackTriesMax = 3;
@@ -134,7 +134,7 @@ function whyHeld(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): st
   const group = [service, ...companionsOf(engine, service)];
   for (const one of group) {
     const why =
-      heldBy(engine, one) ??
+      whyNoAutomaticMove(engine, one) ??
       whyUnready(engine, one, peer.name) ??
       parentElsewhere(one.config.placement, peer.name) ??
       whyWouldEvict(engine, one, peer.name);
@@ -283,7 +283,10 @@ function isOperatorsChoice(engine: Engine, service: ServiceRuntime): boolean {
   const preferred = preferredPeers(engine, service);
   if (service.ordered.isExplicit) {
     return preferred.some(
-      (peer) => isAlive(peer) && !isShut(peer) && claimOf(service, peer)?.state !== 'START_FAILED',
+      (peer) =>
+        isAlive(peer) &&
+        !acceptsNoServices(peer) &&
+        claimOf(service, peer)?.state !== 'START_FAILED',
     );
   }
   const giver = handedBy(engine, service);

@@ -15,7 +15,7 @@ import type {FailedStop, ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {firstObstacle, handOver} from './hand-over.ts';
 import {sendEvent} from './machine.ts';
-import {isHandsOff} from './moved-by-hand.ts';
+import {isUnderFreeze} from './moved-by-hand.ts';
 import {isStopUnconfirmed} from './owed-stop.ts';
 import {startPlan} from './plans.ts';
 import {pauseAfter} from './retry-pace.ts';
@@ -57,7 +57,7 @@ export function tendFailedStop(engine: Engine, service: ServiceRuntime, probe: S
  */
 function mayRepeat(engine: Engine, service: ServiceRuntime, {resources}: ServiceProbe): boolean {
   const {config, leaving, storageFault} = engine;
-  if (config.stopFailed === 'latch' || isHandsOff(engine, service)) return false;
+  if (config.stopFailed === 'latch' || isUnderFreeze(engine, service)) return false;
   const isStuck = resources.some(({lingering}) => lingering === true);
   return !isStuck && service.side === null && leaving === 'no' && storageFault === null;
 }
@@ -67,7 +67,7 @@ function mayRepeat(engine: Engine, service: ServiceRuntime, {resources}: Service
  * switchover or a restart, that operation continues.
  */
 export function endFailedStop(engine: Engine, service: ServiceRuntime, why: Cause): void {
-  if (!isHandsOff(engine, service)) continueOperation(engine, service, service.retry.stop!);
+  if (!isUnderFreeze(engine, service)) continueOperation(engine, service, service.retry.stop!);
   service.stopAll = false;
   sendEvent(engine, service, {type: 'probe.done', probed: 'down', cause: why});
 }

@@ -14,7 +14,7 @@ import {beforeOffMs, biasMs, skewMs, turnSpan} from '../../config/times/fence-ti
 import {leasesOf} from '../../config/times/inequalities.ts';
 import type {ServiceClass} from '../../config/types.ts';
 import {hasLostLease} from '../../judge/leases.ts';
-import {wantMark} from '../../ownership/arbiter.ts';
+import {requestTakeoverClaim} from '../../ownership/arbiter.ts';
 import {peerEvidence} from '../../ownership/evidence.ts';
 import {fencesOf} from '../../state/fences.ts';
 import {needsNoProof} from '../../state/instances.ts';
@@ -53,7 +53,7 @@ export function turnMs(engine: Engine, peer: PeerRuntime, turns: Turns): number 
   // peer's disk lease to expire.
   const leaseMs = turns === 0 ? 0 : Math.max(0, ...config.disks.map((disk) => disk.leaseMs));
   if (hasLostLease(peerEvidence(engine, peer), {leaseMs, deadMs: config.timing.deadMs})) return 0;
-  wantMark(engine, peer);
+  requestTakeoverClaim(engine, peer);
   return Math.max(delayMs(), biasMs(config, peer.name));
 }
 
@@ -127,7 +127,7 @@ export function holds({state}: ServiceRuntime): boolean {
  * Returns true if the peer may want to fence this node, because the two have lost contact or
  * because a stop has failed here.
  */
-export function mayShootBack(engine: Engine, peer: PeerRuntime): boolean {
+export function peerMayFenceUs(engine: Engine, peer: PeerRuntime): boolean {
   return !isAlive(peer) || sharedWith(engine, peer).some(({state}) => state === 'STOP_FAILED');
 }
 

@@ -16,7 +16,7 @@ import {movesKept, noteMove, reachOn, awaitClients, noteLeaving} from '../placem
 import {parentElsewhere, placedNodes} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {heldBy, isBusy} from './held.ts';
+import {whyNoAutomaticMove, isBusy} from './held.ts';
 import {trackFault} from '../../state/tracking.ts';
 
 /** The longest wait before a move, in ms. */
@@ -29,7 +29,7 @@ export function followClients(engine: Engine, service: ServiceRuntime): void {
   noteLeaving(service, false);
   if (reach.sinceMs === null) return;
   const busy = isBusy(engine, service) ? 'another action is running' : null;
-  const held = heldBy(engine, service) ?? busy;
+  const held = whyNoAutomaticMove(engine, service) ?? busy;
   const target = held === null ? betterNode(engine, service) : held;
   if (typeof target === 'string') {
     const detail = `${reach.detail}; the service stays on this node: ${target}`;

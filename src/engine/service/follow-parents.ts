@@ -15,7 +15,7 @@ import {unmetHere, upNode} from '../placement/relations.ts';
 import {cause, notice} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {awaitsItsMove, keepsOrder} from './children-first.ts';
+import {awaitsItsMove, obeysStopOrdering} from './children-first.ts';
 import {sendEvent} from './machine.ts';
 import {abortPlan} from './plans.ts';
 
@@ -32,7 +32,7 @@ export function followParents(engine: Engine, service: ServiceRuntime, reading: 
     const parent = parentState(engine, tie, {on: engine.node, reading});
     if (parent === 'up') continue;
     const isFree =
-      freeze === null && keepsOrder(engine, engine.node) && !awaitsItsMove(engine, config);
+      freeze === null && obeysStopOrdering(engine, engine.node) && !awaitsItsMove(engine, config);
     if (parent === 'unknown' || !isFree) {
       // Check again after one heartbeat interval. A timer is needed because the parent can become
       // known to be down without any state change, for example when its node's lease expires.

@@ -32,7 +32,7 @@ import type {ReadyWord} from '../../base/common/readiness.ts';
 import {plainStates} from '../../base/common/words.ts';
 import {passOthers} from '../../ownership/instance.ts';
 import {byScore, unreadyText} from '../placement/ready-nodes.ts';
-import {heldThing} from '../../ownership/things-free.ts';
+import {refuseIfResourceHeld} from '../../ownership/things-free.ts';
 
 /**
  * Begins a switchover of the service to another node. `target` is that node's index in `nodes`.
@@ -211,7 +211,12 @@ function skewBarrier(engine: Engine, service: ServiceRuntime, target: NodeName):
 function barrierFor(engine: Engine, service: ServiceRuntime, target: NodeName): string | null {
   const why = skewBarrier(engine, service, target) ?? rivalFor(engine, service.config.name, target);
   if (why !== null) return why;
-  const held = heldThing({engine, service, reading: new Reading(engine), isElsewhere: true});
+  const held = refuseIfResourceHeld({
+    engine,
+    service,
+    reading: new Reading(engine),
+    isElsewhere: true,
+  });
   if (held !== null) return `${target} would refuse to start it: ${held.cause.detail}`;
   if (service.config.flex !== undefined) {
     const passed = passOthers({engine, service, reading: new Reading(engine)});

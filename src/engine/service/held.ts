@@ -12,7 +12,7 @@ import {stopRefusal} from './stop-conditions.ts';
  * Returns why the service must not be moved automatically to any other node, or null if nothing
  * forbids a move. Callers must also check `isBusy`.
  */
-export function heldBy(engine: Engine, service: ServiceRuntime): string | null {
+export function whyNoAutomaticMove(engine: Engine, service: ServiceRuntime): string | null {
   const {config, facts, leaving, storageFault, nowMs, stall} = engine;
   const {name, orchestrate} = service.config;
   if (config.takeover === 'manual')

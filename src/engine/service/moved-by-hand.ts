@@ -32,7 +32,7 @@ const soughtMs = 1_000;
  * Returns true if an operator has frozen the service, this node or the cluster. The daemon must not
  * change the service during a freeze.
  */
-export function isHandsOff({facts}: Engine, {freeze}: ServiceRuntime): boolean {
+export function isUnderFreeze({facts}: Engine, {freeze}: ServiceRuntime): boolean {
   return freeze !== null || facts.frozen !== null || facts.clusterFrozen !== null;
 }
 
@@ -72,7 +72,7 @@ export function leaveMoved(engine: Engine, service: ServiceRuntime): void {
   // If the peer's daemon started the service, this was a takeover and not a manual move. The stop
   // then runs even if this node is frozen, as it would in a split brain (conflict.ts).
   const isTakenOver = state === 'STARTED' && claimOf(service, owner)?.owner === true;
-  markStopped(engine, service, {why, mayStop: isTakenOver || !isHandsOff(engine, service)});
+  markStopped(engine, service, {why, mayStop: isTakenOver || !isUnderFreeze(engine, service)});
 }
 
 /**
@@ -86,7 +86,7 @@ export function isFoundStopped(
   service: ServiceRuntime,
   probe: ServiceProbe,
 ): boolean {
-  if (!service.reprobe.isThawed || isHandsOff(engine, service) || !isDownForSure(probe))
+  if (!service.reprobe.isThawed || isUnderFreeze(engine, service) || !isDownForSure(probe))
     return false;
   const why = cause('found-stopped', 'the service was found stopped here after the freeze ended');
   return markStopped(engine, service, {why, mayStop: true});
@@ -117,8 +117,12 @@ export function awaitOtherProbes(
  * completely down here. Such a service has probably been moved by hand, so no alarm is raised until
  * they have answered.
  */
-export function isSought(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
-  if (!isRunning(service) || !isHandsOff(engine, service)) return false;
+export function isBeingLocated(
+  engine: Engine,
+  service: ServiceRuntime,
+  probe: ServiceProbe,
+): boolean {
+  if (!isRunning(service) || !isUnderFreeze(engine, service)) return false;
   if (probe.state === 'up') service.reprobe.noteUp();
   const waitMs = awaitOtherProbes(engine, service, probe)?.waitMs;
   if (waitMs == null) return false;
@@ -139,7 +143,7 @@ export function askWhereItIs(engine: Engine, service: ServiceRuntime): void {
  * Stops the resources that a manual move has left running here. Returns true if a stop has begun.
  */
 export function stopRemains(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
-  if (!probe.partial || isHandsOff(engine, service) || service.failed !== null) return false;
+  if (!probe.partial || isUnderFreeze(engine, service) || service.failed !== null) return false;
   // If the service has data, only an operator can decide which node keeps it (see conflict.ts).
   if (service.config.serviceClass === 'data') return false;
   const runner = runnerOf(engine, service, ['STARTED', 'FROZEN_START']);

@@ -20,7 +20,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, markDirty, type Engine, type Order} from '../../state/state.ts';
 import type {Answer, Command} from '../../state/types.ts';
 import {instanceOn} from '../../state/instances.ts';
-import {orderDelayMs} from './children-first.ts';
+import {orderingDelayMs} from './children-first.ts';
 import {leftByRestart} from '../inventory/differences.ts';
 
 /** A command's deadline is the sum of its actions' timeouts, plus this many ms. */
@@ -78,7 +78,7 @@ export function openOrder(
     ...order,
     service: service.config.name,
     startedMs: engine.nowMs,
-    deadlineMs: engine.nowMs + 2 * orderBudgetMs(service) + orderDelayMs(engine, service),
+    deadlineMs: engine.nowMs + 2 * orderBudgetMs(service) + orderingDelayMs(engine, service),
     epoch: service.epoch,
   });
   markDirty(engine, service);

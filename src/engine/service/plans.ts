@@ -20,7 +20,7 @@ import {lacksWatchdog} from '../../ownership/watchdog-rule.ts';
 import {assert} from '../../base/common/assert.ts';
 import type {Permit} from '../../ownership/permit.ts';
 import {rolesToSend} from '../../state/roles.ts';
-import {endures} from './ailing.ts';
+import {toleratesAiling} from './ailing.ts';
 import {notePlan, prepareItems} from '../inventory/items.ts';
 import {spareShared} from '../inventory/shared.ts';
 
@@ -69,7 +69,7 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
     ...(intent.type === 'start' && intent.patient === true ? {patient: true} : {}),
     ...(!isStart && recoveryGrounds(engine, service)),
     whole: !repair,
-    endures: intent.type === 'start' && endures(engine, service, repair),
+    endures: intent.type === 'start' && toleratesAiling(engine, service, repair),
     ranHere: (repair || intent.type === 'stop') && wasStartedHere(engine, service),
     ...failedIn(service),
     ...extentOf(engine, service, intent),

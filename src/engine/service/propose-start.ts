@@ -31,7 +31,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import type {Election} from '../../state/readiness.ts';
 import {beginWaitMs, startsMs, tiesToParents, withAncestors} from '../../config/service/order.ts';
 import type {ServiceConfig} from '../../config/types.ts';
-import {isAlive, isShut} from '../../state/peer.ts';
+import {isAlive, acceptsNoServices} from '../../state/peer.ts';
 
 /** The start conditions that are not about safety, by their names in the state machine. */
 export const preferences: Preferences = {
@@ -282,6 +282,8 @@ function instancesOf(engine: Engine, {name, nodes}: ServiceConfig): readonly Ins
     const peer = engine.peers.get(node);
     const one = peer === undefined ? engine.byName.get(name) : peer.claims.get(name);
     if (one === undefined) return [];
-    return peer === undefined || (isAlive(peer) && (isBusy(one) || !isShut(peer))) ? [one] : [];
+    return peer === undefined || (isAlive(peer) && (isBusy(one) || !acceptsNoServices(peer)))
+      ? [one]
+      : [];
   });
 }

@@ -39,7 +39,7 @@ export function mayStillRun(engine: Engine, service: ServiceRuntime): boolean {
 }
 
 /** True if a standby resource that this node has started may still be up. */
-export function standsBy({inventory, probe}: ServiceRuntime): boolean {
+export function hasStandbyResourceUp({inventory, probe}: ServiceRuntime): boolean {
   const isDown = (rid: string): boolean =>
     probe?.resources.some((one) => one.rid === rid && one.state === 'down') === true;
   return inventory.items.some(({resource: {rid, standby}}) => standby && !isDown(rid));

@@ -23,7 +23,7 @@ import type {Engine} from '../../state/state.ts';
  * node's seniority. The flag stays set until `endAbsence` clears it.
  */
 export function noteAbsence(engine: Engine, service: ServiceRuntime, reading: Reading): void {
-  if (service.state !== 'STARTED' || !needsNoProof(service)) service.wasAway = false;
+  if (service.state !== 'STARTED' || !toleratesSplitBrain(service)) service.wasAway = false;
   else if (mayHaveLostClients(engine, service, reading)) service.wasAway = true;
 }
 
@@ -66,11 +66,11 @@ function mayHaveLostClients(
 export function forgiveTakeover({nowMs, config}: Engine, service: ServiceRuntime): void {
   const isRecent = nowMs - (service.forgivenMs ?? -Infinity) < config.timing.dampingMs;
   const hasTaken = service.state === 'STARTED' && service.takenOverAtMs !== null;
-  if (!needsNoProof(service) || !hasTaken || isRecent) return;
+  if (!toleratesSplitBrain(service) || !hasTaken || isRecent) return;
   [service.takenOverAtMs, service.forgivenMs] = [null, nowMs];
 }
 
-function needsNoProof({config}: ServiceRuntime): boolean {
+function toleratesSplitBrain({config}: ServiceRuntime): boolean {
   return proofRank(proofNeeded[config.serviceClass]) < proofRank('P2');
 }
 
@@ -88,7 +88,7 @@ export function isSenior(
   // themselves senior would outbid each other forever.
   if (state !== 'STARTED' || wasAway === true || byHand || service.hasOutbid === true) return false;
   // A peer whose instance is frozen would not stop it, so outbidding that peer is pointless.
-  if (!needsNoProof(service) || claim.state === 'FROZEN_START') return false;
+  if (!toleratesSplitBrain(service) || claim.state === 'FROZEN_START') return false;
   // Storage and replication resources record the epoch of their start, so it must not change.
   const hasData = config.resources.some(
     (one) =>

@@ -10,11 +10,11 @@ import {countsAtAll} from '../../failover/merge-probes.ts';
 import {mayLiveUnseen} from '../../failover/plan.ts';
 import type {ResourceProbe, ServiceProbe} from '../../failover/types.ts';
 import {cause, notice} from '../../state/emit.ts';
-import {isAlive, isShut} from '../../state/peer.ts';
+import {isAlive, acceptsNoServices} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
 import {ranHere, sendEvent} from './machine.ts';
-import {isHandsOff} from './moved-by-hand.ts';
+import {isUnderFreeze} from './moved-by-hand.ts';
 import {runnerOf} from './orders.ts';
 
 /**
@@ -32,7 +32,7 @@ export function stopUnclear(engine: Engine, service: ServiceRuntime, probe: Serv
   const sinceMs = Math.min(...faults.map((one) => one.sinceMs));
   if (engine.nowMs - sinceMs < unclearMsMax || failed !== null) return false;
   // Do not stop a service that this node started, because it may still be serving clients.
-  if (ranHere(engine, service) || isHandsOff(engine, service)) return false;
+  if (ranHere(engine, service) || isUnderFreeze(engine, service)) return false;
   const open = probe.resources.filter(
     (one) =>
       countsAtAll(one) &&
@@ -61,7 +61,8 @@ function isPeerWaitingToStart(engine: Engine, service: ServiceRuntime): boolean 
   return (
     runnerOf(engine, service) === null &&
     [...engine.peers.values()].some(
-      (peer) => isAlive(peer) && !isShut(peer) && claimOf(service, peer)?.state === 'STOPPED',
+      (peer) =>
+        isAlive(peer) && !acceptsNoServices(peer) && claimOf(service, peer)?.state === 'STOPPED',
     )
   );
 }

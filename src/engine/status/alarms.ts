@@ -12,7 +12,7 @@ import {isHeld} from '../../ownership/arbiter.ts';
 import {removalAlarms} from '../resources/removed-addresses.ts';
 import {healthAlarms, roleAlarms} from './health-alarms.ts';
 import {turnedAwayText} from '../../ownership/listening.ts';
-import {hasQuorum, isCountedOut, majorityOf} from '../../ownership/quorum.ts';
+import {hasQuorum, isExcludedAsDead, majorityOf} from '../../ownership/quorum.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import {pingText} from '../proof/ping.ts';
 import {activeStates, type Cause, type ServiceState} from '../../base/common/words.ts';
@@ -30,7 +30,7 @@ import {ordersAbout} from '../../state/order-record.ts';
 import {absences, isOfAbsence, isOutage} from '../../base/common/outage.ts';
 import {failingOf} from '../service/failing.ts';
 import {unheardRunners} from './unheard.ts';
-import {standsBy} from '../service/removed.ts';
+import {hasStandbyResourceUp} from '../service/removed.ts';
 import {successorsOf, restartAlarm} from './inventory-view.ts';
 
 const ofResources = [healthAlarms, roleAlarms, removalAlarms];
@@ -219,12 +219,15 @@ function addOfService(standing: Map<string, Alarm>, engine: Engine, service: Ser
   const {node} = engine;
   const {name, removed} = service.config;
   const isPartlyUp = service.state === 'UNKNOWN' && service.probe?.partial === true;
-  if (removed === true && (isUpState(service.state) || isPartlyUp || standsBy(service))) {
+  if (
+    removed === true &&
+    (isUpState(service.state) || isPartlyUp || hasStandbyResourceUp(service))
+  ) {
     const successors = successorsOf(engine, service).join(', ');
     const text =
       `${name} is no longer configured, but still runs on ${node}; it is neither repaired nor ` +
       `taken over${successors === '' ? '' : `, and ${successors} can not start until it stops`}`;
-    const force = standsBy(service) ? ' --force' : '';
+    const force = hasStandbyResourceUp(service) ? ' --force' : '';
     const remedies = [`ha stop ${name} --node ${node}${force}`, 'ha config rollback'];
     standing.set(`removed/${name}`, {...alarmOf('NOT_CONFIGURED', text, remedies), service: name});
   }
@@ -262,7 +265,7 @@ function addOfRivals(standing: Map<string, Alarm>, engine: Engine, {config}: Ser
 
 function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRuntime): void {
   const alive = peer.state === 'alive' || peer.state === 'degraded';
-  if (peer.greeting === 'turned-away' && !isCountedOut(engine, peer)) {
+  if (peer.greeting === 'turned-away' && !isExcludedAsDead(engine, peer)) {
     const text = `${turnedAwayText(peer)}; nothing is started here`;
     const remedies = ['systemctl disable --now ha', `ha join ${peer.name}`];
     standing.set(`skew/${peer.name}`, alarmOf('CONFIG_SKEW', text, remedies));

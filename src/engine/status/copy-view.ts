@@ -7,7 +7,7 @@
 import {isRival} from '../../base/common/copy-record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {AgedCheck} from '../../base/common/readiness.ts';
-import {unheardOf, type Question} from '../../ownership/doubts.ts';
+import {refuseIfNewerDataMayExist, type Question} from '../../ownership/doubts.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
 import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
 import {heardChecks} from '../../state/readiness.ts';
@@ -76,7 +76,7 @@ function newerRecord(question: Question, gone: readonly PeerRuntime[]): string |
     return `${writer.name} is silent, and may still write`;
   }
   // Keep only the reason, and cut off the advice that follows the colon.
-  return unheardOf(question, gone)?.cause.detail.split(': ')[0] ?? null;
+  return refuseIfNewerDataMayExist(question, gone)?.cause.detail.split(': ')[0] ?? null;
 }
 
 function checksOn(engine: Engine, {ready}: ServiceRuntime, node: NodeName): readonly AgedCheck[] {

@@ -17,8 +17,8 @@ import {isUnguarded, meansAgainst, takeoverWith} from '../readiness/proofs.ts';
 import {isActiveHere, needsMove} from '../readiness/report.ts';
 import {isDamped} from '../service/propose-start.ts';
 import {claimsToRun} from '../../state/claims.ts';
-import {spentMs} from '../../state/fences.ts';
-import {isAlive, isShut, type PeerRuntime} from '../../state/peer.ts';
+import {fenceCooldownMs} from '../../state/fences.ts';
+import {isAlive, acceptsNoServices, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import type {ServiceView, TakeoverView} from '../../state/view.ts';
@@ -173,7 +173,7 @@ function forecastOf(engine: Engine, service: ServiceRuntime, known: Known): Fore
   if (owner === undefined) return {takeover: own, damping: null};
   const byFence = {
     takeover: own,
-    damping: dampingOf('fencing', owner.name, spentMs(engine, owner)),
+    damping: dampingOf('fencing', owner.name, fenceCooldownMs(engine, owner)),
   };
   const lease = takeoverWith(engine, config, {
     means: {...means, hasFence: false},
@@ -214,7 +214,7 @@ function reportedUnproved(
   const passive = peers.filter((peer) => !claimsToRun(service, peer));
   if (!isActiveHere(service) && passive.length === peers.length) return [];
   return passive
-    .filter((peer) => isAlive(peer) && !isShut(peer))
+    .filter((peer) => isAlive(peer) && !acceptsNoServices(peer))
     .flatMap(({name}) => service.ready.heard.get(name)?.claim.isUnproved ?? []);
 }
 

@@ -14,7 +14,7 @@ import {fenceView} from '../proof/fencing.ts';
 import {
   guardKeepRisk,
   guardFlags,
-  looseOf,
+  unkillableResources,
   noResetWhy,
   suspendMsOf,
   willSuspend,
@@ -124,7 +124,10 @@ function guardView(engine: Engine): Pick<EngineView, 'guard'> {
 function holdView(engine: Engine, service: ServiceRuntime): Pick<LocalInstanceView, 'hold'> {
   const endMs = engine.guard.deadlines.get(service.config.name);
   if (endMs === undefined) return {};
-  const hold = {leftMs: Math.max(0, endMs - engine.nowMs), loose: looseOf(engine, service)};
+  const hold = {
+    leftMs: Math.max(0, endMs - engine.nowMs),
+    loose: unkillableResources(engine, service),
+  };
   const limit = willSuspend(engine, service) && {suspendMs: suspendMsOf(engine, service)};
   return {hold: {...hold, ...limit, ...(service.lease.suspension !== null && {suspended: true})}};
 }

@@ -27,8 +27,8 @@ import {tendRetry, wait} from '../service/retry.ts';
 import {probeDue, unclearDetail} from './probes.ts';
 import {fallBack} from '../resources/repair.ts';
 import {claimElected} from '../resources/elected.ts';
-import {keepRest} from '../resources/passive-copies.ts';
-import {heldThing} from '../../ownership/things-free.ts';
+import {tendPassiveReplicas} from '../resources/passive-copies.ts';
+import {refuseIfResourceHeld} from '../../ownership/things-free.ts';
 import {isAwaitingThing} from '../inventory/items.ts';
 import {settleName} from '../service/renamed.ts';
 import {tendRole} from '../service/role-commands.ts';
@@ -38,7 +38,7 @@ import {willSuspend} from '../proof/guard.ts';
 import type {NodeLease} from '../../ownership/node-lease.ts';
 import {claimOf, markDirty, type Engine} from '../../state/state.ts';
 import {keepStandby} from '../resources/standby.ts';
-import {isAlive, isShut} from '../../state/peer.ts';
+import {isAlive, acceptsNoServices} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {setFreeze} from '../../ownership/epoch.ts';
 import {proposeHere} from '../clones/number.ts';
@@ -83,7 +83,7 @@ export function reviewService(engine: Engine, service: ServiceRuntime, reading: 
       resumeChild(engine, service, reading);
       reviewStopped(engine, service, reading);
       if (isAtRest(service)) keepStandby(engine, service);
-      if (isAtRest(service)) keepRest(engine, service);
+      if (isAtRest(service)) tendPassiveReplicas(engine, service);
       break;
     case 'START_READY':
       reviewReady(engine, service, reading);
@@ -110,7 +110,7 @@ export function reviewService(engine: Engine, service: ServiceRuntime, reading: 
     case 'START_FAILED':
       tendRetry(engine, service);
       keepStandby(engine, service);
-      if (isAtRest(service)) keepRest(engine, service);
+      if (isAtRest(service)) tendPassiveReplicas(engine, service);
       break;
     case 'STOP_FAILED':
       fallBack(engine, service);
@@ -154,7 +154,7 @@ function reviewUnknown(engine: Engine, service: ServiceRuntime, reading: Reading
   probeDue(engine, service);
   const {interrupted, probe} = service;
   const isHidden = probe !== null && isAwaitingThing(engine, service, probe);
-  const hidden = isHidden ? heldThing({engine, service, reading})!.cause : null;
+  const hidden = isHidden ? refuseIfResourceHeld({engine, service, reading})!.cause : null;
   const left = waitsForLeftover(service) ?? hidden;
   if (left !== null) return wait(service, left, null);
   const detail =
@@ -259,7 +259,8 @@ function expireHandOver(engine: Engine, service: ServiceRuntime): void {
   const claim = peer === undefined ? undefined : claimOf(service, peer);
   const ends: readonly (ServiceState | undefined)[] = ['START_FAILED', 'FROZEN_STOP'];
   const arrived = ends.includes(claim?.state) || runnerOf(engine, service) !== null;
-  const gone = peer === undefined || !isAlive(peer) || (claim?.state === 'STOPPED' && isShut(peer));
+  const gone =
+    peer === undefined || !isAlive(peer) || (claim?.state === 'STOPPED' && acceptsNoServices(peer));
   const late = service.handUntilMs !== null && engine.nowMs >= service.handUntilMs;
   const failed = service.state === 'STOP_FAILED';
   const isBarred = claim?.unable === true && isBarredOn(service, node!);

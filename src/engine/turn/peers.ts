@@ -32,12 +32,12 @@ import {hearKeeps} from '../placement/parents-down.ts';
 import {heardAgeMs, markAllDirty, markDirty, type Engine} from '../../state/state.ts';
 import type {NodeState} from '../../state/view.ts';
 import {cedeOwnership} from '../../ownership/epoch.ts';
-import {expectSlots, forgetCarried, noteCarried} from '../../ownership/slot-trust.ts';
+import {expectSlots, forgetPeerWritesSeen, notePeerWriteSeen} from '../../ownership/slot-trust.ts';
 import {
   noteHeardByOther,
   noteIncarnation,
-  doubtGoodbye,
-  noteGoodbye,
+  discardStaleShutdown,
+  noteCleanShutdown,
   noteHeartbeat,
 } from '../../ownership/endings.ts';
 import {hearConfig, noteGreeting} from '../change/change.ts';
@@ -101,7 +101,7 @@ export function onSlot(
   // A slot holds several records, but only the first one says which of our heartbeats the peer has
   // received. Use that value for all records of the slot.
   const heard = acknowledgedSequence(engine, liveness);
-  if (got.fresh || heard > 0) noteCarried(engine, peer, slot.disk);
+  if (got.fresh || heard > 0) notePeerWriteSeen(engine, peer, slot.disk);
   for (const frame of got.frames) applyFrame(engine, peer, {frame, heard});
   if (isNewest(peer, liveness)) hearReceipts(engine, peer, {frame: liveness, isOnLink: false});
   refreshPeer(engine, peer);
@@ -186,14 +186,14 @@ function beginIncarnation(engine: Engine, peer: PeerRuntime, incarnation: number
   peer.incarnation = incarnation;
   peer.appliedSequence = 0;
   peer.ackSequence = 0;
-  doubtGoodbye(engine, peer, {isNewDaemon: true});
+  discardStaleShutdown(engine, peer, {isNewDaemon: true});
   // The peer's daemon may have announced maintenance earlier, so restore the end time of that
   // maintenance from our saved data. The heartbeat being handled is not enough: it can be a record
   // on a shared disk that was written before the announcement.
   peer.keepingUntilMs = keptUntilMs(engine, peer.name, incarnation);
   noteIncarnation(engine, peer, incarnation);
   forgetFence(peer);
-  forgetCarried(peer);
+  forgetPeerWritesSeen(peer);
   peer.complete = false;
   forgetClaims(peer);
   forgetReach(engine, peer.name);
@@ -294,7 +294,7 @@ function applyFlags(engine: Engine, peer: PeerRuntime, word: ReceivedFrame): voi
   }
   peer.peerPort = frame.peerPort;
   peer.load = frame.load;
-  if (flags.leaving && isCurrentFrame(word)) noteGoodbye(engine, peer);
+  if (flags.leaving && isCurrentFrame(word)) noteCleanShutdown(engine, peer);
   if (flags.keeping && peer.keepingUntilMs === null) {
     peer.keepingUntilMs = engine.nowMs + Math.min(frame.leaseMs, keepingMsMax);
     markAllDirty(engine);
@@ -406,7 +406,7 @@ function forgetDropped(engine: Engine, peer: PeerRuntime, frame: Frame): void {
 export function refreshPeer(engine: Engine, peer: PeerRuntime): void {
   // After a stall, do not update a peer's state until all queued packets have been read.
   if (engine.stall.isDraining) return;
-  doubtGoodbye(engine, peer);
+  discardStaleShutdown(engine, peer);
   const wasProven = peer.proven;
   const next = nodeStateOf(engine, peer);
   if (peer.proven && !peer.heardThisLife) peer.heardThisLife = true;

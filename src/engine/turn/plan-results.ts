@@ -11,7 +11,7 @@ import {stepWords} from '../../base/common/roles.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import {endFailedStop} from '../service/failed-stop.ts';
 import {sendEvent} from '../service/machine.ts';
-import {noteVainStart} from '../service/ailing.ts';
+import {noteStartLeftAiling} from '../service/ailing.ts';
 import {partEnded} from '../resources/parts.ts';
 import {probeAnew} from '../service/plans.ts';
 import {resumeEnded} from '../resources/suspension.ts';
@@ -33,7 +33,7 @@ export function onPlanProgress(engine: Engine, {seen, ...progress}: PlanProgress
   service.progress = progress;
   noteCopyStep(service, progress);
   if (seen?.ailing === true && service.plan?.id === progress.plan && progress.action === 'start')
-    noteVainStart(engine, service, progress.rid);
+    noteStartLeftAiling(engine, service, progress.rid);
   if (seen !== undefined) showSeen(service, {rid: progress.rid, ...seen});
   for (const order of engine.orders.values()) {
     if (order.service !== progress.service) continue;

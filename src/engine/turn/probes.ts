@@ -33,7 +33,7 @@ import {stopForgotten} from '../resources/suspension.ts';
 import {
   askWhereItIs,
   isFoundStopped,
-  isHandsOff,
+  isUnderFreeze,
   onFoundRunning,
   stopRemains,
 } from '../service/moved-by-hand.ts';
@@ -129,12 +129,14 @@ export function onProbeResult(
  */
 function showsState(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   if (service.state === 'UNKNOWN') return false;
-  return activeStates.includes(service.state) || believe(engine, service, probe).state === 'down';
+  return (
+    activeStates.includes(service.state) || stateFromProbe(engine, service, probe).state === 'down'
+  );
 }
 
 /** Acts on a probe result, according to the service's current state. */
 function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
-  const believed = believe(engine, service, probe);
+  const believed = stateFromProbe(engine, service, probe);
   switch (service.state) {
     case 'UNKNOWN':
       if (service.leftover !== null) return;
@@ -286,7 +288,7 @@ function resolveBrokenResources(
  * node can be running it.
  */
 function isAdoptedAlone(engine: Engine, service: ServiceRuntime): boolean {
-  if (service.owner || !wasStartedHere(engine, service) || isHandsOff(engine, service))
+  if (service.owner || !wasStartedHere(engine, service) || isUnderFreeze(engine, service))
     return false;
   return passOthers({engine, service, reading: new Reading(engine)}).ok;
 }
@@ -315,7 +317,7 @@ function stopIfStopIsOwed(engine: Engine, service: ServiceRuntime, probe: Servic
   if (probe.state !== 'down' || !owesStop(engine, service)) return false;
   if (frozenOf(service) === 'stop') return false;
   const detail = 'the service was started here and not stopped since, but its check says down';
-  if (!isHandsOff(engine, service)) {
+  if (!isUnderFreeze(engine, service)) {
     const why = cause('found-stopped', `${detail}; stopping what may be left of it`);
     askWhereItIs(engine, service);
     return sendEvent(engine, service, {
@@ -358,7 +360,7 @@ export function unclearDetail({resources}: ServiceProbe): string {
  * service is down. If the probe gives no clear result, for example because some resources are up
  * and some are down, the state is unknown.
  */
-export function believe(
+export function stateFromProbe(
   engine: Engine,
   service: ServiceRuntime,
   probe: ServiceProbe,

@@ -15,7 +15,7 @@ import {remember} from '../../ownership/epoch.ts';
  * Raises our incarnation if the peers remember a higher one for this node. It does so only after
  * the daemon with the higher incarnation has exited. Called at each heartbeat.
  */
-export function outliveLater(engine: Engine): void {
+export function raiseIncarnationIfBehind(engine: Engine): void {
   const raised = engine.peerView.incarnationToTake();
   if (raised === null) return;
   const before = engine.incarnation;

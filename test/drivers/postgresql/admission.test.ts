@@ -1,5 +1,8 @@
 import {expect, test} from 'vitest';
-import {linesForCopies, rulesIn} from '../../../src/drivers/app/postgresql/config/admission.ts';
+import {
+  missingReplicationRules,
+  rulesIn,
+} from '../../../src/drivers/app/postgresql/config/admission.ts';
 import {unmatchedRule} from '../../../src/drivers/app/postgresql/config/admission.ts';
 
 const rules = (text: string) =>
@@ -35,5 +38,7 @@ test.each([
   ['host all,replication all 127.0.0.1/32 md5', [], ['postgres', 'replication']],
   ['hostssl postgres,replication +copies samenet md5', ['10.0.0.1'], []],
 ])('with "%s", a copy from %j lacks %j', (text, from, lacks) => {
-  expect(linesForCopies(rules(text), 'copy', from).map((one) => one.split(' ')[1])).toEqual(lacks);
+  expect(
+    missingReplicationRules(rules(text), 'copy', from).map((one) => one.split(' ')[1]),
+  ).toEqual(lacks);
 });

@@ -1,12 +1,12 @@
 import {expect, test} from 'vitest';
 import * as rules from '../../../src/drivers/app/postgresql/rules/archive.ts';
-import type {Look} from '../../../src/drivers/app/postgresql/rules/look.ts';
+import type {PgStatus} from '../../../src/drivers/app/postgresql/rules/look.ts';
 
 const history = [
   {timeline: 1, end: 56},
   {timeline: 2, end: 88},
 ];
-const own = {timeline: 3, position: 100, segmentBytes: 16, history} as unknown as Look;
+const own = {timeline: 3, position: 100, segmentBytes: 16, history} as unknown as PgStatus;
 const file = (timeline: number, segment: number): string =>
   [timeline, 0, segment].map((part) => String(part).padStart(8, '0')).join('');
 

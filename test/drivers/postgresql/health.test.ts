@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest';
 import {closedFor, hasNewRules, stallOf} from '../../../src/drivers/app/postgresql/rules/health.ts';
-import {trialFor} from '../../../src/drivers/app/postgresql/rules/health.ts';
-import type {Look} from '../../../src/drivers/app/postgresql/rules/look.ts';
+import {dueTestWrite} from '../../../src/drivers/app/postgresql/rules/health.ts';
+import type {PgStatus} from '../../../src/drivers/app/postgresql/rules/look.ts';
 
 test.each([
   ['clients commit', {position: 5_000, inserted: 5_000, archivesByTime: false}, 1_000, null],
@@ -25,9 +25,9 @@ test.each([
     'commit',
   ],
 ])('the trial when %s', (_, own, nowMs, wanted) => {
-  expect(trialFor(own as Look, {position: own.position, sinceMs: 0, probes: 2}, nowMs)).toBe(
-    wanted,
-  );
+  expect(
+    dueTestWrite(own as PgStatus, {position: own.position, sinceMs: 0, probes: 2}, nowMs),
+  ).toBe(wanted);
 });
 
 test.each([

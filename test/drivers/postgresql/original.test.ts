@@ -1,7 +1,7 @@
 /** Which data that ha has never used is the database. */
 
 import {expect, test} from 'vitest';
-import {objectionTo, type Stored} from '../../../src/drivers/app/postgresql/rules/original.ts';
+import {adoptionObstacle, type Stored} from '../../../src/drivers/app/postgresql/rules/original.ts';
 
 const primary: Stored = {
   system: '7',
@@ -27,7 +27,12 @@ function verdicts(own: Stored, other: Other, writer?: string): readonly Verdict[
     {first: 'other', writer: writer ?? 'own'},
   ];
   return places.map((place) => {
-    const found = objectionTo({node: 'own', own, others: new Map([['other', told]]), ...place});
+    const found = adoptionObstacle({
+      node: 'own',
+      own,
+      others: new Map([['other', told]]),
+      ...place,
+    });
     return found === null ? 'yes' : found.passes === true ? 'wait' : 'no';
   });
 }

@@ -1,18 +1,18 @@
 /** When a standby counts as lost, and when commits wait for it again. */
 
 import {describe, expect, it} from 'vitest';
-import type {Followed} from '../../../src/drivers/app/postgresql/rules/look.ts';
-import {hangs, isOnTrial, paceOf} from '../../../src/drivers/app/postgresql/rules/pace.ts';
+import type {PgStandbysStatus} from '../../../src/drivers/app/postgresql/rules/look.ts';
+import {hangs, isOnProbation, paceOf} from '../../../src/drivers/app/postgresql/rules/pace.ts';
 import {pauseMs, withLoss, type Pace} from '../../../src/drivers/app/postgresql/rules/pace.ts';
 
 /** The position of the primary, and that of its standby if it is connected. */
-function seen(position: number, confirmed: number | null): Followed {
+function seen(position: number, confirmed: number | null): PgStandbysStatus {
   const standby = {node: 'b', streams: true, isAwaited: true, position: confirmed ?? 0};
   return {position, waits: true, standbys: confirmed === null ? [] : [standby]};
 }
 
 /** Looks as often as the watch does, from `fromMs` to `untilMs`. */
-function watched(at: (ms: number) => Followed, untilMs: number, first?: Pace): Pace {
+function watched(at: (ms: number) => PgStandbysStatus, untilMs: number, first?: Pace): Pace {
   let pace = first;
   for (let ms = first?.seenMs ?? 0; ms <= untilMs; ms += pauseMs(pace ? [pace] : [], ms))
     pace = paceOf(pace, [at(ms), 'b'], ms);
@@ -21,7 +21,7 @@ function watched(at: (ms: number) => Followed, untilMs: number, first?: Pace): P
 
 describe('a standby', () => {
   it.each([1, 500, 999])('that stops %i ms after a look is stuck within 2.5 s', (stopMs) => {
-    const at = (ms: number): Followed => seen(ms + 10, Math.min(ms, stopMs));
+    const at = (ms: number): PgStandbysStatus => seen(ms + 10, Math.min(ms, stopMs));
     expect(watched(at, stopMs + 1_000).isStuck).toBe(false);
     expect(watched(at, stopMs + 2_500).isStuck).toBe(true);
   });
@@ -43,12 +43,12 @@ describe('a standby', () => {
 });
 
 describe('after a loss', () => {
-  const well = (): Followed => seen(5, 5);
+  const well = (): PgStandbysStatus => seen(5, 5);
   const lost = (count: number): Pace =>
     Array.from({length: count}).reduce<Pace>((pace) => withLoss(pace, 0), watched(well, 0));
 
   it('the first time, commits wait for it again at once', () => {
-    expect(isOnTrial(lost(1), 0)).toBe(false);
+    expect(isOnProbation(lost(1), 0)).toBe(false);
   });
 
   it.each([
@@ -56,7 +56,7 @@ describe('after a loss', () => {
     [3, 30_000],
     [9, 60_000],
   ])('after %i it must be well for %i ms', (count, trialMs) => {
-    const isTried = (ms: number): boolean => isOnTrial(watched(well, ms, lost(count)), ms);
+    const isTried = (ms: number): boolean => isOnProbation(watched(well, ms, lost(count)), ms);
     expect([isTried(trialMs - 1_000), isTried(trialMs)]).toEqual([true, false]);
   });
 
@@ -64,12 +64,12 @@ describe('after a loss', () => {
     ['is disconnected', (ms: number) => seen(ms, null)],
     ['hangs', (ms: number) => seen(ms + 1, ms - (ms % 4_000))],
   ])('it stays out while it %s again and again', (_, away) => {
-    const at = (ms: number): Followed => (ms % 8_000 < 4_000 ? away(ms) : seen(ms, ms));
+    const at = (ms: number): PgStandbysStatus => (ms % 8_000 < 4_000 ? away(ms) : seen(ms, ms));
     for (let ms = 0; ms < 100_000; ms += 1_000)
-      expect(isOnTrial(watched(at, ms, lost(2)), ms)).toBe(true);
+      expect(isOnProbation(watched(at, ms, lost(2)), ms)).toBe(true);
   });
 
   it('old losses are forgotten', () => {
-    expect(isOnTrial(lost(9), 300_000)).toBe(false);
+    expect(isOnProbation(lost(9), 300_000)).toBe(false);
   });
 });

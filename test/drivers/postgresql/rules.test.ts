@@ -3,11 +3,15 @@ import {allOf, type Quorum} from '../../../src/base/common/copy-record.ts';
 import {nodeName, type NodeName} from '../../../src/base/common/ids.ts';
 import type {Roles} from '../../../src/base/common/roles.ts';
 import {
-  mayRest,
-  mendingFor,
+  mayStayShutDown,
+  replicaRepairFor,
   streamErrorIn,
 } from '../../../src/drivers/app/postgresql/rules/following.ts';
-import {readLook, type Look, type Standby} from '../../../src/drivers/app/postgresql/rules/look.ts';
+import {
+  parsePgStatus,
+  type PgStatus,
+  type Standby,
+} from '../../../src/drivers/app/postgresql/rules/look.ts';
 import {
   markText,
   newcomer,
@@ -15,7 +19,7 @@ import {
   type Mark,
 } from '../../../src/drivers/app/postgresql/rules/mark.ts';
 import {
-  doubtAbout,
+  promotionObstacle,
   keepsTimeline,
   scoreOf,
   sourceFor,
@@ -24,11 +28,11 @@ import {
 import {namesOf, slotOf} from '../../../src/drivers/app/postgresql/rules/settings.ts';
 import {
   isCovered,
-  toAwait,
-  type Company,
+  chooseSyncQuorum,
+  type SyncRepPeers,
 } from '../../../src/drivers/app/postgresql/rules/waiting.ts';
 
-const look = (changes: Partial<Look> = {}): Look => ({
+const look = (changes: Partial<PgStatus> = {}): PgStatus => ({
   system: '7',
   major: 15,
   writes: false,
@@ -72,7 +76,7 @@ describe('a copy beside a primary that left timeline 1 at 100', () => {
   const second = {timeline: 2, history: [{timeline: 1, end: 100}]};
   const primary = {...second, position: 500, mark: mark(5, {timeline: 2})};
   const alone = mark(4, {isAlone: true});
-  test.each<[string, Partial<Look>, Partial<Look>, string | undefined]>([
+  test.each<[string, Partial<PgStatus>, Partial<PgStatus>, string | undefined]>([
     ['ends at the fork', {mark: alone}, {}, undefined],
     ['has half a record more', {position: 110}, {}, undefined],
     ['follows already', {...second, applied: 500}, {}, undefined],
@@ -85,12 +89,12 @@ describe('a copy beside a primary that left timeline 1 at 100', () => {
     ['needs WAL that is gone', {}, {oldest: 101}, 'fetch'],
     ['still replays its own WAL', {hasAsked: false}, {oldest: 101}, undefined],
   ])('%s', (_, own, other, way) => {
-    expect(mendingFor(look(own), look({...primary, ...other}))?.way).toBe(way);
+    expect(replicaRepairFor(look(own), look({...primary, ...other}))?.way).toBe(way);
   });
 });
 
 const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(nodeName) as [NodeName, NodeName, NodeName, NodeName];
-const sees = (looks: Readonly<Record<string, Partial<Look>>>) => ({
+const sees = (looks: Readonly<Record<string, Partial<PgStatus>>>) => ({
   others: new Map(Object.entries(looks).map(([node, one]) => [nodeName(node), look(one)])),
 });
 const written = (writer: NodeName, quorum: Quorum) => ({
@@ -157,7 +161,7 @@ describe('the promotion of a copy that', () => {
     ['is behind a stranger to the record', {...oneOfTwo, ...sees({b: {}, d: further})}, undefined],
     ['is one of three, and level with a second', {...twoOfThree, ...sees({c: {}})}, undefined],
   ])('%s', (_, changes, code) => {
-    expect(doubtAbout(candidate(changes))?.code).toBe(code);
+    expect(promotionObstacle(candidate(changes))?.code).toBe(code);
   });
 });
 
@@ -175,7 +179,7 @@ describe('without a record, the promotion of a copy that', () => {
     ['was admitted as the original on the second node', {...fresh, node: b}, undefined],
     ['is new in a service that has run', {...fresh, hasRun: true}, 'outdated'],
   ])('%s', (_, changes, code) => {
-    expect(doubtAbout(candidate(changes))?.code).toBe(code);
+    expect(promotionObstacle(candidate(changes))?.code).toBe(code);
   });
 });
 
@@ -203,7 +207,7 @@ describe('a primary that was shut down', () => {
   ])('and %s rests or not', (_, changes, own, isSo) => {
     const roles = {primary: null, promoting: null, demoting: null, living: [a, b], out: []};
     const standing = {node: a, others: [b], context: {roles: {...roles, ...changes}}};
-    expect(mayRest(look({mark: own}), standing)).toBe(isSo);
+    expect(mayStayShutDown(look({mark: own}), standing)).toBe(isSo);
   });
 
   test.each<[string, Partial<Candidate>, boolean]>([
@@ -233,7 +237,7 @@ describe('commits', () => {
   });
   const far = on('b', {position: 0});
   const silent = {living: [c]};
-  test.each<[string, Standby[], Partial<Company>, string]>([
+  test.each<[string, Standby[], Partial<SyncRepPeers>, string]>([
     ['go on without a lost standby', [], {}, ''],
     ['keep waiting for one that streams', [far], {}, '1 ("b")'],
     ['go on when it is off, whatever its connection says', [on('b')], {out: [b]}, ''],
@@ -250,10 +254,12 @@ describe('commits', () => {
     const all = [b, c, d];
     const company = {others: all, awaited: [b], living: all, out: [], needsAll: false};
     const primary = look({standbys, position});
-    expect(namesOf(toAwait(primary, {...company, earlier: position, ...changes}))).toBe(names);
+    expect(namesOf(chooseSyncQuorum(primary, {...company, earlier: position, ...changes}))).toBe(
+      names,
+    );
   });
 
-  test.each<[Partial<Look>, boolean]>([
+  test.each<[Partial<PgStatus>, boolean]>([
     [{}, true],
     [{names: ''}, false],
     [{commitLevel: 'remote_write'}, false],
@@ -277,12 +283,12 @@ test('a mark keeps its length, and one that is not understood protects the data'
 test('positions beyond 4 GB are read, and a cut answer is none', () => {
   const facts = {...look(), oldest: '0000000100000002', history: '1\t1/A\tno reason\n'};
   const text = `${JSON.stringify(facts)}\n7|2|2/10|postgres\n`;
-  expect(readLook(text)).toMatchObject({
+  expect(parsePgStatus(text)).toMatchObject({
     position: 2 ** 33 + 16,
     oldest: 2 ** 32 + 32,
     history: [{timeline: 1, end: 2 ** 32 + 10}],
   });
-  expect(readLook(text.slice(0, -11))).toBeNull();
+  expect(parsePgStatus(text.slice(0, -11))).toBeNull();
 });
 
 test('similar nodes get different slots', () => {

@@ -4,7 +4,7 @@ import {beforeEach, describe, expect, it} from 'vitest';
 import type {ArbiterOutcome, ArbiterRow} from '../../../src/arbitration/arbiter.ts';
 import type {ArbiterConfig} from '../../../src/config/types.ts';
 import {arbiterChecks} from '../../../src/engine/readiness/proofs.ts';
-import {isHeld, markOf, wantMark} from '../../../src/ownership/arbiter.ts';
+import {isHeld, markOf, requestTakeoverClaim} from '../../../src/ownership/arbiter.ts';
 import {Desk, clusterConfig, exchange, node1, node2} from '../rig.ts';
 import {naming} from '../../naming.ts';
 
@@ -73,11 +73,11 @@ function holding(): void {
 /** The mark against node1 is asked for, and under way. */
 function asksForMark(): void {
   desk.runUntil(desk.nowMs + 10);
-  wantMark(desk.engine, desk.engine.peers.get(node1)!);
+  requestTakeoverClaim(desk.engine, desk.engine.peers.get(node1)!);
   for (let turn = 0; turn < 400 && desk.engine.arbiter.asked?.question.kind !== 'mark'; turn += 1) {
     if (desk.engine.arbiter.asked !== null) answer();
     desk.runUntil(desk.nowMs + 50);
-    wantMark(desk.engine, desk.engine.peers.get(node1)!);
+    requestTakeoverClaim(desk.engine, desk.engine.peers.get(node1)!);
   }
   expect(desk.engine.arbiter.asked?.question.kind).toBe('mark');
 }

@@ -5,7 +5,7 @@ import type {Claim} from '../../../src/config/service/rivals.ts';
 import {forbidden, unsteady, withoutLease} from '../../../src/ownership/own-conditions.ts';
 import {rivalsYield, unrivalled, unshared} from '../../../src/ownership/rival-services.ts';
 import {findRival, outranks} from '../../../src/ownership/rival.ts';
-import {heldThing} from '../../../src/ownership/things-free.ts';
+import {refuseIfResourceHeld} from '../../../src/ownership/things-free.ts';
 import {awaitsWatchdog, lacksWatchdog} from '../../../src/ownership/watchdog-rule.ts';
 import type {HoldElsewhere} from '../../../src/state/inventory.ts';
 import {cases, db, node1, node2, node3, node4, now, web, type Scene, type Twist} from './scene.ts';
@@ -105,7 +105,7 @@ const heldThere = (hold: Partial<HoldElsewhere> = {holder: db}): Twist =>
 
 cases(
   'a thing is held',
-  heldThing,
+  refuseIfResourceHeld,
   {db: {}},
   {
     'not by default': [null],
@@ -141,7 +141,7 @@ cases(
 
 cases(
   'for a start elsewhere a thing is held',
-  (s) => heldThing({...s, isElsewhere: true}),
+  (s) => refuseIfResourceHeld({...s, isElsewhere: true}),
   {db: {}},
   {
     'if it is one of the cluster': ['thing-held', heldHere('cluster')],

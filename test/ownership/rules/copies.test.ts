@@ -1,9 +1,9 @@
 /** When the copy on this node may lack a confirmed write. */
 
 import type {Bid} from '../../../src/base/common/roles.ts';
-import {doubtCopy} from '../../../src/ownership/copies.ts';
+import {refuseUnsafePromotion} from '../../../src/ownership/copies.ts';
 import {hasForgotten, settleDoubts} from '../../../src/ownership/doubts.ts';
-import {mayGoOnUnheard, promisesToRead} from '../../../src/ownership/doubts.ts';
+import {mayContinueWithoutUs, promisesToRead} from '../../../src/ownership/doubts.ts';
 import {isAlive} from '../../../src/state/peer.ts';
 import {Replica} from '../../../src/state/replica.ts';
 import {cases, node1, node2, node3, node4, now, type Scene, type Twist} from './scene.ts';
@@ -23,7 +23,7 @@ import {diskless, row, says, silent, three, witness} from './twists.ts';
 import {trusted} from './twists.ts';
 
 const doubt = ({engine, service}: Scene) =>
-  doubtCopy(
+  refuseUnsafePromotion(
     engine,
     service,
     [...engine.peers.values()].filter((one) => !isAlive(one)),
@@ -397,7 +397,7 @@ cases('a standby promises nothing', promises, [], {
   'before it has its doubt': [false, byFencing],
 });
 
-const goesOn = (s: Scene) => mayGoOnUnheard(s.engine, s.service, s.peer);
+const goesOn = (s: Scene) => mayContinueWithoutUs(s.engine, s.service, s.peer);
 const said = (readsStore: boolean, sequence = 100): Twist =>
   copies({hasPromised: true, sent: {word: {readsStore}, sequence} as never});
 

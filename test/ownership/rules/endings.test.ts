@@ -107,7 +107,7 @@ cases(
 
 cases(
   'a goodbye',
-  after((s) => endings.noteGoodbye(s.engine, s.peer)),
+  after((s) => endings.noteCleanShutdown(s.engine, s.peer)),
   [],
   {
     'counts': ['left dirty'],
@@ -119,7 +119,7 @@ cases(
 
 cases(
   'a goodbye stays',
-  after((s) => endings.doubtGoodbye(s.engine, s.peer)),
+  after((s) => endings.discardStaleShutdown(s.engine, s.peer)),
   [],
   {
     'while it is the last report': ['left', left()],
@@ -128,7 +128,7 @@ cases(
     'not for a new daemon': [
       '',
       left(),
-      (s) => endings.doubtGoodbye(s.engine, s.peer, {isNewDaemon: true}),
+      (s) => endings.discardStaleShutdown(s.engine, s.peer, {isNewDaemon: true}),
     ],
   },
 );
@@ -201,7 +201,7 @@ cases(
   },
 );
 
-cases('the last report is a goodbye', (s) => endings.endsWithGoodbye(s.engine, s.peer), [], {
+cases('the last report is a goodbye', (s) => endings.endsWithCleanShutdown(s.engine, s.peer), [], {
   'if the peer was leaving': [true, peer({leaving: true})],
   'not otherwise': [false],
   'not if it keeps its services': [false, left(), peer({keepingUntilMs: now})],
@@ -321,10 +321,10 @@ describe('a slot', () => {
     expect(isDoubted(scene)).toBe(false);
     hear(scene, [now]);
     expect(isDoubted(scene)).toBe(true);
-    slots.noteCarried(scene.engine, scene.peer, hb2);
+    slots.notePeerWriteSeen(scene.engine, scene.peer, hb2);
     hear(scene, [now]);
     expect([isDoubted(scene), scene.engine.out]).toEqual([false, []]);
-    slots.forgetCarried(scene.peer);
+    slots.forgetPeerWritesSeen(scene.peer);
     expect(isDoubted(scene)).toBe(false);
     hear(scene, [now]);
     expect(isDoubted(scene)).toBe(true);
@@ -341,7 +341,7 @@ describe('a slot', () => {
     slots.noteSlotsRead(engine, hb2, now + 8_001);
     slots.noteSlotsRead(engine, hb2, now + 8_002);
     expect(engine.facts.stillSlots).toEqual([{node: node2, disk: hb2}]);
-    slots.noteCarried(engine, scene.peer, hb2);
+    slots.notePeerWriteSeen(engine, scene.peer, hb2);
     expect([engine.facts.stillSlots, isDoubted(scene)]).toEqual([[], false]);
     const told = engine.out.filter(({type}) => type !== 'persist-node');
     expect(told.map((effect) => JSON.stringify(effect))).toMatchSnapshot();

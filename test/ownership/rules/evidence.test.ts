@@ -1,8 +1,8 @@
 /** What the verdict is told about this node and its peer. */
 
 import {describe, expect, it} from 'vitest';
-import {arbiterLeaseEndMs, isHeldThere, leaseOf} from '../../../src/ownership/arbiter.ts';
-import {renewsLease, wantMark} from '../../../src/ownership/arbiter.ts';
+import {arbiterLeaseEndMs, outlivesPeerLease, leaseOf} from '../../../src/ownership/arbiter.ts';
+import {renewsLease, requestTakeoverClaim} from '../../../src/ownership/arbiter.ts';
 import {noteJudged, ownEvidence, peerEvidence} from '../../../src/ownership/evidence.ts';
 import {hasQuorum, hearsayOf, majorityOf, quorumLeaseEndMs} from '../../../src/ownership/quorum.ts';
 import {cases, having, db, node2, node3, node4, now, sceneOf, web} from './scene.ts';
@@ -161,7 +161,7 @@ cases('the lease in etcd ends', ({engine}) => arbiterLeaseEndMs(engine), [], {
 });
 
 const wanted = ({engine, peer: other}: Scene) => {
-  wantMark(engine, other);
+  requestTakeoverClaim(engine, other);
   return [...engine.arbiter.wanted];
 };
 
@@ -173,7 +173,7 @@ cases('a mark is wanted', wanted, [], {
 
 cases(
   'etcd says that the service outlives its lease',
-  (s) => isHeldThere(s.engine, node2, web),
+  (s) => outlivesPeerLease(s.engine, node2, web),
   witness,
   {
     'not by default': [false],

@@ -2,7 +2,7 @@
 
 import {expect} from 'vitest';
 import {diskId} from '../../../src/base/common/ids.ts';
-import {hasMedium, isAlone, isBeyondLease} from '../../../src/ownership/alone.ts';
+import {hasMedium, isAlone, confirmationsReplaceLease} from '../../../src/ownership/alone.ts';
 import {addressesEndMs, deadlineOf, isWritten} from '../../../src/ownership/deadline.ts';
 import {contenders, isLeased, leasesLeft, mayAttestP3} from '../../../src/ownership/node-lease.ts';
 import {NodeLease, type LeaseBasis} from '../../../src/ownership/node-lease.ts';
@@ -270,8 +270,13 @@ cases('this node is alone', ({engine}) => isAlone(engine), silent(), {
   'without one just after a stall': [true, broken(), guard({trustedMs: now + 1})],
 });
 
-cases('a confirmation replaces the lease', ({engine}) => isBeyondLease(engine), broken(), {
-  'without a medium': [true, confirmed()],
-  'not with one': [false, confirmed(), disk({fault: null})],
-  'not if there is none': [false, silent()],
-});
+cases(
+  'a confirmation replaces the lease',
+  ({engine}) => confirmationsReplaceLease(engine),
+  broken(),
+  {
+    'without a medium': [true, confirmed()],
+    'not with one': [false, confirmed(), disk({fault: null})],
+    'not if there is none': [false, silent()],
+  },
+);

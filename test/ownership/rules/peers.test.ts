@@ -1,9 +1,9 @@
 /** What the other nodes have against a start on this one. */
 
 import {expect, it} from 'vitest';
-import {awaitedProbe, owedProbe, patienceMs} from '../../../src/ownership/fresh-probe.ts';
+import {awaitedProbe, owedProbe, remainingProbeWaitMs} from '../../../src/ownership/fresh-probe.ts';
 import {instanceAcknowledged, passOthers} from '../../../src/ownership/instance.ts';
-import {uninformed} from '../../../src/ownership/listening.ts';
+import {refuseIfConfigMayBeStale} from '../../../src/ownership/listening.ts';
 import {isFrozenThere} from '../../../src/ownership/orders-rule.ts';
 import {awaitsOrder, epochsUnheard} from '../../../src/ownership/other-site.ts';
 import {unprovenPeers} from '../../../src/ownership/pass-peers.ts';
@@ -347,10 +347,10 @@ cases('a probe', (s) => owedProbe(s.service) ?? awaitedProbe(s.engine, s.service
 it('the request of a peer for a probe renews the patience', () => {
   const {engine, service} = sceneOf(asked(9_000));
   service.reprobe.hearRequest(node2, 1, ago(1_000));
-  expect(patienceMs(engine, service)).toBe(9_000);
+  expect(remainingProbeWaitMs(engine, service)).toBe(9_000);
 });
 
-const informed = ({engine, service}: Scene) => uninformed(engine, service);
+const informed = ({engine, service}: Scene) => refuseIfConfigMayBeStale(engine, service);
 const met = saved({peers: [{node: node2}]});
 const unknownSender: Twist = ({engine}) =>
   Object.assign(engine.peerView.drops, {'unknown-sender': 1});

@@ -5,7 +5,7 @@
 
 import {readFile, writeFile} from 'node:fs/promises';
 import {describe, expect, test} from 'vitest';
-import {storedCopy} from '../../../src/drivers/app/postgresql/disk.ts';
+import {replicaStatusFromFiles} from '../../../src/drivers/app/postgresql/disk.ts';
 import {segmentName} from '../../../src/drivers/app/postgresql/rules/wal.ts';
 import {asOwner, canRun, eventually, World, type Node} from '../../drivers/postgresql/nodes.ts';
 
@@ -86,9 +86,13 @@ describe.skipIf(!canRun)('the first file of a timeline', {timeout: 240_000}, () 
     const found = await afterFork();
     const {one, two, cut} = found;
     await two.crash();
-    const {position} = await storedCopy(two.server());
+    const {position} = await replicaStatusFromFiles(two.server());
     await arrive(found, (await readFile(fileOf(one, 2, cut))).fill(0, cut % segmentBytes));
-    expect(await storedCopy(two.server())).toMatchObject({position, timeline: 1, isSettled: true});
+    expect(await replicaStatusFromFiles(two.server())).toMatchObject({
+      position,
+      timeline: 1,
+      isSettled: true,
+    });
   });
 
   test('hides no commit if a power cut has left a hole before the fork', async () => {

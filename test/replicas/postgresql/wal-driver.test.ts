@@ -2,7 +2,7 @@
 
 import {open, readdir, rm, truncate} from 'node:fs/promises';
 import {describe, expect, test} from 'vitest';
-import {storedCopy} from '../../../src/drivers/app/postgresql/disk.ts';
+import {replicaStatusFromFiles} from '../../../src/drivers/app/postgresql/disk.ts';
 import {segmentName} from '../../../src/drivers/app/postgresql/rules/wal.ts';
 import {asOwner, canRun, programs, World, type Node} from '../../drivers/postgresql/nodes.ts';
 
@@ -11,7 +11,7 @@ const quiet = 'min_wal_size = 32MB\nmax_wal_size = 2GB\nautovacuum = off\nwal_le
 const message = (bytes: number, prefix = `'p'`): string =>
   `select pg_logical_emit_message(false, ${prefix}, repeat('x', ${bytes})) - '0/0'`;
 const endOn = async (node: Node, checked?: {upTo: number}) => {
-  const {position, timeline, isSettled} = await storedCopy(node.server(), checked);
+  const {position, timeline, isSettled} = await replicaStatusFromFiles(node.server(), checked);
   return isSettled ? {position, timeline} : null;
 };
 

@@ -2,10 +2,10 @@
 
 import {lstat, readdir, stat} from 'node:fs/promises';
 import {dirname} from 'node:path';
-import {demandOriginal} from './adopt.ts';
+import {requireAuthoritativeData} from './adopt.ts';
 import {dataFile, fullDisk, hasFile, isNewcomer, onDisk, readControl} from './files.ts';
-import {strangeness, type Look} from './rules/look.ts';
-import {asTrouble, Trouble, type Server} from './server.ts';
+import {identityMismatch, type PgStatus} from './rules/look.ts';
+import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {isUnusedData} from './unused.ts';
 
 /** Older versions cannot limit the size of slots, and need a restart to follow another primary. */
@@ -29,45 +29,48 @@ export interface Admitted {
 export async function admit(server: Server, isStart = false): Promise<Admitted> {
   const {resource} = server;
   const {data, programs} = resource;
-  const [major, primary] = await Promise.all([majorOf(server), askLeader(server).catch(asTrouble)]);
-  const leader = primary instanceof Trouble ? null : server.leader;
+  const [major, primary] = await Promise.all([
+    majorOf(server),
+    remotePrimaryStatus(server).catch(asPgFailure),
+  ]);
+  const leader = primary instanceof PgFailure ? null : server.leader;
   const stored = await storedMajor(server);
   if (stored === null) {
-    if (primary instanceof Trouble)
-      throw new Trouble(
+    if (primary instanceof PgFailure)
+      throw new PgFailure(
         'absent',
         `${data} has no database, and none can be fetched: ${primary.message}`,
       );
     if (primary.major === major) return {data: 'none', leader};
-    throw new Trouble(
+    throw new PgFailure(
       'mismatch',
       `${programs} has PostgreSQL ${major}, but ${leader} runs ${primary.major}`,
     );
   }
   if (stored !== major) {
-    const isUpgraded = stored < major && !(primary instanceof Trouble) && primary.major === major;
+    const isUpgraded = stored < major && !(primary instanceof PgFailure) && primary.major === major;
     if (isUpgraded && !(await isNewcomer(server))) return {data: 'outgrown', leader};
-    throw new Trouble(
+    throw new PgFailure(
       'mismatch',
       `${data} is of PostgreSQL ${stored}, but ${programs} has ${major}: correct the paths`,
     );
   }
   const control = await readControl(server);
   const {system, segmentBytes} = control;
-  const mayFetch = !(primary instanceof Trouble) && primary.major === major;
+  const mayFetch = !(primary instanceof PgFailure) && primary.major === major;
   if (mayFetch && (await isUnusedData(server, control))) return {data: 'unused', leader};
   const isNew = await isNewcomer(server);
   const remedy = 'if it is not needed, move it away, and a copy is fetched';
-  if (!(primary instanceof Trouble)) {
-    const mismatch = strangeness({system, major}, primary, leader!);
-    if (mismatch !== null) throw new Trouble('mismatch', `${data} ${mismatch}; ${remedy}`);
-  } else if (isNew) await demandOriginal(server, isStart);
+  if (!(primary instanceof PgFailure)) {
+    const mismatch = identityMismatch({system, major}, primary, leader!);
+    if (mismatch !== null) throw new PgFailure('mismatch', `${data} ${mismatch}; ${remedy}`);
+  } else if (isNew) await requireAuthoritativeData(server, isStart);
   if (leader === null && (await awaitsRecovery(server))) {
     const why = 'ha would replay past its target: finish that recovery first, or remove the file';
-    throw new Trouble('mismatch', `${data} has recovery.signal, and ${why}`);
+    throw new PgFailure('mismatch', `${data} has recovery.signal, and ${why}`);
   }
   const full = await fullDisk(server, segmentBytes);
-  if (full !== null) throw new Trouble('degraded', full);
+  if (full !== null) throw new PgFailure('degraded', full);
   return {data: isNew ? 'newcomer' : 'copy', leader};
 }
 
@@ -76,18 +79,18 @@ async function awaitsRecovery(server: Server): Promise<boolean> {
 }
 
 /** Returns the remote primary's status. Throws if there is none, or if it is still in recovery. */
-export async function askLeader(server: Server): Promise<Look> {
+export async function remotePrimaryStatus(server: Server): Promise<PgStatus> {
   const {leader} = server;
-  if (leader === null) throw new Trouble('absent', 'no other node is the primary');
+  if (leader === null) throw new PgFailure('absent', 'no other node is the primary');
   const look = await server.look(leader);
-  if (!look.writes) throw new Trouble('busy', `PostgreSQL on ${leader} does not write yet`);
+  if (!look.writes) throw new PgFailure('busy', `PostgreSQL on ${leader} does not write yet`);
   return look;
 }
 
 async function majorOf(server: Server): Promise<number> {
   const major = Number(/\) (\d+)/.exec(await server.program('pg_ctl', ['--version']))?.[1]);
   if (major >= majorMin) return major;
-  throw new Trouble(
+  throw new PgFailure(
     'unsupported',
     `${server.resource.programs} must have PostgreSQL ${majorMin} or newer`,
   );
@@ -103,10 +106,10 @@ async function storedMajor(server: Server): Promise<number | null> {
   const [own, above, names] = found;
   if (own.isSymbolicLink() || own.dev !== above.dev) {
     const why = 'is a link or a mount point, so a new copy could not take its place';
-    throw new Trouble('unsupported', `${data} ${why}: keep the data in a folder below it`);
+    throw new PgFailure('unsupported', `${data} ${why}: keep the data in a folder below it`);
   }
   if (names.length === 0) return null;
   const major = Number.parseInt((await dataFile(server, 'PG_VERSION')) ?? '', 10);
   if (major > 0) return major;
-  throw new Trouble('mismatch', `${data} is neither empty nor a data directory: correct "data"`);
+  throw new PgFailure('mismatch', `${data} is neither empty nor a data directory: correct "data"`);
 }

@@ -8,9 +8,9 @@ import {system as os} from '../../../base/os/system.ts';
 import {dataFile, hasFile, readControl, settingOf, settingsFile, usersFile} from './files.ts';
 import {findPostmaster} from './postmaster.ts';
 import {markFile} from './rules/mark.ts';
-import {objectionTo, told, type Objection, type Stored, type Told} from './rules/original.ts';
+import {adoptionObstacle, told, type Objection, type Stored, type Told} from './rules/original.ts';
 import {sharedLimits} from './rules/settings.ts';
-import {Trouble, type Server, type Target} from './server.ts';
+import {PgFailure, type Server, type Target} from './server.ts';
 
 export const autoFile = 'postgresql.auto.conf';
 /**
@@ -29,7 +29,9 @@ const ownSetting = /^\s*(primary_conninfo|primary_slot_name|synchronous_standby_
 const transientWaitMs = 30_000;
 
 /** Returns this node's report on its data directory, which the other nodes request. */
-export async function tellStored(server: Server): Promise<Told & {readonly raised?: string}> {
+export async function reportDataDirectory(
+  server: Server,
+): Promise<Told & {readonly raised?: string}> {
   if (!(await hasFile(server, 'PG_VERSION'))) return {stored: null};
   const [stored, raised] = await Promise.all([storedHere(server), raisedLimits(server)]);
   return {stored, ...(raised && {raised})};
@@ -75,7 +77,7 @@ async function storedHere(server: Server): Promise<Stored> {
  * Throws unless the local data, which ha has never managed, is known to be the service's
  * authoritative database (see rules/original.ts). A forced start skips this check.
  */
-export async function demandOriginal(server: Server, isStart: boolean): Promise<void> {
+export async function requireAuthoritativeData(server: Server, isStart: boolean): Promise<void> {
   const {host, context, resource, node, others, lastRun} = server;
   if (others.length === 0 || context.forced === true) return;
   const own = await storedHere(server);
@@ -85,7 +87,7 @@ export async function demandOriginal(server: Server, isStart: boolean): Promise<
   let objection = null as Objection | null;
   await server.until(isStart ? Math.min(transientWaitMs, server.restMs / 2) : 0, async () => {
     const answers = new Map(await Promise.all(others.map(ask)));
-    objection = objectionTo({
+    objection = adoptionObstacle({
       node,
       first: nodes[0]!,
       writer: lastRun?.node ?? null,
@@ -95,11 +97,11 @@ export async function demandOriginal(server: Server, isStart: boolean): Promise<
     return objection?.passes !== true || host.dataOn === undefined;
   });
   if (objection === null) return;
-  if (objection.passes === true) throw new Trouble('busy', objection.detail);
+  if (objection.passes === true) throw new PgFailure('busy', objection.detail);
   const force = `if it is the original: ha start ${name} --node ${node} --force`;
   const remedy = `${force}; if it is not needed, move it away, and a copy is fetched`;
   const what = `${resource.data} is not known to be this database`;
-  throw new Trouble('no-proof', `${what} (${objection.detail}); ${remedy}`);
+  throw new PgFailure('no-proof', `${what} (${objection.detail}); ${remedy}`);
 }
 
 /** Returns true if ha must not stop a server that somebody else has started on this data. */

@@ -7,7 +7,7 @@ import {reload, type Postmaster} from './postmaster.ts';
 import {dropSlots, holdSlot} from './replication.ts';
 import {archiveSlot, copyLabel, gapSlot, inherited, noBacklog} from './rules/archive.ts';
 import {gapWarning, stepOf, unarchivedFrom, wouldLeaveGap, type Archiver} from './rules/archive.ts';
-import type {Look} from './rules/look.ts';
+import type {PgStatus} from './rules/look.ts';
 import type {Server} from './server.ts';
 
 const withStatus = (status: string): string =>
@@ -23,10 +23,10 @@ const archiverQuery = `select jsonb_build_object('ready', array(${withStatus('re
  * Maintains the archive and its slots on the primary. Returns a warning if archiving fails or the
  * archive has a gap.
  */
-export async function keepArchive(
+export async function maintainArchive(
   server: Server,
   here: Postmaster,
-  own: Look,
+  own: PgStatus,
 ): Promise<string | null> {
   const {run} = server.memory;
   const from = own.slots[archiveSlot];
@@ -69,8 +69,8 @@ export async function keepArchive(
 export async function noteGap(
   server: Server,
   here: Postmaster,
-  own: Look,
-  primary: Look,
+  own: PgStatus,
+  primary: PgStatus,
 ): Promise<void> {
   const hasGap = wouldLeaveGap(own, primary);
   if (hasGap === gapSlot in own.slots) return;
@@ -83,7 +83,7 @@ export async function noteGap(
  * been archived. Every base backup leaves a `.backup` file, whose label tells it from a standby's
  * clone.
  */
-async function closeGap(server: Server, here: Postmaster, {timeline}: Look): Promise<boolean> {
+async function closeGap(server: Server, here: Postmaster, {timeline}: PgStatus): Promise<boolean> {
   const query = `select count(*) from pg_ls_archive_statusdir() where case
     when name ilike '${timeline.toString(16).padStart(8, '0')}%.backup.done'
     then position('LABEL: ${copyLabel}'::bytea

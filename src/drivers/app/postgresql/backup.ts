@@ -3,10 +3,10 @@
  * from the primary.
  */
 
-import {askLeader} from './admit.ts';
+import {remotePrimaryStatus} from './admit.ts';
 import {readControl} from './files.ts';
-import {asTrouble, Trouble, type Server} from './server.ts';
-import {likeServer} from './surroundings.ts';
+import {asPgFailure, PgFailure, type Server} from './server.ts';
+import {serverEnvironment} from './surroundings.ts';
 
 /** Restores the backup into `folder`. Returns false, and leaves no such directory, if it cannot. */
 export async function restoreBackup(server: Server, folder: string): Promise<boolean> {
@@ -15,8 +15,8 @@ export async function restoreBackup(server: Server, folder: string): Promise<boo
   // either.
   if (!resource.fetchCommand || memory.doubtsBackup) return false;
   memory.doubtsBackup = true;
-  const fault = await restore(server, resource.fetchCommand, folder).catch(asTrouble);
-  if (!(fault instanceof Trouble)) return true;
+  const fault = await restore(server, resource.fetchCommand, folder).catch(asPgFailure);
+  if (!(fault instanceof PgFailure)) return true;
   context.log(`the copy comes from the primary, because fetch_command gave none: ${fault.message}`);
   await server.run(['rm', '-rf', folder], {action: 'start'});
   return false;
@@ -27,13 +27,13 @@ async function restore(server: Server, command: readonly string[], folder: strin
   await server.run(['mkdir', '-m', '700', folder]);
   const words = command.map((word) => word.replaceAll('%p', folder));
   // The other half of the time is reserved for cloning from the primary.
-  const how = {...(await likeServer(server)), withinMs: server.restMs / 2};
+  const how = {...(await serverEnvironment(server)), withinMs: server.restMs / 2};
   await server.run(words, {...how, action: 'start'});
   const own = await readControl(server, folder);
-  const {system, history, timeline, position} = await askLeader(server);
+  const {system, history, timeline, position} = await remotePrimaryStatus(server);
   const ends = [...history, {timeline, end: position}];
   const {end = 0} = ends.find((one) => one.timeline === own.timeline) ?? {};
   if (own.system !== system || own.checkpoint >= end)
-    throw new Trouble('mismatch', 'the backup is no earlier state of the primary');
+    throw new PgFailure('mismatch', 'the backup is no earlier state of the primary');
   await server.run(['rm', '-f', `${folder}/recovery.signal`]);
 }

@@ -6,13 +6,13 @@
 import {allOf} from '../../../base/common/copy-record.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import {isAdopted} from './adopt.ts';
-import {ownCopy} from './disk.ts';
+import {localReplicaStatus} from './disk.ts';
 import {writeSettings} from './files.ts';
 import {reload, type Postmaster} from './postmaster.ts';
 import {renewSlots} from './replication.ts';
 import {isOpen, type Copy} from './rules/following.ts';
 import {sourceFor, type Candidate} from './rules/promotion.ts';
-import {asTrouble, Trouble, type Server} from './server.ts';
+import {asPgFailure, PgFailure, type Server} from './server.ts';
 
 /** A primary that sends no heartbeats but still runs streams the missing WAL within this time. */
 const arrivesMs = 200;
@@ -26,8 +26,8 @@ export async function candidateOf(server: Server, here: Postmaster | null): Prom
   const {node, context, lastRun} = server;
   const living = (context.roles?.living ?? []).filter((one) => one !== node);
   const answers = living.map(async (name) => {
-    const look = await server.look(name).catch(asTrouble);
-    return look instanceof Trouble ? [] : [[name, look] as const];
+    const look = await server.look(name).catch(asPgFailure);
+    return look instanceof PgFailure ? [] : [[name, look] as const];
   });
   const [own, ...others] = await Promise.all([settledStatus(server, here), ...answers]);
   const found = {
@@ -41,14 +41,14 @@ export async function candidateOf(server: Server, here: Postmaster | null): Prom
   };
   const source = sourceFor(found);
   if (source === undefined || here === null) return requireConsistent(found);
-  await catchUpFrom(server, here, source, found).catch(asTrouble);
-  return requireConsistent({...found, own: await ownCopy(server, here)});
+  await catchUpFrom(server, here, source, found).catch(asPgFailure);
+  return requireConsistent({...found, own: await localReplicaStatus(server, here)});
 }
 
 /** Returns the candidate, or throws if the local replica has not reached a consistent state. */
 function requireConsistent(candidate: Candidate): Candidate {
   if (isOpen(candidate.own) || candidate.own.isSettled) return candidate;
-  throw new Trouble('outdated', 'this copy is not consistent yet: it needs WAL from a primary');
+  throw new PgFailure('outdated', 'this copy is not consistent yet: it needs WAL from a primary');
 }
 
 /** Returns the local status, after waiting briefly for the replay of the local WAL to finish. */
@@ -56,7 +56,7 @@ async function settledStatus(server: Server, here: Postmaster | null): Promise<C
   let own: Copy | undefined;
   await server.until(
     settlesMs,
-    async () => (own = await ownCopy(server, here)).isSettled || own.writes,
+    async () => (own = await localReplicaStatus(server, here)).isSettled || own.writes,
   );
   return own!;
 }
@@ -70,7 +70,7 @@ async function catchUpFrom(
 ): Promise<void> {
   const {position, timeline} = others.get(source)!;
   const hasCaughtUp = async (): Promise<boolean> => {
-    const own = await ownCopy(server, here);
+    const own = await localReplicaStatus(server, here);
     return own.position >= position && own.timeline >= timeline;
   };
   if (await server.until(arrivesMs, hasCaughtUp)) return;

@@ -13,7 +13,7 @@ import {carriedKinds, copyNames, withOwnRules} from './config/carried.ts';
 import type {Carried, Tried} from './config/carried.ts';
 import {adjustSettings, onDisk, put, textOf} from './files.ts';
 import {findPostmaster, reload} from './postmaster.ts';
-import {asTrouble, Trouble, type Server} from './server.ts';
+import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {faultsOf, needingRestart} from './trial.ts';
 
 const workMs = 45_000;
@@ -45,7 +45,7 @@ async function sourcesOf(server: Server): Promise<readonly string[]> {
  * Validates and installs the managed files in the background. It does nothing while the
  * configuration and the addresses are unchanged. The returned promise never rejects.
  */
-export function carryApart(server: Server): Promise<void> {
+export function installFilesInBackground(server: Server): Promise<void> {
   const {resource, memory, folder} = server;
   const state = memory.carrying;
   if (resource.carried === undefined) state.fault = null;
@@ -69,15 +69,15 @@ export function carryApart(server: Server): Promise<void> {
 }
 
 /** Waits for the installation before a start. Throws if there are no valid files to start with. */
-export async function carryNow(server: Server): Promise<void> {
+export async function installFilesForStart(server: Server): Promise<void> {
   const state = server.memory.carrying;
   if (server.resource.carried === undefined) return;
   // The failed validation is retried at once, because a missing package may have been installed
   // since.
   if (state.fault !== null && state.good === null) state.dueMs = 0;
-  await server.context.deadline.race(carryApart(server), null, server.context.signal);
+  await server.context.deadline.race(installFilesInBackground(server), null, server.context.signal);
   server.heedCancel();
-  if (state.good === null) throw new Trouble('mismatch', state.fault ?? 'its files are not read');
+  if (state.good === null) throw new PgFailure('mismatch', state.fault ?? 'its files are not read');
 }
 
 /**
@@ -94,10 +94,10 @@ async function carry(server: Server, texts: Carried | undefined): Promise<string
   }
   const faults = isDeepStrictEqual(texts, state.accepted)
     ? []
-    : await faultsOf(server, texts, sources).catch(asTrouble);
-  if (faults instanceof Trouble || faults.length > 0) {
+    : await faultsOf(server, texts, sources).catch(asPgFailure);
+  if (faults instanceof PgFailure || faults.length > 0) {
     if (former !== null) await install(server, former, sources);
-    if (faults instanceof Trouble) throw faults;
+    if (faults instanceof PgFailure) throw faults;
     return `${faults[0]}${former === null ? '' : '; PostgreSQL keeps the former files'}`;
   }
   await install(server, texts, sources);
@@ -150,26 +150,26 @@ async function saveValidContents(server: Server, texts: Carried): Promise<void> 
   await onDisk(`write ${path}`, async () => {
     await writeFile(`${path}.new`, JSON.stringify(texts), {mode: 0o600, flush: true});
     await rename(`${path}.new`, path);
-  }).catch((error: unknown) => server.context.log(asTrouble(error).message));
+  }).catch((error: unknown) => server.context.log(asPgFailure(error).message));
 }
 
 /**
  * Validates new contents for `ha apply` before any node changes, and finds the settings that will
  * need a restart.
  */
-export async function tryCarried(server: Server, texts: Carried = {}): Promise<Tried> {
+export async function validateManagedFiles(server: Server, texts: Carried = {}): Promise<Tried> {
   const state = server.memory.carrying;
   await state.work;
   const former = await lastValidContents(server);
   if (isDeepStrictEqual(texts, former)) return {faults: [], restart: null};
   const faults = await faultsOf(server, texts, await sourcesOf(server)).catch((error: unknown) => [
-    `PostgreSQL could not check the files of ${server.resource.rid}: ${asTrouble(error).message}`,
+    `PostgreSQL could not check the files of ${server.resource.rid}: ${asPgFailure(error).message}`,
   ]);
   if (faults.length > 0) return {faults, restart: null};
   state.accepted = texts;
   const here = await findPostmaster(server).catch(() => null);
   if (here?.isOurs !== true) return {faults, restart: null};
-  const restart = await needingRestart(server, here, [former ?? {}, texts]).catch(asTrouble);
+  const restart = await needingRestart(server, here, [former ?? {}, texts]).catch(asPgFailure);
   // If those settings cannot be determined, `ha status` reports the pending restart later.
-  return {faults, restart: restart instanceof Trouble ? null : restart};
+  return {faults, restart: restart instanceof PgFailure ? null : restart};
 }

@@ -4,8 +4,8 @@
  */
 
 import type {Postmaster} from './postmaster.ts';
-import {needsCommand, type Database, type Needing, type Needs} from './rules/offer.ts';
-import {asTrouble, Trouble, type Server} from './server.ts';
+import {needsCommand, type Database, type DatabaseWithNeeds, type Needs} from './rules/offer.ts';
+import {asPgFailure, PgFailure, type Server} from './server.ts';
 
 /** One check starts no further query after this time. The next check continues with the rest. */
 const spentMsMax = 2_000;
@@ -23,7 +23,7 @@ export async function needsOfDatabases(
   here: Postmaster,
   databases: readonly Database[],
   isWary: boolean,
-): Promise<readonly Needing[]> {
+): Promise<readonly DatabaseWithNeeds[]> {
   const {memory} = server;
   const sinceMs = performance.now();
   const known = new Map(memory.databases.map((one) => [one.name, one]));
@@ -51,8 +51,8 @@ async function queryNeeds(
   here: Postmaster,
   {name}: Database,
 ): Promise<Needs | string> {
-  const answer = await server.sql({...here, database: name}, [needsCommand]).catch(asTrouble);
-  if (!(answer instanceof Trouble)) return JSON.parse(answer) as Needs;
+  const answer = await server.sql({...here, database: name}, [needsCommand]).catch(asPgFailure);
+  if (!(answer instanceof PgFailure)) return JSON.parse(answer) as Needs;
   if (answer.state === null) throw answer;
   // Any other error means that pg_hba.conf excludes the superuser, or that the database was just
   // dropped.

@@ -4,11 +4,11 @@ import {stat} from 'node:fs/promises';
 import {dataFile, hasFile, list, onDisk, readControl, seemsStandby} from './files.ts';
 import type {Control} from './files.ts';
 import {recoveryOf, type Postmaster} from './postmaster.ts';
-import {mayRest, type Copy} from './rules/following.ts';
+import {mayStayShutDown, type Copy} from './rules/following.ts';
 import {markFile, readMark} from './rules/mark.ts';
 import {states} from './rules/states.ts';
 import {segmentName} from './rules/wal.ts';
-import {asTrouble, Trouble, type Server} from './server.ts';
+import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {shortAmong, timelinesOf} from './timelines.ts';
 import {endOfWal} from './waldump.ts';
 
@@ -23,7 +23,7 @@ export interface Stored extends Copy {
  */
 export function rests(server: Server): boolean {
   const {memory} = server;
-  if (memory.resting !== null && !mayRest(memory.resting, server)) memory.resting = null;
+  if (memory.resting !== null && !mayStayShutDown(memory.resting, server)) memory.resting = null;
   return memory.resting !== null;
 }
 
@@ -32,40 +32,44 @@ export function rests(server: Server): boolean {
  * standby rejects connections until it is consistent, and also while its WAL shows an open
  * transaction with more than 64 subtransactions. Only more WAL or a promotion ends that state.
  */
-export async function ownCopy(
+export async function localReplicaStatus(
   server: Server,
   here: Postmaster | null,
   ask = (_: Server, one: Postmaster) => server.look(one),
 ): Promise<Copy> {
   if (here === null) return restingCopy(server);
-  const look = await ask(server, here).catch(asTrouble);
-  if (!(look instanceof Trouble)) return look;
+  const look = await ask(server, here).catch(asPgFailure);
+  if (!(look instanceof PgFailure)) return look;
   if (look.state !== states.notNow || here.isStopping || !(await seemsStandby(server))) throw look;
-  return closedCopy(server, here);
+  return unqueryableStandbyStatus(server, here);
 }
 
 /** Returns the status of a standby that is running but cannot be queried. */
-export async function closedCopy(server: Server, here: Postmaster): Promise<Copy> {
+export async function unqueryableStandbyStatus(server: Server, here: Postmaster): Promise<Copy> {
   const {isWaiting, receives} = await recoveryOf(here);
   const {memory} = server;
   if (memory.walChecked?.pid !== here.pid) memory.walChecked = {pid: here.pid, upTo: 0};
-  return {...(await storedCopy(server, memory.walChecked)), hasAsked: isWaiting, receives};
+  return {
+    ...(await replicaStatusFromFiles(server, memory.walChecked)),
+    hasAsked: isWaiting,
+    receives,
+  };
 }
 
 /** Reads a resting primary's status again, because an operator may have replaced the data since. */
 async function restingCopy(server: Server): Promise<Copy> {
-  const own = await storedCopy(server).catch(asTrouble);
-  if (!(own instanceof Trouble) && own.isClean && own.mark !== null) return own;
+  const own = await replicaStatusFromFiles(server).catch(asPgFailure);
+  if (!(own instanceof PgFailure) && own.isClean && own.mark !== null) return own;
   server.heedCancel();
   server.memory.resting = null;
-  throw own instanceof Trouble ? own : new Trouble('absent', 'PostgreSQL does not run');
+  throw own instanceof PgFailure ? own : new PgFailure('absent', 'PostgreSQL does not run');
 }
 
 /**
  * Reads the replica's status from pg_control and pg_wal. The WAL scan resumes at `checked.upTo` and
  * advances it, so the work of a call that times out is not lost.
  */
-export async function storedCopy(server: Server, checked = {upTo: 0}): Promise<Stored> {
+export async function replicaStatusFromFiles(server: Server, checked = {upTo: 0}): Promise<Stored> {
   const folder = `${server.resource.data}/pg_wal`;
   const [control, names, mark, version, hasLabel] = await Promise.all([
     readControl(server),

@@ -11,28 +11,28 @@ import {actOf, answer, defineDriver, done, formatDuration, notReady, refusal} fr
 import {refused, unknown, unmeasured} from '../../kit.ts';
 import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness} from '../../kit.ts';
 import type {ServiceConfig, Untimed} from '../../kit.ts';
-import {isLeftAlone, tellStored} from './adopt.ts';
-import {carryApart, tryCarried} from './carry.ts';
+import {isLeftAlone, reportDataDirectory} from './adopt.ts';
+import {installFilesInBackground, validateManagedFiles} from './carry.ts';
 import type {Carried, Tried} from './config/carried.ts';
 import {isUnusedServer} from './unused.ts';
 import {handBack} from './hand-back.ts';
-import {closedCopy, ownCopy, rests} from './disk.ts';
-import {checkEntry, closureOf, ownLook, silenceOf} from './health.ts';
+import {unqueryableStandbyStatus, localReplicaStatus, rests} from './disk.ts';
+import {checkNewConnections, closureOf, localPgStatus, silenceOf} from './health.ts';
 import {Memory} from './memory.ts';
 import {probePrimary} from './primary.ts';
 import {demote, promote, stopInstance} from './promote.ts';
-import {asTrouble, Server, Trouble} from './server.ts';
-import {readiness, followApart} from './standby.ts';
+import {asPgFailure, Server, PgFailure} from './server.ts';
+import {readiness, followInBackground} from './standby.ts';
 import {startInstance, foreignText, restingText} from './start.ts';
 import type {PostgresqlResource} from './type.ts';
 import type {HandedBack} from '../../../base/common/hand-back.ts';
 import {readControl, seemsStandby} from './files.ts';
 import {findPostmaster, isOutdated, survivorsOf, type Postmaster} from './postmaster.ts';
 import {isOpen} from './rules/following.ts';
-import {standbyOf, type Look} from './rules/look.ts';
-import {isOnTrial, trialMs} from './rules/pace.ts';
+import {standbyOf, type PgStatus} from './rules/look.ts';
+import {isOnProbation, trialMs} from './rules/pace.ts';
 import {isRefusal, states} from './rules/states.ts';
-import {unlessCalm} from './watch.ts';
+import {probeOrReuse} from './watch.ts';
 
 const parts = {
   instance: {probe: probeInstance, start: startInstance, stop: stopInstance},
@@ -85,8 +85,8 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
     async ready(act) {
       if (act.resource.part === 'primary') return unmeasured('the check of the standby covers it');
       const server = serverOf(act);
-      const found = await readiness(server).catch(asTrouble);
-      if (!(found instanceof Trouble)) return withRefusal(server, found);
+      const found = await readiness(server).catch(asPgFailure);
+      if (!(found instanceof PgFailure)) return withRefusal(server, found);
       return {...(found.code === 'cancelled' ? unknown : refusal)(found.message), bars: true};
     },
     async start(act) {
@@ -110,24 +110,29 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
     ...driver,
     close,
     async stored(...asked) {
-      const told = await tellStored(serverFor(callLimitMs.stored, ...asked)).catch(asTrouble);
-      return told instanceof Trouble ? null : told;
+      const told = await reportDataDirectory(serverFor(callLimitMs.stored, ...asked)).catch(
+        asPgFailure,
+      );
+      return told instanceof PgFailure ? null : told;
     },
-    tryFiles: (texts, ...asked) => tryCarried(serverFor(callLimitMs.files, ...asked), texts),
-    useFiles: (...asked) => void carryApart(serverFor(callLimitMs.files, ...asked)),
+    tryFiles: (texts, ...asked) =>
+      validateManagedFiles(serverFor(callLimitMs.files, ...asked), texts),
+    useFiles: (...asked) => void installFilesInBackground(serverFor(callLimitMs.files, ...asked)),
     async handBack(isDry, ...asked) {
-      const end = await handBack(serverFor(callLimitMs.handBack, ...asked), isDry).catch(asTrouble);
-      return end instanceof Trouble ? {role: 'refused', text: end.message} : end;
+      const end = await handBack(serverFor(callLimitMs.handBack, ...asked), isDry).catch(
+        asPgFailure,
+      );
+      return end instanceof PgFailure ? {role: 'refused', text: end.message} : end;
     },
   };
 }
 
 /** Probes either resource. A package's unused default server counts as down. */
 async function probePart(server: Server): Promise<ProbeOutcome> {
-  void carryApart(server);
-  const seen = await unlessCalm(server, partOf(server.resource).probe).catch(asTrouble);
-  if (seen instanceof Trouble) return answer('unknown', seen.message, seen.code);
-  const isUnused = seen.detail === foreignText && (await isUnusedServer(server).catch(asTrouble));
+  void installFilesInBackground(server);
+  const seen = await probeOrReuse(server, partOf(server.resource).probe).catch(asPgFailure);
+  if (seen instanceof PgFailure) return answer('unknown', seen.message, seen.code);
+  const isUnused = seen.detail === foreignText && (await isUnusedServer(server).catch(asPgFailure));
   return isUnused === true ? answer('down', 'only the empty database of a package runs') : seen;
 }
 
@@ -155,13 +160,13 @@ async function runAction(
   memory.interrupt();
   memory.actions += 1;
   const end = await work(server)
-    .catch(asTrouble)
+    .catch(asPgFailure)
     .finally(() => {
       memory.actions -= 1;
       memory.interrupt();
     });
-  memory.isUseless &&= end instanceof Trouble;
-  if (!(end instanceof Trouble)) return done(end);
+  memory.isUseless &&= end instanceof PgFailure;
+  if (!(end instanceof PgFailure)) return done(end);
   const {code, message: detail} = end;
   if (!server.isTouched) return refused(detail, code);
   return {
@@ -188,9 +193,9 @@ const impaired = (detail: string): ProbeOutcome => ({
 /** Probes the instance, and decides whether a failed check means impaired, broken or unknown. */
 async function probeInstance(server: Server): Promise<ProbeOutcome> {
   const beganMs = performance.now();
-  const seen = await probe(server).catch(asTrouble);
-  const silence = await silenceOf(server, seen instanceof Trouble ? seen : null, beganMs);
-  if (!(seen instanceof Trouble)) {
+  const seen = await probe(server).catch(asPgFailure);
+  const silence = await silenceOf(server, seen instanceof PgFailure ? seen : null, beganMs);
+  if (!(seen instanceof PgFailure)) {
     const {refusal: why} = server.memory;
     return why === null || seen.state !== 'up' ? seen : {...seen, ...impaired(why)};
   }
@@ -226,9 +231,9 @@ async function probe(server: Server): Promise<ProbeOutcome> {
   const isAboutToBePromoted =
     server.context.roles?.promoting === server.node && run.silence === null;
   if (isAboutToBePromoted) return answer('up', 'PostgreSQL runs');
-  const own = await ownCopy(server, here, ownLook).catch(asTrouble);
-  if (own instanceof Trouble) return followDespiteRejection(server, here, own);
-  if (isOpen(own)) await checkEntry(server, here, own);
+  const own = await localReplicaStatus(server, here, localPgStatus).catch(asPgFailure);
+  if (own instanceof PgFailure) return followDespiteRejection(server, here, own);
+  if (isOpen(own)) await checkNewConnections(server, here, own);
   else if (closureOf(server) === 'stuck') return broken(stuckText);
   const restart = isOpen(own) && pendingRestart(here, own);
   const pending = {
@@ -252,7 +257,7 @@ async function probe(server: Server): Promise<ProbeOutcome> {
     if (low !== undefined) return broken(`${low} is lower than on the primary`);
   }
   // If an action has run or the primary has changed since `own` was read, that status is stale.
-  if (run === memory.run) followApart(server, here, own);
+  if (run === memory.run) followInBackground(server, here, own);
   const lag = typeof run.lagBytes === 'number' && {lagBytes: run.lagBytes};
   const detail = `${title}, standby${isOpen(own) ? '' : ', not yet open for queries'}`;
   return {...answer('up', detail), ...restart, role: 'standby', replica: {...pending, ...lag}};
@@ -266,16 +271,16 @@ async function probe(server: Server): Promise<ProbeOutcome> {
 async function followDespiteRejection(
   server: Server,
   here: Postmaster,
-  why: Trouble,
+  why: PgFailure,
 ): Promise<ProbeOutcome> {
   const {leader, memory} = server;
   if (leader === null || !isRefusal(why.state) || !(await seemsStandby(server))) throw why;
   if (memory.mending !== null) return broken(memory.mending.why);
-  followApart(server, here, await closedCopy(server, here));
+  followInBackground(server, here, await unqueryableStandbyStatus(server, here));
   throw why;
 }
 
-function pendingRestart(here: Postmaster, own: Look): {pendingRestart: string} | null {
+function pendingRestart(here: Postmaster, own: PgStatus): {pendingRestart: string} | null {
   const changed = [...(isOutdated(here) ? ['the program'] : []), ...own.pending];
   return changed.length === 0 ? null : {pendingRestart: `changed: ${changed.join(', ')}`};
 }
@@ -290,7 +295,7 @@ const releaseMs = {proposed: 600, seen: 2_500};
  * Reports that commits are blocked by a standby. Every commit waits briefly, so a wait is reported
  * only if it has outlasted the times above.
  */
-function commitsWait({memory: {run}, others}: Server, own: Look): {commitsWait: string} | null {
+function commitsWait({memory: {run}, others}: Server, own: PgStatus): {commitsWait: string} | null {
   const [since, nowMs] = [own.waitsSince, performance.now()];
   if (since !== run.waiting?.since) run.waiting = since === null ? null : {since, seenMs: nowMs};
   if (!run.waiting) return null;
@@ -308,7 +313,7 @@ function probationWarning({memory: {run}, others}: Server): {warning: string} | 
   const nowMs = performance.now();
   for (const node of others) {
     const pace = run.paces?.get(node);
-    if (pace?.wellSinceMs == null || !isOnTrial(pace, nowMs)) continue;
+    if (pace?.wellSinceMs == null || !isOnProbation(pace, nowMs)) continue;
     const when = `when it has kept up for ${formatDuration(trialMs(pace, nowMs))}`;
     return {warning: `the standby on ${node} comes and goes, so commits wait for it again ${when}`};
   }

@@ -14,8 +14,8 @@ import {positionOf} from './rules/look.ts';
 import {markFile, markText, type Mark} from './rules/mark.ts';
 import {passwordFault, prepared} from './config/password.ts';
 import {hasFailoverSlotsIn, settingsText, sharedLimits} from './rules/settings.ts';
-import type {Copies, Course} from './rules/settings.ts';
-import {answerMs, Trouble, type Server} from './server.ts';
+import type {Copies, SettingsInputs} from './rules/settings.ts';
+import {answerMs, PgFailure, type Server} from './server.ts';
 
 const textBytesMax = 65_536;
 const late = Symbol('late');
@@ -33,7 +33,8 @@ export async function onDisk<Value>(
       {name: `postgresql ${name}`, deadlineMs: answerMs, late},
       ask,
     );
-    if (found === late) throw new Trouble('timed-out', `${name}: its file system does not answer`);
+    if (found === late)
+      throw new PgFailure('timed-out', `${name}: its file system does not answer`);
     return found;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
@@ -158,7 +159,7 @@ export async function readControl(server: Server, data = server.resource.data): 
   const text = await server.program('pg_controldata', ['-D', data]);
   const field = (name: string): string => {
     const [, value] = new RegExp(`^${name}: +(.+)$`, 'm').exec(text) ?? [];
-    if (value === undefined) throw new Trouble('unreadable', `pg_controldata shows no "${name}"`);
+    if (value === undefined) throw new PgFailure('unreadable', `pg_controldata shows no "${name}"`);
     return value;
   };
   return {
@@ -221,7 +222,7 @@ export const readSettings = (server: Server): string => textOf(settingsFile(serv
  * Generates the settings file, and returns true if it has changed. This function is synchronous, so
  * a cancelled probe cannot overwrite what a later action has written.
  */
-export function writeSettings(server: Server, wanted: Course): boolean {
+export function writeSettings(server: Server, wanted: SettingsInputs): boolean {
   server.heedCancel();
   // The address is stored with the other inputs, because a change of address would restart
   // streaming.
@@ -243,7 +244,7 @@ export function writeSettings(server: Server, wanted: Course): boolean {
 }
 
 /** Generates the settings file again from its last inputs, with the given changes. */
-export function adjustSettings(server: Server, change: Partial<Course> = {}): boolean {
+export function adjustSettings(server: Server, change: Partial<SettingsInputs> = {}): boolean {
   const {course} = server.memory;
   return course !== null && writeSettings(server, {...course, ...change});
 }
@@ -251,12 +252,12 @@ export function adjustSettings(server: Server, change: Partial<Course> = {}): bo
 /**
  * Writes the replication password to the `pgpass` file of PostgreSQL's programs, and returns it.
  */
-export async function passPassword(server: Server): Promise<string> {
+export async function writePgpass(server: Server): Promise<string> {
   const {passwordFile} = server.resource;
   const secret = (await onDisk(passwordFile, () => readSecret(passwordFile)))!;
-  if (!secret.ok) throw new Trouble('unreadable', secret.fault);
+  if (!secret.ok) throw new PgFailure('unreadable', secret.fault);
   const fault = passwordFault(secret.text);
-  if (fault !== null) throw new Trouble('unsupported', `${passwordFile}: ${fault}`);
+  if (fault !== null) throw new PgFailure('unsupported', `${passwordFile}: ${fault}`);
   const password = prepared(secret.text);
   const path = `${server.folder}/pgpass`;
   const line = `*:*:*:*:${password.replaceAll(/[:\\]/g, String.raw`\$&`)}\n`;

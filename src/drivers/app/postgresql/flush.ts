@@ -5,9 +5,9 @@
 
 import {Deadline} from '../../../base/os/deadline.ts';
 import type {Postmaster} from './postmaster.ts';
-import {stallOf, trialFor} from './rules/health.ts';
-import type {Look} from './rules/look.ts';
-import {asTrouble, Trouble, type Server} from './server.ts';
+import {stallOf, dueTestWrite} from './rules/health.ts';
+import type {PgStatus} from './rules/look.ts';
+import {asPgFailure, PgFailure, type Server} from './server.ts';
 
 /** How long a probe waits for a test write. */
 const briefWaitMs = 1_000;
@@ -30,7 +30,7 @@ export interface Stall {
  * Tracks the flush position, and returns a stalled or failed test write, or null if there is none.
  * Call it once per probe.
  */
-export function stallIn({memory: {run}, resource}: Server, {position}: Look): Stall | null {
+export function stallIn({memory: {run}, resource}: Server, {position}: PgStatus): Stall | null {
   const nowMs = performance.now();
   const isSame = run.flow?.position === position;
   if (!isSame) run.trialFault = null;
@@ -44,18 +44,18 @@ export function stallIn({memory: {run}, resource}: Server, {position}: Look): St
 }
 
 /** Starts a test write in the background if one is due, and waits briefly for it. */
-export async function tryFlush(server: Server, here: Postmaster, own: Look): Promise<void> {
+export async function tryFlush(server: Server, here: Postmaster, own: PgStatus): Promise<void> {
   const {run} = server.memory;
-  const kind = run.trial || !run.flow ? null : trialFor(own, run.flow, performance.now());
+  const kind = run.trial || !run.flow ? null : dueTestWrite(own, run.flow, performance.now());
   if (kind === null) return;
   const restartClock = (): void => {
     run.flow = {position: run.flow!.position, sinceMs: performance.now(), probes: 1};
   };
   restartClock();
   run.trial = testWrite(server.apart(testWriteMs), here, kind === 'commit' ? own.position : null)
-    .catch(asTrouble)
+    .catch(asPgFailure)
     .then((end) => {
-      run.trialFault = end instanceof Trouble ? `a trial write has failed: ${end.message}` : null;
+      run.trialFault = end instanceof PgFailure ? `a trial write has failed: ${end.message}` : null;
       run.trial = null;
       restartClock();
     });

@@ -7,13 +7,13 @@
 import {dirname} from 'node:path';
 import type {HandedBack} from '../../../base/common/hand-back.ts';
 import {autoFile} from './adopt.ts';
-import {carryNow} from './carry.ts';
+import {installFilesForStart} from './carry.ts';
 import {carriedKinds, copyNames} from './config/carried.ts';
 import {
   dataFile,
   hasFile,
   isNewcomer,
-  passPassword,
+  writePgpass,
   readControl,
   settingOf,
   signalStandby,
@@ -23,7 +23,7 @@ import {findPostmaster} from './postmaster.ts';
 import {markFile, readMark} from './rules/mark.ts';
 import {slotOf} from './rules/settings.ts';
 import {nobody} from './rules/waiting.ts';
-import {Trouble, type Server} from './server.ts';
+import {PgFailure, type Server} from './server.ts';
 import {beginConfig} from './unused.ts';
 
 /** The settings that may have come from ha, and on which clients or standbys rely. */
@@ -44,7 +44,7 @@ export async function handBack(server: Server, isDry: boolean): Promise<HandedBa
     async () => (await findPostmaster(server)) === null && server.memory.actions === 0,
   );
   if (!hasEnded || typeof server.lastRun?.upMs === 'number')
-    throw new Trouble('busy', 'PostgreSQL still runs');
+    throw new PgFailure('busy', 'PostgreSQL still runs');
   if (role === 'standby') await signalStandby(server);
   // A former primary may have commits that no other node has, so it gets no upstream.
   const isFollower = role === 'standby' && !(await hasFile(server, markFile));
@@ -71,7 +71,7 @@ async function roleOf(server: Server): Promise<'primary' | 'standby' | 'none'> {
   if (lastRun.node !== node) return 'standby';
   if (mark !== null) return 'primary';
   const why = `${node} wrote last, but has a standby's data now`;
-  throw new Trouble('no-proof', `${why}: first type ha start ${context.service.name}`);
+  throw new PgFailure('no-proof', `${why}: first type ha start ${context.service.name}`);
 }
 
 /**
@@ -81,7 +81,7 @@ async function roleOf(server: Server): Promise<'primary' | 'standby' | 'none'> {
 async function persistManagedFiles(server: Server): Promise<string> {
   const {carried, configFile} = server.resource;
   if (carried === undefined) return '';
-  await carryNow(server);
+  await installFilesForStart(server);
   const own = `${dirname(configFile)}/ha-settings.conf`;
   await beginConfig(server);
   const copy = `umask 077 && old=$2.before-ha &&
@@ -138,7 +138,7 @@ const quoted = (text: string, escape: string): string => `'${text.replaceAll(/['
  */
 async function standaloneConninfo(server: Server, source: string): Promise<string> {
   const {port, replicationUser} = server.resource;
-  const password = quoted(await passPassword(server), String.raw`\$&`);
+  const password = quoted(await writePgpass(server), String.raw`\$&`);
   const login = `user=${replicationUser} password=${password} application_name=${server.node}`;
   return `host=${server.hostOf(source)} port=${port} ${login}`;
 }

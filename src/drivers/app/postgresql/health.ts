@@ -7,10 +7,10 @@ import {system} from '../../../base/os/system.ts';
 import {seemsStandby} from './files.ts';
 import {postgresqlHangMs} from '../../traits.ts';
 import {findPostmaster, recoveryOf, type Postmaster} from './postmaster.ts';
-import type {Look} from './rules/look.ts';
+import type {PgStatus} from './rules/look.ts';
 import {closedFor, hasNewRules, type Closure} from './rules/health.ts';
 import {isDamage, isRefusal, states} from './rules/states.ts';
-import {asTrouble, Trouble, type Server} from './server.ts';
+import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {knock} from './session.ts';
 
 /** The probes of one round start within this time of each other, and share a status query. */
@@ -26,7 +26,7 @@ const loginMs = 2_500;
 const silentProbesMin = 3;
 
 /** Returns the local server's status, and reuses a query that was started in the same round. */
-export function ownLook(server: Server, here: Postmaster): Promise<Look> {
+export function localPgStatus(server: Server, here: Postmaster): Promise<PgStatus> {
   const {run} = server.memory;
   const nowMs = performance.now();
   if (!run.look || nowMs - run.look.sinceMs > roundMs)
@@ -35,12 +35,12 @@ export function ownLook(server: Server, here: Postmaster): Promise<Look> {
 }
 
 /** Queries the status. While the server is not accepting connections, it tracks the recovery. */
-async function queryStatus(server: Server, here: Postmaster): Promise<Look> {
+async function queryStatus(server: Server, here: Postmaster): Promise<PgStatus> {
   const {run} = server.memory;
   // A smart shutdown would wait for ha's idle connections.
   if (here.isStopping) server.hangUp(here);
-  const seen = await server.look(here).catch(asTrouble);
-  if (!(seen instanceof Trouble)) {
+  const seen = await server.look(here).catch(asPgFailure);
+  if (!(seen instanceof PgFailure)) {
     run.closed = null;
     return seen;
   }
@@ -86,7 +86,11 @@ export function closureOf({memory}: Server): Closure {
  * Throws if the postmaster does not respond. Only a real login is conclusive, but it requires
  * running a helper program, so it is tried only when there is reason for doubt.
  */
-export async function checkEntry(server: Server, here: Postmaster, own: Look): Promise<void> {
+export async function checkNewConnections(
+  server: Server,
+  here: Postmaster,
+  own: PgStatus,
+): Promise<void> {
   const {memory} = server;
   const nowMs = performance.now();
   const entry = (memory.entry ??= {dueMs: nowMs + knockMs, rules: own.rules});
@@ -103,10 +107,10 @@ export async function checkEntry(server: Server, here: Postmaster, own: Look): P
   }
   if (needsLogin) {
     const how = {isFresh: true, ...(isDeaf && {withinMs: loginMs})} as const;
-    const end = await server.sql(here, [], how).catch(asTrouble);
-    memory.run.isDeaf = isDeaf && end instanceof Trouble && end.code === 'timed-out';
-    if (end instanceof Trouble && !isRefusal(end.state)) throw end;
-    memory.refusal = end instanceof Trouble ? end.message : null;
+    const end = await server.sql(here, [], how).catch(asPgFailure);
+    memory.run.isDeaf = isDeaf && end instanceof PgFailure && end.code === 'timed-out';
+    if (end instanceof PgFailure && !isRefusal(end.state)) throw end;
+    memory.refusal = end instanceof PgFailure ? end.message : null;
   }
   memory.entry = {dueMs: isDue ? nowMs + knockMs : entry.dueMs, rules: own.rules};
 }
@@ -121,7 +125,7 @@ export async function checkEntry(server: Server, here: Postmaster, own: Look): P
  */
 export async function silenceOf(
   server: Server,
-  trouble: Trouble | null,
+  trouble: PgFailure | null,
   beganMs: number,
 ): Promise<'brief' | 'silent' | 'hangs' | null> {
   const {run} = server.memory;

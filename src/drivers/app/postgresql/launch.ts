@@ -6,8 +6,8 @@ import {stat} from 'node:fs/promises';
 import {printable} from '../../../base/host/output.ts';
 import {dataFile, hasFile, onDisk, readControl, settingOf, settingsFile} from './files.ts';
 import {findPostmaster, halt, recoveryOf, type Postmaster} from './postmaster.ts';
-import {overruling} from './rules/settings.ts';
-import {asTrouble, Server, Trouble} from './server.ts';
+import {standbyOverrides} from './rules/settings.ts';
+import {asPgFailure, Server, PgFailure} from './server.ts';
 import {surround} from './surroundings.ts';
 import {removeShortFiles} from './timelines.ts';
 
@@ -35,24 +35,24 @@ export async function launch(server: Server, asked: readonly string[] = []): Pro
   let settings = asked;
   let started = await launchWith(server, settings);
   for (const remedy of [limitsToRaise, archiveBypass]) {
-    if (!(started instanceof Trouble)) return started;
+    if (!(started instanceof PgFailure)) return started;
     const more = await remedy(server).catch(() => []);
     if (more.length === 0) continue;
     server.context.log(`${started.message}; trying again with ${more.join(' ')}`);
     settings = [...settings, ...more];
     started = await launchWith(server, settings);
   }
-  if (!(started instanceof Trouble)) return started;
+  if (!(started instanceof PgFailure)) return started;
   if (!(started instanceof Unexplained)) throw started;
   const again = await launchWith(server, [...settings, ...plainLog]);
-  if (again instanceof Trouble) throw again;
+  if (again instanceof PgFailure) throw again;
   // The server must not keep running with log settings that the user does not expect.
   await halt(server);
   throw started;
 }
 
 /** A failed start for which the log shows no cause. */
-class Unexplained extends Trouble {}
+class Unexplained extends PgFailure {}
 
 /**
  * Returns the limits that must be raised, because a standby does not start with lower limits than
@@ -82,7 +82,7 @@ async function archiveBypass(server: Server): Promise<readonly string[]> {
 async function launchWith(
   server: Server,
   settings: readonly string[],
-): Promise<Postmaster | Trouble> {
+): Promise<Postmaster | PgFailure> {
   const {host, resource, context} = server;
   const {logFile, options: usual, how} = await surround(server);
   const [isStandby, hasTrigger, log] = await Promise.all([
@@ -90,7 +90,10 @@ async function launchWith(
     supportsTriggerFile(server),
     onDisk(`stat ${logFile}`, () => stat(logFile)),
   ]);
-  const own = [`config_file=${settingsFile(server)}`, ...(isStandby ? overruling(hasTrigger) : [])];
+  const own = [
+    `config_file=${settingsFile(server)}`,
+    ...(isStandby ? standbyOverrides(hasTrigger) : []),
+  ];
   const options = [...own, ...settings].map((one) => `-c ${one}`).join(' ');
   const seconds = String(Math.ceil(server.restMs / 1_000));
   const words = ['-sw', '-D', resource.data, '-l', logFile, '-t', seconds, '-o', options];
@@ -101,7 +104,7 @@ async function launchWith(
   const starter = new Server({host, resource, context: {...context, signal}}, server.memory);
   const started = starter
     .program('pg_ctl', ['start', ...usual, ...words], {...how, action: 'start'})
-    .catch(asTrouble)
+    .catch(asPgFailure)
     .finally(() => stopWaiting.abort());
   const first = await Promise.race([
     started,
@@ -111,12 +114,12 @@ async function launchWith(
   await started;
   if (first === hangs) {
     await halt(server);
-    return new Trouble('exited', 'PostgreSQL does not start: its restore_command hangs');
+    return new PgFailure('exited', 'PostgreSQL does not start: its restore_command hangs');
   }
   // In version 18, pg_ctl reports success if a previously shut down standby exits immediately.
-  const ended = new Trouble('exited', 'it has ended');
-  const end = first instanceof Trouble ? first : ((await findPostmaster(server)) ?? ended);
-  if (!(end instanceof Trouble)) return end;
+  const ended = new PgFailure('exited', 'it has ended');
+  const end = first instanceof PgFailure ? first : ((await findPostmaster(server)) ?? ended);
+  if (!(end instanceof PgFailure)) return end;
   if (end.code !== 'exited') throw end;
   return failureIn(server, logFile, log?.size ?? 0, end);
 }
@@ -141,7 +144,7 @@ async function watchStartup(server: Server): Promise<typeof hangs | typeof close
     const nowMs = performance.now();
     return isHanging || nowMs - busyMs >= closedMs || nowMs - sinceMs >= replayMs;
   });
-  if (!hasEnded) throw new Trouble('timed-out', 'PostgreSQL does not start in time');
+  if (!hasEnded) throw new PgFailure('timed-out', 'PostgreSQL does not start in time');
   return isHanging ? hangs : closed;
 }
 
@@ -168,8 +171,8 @@ async function failureIn(
   server: Server,
   logFile: string,
   fromByte: number,
-  {code, message}: Trouble,
-): Promise<Trouble> {
+  {code, message}: PgFailure,
+): Promise<PgFailure> {
   const script = 'tail -c "+$2" "$1" | tail -n 200';
   const log = await server
     .run(['sh', '-c', script, 'sh', logFile, `${fromByte + 1}`])
@@ -177,5 +180,5 @@ async function failureIn(
   // Clients that connected too early also cause FATAL lines, which are skipped.
   const cause = log.match(/(?:FATAL|PANIC): (?!.*the database system is ).*/g)?.at(-1);
   const text = `PostgreSQL does not start: ${printable(cause ?? message, 300)}; see ${logFile}`;
-  return cause === undefined ? new Unexplained(code, text) : new Trouble(code, text);
+  return cause === undefined ? new Unexplained(code, text) : new PgFailure(code, text);
 }

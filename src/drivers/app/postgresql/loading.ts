@@ -13,12 +13,12 @@ import {badRow, isAltered, isBlocked, loadablePart, loadingFault} from './config
 import {
   settingsCommands,
   trialWords,
-  unheeded,
+  unappliedSettings,
   withStandIn,
   type Settings,
 } from './config/loading.ts';
 import {comparedNames} from './rules/offer.ts';
-import {asTrouble, Trouble, type Server} from './server.ts';
+import {asPgFailure, PgFailure, type Server} from './server.ts';
 
 /** The settings that name the files which the server needs for TLS. */
 export const tlsFiles = ['ssl_cert_file', 'ssl_key_file', 'ssl_ca_file', 'ssl_crl_file'];
@@ -47,7 +47,7 @@ export async function checkedSettings(
   const own = settingsFile(server);
   if (await endStandIn(server)) reload(here);
   let settings = await querySettings(server, here);
-  const isApplied = (): boolean => unheeded(settings, own).length === 0;
+  const isApplied = (): boolean => unappliedSettings(settings, own).length === 0;
   let fault = loadingFault(settings, own);
   if (!isApplied() && (fault === null || (await beginStandIn(server, settings)))) {
     server.heedCancel();
@@ -61,7 +61,8 @@ export async function checkedSettings(
     fault ??=
       `${server.resource.configFile}, or a file that it includes, does not load, so PostgreSQL ` +
       `runs with the settings in ${standInFile(server)}: correct the line that its log names`;
-  if (!isApplied()) fault ??= `a reload has not changed ${unheeded(settings, own).join(', ')}`;
+  if (!isApplied())
+    fault ??= `a reload has not changed ${unappliedSettings(settings, own).join(', ')}`;
   return {settings, fault};
 }
 
@@ -83,7 +84,7 @@ async function beginStandIn(server: Server, settings: Settings): Promise<boolean
 export async function endStandIn(server: Server): Promise<boolean> {
   if (!existsSync(standInFile(server))) return false;
   const tried = server.program('postgres', trialWords(usersFile(server)));
-  if ((await tried.catch(asTrouble)) instanceof Trouble) return false;
+  if ((await tried.catch(asPgFailure)) instanceof PgFailure) return false;
   server.heedCancel();
   put(settingsFile(server), withStandIn(readSettings(server), null), null);
   rmSync(standInFile(server), {force: true});

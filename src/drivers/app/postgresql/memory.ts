@@ -8,11 +8,11 @@ import type {Readiness} from '../../../base/common/readiness.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
 import type {Carried} from './config/carried.ts';
 import type {Backlog} from './rules/archive.ts';
-import type {Course} from './rules/settings.ts';
-import type {Copy, Mending} from './rules/following.ts';
-import type {Needing} from './rules/offer.ts';
+import type {SettingsInputs} from './rules/settings.ts';
+import type {Copy, ReplicaRepair} from './rules/following.ts';
+import type {DatabaseWithNeeds} from './rules/offer.ts';
 import type {Closed, Flow} from './rules/health.ts';
-import type {Look} from './rules/look.ts';
+import type {PgStatus} from './rules/look.ts';
 import type {Route} from './route.ts';
 import type {Pace} from './rules/pace.ts';
 import {Sessions, type Place} from './sessions.ts';
@@ -33,11 +33,11 @@ export class Memory {
   /** The reason why the server's last start failed. */
   failure: string | null = null;
   /** The rewind or clone that the next start must perform. */
-  mending: Mending | null = null;
+  mending: ReplicaRepair | null = null;
   /** True from an attempt to run `fetch_command` until this standby streams from the primary. */
   doubtsBackup = false;
   /** The inputs from which the settings file was last generated. */
-  course: Course | null = null;
+  course: SettingsInputs | null = null;
   /** The value of `wal_sender_timeout` in the user's files. */
   senderTimeoutMs: number | null = null;
   /**
@@ -52,11 +52,11 @@ export class Memory {
    */
   warning: Readiness | null = null;
   /** The cached requirements of each database (see databases.ts). */
-  databases: readonly Needing[] = [];
+  databases: readonly DatabaseWithNeeds[] = [];
   /** The reason why PostgreSQL rejects new logins from ha, with the remedy. */
   refusal: string | null = null;
   /** When the postmaster is next tested, and the authentication rules as of the last test. */
-  entry: {readonly dueMs: number; readonly rules: Look['rules']} | null = null;
+  entry: {readonly dueMs: number; readonly rules: PgStatus['rules']} | null = null;
   /**
    * True from when the primary becomes unable to commit until it recovers or is stopped. A clean
    * shutdown would hang in this state, so it is skipped.
@@ -66,7 +66,7 @@ export class Memory {
    * The cached status of each primary, with the result of the change-detection query that preceded
    * it. The key is the node's name, or the empty string for the local server.
    */
-  readonly looks = new Map<string, {glance: string | null; look: Look; atMs: number}>();
+  readonly looks = new Map<string, {glance: string | null; look: PgStatus; atMs: number}>();
   /** The state that is discarded at the next start, stop or change of primary. */
   run: Run = {};
   /** The state of the installation of the managed files (see carry.ts). */
@@ -141,7 +141,7 @@ interface Carrying {
 
 interface Run {
   /** The latest status query to the local server, which the probes of one round share. */
-  look?: {readonly sinceMs: number; readonly seen: Promise<Look>} | null;
+  look?: {readonly sinceMs: number; readonly seen: Promise<PgStatus>} | null;
   closed?: Closed | null;
   /**
    * The consecutive probes that got no response. `isDeaf` is true if the postmaster does not accept
@@ -194,8 +194,8 @@ interface Run {
   /** The polling loop between probes (see watch.ts), which each probe extends. */
   watch?: {readonly untilMs: number; readonly pid: number; look(): Promise<boolean>};
   /** The last healthy outcome of each resource's probe, which may be reused (see watch.ts). */
-  calm?: Map<string, {grounds: string; look: Look; outcome: ProbeOutcome; atMs: number}>;
+  calm?: Map<string, {grounds: string; look: PgStatus; outcome: ProbeOutcome; atMs: number}>;
   paces?: Map<string, Pace>;
   /** The status on which the last upkeep of the slots and the archive was based. */
-  tended?: Look;
+  tended?: PgStatus;
 }

@@ -17,8 +17,8 @@ import type {Postmaster} from './postmaster.ts';
 import {isOn, listIn, valueIn, type Settings} from './config/loading.ts';
 import {admissionFault, factsCommand, followerFault, offeredBy} from './rules/offer.ts';
 import {publishCommand, publishedCommand, settingsFault, sortingFault} from './rules/offer.ts';
-import type {Facts, Needing, Offer, Pair, Published} from './rules/offer.ts';
-import {asTrouble, Trouble, type Server} from './server.ts';
+import type {Facts, DatabaseWithNeeds, Offer, Pair, Published} from './rules/offer.ts';
+import {asPgFailure, PgFailure, type Server} from './server.ts';
 
 /** The primary reviews its own files at this interval, and after every reload. */
 const reviewMs = 30_000;
@@ -39,8 +39,8 @@ interface Survey {
  */
 async function survey(server: Server, here: Postmaster): Promise<Survey | string> {
   const {settings, fault: loading} = await checkedSettings(server, here);
-  const answer = await server.sql(here, [factsCommand]).catch(asTrouble);
-  if (answer instanceof Trouble) {
+  const answer = await server.sql(here, [factsCommand]).catch(asPgFailure);
+  if (answer instanceof PgFailure) {
     if (/^(?:58|F0|42501)/.test(answer.state ?? '')) return loading ?? answer.message;
     throw answer;
   }
@@ -127,7 +127,12 @@ async function missingFile(
  * waits. `isUrgent` means that one of ha's settings is not active, and `loaded` is the time of the
  * last reload.
  */
-export function reviewApart(server: Server, here: Postmaster, isUrgent: boolean, loaded?: number) {
+export function reviewInBackground(
+  server: Server,
+  here: Postmaster,
+  isUrgent: boolean,
+  loaded?: number,
+) {
   const review = (server.memory.run.review ??= {dueMs: 0, fault: null, published: ''});
   const isOld = review.loaded !== loaded || performance.now() >= review.dueMs;
   const isDue = isUrgent || review.fault !== null || isOld;
@@ -202,7 +207,7 @@ function offerIn(base64: string | null): Offer | null {
 /**
  * Returns what this host lacks for one database (a locale, library or collation version), or null.
  */
-async function unmetNeed({needs}: Needing, pair: Pair, folders: readonly string[]) {
+async function unmetNeed({needs}: DatabaseWithNeeds, pair: Pair, folders: readonly string[]) {
   if (typeof needs === 'string')
     return `does not open there: install its locale, and restart PostgreSQL (${needs})`;
   const {libraries} = pair.primary;

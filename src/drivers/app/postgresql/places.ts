@@ -11,7 +11,7 @@
 import {readdir, readlink} from 'node:fs/promises';
 import {basename, dirname} from 'node:path';
 import {list, onDisk} from './files.ts';
-import {Trouble, type Server} from './server.ts';
+import {PgFailure, type Server} from './server.ts';
 
 const shell = (server: Server, script: string, ...words: readonly string[]): Promise<string> =>
   server.run(['sh', '-ec', script, 'sh', ...words], {action: 'start'});
@@ -88,7 +88,7 @@ export async function makeRoom(
     const folders = used.includes(location) ? [] : await foldersIn(location, major);
     if (folders.length > 0 && !placed.includes(location)) {
       const why = 'is in the place of a tablespace, but belongs to no copy here';
-      throw new Trouble('mismatch', `${folders[0]} ${why}: move it away`);
+      throw new PgFailure('mismatch', `${folders[0]} ${why}: move it away`);
     }
     left.push(`${location}/ha.new`, ...folders);
   }
@@ -114,7 +114,7 @@ export async function noteWalPlace(server: Server): Promise<void> {
 /**
  * Moves the tablespaces and the WAL of `DATA.new` to their real locations. `DATA` must not exist.
  */
-export async function givePlaces(server: Server, major: number): Promise<void> {
+export async function moveIntoRealLocations(server: Server, major: number): Promise<void> {
   const {data} = server.resource;
   for (const ending of await endingsOf(server)) await vacate(server, ending, major);
   for (const [link, target] of await tablespacesOf(`${data}.new`)) {

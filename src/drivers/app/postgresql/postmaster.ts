@@ -4,7 +4,7 @@ import {exists} from '../../../base/host/process-facts.ts';
 import {system} from '../../../base/os/system.ts';
 import {dataFile, readControl, settingsFile} from './files.ts';
 import {placeOf} from './rules/packages.ts';
-import {asTrouble, Trouble, type Server} from './server.ts';
+import {asPgFailure, PgFailure, type Server} from './server.ts';
 
 export interface Postmaster {
   readonly pid: number;
@@ -60,7 +60,7 @@ async function isAlive(pid: number): Promise<boolean> {
 /** Returns the postmaster, and throws if there is none. */
 export async function running(server: Server): Promise<Postmaster> {
   const found = await findPostmaster(server);
-  if (found === null) throw new Trouble('absent', 'PostgreSQL does not run');
+  if (found === null) throw new PgFailure('absent', 'PostgreSQL does not run');
   return found;
 }
 
@@ -112,7 +112,7 @@ export async function halt(server: Server): Promise<void> {
   server.isTouched = true;
   if (found !== null) await terminate(server, found.pid);
   const left = await survivorsOf(server);
-  if (left !== null) throw new Trouble('timed-out', left);
+  if (left !== null) throw new PgFailure('timed-out', left);
   server.memory.isPromoting = false;
 }
 
@@ -145,7 +145,7 @@ async function terminate(server: Server, pid: number): Promise<void> {
     if (signal === 'KILL' && first > 0) server.memory.killed = pids;
     server.context.log(`sending SIG${signal} to PostgreSQL (process ${pid})`);
     // An error is ignored, because the process may just have exited. Only its absence matters.
-    await server.run(['sh', '-c', `kill -s ${signal} ${pids.join(' ')}`]).catch(asTrouble);
+    await server.run(['sh', '-c', `kill -s ${signal} ${pids.join(' ')}`]).catch(asPgFailure);
     const isOver = async () => !(await Promise.all(pids.map(isAlive))).includes(true);
     const dueMs = signal === 'INT' ? performance.now() + graceMs : Infinity;
     await server.until(
@@ -157,7 +157,7 @@ async function terminate(server: Server, pid: number): Promise<void> {
     );
     if (await isOver()) return;
   }
-  throw new Trouble('timed-out', `PostgreSQL (process ${pid}) does not end`);
+  throw new PgFailure('timed-out', `PostgreSQL (process ${pid}) does not end`);
 }
 
 /**

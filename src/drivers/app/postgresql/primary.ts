@@ -18,21 +18,28 @@ import {
   writeMark,
   writeSettings,
 } from './files.ts';
-import {reviewApart} from './offer.ts';
+import {reviewInBackground} from './offer.ts';
 import {stallIn, tryFlush} from './flush.ts';
-import {closureOf, ownLook} from './health.ts';
+import {closureOf, localPgStatus} from './health.ts';
 import {findPostmaster, reload, type Postmaster} from './postmaster.ts';
-import {keepRole} from './replication.ts';
+import {ensureReplicationRole} from './replication.ts';
 import {archiveSlot} from './rules/archive.ts';
-import {hangs, isOnTrial, withLoss} from './rules/pace.ts';
-import {standbyOf, streamsTo, type Look} from './rules/look.ts';
+import {hangs, isOnProbation, withLoss} from './rules/pace.ts';
+import {standbyOf, streamsTo, type PgStatus} from './rules/look.ts';
 import {markFile, markText, newcomer, readMark, type Mark} from './rules/mark.ts';
 import {awaitedIn, namesOf} from './rules/settings.ts';
 import {isRefusal, states} from './rules/states.ts';
-import {isCovered, nobody, overridden, stepToward, toAwait, type Steered} from './rules/waiting.ts';
-import {asTrouble, Trouble, type Server} from './server.ts';
+import {
+  isCovered,
+  nobody,
+  overridden,
+  stepToward,
+  chooseSyncQuorum,
+  type SyncRepStatus,
+} from './rules/waiting.ts';
+import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {foreignText} from './start.ts';
-import {keepPrimary} from './upkeep.ts';
+import {maintainPrimary} from './upkeep.ts';
 import {watchPrimary} from './watch.ts';
 
 /**
@@ -53,13 +60,13 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
   if (!here.isOurs && (await isNewcomer(server))) return answer('unknown', foreignText, 'busy');
   const isMarked = await hasFile(server, markFile);
   if (here.isOurs && !isMarked && (await seemsStandby(server))) return standby;
-  const own = await ownLook(server, here).catch(asTrouble);
+  const own = await localPgStatus(server, here).catch(asPgFailure);
   // The server may be one that pg_upgrade has started, and pg_upgrade waits for all clients to
   // leave.
   if (!here.isOurs) memory.hangUp();
-  if (own instanceof Trouble || !own.writes) {
+  if (own instanceof PgFailure || !own.writes) {
     if (await seemsStandby(server)) return standby;
-    if (own instanceof Trouble) return probeWithoutStatus(background, here, own);
+    if (own instanceof PgFailure) return probeWithoutStatus(background, here, own);
     return {...answer('unknown', 'its promotion has not ended', 'busy'), broken: true};
   }
   if (!here.isOurs || own.mark === null) {
@@ -84,7 +91,7 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
   const word = {quorum: run.told ?? nobody};
   await tryFlush(background, here, own);
   if (full !== null && hasSyncStandby()) return {...unfit(full), ...word};
-  if (found instanceof Trouble)
+  if (found instanceof PgFailure)
     return {...answer('up', found.message, found.code), ...word, impaired: true};
   const fault = full ?? stall?.why;
   return {...answer('up', fault ?? found), ...word, ...(fault !== undefined && {impaired: true})};
@@ -100,11 +107,11 @@ function mayManageReplication({context: {roles}, node, memory}: Server): boolean
 function exclusively<Value>(
   {memory: {run}}: Server,
   work: () => Promise<Value>,
-): Promise<Value | Trouble> {
+): Promise<Value | PgFailure> {
   run.isLeading = true;
   // The shared status is discarded afterwards, so the next probe sees the effect of these changes.
   return work()
-    .catch(asTrouble)
+    .catch(asPgFailure)
     .finally(() => Object.assign(run, {isLeading: false, look: null}));
 }
 
@@ -125,7 +132,7 @@ function cannotCommit({memory}: Server, why: string): ProbeOutcome {
 async function probeWithoutStatus(
   server: Server,
   here: Postmaster,
-  trouble: Trouble,
+  trouble: PgFailure,
 ): Promise<ProbeOutcome> {
   if (trouble.state === states.notNow && closureOf(server) === 'long')
     return cannotCommit(server, trouble.message);
@@ -143,12 +150,12 @@ async function probeWithoutStatus(
  * Estimates the primary's status by querying its synchronous standbys. That is enough to stop
  * waiting for a standby that is gone, but it never adds a new one.
  */
-async function estimateStatus(server: Server): Promise<Steered> {
+async function estimateStatus(server: Server): Promise<SyncRepStatus> {
   const awaited = awaitedIn(readSettings(server));
   const living = awaited.copies.filter((node) => server.context.roles?.living.includes(node));
   const standbys = living.map(async (node) => {
-    const look = await server.look(node).catch(asTrouble);
-    const streams = look instanceof Trouble ? look.code !== 'unreachable' : look.receives;
+    const look = await server.look(node).catch(asPgFailure);
+    const streams = look instanceof PgFailure ? look.code !== 'unreachable' : look.receives;
     return {node, streams, isAwaited: true, position: 0};
   });
   const found = {standbys: await Promise.all(standbys), position: 0, commitLevel: 'on'};
@@ -168,7 +175,7 @@ const unfit = (detail: string): ProbeOutcome => ({
 async function adjustSyncStandbys(
   server: Server,
   here: Postmaster,
-  first: Steered,
+  first: SyncRepStatus,
 ): Promise<Record<'awaited' | 'wanted', Quorum>> {
   const {context} = server;
   const {run} = server.memory;
@@ -196,7 +203,11 @@ async function adjustSyncStandbys(
  * Performs the primary's periodic duties, and returns a description of its replication. It adjusts
  * the synchronous standbys, and maintains the replication role, the slots and the archive.
  */
-async function manageReplication(server: Server, here: Postmaster, first: Look): Promise<string> {
+async function manageReplication(
+  server: Server,
+  here: Postmaster,
+  first: PgStatus,
+): Promise<string> {
   const {others, context} = server;
   const {run} = server.memory;
   const told = run.told;
@@ -214,19 +225,19 @@ async function manageReplication(server: Server, here: Postmaster, first: Look):
   // because it would delay the change of settings that releases them.
   if ((isQuorumActive || awaited.acks === 0) && own.checkpointTimeline !== own.timeline)
     run.checkpoint ??= run.barrier ?? checkpoint(server, here);
-  await keepRole(server, here, own);
+  await ensureReplicationRole(server, here, own);
   // Commits are blocked until this report is in the record, so the upkeep is left to the next
   // probe.
   const isNewReport = told === undefined || !isSameQuorum(told, run.told!);
   if (isNewReport && !isSameQuorum(awaited, wanted)) return 'commits wait for a new record';
   // An unchanged status needs no upkeep, except that the archiver progresses without changing it.
-  if (own !== run.tended || archiveSlot in own.slots) await keepPrimary(server, here, own);
+  if (own !== run.tended || archiveSlot in own.slots) await maintainPrimary(server, here, own);
   run.tended = own;
   const setting = overridden(own, awaited);
-  const fault = reviewApart(server, here, setting !== null, own.rules?.loaded);
-  if (fault !== null) throw new Trouble('degraded', fault);
+  const fault = reviewInBackground(server, here, setting !== null, own.rules?.loaded);
+  if (fault !== null) throw new PgFailure('degraded', fault);
   if (setting !== null && others.length > 0) {
-    throw new Trouble(
+    throw new PgFailure(
       'mismatch',
       `${setting} is not as ha needs it: reset it, and reload PostgreSQL`,
     );
@@ -237,7 +248,7 @@ async function manageReplication(server: Server, here: Postmaster, first: Look):
 }
 
 /** Returns the quorum that commits should wait for, leaving out stuck and flapping standbys. */
-function desiredQuorum(server: Server, own: Steered, awaited: Quorum): Quorum {
+function desiredQuorum(server: Server, own: SyncRepStatus, awaited: Quorum): Quorum {
   const {service, roles} = server.context;
   // peer 0.4: a peer may run 0.3, which takes over only if every standby has every commit.
   const isMixed = roles?.isMixed === true;
@@ -248,9 +259,11 @@ function desiredQuorum(server: Server, own: Steered, awaited: Quorum): Quorum {
   const isFit = (node: NodeName): boolean => {
     const pace = server.memory.run.paces?.get(node);
     if (awaited.copies.includes(node)) return !(isUrgent && hangs(pace, own, node));
-    return pace === undefined || !(hangs(pace, own, node) || isOnTrial(pace, performance.now()));
+    return (
+      pace === undefined || !(hangs(pace, own, node) || isOnProbation(pace, performance.now()))
+    );
   };
-  return toAwait(own, {
+  return chooseSyncQuorum(own, {
     others: others.filter(isFit),
     awaited: awaited.copies,
     living: roles?.living ?? [],
@@ -288,7 +301,7 @@ function disconnect(node: string): string {
 async function confirmQuorum(
   server: Server,
   here: Postmaster,
-  own: Look,
+  own: PgStatus,
   awaited: Quorum,
 ): Promise<void> {
   const {run} = server.memory;
@@ -329,7 +342,11 @@ function checkpoint(server: Server, here: Postmaster): Promise<boolean> {
   );
 }
 
-async function changeMark(server: Server, {mark}: Steered, change: Partial<Mark>): Promise<void> {
+async function changeMark(
+  server: Server,
+  {mark}: SyncRepStatus,
+  change: Partial<Mark>,
+): Promise<void> {
   const next = {...(mark ?? newcomer), ...change};
   if (mark === null || markText(next) !== markText(mark)) await writeMark(server, next);
 }

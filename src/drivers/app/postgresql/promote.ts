@@ -19,8 +19,8 @@ import {launch, restoreWatch, withoutArchive} from './launch.ts';
 import {findPostmaster, halt, recoveryOf, reload, running, type Postmaster} from './postmaster.ts';
 import {renewSlots} from './replication.ts';
 import {isOpen, type Copy} from './rules/following.ts';
-import {doubtAbout, keepsTimeline} from './rules/promotion.ts';
-import {asTrouble, Trouble, type Server} from './server.ts';
+import {promotionObstacle, keepsTimeline} from './rules/promotion.ts';
+import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {foreignText} from './start.ts';
 import {shortFiles} from './timelines.ts';
 
@@ -50,14 +50,14 @@ const endSlotSync = `select pg_terminate_backend(pid) from pg_stat_activity
 export async function promote(server: Server): Promise<string> {
   const {context, memory} = server;
   const here = rests(server) ? await findPostmaster(server) : await running(server);
-  if (here?.isOurs === false) throw new Trouble('busy', foreignText);
+  if (here?.isOurs === false) throw new PgFailure('busy', foreignText);
   const candidate = await candidateOf(server, here);
   const {own} = candidate;
   if (own.writes) return 'PostgreSQL writes already';
-  const doubt = doubtAbout(candidate);
+  const doubt = promotionObstacle(candidate);
   const isForced = context.forced === true;
   if (doubt !== null && (doubt.code !== 'outdated' || !isForced)) {
-    throw new Trouble(doubt.code, doubt.detail);
+    throw new PgFailure(doubt.code, doubt.detail);
   }
   const gone: readonly string[] = [...(context.gone ?? []), ...(context.roles?.out ?? [])];
   const staysOnTimeline = here === null && keepsTimeline(candidate, isForced && gone.length > 0);
@@ -96,7 +96,7 @@ async function restartAsPrimary(server: Server): Promise<void> {
  * because each standby also creates its own slot.
  */
 async function createPeerSlots(server: Server, here: Postmaster): Promise<void> {
-  await server.sql(here, renewSlots(server.others)).catch(asTrouble);
+  await server.sql(here, renewSlots(server.others)).catch(asPgFailure);
 }
 
 /**
@@ -141,13 +141,16 @@ async function requestPromotion(server: Server, here: Postmaster): Promise<boole
   let hangs = false;
   const hasEnded = await server.until(Infinity, async () => {
     if ((await findPostmaster(server)) === null)
-      throw new Trouble('exited', `PostgreSQL has ended in its promotion; see ${resource.logFile}`);
+      throw new PgFailure(
+        'exited',
+        `PostgreSQL has ended in its promotion; see ${resource.logFile}`,
+      );
     if (!(await isRecovering())) return acceptsWrites(server, here);
     if (performance.now() - sinceMs < normalPromotionMs) return false;
-    await server.sql(here, [endReaders, endSlotSync]).catch(asTrouble);
+    await server.sql(here, [endReaders, endSlotSync]).catch(asPgFailure);
     return (hangs = isStuck((await recoveryOf(here)).restorer));
   });
-  if (!hasEnded) throw new Trouble('timed-out', 'the promotion does not end');
+  if (!hasEnded) throw new PgFailure('timed-out', 'the promotion does not end');
   memory.isPromoting = hangs;
   return !hangs;
 }
@@ -156,9 +159,9 @@ async function requestPromotion(server: Server, here: Postmaster): Promise<boole
 async function acceptsWrites(server: Server, here: Postmaster): Promise<boolean> {
   const answer = await server
     .sql(here, ['select 1 where not pg_is_in_recovery()'])
-    .catch(asTrouble);
+    .catch(asPgFailure);
   // An authentication failure will not go away by waiting.
-  if (answer instanceof Trouble && answer.state?.startsWith('28') === true) throw answer;
+  if (answer instanceof PgFailure && answer.state?.startsWith('28') === true) throw answer;
   return typeof answer === 'string' && answer.trim() === '1';
 }
 
@@ -173,14 +176,15 @@ export async function demote(server: Server): Promise<string> {
   // Clients can keep working during this checkpoint, and it leaves little for the shutdown
   // checkpoint to write.
   const withinMs = Math.min(checkpointMs, server.restMs / 8);
-  if (!server.memory.isUseless) await server.sql(here, ['checkpoint'], {withinMs}).catch(asTrouble);
+  if (!server.memory.isUseless)
+    await server.sql(here, ['checkpoint'], {withinMs}).catch(asPgFailure);
   return stopInstance(server);
 }
 
 async function isStandby(server: Server, here: Postmaster): Promise<boolean> {
   if (!(await seemsStandby(server))) return false;
-  const own = await server.look(here).catch(asTrouble);
-  return own instanceof Trouble || !own.writes;
+  const own = await server.look(here).catch(asPgFailure);
+  return own instanceof PgFailure || !own.writes;
 }
 
 /** Stops the server in either role. Data that ha manages then starts only as a standby. */
@@ -188,9 +192,10 @@ export async function stopInstance(server: Server): Promise<string> {
   server.memory.resting = null;
   const here = await findPostmaster(server);
   const isNew = await isNewcomer(server);
-  if (here?.isOurs === false && (await isLeftAlone(server))) throw new Trouble('busy', foreignText);
+  if (here?.isOurs === false && (await isLeftAlone(server)))
+    throw new PgFailure('busy', foreignText);
   await halt(server);
   // A broken disk must not make the stop fail. The next start also creates `standby.signal`.
-  if (!isNew) await signalStandby(server).catch(asTrouble);
+  if (!isNew) await signalStandby(server).catch(asPgFailure);
   return 'PostgreSQL has ended';
 }

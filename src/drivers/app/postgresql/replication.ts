@@ -5,8 +5,8 @@
 
 import {createHash, createHmac, pbkdf2} from 'node:crypto';
 import {promisify} from 'node:util';
-import {dataFile, passPassword} from './files.ts';
-import type {Look} from './rules/look.ts';
+import {dataFile, writePgpass} from './files.ts';
+import type {PgStatus} from './rules/look.ts';
 import {slotOf} from './rules/settings.ts';
 import {lsnOf} from './rules/wal.ts';
 import type {Server, Target} from './server.ts';
@@ -51,7 +51,7 @@ export async function dropSlots(server: Server, here: Target, names: readonly st
 export async function holdSlot(
   server: Server,
   here: Target,
-  own: Look,
+  own: PgStatus,
   [name, to]: readonly [string, number | null],
 ): Promise<void> {
   const from = own.slots[name];
@@ -68,8 +68,8 @@ export async function holdSlot(
 export async function prepareSlots(
   server: Server,
   here: Target,
-  own: Look,
-  primary: Look,
+  own: PgStatus,
+  primary: PgStatus,
 ): Promise<void> {
   for (const name of server.others.map(slotOf)) {
     const to = Math.min(own.checkpoint, primary.slots[name] ?? Infinity);
@@ -82,7 +82,7 @@ export async function prepareSlots(
  * used for this, because it would also apply to the user's slots. WAL since the last checkpoint is
  * exempt, because it is kept anyway. A standby creates its slot again when it returns.
  */
-export async function limitSlots(server: Server, here: Target, own: Look): Promise<void> {
+export async function limitSlots(server: Server, here: Target, own: PgStatus): Promise<void> {
   const oldest = Math.min(own.checkpoint, own.position - server.resource.slotLimit);
   const names = server.others
     .map(slotOf)
@@ -100,7 +100,7 @@ export async function limitSlots(server: Server, here: Target, own: Look): Promi
  * Drops the slots of nodes that have left the service. Only the slots in `slotsFile` are dropped,
  * because a user's slot could also have a name that starts with `ha_`.
  */
-export async function dropFormerSlots(server: Server, here: Target, own: Look): Promise<void> {
+export async function dropFormerSlots(server: Server, here: Target, own: PgStatus): Promise<void> {
   const {run} = server.memory;
   const wanted = server.others.map(slotOf);
   const noted = (run.slotNames ??= (await dataFile(server, slotsFile)) ?? '');
@@ -119,8 +119,12 @@ export async function dropFormerSlots(server: Server, here: Target, own: Look): 
  * Creates the replication role, or updates its password. The role is also granted the functions
  * that pg_rewind calls.
  */
-export async function keepRole(server: Server, here: Target, own: Look): Promise<void> {
-  const verifier = await verifierOf(await passPassword(server), own.system);
+export async function ensureReplicationRole(
+  server: Server,
+  here: Target,
+  own: PgStatus,
+): Promise<void> {
+  const verifier = await verifierOf(await writePgpass(server), own.system);
   if (own.login === sha256(verifier).toString('hex')) return;
   const role = `"${server.resource.replicationUser}"`;
   const quiet = `set log_statement = none; set log_min_error_statement = panic;

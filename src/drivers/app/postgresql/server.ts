@@ -15,7 +15,7 @@ import type {OutcomeCode} from '../../../failover/outcome-codes.ts';
 import {call, codeOf, Deadline, formatDuration, printable, sentence, stepOf} from '../../kit.ts';
 import {succeeded, type Act, type ActContext, type Call, type DriverHost} from '../../kit.ts';
 import type {Memory} from './memory.ts';
-import {glanceCommand, lookCommands, readLook, type Look} from './rules/look.ts';
+import {changeDetectionQuery, pgStatusQueries, parsePgStatus, type PgStatus} from './rules/look.ts';
 import type {Site} from './rules/settings.ts';
 import {isRefusal, remedyFor, states} from './rules/states.ts';
 import {Route} from './route.ts';
@@ -24,7 +24,7 @@ import {Sessions, type Place, type Question} from './sessions.ts';
 import type {PostgresqlResource} from './type.ts';
 
 /** An expected failure that aborts an action or a probe. driver.ts converts it to an outcome. */
-export class Trouble extends Error {
+export class PgFailure extends Error {
   readonly code: OutcomeCode;
   /** The SQLSTATE, if the server has responded with an error. */
   readonly state: string | null;
@@ -40,9 +40,10 @@ export class Trouble extends Error {
  * A `catch` handler that turns PostgreSQL errors and system call errors into a return value. Any
  * other error is a bug, and is rethrown.
  */
-export function asTrouble(error: unknown): Trouble {
-  if (error instanceof Trouble) return error;
-  if (error instanceof Error && 'syscall' in error) return new Trouble('unreadable', error.message);
+export function asPgFailure(error: unknown): PgFailure {
+  if (error instanceof PgFailure) return error;
+  if (error instanceof Error && 'syscall' in error)
+    return new PgFailure('unreadable', error.message);
   throw error;
 }
 
@@ -162,7 +163,7 @@ export class Server implements Site {
 
   /** Throws if this call has been cancelled. */
   heedCancel(): void {
-    if (this.context.signal.aborted) throw new Trouble('cancelled', 'it was cancelled');
+    if (this.context.signal.aborted) throw new PgFailure('cancelled', 'it was cancelled');
   }
 
   /**
@@ -198,7 +199,7 @@ export class Server implements Site {
     // PostgreSQL's programs print the cause first and end with a hint, so the first error line is
     // used.
     const [cause] = /^.*\b(?:error|fatal):.*/im.exec(result.stderr) ?? [];
-    throw new Trouble(codeOf(result), printable(cause ?? sentence(program, result), 400));
+    throw new PgFailure(codeOf(result), printable(cause ?? sentence(program, result), 400));
   }
 
   /**
@@ -215,12 +216,12 @@ export class Server implements Site {
     if (how.action !== undefined) for (const one of commands) this.context.log(`sql: ${hide(one)}`);
     const deadline = this.context.deadline.atMost(withinMs);
     const where = `PostgreSQL${typeof target === 'string' ? ` on ${target}` : ''}`;
-    const troubleOf = (error: Error): Trouble => {
+    const troubleOf = (error: Error): PgFailure => {
       const state = stateOf(error);
       const hasRemedy = typeof target !== 'string' && isRefusal(state);
       const remedy = hasRemedy ? `; ${remedyFor(state!, this.resource.user)}` : '';
       const text = `${where}${hasRemedy ? ' does not admit ha' : ''}: ${hide(error.message)}`;
-      return new Trouble(codeFor(error), text + remedy, state);
+      return new PgFailure(codeFor(error), text + remedy, state);
     };
     const end = new AbortController();
     this.heedCancel();
@@ -234,16 +235,16 @@ export class Server implements Site {
     end.abort();
     this.heedCancel();
     const limit = formatDuration(Math.round(deadline.limitMs));
-    throw new Trouble('timed-out', `${where} does not answer within ${limit}`);
+    throw new PgFailure('timed-out', `${where} does not answer within ${limit}`);
   }
 
   /**
    * Returns a server's status. If the local server rejects ha on the Unix socket, this notes the
    * rejection, and falls back to a TCP connection as the replication user, like the other nodes.
    */
-  async look(target: Target): Promise<Look> {
-    const seen = await this.#lookAt(target).catch(asTrouble);
-    if (!(seen instanceof Trouble)) return seen;
+  async look(target: Target): Promise<PgStatus> {
+    const seen = await this.#lookAt(target).catch(asPgFailure);
+    if (!(seen instanceof PgFailure)) return seen;
     if (typeof target === 'string' || !isRefusal(seen.state)) throw seen;
     this.memory.refusal = seen.message;
     return this.#lookAt(this.node).catch(() => Promise.reject(seen));
@@ -254,21 +255,21 @@ export class Server implements Site {
     this.#sessionsTo(target).drop();
   }
 
-  async #lookAt(target: Target): Promise<Look> {
+  async #lookAt(target: Target): Promise<PgStatus> {
     const role = typeof target === 'string' ? null : this.resource.replicationUser;
     const {looks} = this.memory;
     const key = typeof target === 'string' ? target : '';
     const known = looks.get(key);
-    const glance = known === undefined ? null : await this.sql(target, [glanceCommand]);
+    const glance = known === undefined ? null : await this.sql(target, [changeDetectionQuery]);
     if (known?.glance === glance && performance.now() - known.atMs < lookMsMax) return known.look;
     looks.delete(key);
-    const facts = await this.sql(target, lookCommands(role));
+    const facts = await this.sql(target, pgStatusQueries(role));
     // Only the replication protocol reveals which timeline a standby is replaying.
     const look =
-      readLook(facts) ??
-      readLook(facts + (await this.sql(target, ['IDENTIFY_SYSTEM'], {kind: 'replication'})));
+      parsePgStatus(facts) ??
+      parsePgStatus(facts + (await this.sql(target, ['IDENTIFY_SYSTEM'], {kind: 'replication'})));
     if (look === null)
-      throw new Trouble('unreadable', 'the answer of PostgreSQL is not understood');
+      throw new PgFailure('unreadable', 'the answer of PostgreSQL is not understood');
     if (!look.writes) return look;
     this.#sessionsTo(target).spareSenders();
     looks.set(key, {glance, look, atMs: performance.now()});
@@ -313,7 +314,7 @@ export class Server implements Site {
     if (this.memory.wrapper !== null) return this.memory.wrapper;
     const plain = {group: null, cwd: null, umask: null, environment: new Map(), limits: new Map()};
     const words = await wordsBefore({...plain, user: this.resource.user}, this.context);
-    if (!words.ok) throw new Trouble('absent', words.error);
+    if (!words.ok) throw new PgFailure('absent', words.error);
     this.memory.wrapper = words.value;
     return words.value;
   }

@@ -9,7 +9,7 @@ import type {Duplex} from 'node:stream';
 import pg from 'pg';
 import {connectAs} from '../../../base/host/connect-as.ts';
 import {Deadline} from '../../../base/os/deadline.ts';
-import {often} from './rules/look.ts';
+import {preparedPrefix} from './rules/look.ts';
 import {states} from './rules/states.ts';
 
 /** A connection over the local Unix socket, which uses no password. */
@@ -136,7 +136,7 @@ export class Session {
   async ask(command: string, signal: AbortSignal): Promise<string> {
     this.#bytes = 0;
     // The replication protocol does not support prepared statements.
-    if (command.startsWith(often) && this.kind === 'ordinary' && !this.#names.has(command))
+    if (command.startsWith(preparedPrefix) && this.kind === 'ordinary' && !this.#names.has(command))
       this.#names.set(command, `ha${this.#names.size}`);
     const query = {text: command, name: this.#names.get(command), rowMode: 'array' as const};
     const answer = this.#client.query<(string | null)[]>(query);

@@ -7,8 +7,8 @@ import {createHash} from 'node:crypto';
 import {printable} from '../../../base/host/output.ts';
 import {reload, type Postmaster} from './postmaster.ts';
 import {dropSlots} from './replication.ts';
-import type {Look} from './rules/look.ts';
-import {asTrouble, type Server, type Target} from './server.ts';
+import type {PgStatus} from './rules/look.ts';
+import {asPgFailure, type Server, type Target} from './server.ts';
 
 export interface Slot {
   readonly name: string;
@@ -56,7 +56,7 @@ const copyOf = ({name}: Slot, own: readonly Slot[]): Slot | undefined =>
  * oldest WAL and catalog rows that the standby retains, and the consumer may be paused. So each old
  * slot is kept under another name until its synchronized copy exists.
  */
-export async function makeWayForCopies(
+export async function replaceStaleFailoverSlots(
   server: Server,
   here: Postmaster,
   own: readonly Slot[],
@@ -68,7 +68,7 @@ export async function makeWayForCopies(
   for (const one of stale.filter(({isLasting}) => isLasting)) {
     const keep = `select pg_copy_logical_replication_slot('${one.name}', '${placeholderOf(one)}')`;
     // If this fails, the synchronized copy merely arrives later, and until then a switchover warns.
-    await server.sql(here, [keep]).catch(asTrouble);
+    await server.sql(here, [keep]).catch(asPgFailure);
   }
   const done = own.filter((one) => isPlaceholder(one) && !awaited.includes(one.name));
   const names = [...stale, ...done].map(({name}) => name);
@@ -82,7 +82,7 @@ export async function makeWayForCopies(
 export async function lostSlots(
   server: Server,
   here: Postmaster,
-  {major}: Look,
+  {major}: PgStatus,
 ): Promise<string | null> {
   const all = await slotsOn(server, server.leader!);
   const wanted = all.filter((one) => one.isLasting && !isPlaceholder(one));

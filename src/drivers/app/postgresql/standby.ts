@@ -3,28 +3,40 @@
 import {copyReadiness} from '../../../base/common/copy-readiness.ts';
 import {allOf, isComplete} from '../../../base/common/copy-record.ts';
 import {notReady, printable, ready, unknown, type Readiness} from '../../kit.ts';
-import {admit, askLeader} from './admit.ts';
+import {admit, remotePrimaryStatus} from './admit.ts';
 import {endAdoption} from './adopt.ts';
 import {candidateOf} from './candidate.ts';
-import {ownCopy, rests, storedCopy} from './disk.ts';
-import {fullDisk, passPassword, readSettings, removeMark, writeSettings} from './files.ts';
-import {ownLook} from './health.ts';
+import {localReplicaStatus, rests, replicaStatusFromFiles} from './disk.ts';
+import {fullDisk, writePgpass, readSettings, removeMark, writeSettings} from './files.ts';
+import {localPgStatus} from './health.ts';
 import {checkedSettings} from './loading.ts';
 import {shortfall} from './offer.ts';
 import {findPostmaster, reload, type Postmaster} from './postmaster.ts';
 import {slowReplay} from './replay.ts';
 import {renewSlots} from './replication.ts';
-import {isOpen, mendingFor, streamErrorIn, type Copy, type Mending} from './rules/following.ts';
-import {isInStep, standbyOf, strangeness, streamsTo, type Look} from './rules/look.ts';
-import {doubtAbout, scoreOf, type Candidate} from './rules/promotion.ts';
+import {
+  isOpen,
+  replicaRepairFor,
+  streamErrorIn,
+  type Copy,
+  type ReplicaRepair,
+} from './rules/following.ts';
+import {
+  isSyncStandby,
+  standbyOf,
+  identityMismatch,
+  streamsTo,
+  type PgStatus,
+} from './rules/look.ts';
+import {promotionObstacle, scoreOf, type Candidate} from './rules/promotion.ts';
 import {slotOf, sourceIn} from './rules/settings.ts';
 import {states} from './rules/states.ts';
-import {asTrouble, Trouble, type Server} from './server.ts';
+import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {lostSlots} from './slots.ts';
 import {foreignText} from './start.ts';
 import {streamAddress} from './stream.ts';
 import {logOf} from './surroundings.ts';
-import {keepStandby, noteSenderTimeout} from './upkeep.ts';
+import {maintainStandby, noteSenderTimeout} from './upkeep.ts';
 
 /** How long a check waits for a promotion, for a connection, or for the last bytes of WAL. */
 const briefWaitMs = 1_000;
@@ -37,7 +49,7 @@ const stuckMs = 60_000;
  * Starts `follow` in the background, unless it is already running. The probe does not wait for it,
  * because a query to a primary that has lost power would block.
  */
-export function followApart(server: Server, here: Postmaster, own: Copy): void {
+export function followInBackground(server: Server, here: Postmaster, own: Copy): void {
   const {run, actions} = server.memory;
   if (server.leader === null || actions > 0) return;
   run.following ??= follow(server.apart(server.resource.probeMs), here, own)
@@ -54,11 +66,11 @@ async function follow(server: Server, here: Postmaster, own: Copy): Promise<void
   const {memory, node} = server;
   const leader = server.leader!;
   // If the password cannot be read, the `pgpass` file that was written earlier may still work.
-  await passPassword(server).catch(asTrouble);
+  await writePgpass(server).catch(asPgFailure);
   const primary = await pollPrimary(server, ({writes}) => writes);
-  if (!primary.writes || strangeness(own, primary, leader) !== null) return;
+  if (!primary.writes || identityMismatch(own, primary, leader) !== null) return;
   server.heedCancel();
-  memory.mending = mendingFor(own, primary) ?? repairIfStuck(server, own, primary);
+  memory.mending = replicaRepairFor(own, primary) ?? repairIfStuck(server, own, primary);
   if (memory.mending !== null) return;
   if (own.mark !== null) await removeMark(server);
   const hasSlot = typeof primary.slots[slotOf(node)] === 'number';
@@ -72,18 +84,25 @@ async function follow(server: Server, here: Postmaster, own: Copy): Promise<void
     own,
     isNew ? await pollPrimary(server, (one) => streamsTo(one, node)) : primary,
   );
-  if (isOpen(own)) await keepStandby(server, here, own, primary);
+  if (isOpen(own)) await maintainStandby(server, here, own, primary);
 }
 
 /** Polls the primary until `isWanted` is true or the time is up, and returns its last status. */
-async function pollPrimary(server: Server, isWanted: (look: Look) => boolean): Promise<Look> {
-  let look: Look | undefined;
+async function pollPrimary(
+  server: Server,
+  isWanted: (look: PgStatus) => boolean,
+): Promise<PgStatus> {
+  let look: PgStatus | undefined;
   await server.until(briefWaitMs, async () => isWanted((look = await server.look(server.leader!))));
   return look!;
 }
 
 /** Asks for a new clone if the standby has been behind without advancing for `stuckMs`. */
-function repairIfStuck({memory: {run}}: Server, own: Copy, primary: Look): Mending | null {
+function repairIfStuck(
+  {memory: {run}}: Server,
+  own: Copy,
+  primary: PgStatus,
+): ReplicaRepair | null {
   const {position} = own;
   if (own.isPaused || !own.hasAsked || position >= primary.position) run.stuck = null;
   else if (run.stuck?.position !== position) run.stuck = {position, sinceMs: performance.now()};
@@ -95,13 +114,13 @@ function repairIfStuck({memory: {run}}: Server, own: Copy, primary: Look): Mendi
  * Records the replication lag. Returns true if this standby has caught up and is synchronous. A
  * standby that is configured as asynchronous only needs to have caught up.
  */
-async function measureLag(server: Server, own: Copy, primary: Look): Promise<boolean> {
+async function measureLag(server: Server, own: Copy, primary: PgStatus): Promise<boolean> {
   const {memory, node} = server;
   const isAwaitable = server.mayAwait(server.leader!);
-  const follows = (look: Look, position = 0): boolean =>
-    isAwaitable ? isInStep(look, node, position) : streamsTo(look, node, position);
+  const follows = (look: PgStatus, position = 0): boolean =>
+    isAwaitable ? isSyncStandby(look, node, position) : streamsTo(look, node, position);
   // The primary keeps writing, so the test is whether the standby soon reaches this position.
-  const hasAll = (look: Look): boolean => look.writes && follows(look, primary.position);
+  const hasAll = (look: PgStatus): boolean => look.writes && follows(look, primary.position);
   const isWhole =
     hasAll(primary) || (follows(primary) && hasAll(await pollPrimary(server, hasAll)));
   server.heedCancel();
@@ -130,7 +149,7 @@ export async function readiness(server: Server): Promise<Readiness> {
     return readinessWithPrimary(server.apart(server.restMs), here);
   const candidate = await collectCandidate(server, here);
   const {own, record} = candidate;
-  const doubt = own.writes ? null : doubtAbout(candidate);
+  const doubt = own.writes ? null : promotionObstacle(candidate);
   const grows = own.isSettled ? mayStillGrow(server, candidate) : !own.writes;
   // Without a record no score is reported, because the right node to promote may run release 0.3,
   // which has no score.
@@ -153,7 +172,7 @@ export async function readiness(server: Server): Promise<Readiness> {
  */
 async function scoreAfterShutdown(server: Server): Promise<Pick<Readiness, 'score'>> {
   if (server.leader !== null || server.context.roles?.record?.writer !== server.node) return {};
-  const {isClean, position} = await storedCopy(server);
+  const {isClean, position} = await replicaStatusFromFiles(server);
   return isClean ? {score: position} : {};
 }
 
@@ -167,7 +186,7 @@ async function collectCandidate(server: Server, here: Postmaster | null): Promis
     candidate = await candidateOf(server, here);
     const writer = candidate.record?.writer;
     if (writer === undefined || server.mayAwait(writer)) return true;
-    return !server.context.roles?.living.includes(writer) || doubtAbout(candidate) === null;
+    return !server.context.roles?.living.includes(writer) || promotionObstacle(candidate) === null;
   });
   return candidate!;
 }
@@ -199,15 +218,15 @@ async function localObstacle(server: Server, own: Copy): Promise<Readiness | nul
 async function readinessWithPrimary(server: Server, here: Postmaster): Promise<Readiness> {
   const leader = server.leader!;
   await server.memory.run.following;
-  const own = await ownCopy(server, here, ownLook);
-  const primary = await askLeader(server).catch(asTrouble);
-  if (primary instanceof Trouble) {
+  const own = await localReplicaStatus(server, here, localPgStatus);
+  const primary = await remotePrimaryStatus(server).catch(asPgFailure);
+  if (primary instanceof PgFailure) {
     // If the failed connection makes this standby miss commits, the primary reports that.
     return unknown(whyUncompared(server, primary));
   }
-  const mismatch = strangeness(own, primary, leader);
+  const mismatch = identityMismatch(own, primary, leader);
   if (mismatch !== null) return notReady(`its copy ${mismatch}`);
-  const mending = mendingFor(own, primary);
+  const mending = replicaRepairFor(own, primary);
   if (mending !== null) return notReady(mending.why);
   const isWhole = await measureLag(server, own, primary);
   const unfit = await localObstacle(server, own);
@@ -216,27 +235,27 @@ async function readinessWithPrimary(server: Server, here: Postmaster): Promise<R
   const copy = {writer: leader, isWhole: true, lacks: {bytes}};
   if (standbyOf(primary, server.node) === undefined) {
     // A faulty settings file may have kept the server from loading its new `primary_conninfo`.
-    const checked = await checkedSettings(server, here).catch(asTrouble);
-    const fault = checked instanceof Trouble ? null : checked.fault;
+    const checked = await checkedSettings(server, here).catch(asPgFailure);
+    const fault = checked instanceof PgFailure ? null : checked.fault;
     return copyReadiness(copy, 'cut', {why: fault ?? (await whyNotStreaming(server))});
   }
   if (bytes > 0) return copyReadiness(copy, 'flowing');
   if (!isWhole)
     return {word: 'behind', detail: `commits on ${leader} do not wait for its copy yet`, copy};
-  const hindrance = await clientObstacle(server, here).catch(asTrouble);
-  if (hindrance instanceof Trouble)
+  const hindrance = await clientObstacle(server, here).catch(asPgFailure);
+  if (hindrance instanceof PgFailure)
     return {...unknown(`it is not known whom it would serve: ${hindrance.message}`), copy};
   if (hindrance !== null) return {...hindrance, copy};
   const found = server.mayAwait(leader)
     ? copyReadiness(copy, 'flowing')
     : {...ready(`its copy follows ${leader}, whose commits do not wait for it`), copy};
-  const loses = await lostSlots(server, here, primary).catch(asTrouble);
-  if (loses instanceof Trouble)
+  const loses = await lostSlots(server, here, primary).catch(asPgFailure);
+  if (loses instanceof PgFailure)
     return {...unknown(`it is not known which slots it lacks: ${loses.message}`), copy};
   return loses === null ? found : {...found, loses, detail: `${found.detail}; it lacks ${loses}`};
 }
 
-function whyUncompared({leader, resource}: Server, {state, message}: Trouble): string {
+function whyUncompared({leader, resource}: Server, {state, message}: PgFailure): string {
   if (state !== states.wrongPassword)
     return `its copy can not be compared with that of ${leader}: ${message}`;
   const {replicationUser, passwordFile} = resource;

@@ -7,14 +7,14 @@
 
 import {dirname} from 'node:path';
 import {allOf} from '../../../base/common/copy-record.ts';
-import {admit, askLeader} from './admit.ts';
+import {admit, remotePrimaryStatus} from './admit.ts';
 import {restoreBackup} from './backup.ts';
-import {carryNow} from './carry.ts';
+import {installFilesForStart} from './carry.ts';
 import {dropFormerSettings} from './adopt.ts';
-import {storedCopy, type Stored} from './disk.ts';
+import {replicaStatusFromFiles, type Stored} from './disk.ts';
 import {
   hasFile,
-  passPassword,
+  writePgpass,
   readControl,
   removeMark,
   settingOf,
@@ -24,18 +24,23 @@ import {
 } from './files.ts';
 import {launch} from './launch.ts';
 import {endStandIn} from './loading.ts';
-import {discardOld, givePlaces, makeRoom, noteWalPlace} from './places.ts';
+import {discardOld, moveIntoRealLocations, makeRoom, noteWalPlace} from './places.ts';
 import {findPostmaster, halt} from './postmaster.ts';
 import {renewSlots} from './replication.ts';
 import {copyLabel} from './rules/archive.ts';
-import {isPrefix, mayRest, mendingFor, type Mending} from './rules/following.ts';
-import type {Look} from './rules/look.ts';
+import {
+  isPrefix,
+  mayStayShutDown,
+  replicaRepairFor,
+  type ReplicaRepair,
+} from './rules/following.ts';
+import type {PgStatus} from './rules/look.ts';
 import {newcomer} from './rules/mark.ts';
 import {connectionTo} from './rules/settings.ts';
-import {asTrouble, Trouble, type Server} from './server.ts';
+import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {endUnusedServer, isUnusedServer, prepareNode} from './unused.ts';
 
-const upgradeRepair: Mending = {way: 'keep', why: 'the primary has a newer major version'};
+const upgradeRepair: ReplicaRepair = {way: 'keep', why: 'the primary has a newer major version'};
 const logged = {action: 'start'} as const;
 /** A promotion that is in progress usually finishes within this time. */
 const promotionMs = 1_000;
@@ -45,10 +50,10 @@ export async function startInstance(server: Server): Promise<string> {
   const {memory} = server;
   const found = await findPostmaster(server);
   if (found?.isOurs === true) return 'PostgreSQL runs already';
-  if (found !== null && !(await isUnusedServer(server))) throw new Trouble('busy', foreignText);
+  if (found !== null && !(await isUnusedServer(server))) throw new PgFailure('busy', foreignText);
   memory.resting = null;
-  await passPassword(server);
-  await carryNow(server);
+  await writePgpass(server);
+  await installFilesForStart(server);
   if (found !== null) await endUnusedServer(server, found);
   const {data, leader} = await admit(server, true);
   server.isTouched = true;
@@ -62,8 +67,8 @@ export async function startInstance(server: Server): Promise<string> {
   await signalStandby(server);
   // The standby gets no upstream until its history has been compared with the primary's.
   writeSettings(server, {awaited: allOf(server.others)});
-  const own = await storedCopy(server);
-  if (own.isClean && mayRest(own, server)) {
+  const own = await replicaStatusFromFiles(server);
+  if (own.isClean && mayStayShutDown(own, server)) {
     memory.resting = own;
     return restingText;
   }
@@ -82,14 +87,14 @@ export const foreignText =
 export const restingText = 'PostgreSQL is shut down, and will start as the primary';
 
 /** Returns the primary's status, or null unless it accepts writes and runs the same database. */
-async function primaryFor(server: Server, {system}: Stored): Promise<Look | null> {
+async function primaryFor(server: Server, {system}: Stored): Promise<PgStatus | null> {
   if (server.leader === null) return null;
-  let primary = null as Look | Trouble | null;
+  let primary = null as PgStatus | PgFailure | null;
   await server.until(promotionMs, async () => {
-    primary = await askLeader(server).catch(asTrouble);
-    return !(primary instanceof Trouble) || primary.code !== 'busy';
+    primary = await remotePrimaryStatus(server).catch(asPgFailure);
+    return !(primary instanceof PgFailure) || primary.code !== 'busy';
   });
-  return primary instanceof Trouble || primary?.system !== system ? null : primary;
+  return primary instanceof PgFailure || primary?.system !== system ? null : primary;
 }
 
 /**
@@ -97,10 +102,14 @@ async function primaryFor(server: Server, {system}: Stored): Promise<Look | null
  * lacks, a `restore_command` may still supply it, so the standby is given a try. The probe notices
  * if that fails.
  */
-async function repairNeeded(server: Server, own: Stored, primary: Look): Promise<Mending | null> {
+async function repairNeeded(
+  server: Server,
+  own: Stored,
+  primary: PgStatus,
+): Promise<ReplicaRepair | null> {
   const isBehind = own.position < primary.oldest;
   const hasAsked = isBehind && (await settingOf(server, 'restore_command')) === '';
-  return mendingFor({...own, hasAsked}, primary);
+  return replicaRepairFor({...own, hasAsked}, primary);
 }
 
 /**
@@ -114,28 +123,32 @@ async function caughtUpTarget(server: Server, own: Stored): Promise<string | nul
   // still needed if the switchover fails.
   if (heir === undefined || record === undefined || !own.isClean || own.mark?.isForced !== false)
     return null;
-  const other = await server.look(heir).catch(asTrouble);
-  if (other instanceof Trouble || other.system !== own.system) return null;
+  const other = await server.look(heir).catch(asPgFailure);
+  if (other instanceof PgFailure || other.system !== own.system) return null;
   return other.position >= own.position && isPrefix(own, other) ? heir : null;
 }
 
 /** Configures the stopped replica to stream from `source`, and removes its primary marker. */
 async function follow(server: Server, own: Stored, source: string): Promise<void> {
   // If this fails, the probe creates the slot later.
-  const slot = server.sql(source, renewSlots([server.node])).catch(asTrouble);
+  const slot = server.sql(source, renewSlots([server.node])).catch(asPgFailure);
   await Promise.all([slot, own.mark === null ? null : removeMark(server)]);
   writeSettings(server, {awaited: allOf(server.others), follows: source});
 }
 
 /** Rewinds or clones the replica, and starts it. A failed rewind falls back to a clone. */
-async function repairReplica(server: Server, leader: string, {way, why}: Mending): Promise<string> {
+async function repairReplica(
+  server: Server,
+  leader: string,
+  {way, why}: ReplicaRepair,
+): Promise<string> {
   server.context.log(why);
   if (way === 'rewind') {
     await awaitCheckpoint(server);
-    const left = await rewind(server, leader).catch(asTrouble);
+    const left = await rewind(server, leader).catch(asPgFailure);
     if (left === null) return `this copy was rewound, and follows ${leader}`;
     server.context.log(
-      `the rewind has not helped: ${left instanceof Trouble ? left.message : left.why}`,
+      `the rewind has not helped: ${left instanceof PgFailure ? left.message : left.why}`,
     );
   }
   return cloneStandby(server, leader, way === 'keep' ? `kept-${dateNow()}` : 'old');
@@ -149,16 +162,16 @@ const dateNow = (): string => new Date().toISOString().replaceAll(/:|\..*/g, '')
  */
 async function awaitCheckpoint(server: Server): Promise<void> {
   const isMade = await server.until(Infinity, async () => {
-    const {timeline, checkpointTimeline} = await askLeader(server);
+    const {timeline, checkpointTimeline} = await remotePrimaryStatus(server);
     return timeline === checkpointTimeline;
   });
-  if (!isMade) throw new Trouble('timed-out', 'the primary has made no checkpoint yet');
+  if (!isMade) throw new PgFailure('timed-out', 'the primary has made no checkpoint yet');
 }
 
 /**
  * Rewinds the replica with pg_rewind and starts it. Returns the repair that it still needs, if any.
  */
-async function rewind(server: Server, leader: string): Promise<Mending | null> {
+async function rewind(server: Server, leader: string): Promise<ReplicaRepair | null> {
   const {data} = server.resource;
   const old = `${data}.old`;
   const [{state, limits}, restore] = await Promise.all([
@@ -182,7 +195,7 @@ async function rewind(server: Server, leader: string): Promise<Mending | null> {
   }
   await server.program('pg_rewind', words, logged);
   await activateDataDirectory(server, old, leader);
-  return mendingFor(await storedCopy(server), await askLeader(server));
+  return replicaRepairFor(await replicaStatusFromFiles(server), await remotePrimaryStatus(server));
 }
 
 /**
@@ -215,7 +228,7 @@ async function cloneStandby(server: Server, leader: string, aside: string): Prom
   const fresh = `${data}.new`;
   server.memory.mending = null;
   await halt(server);
-  const {major} = await askLeader(server);
+  const {major} = await remotePrimaryStatus(server);
   const locations = (await server.sql(leader, [locationsCommand])).split('\n').filter(Boolean);
   const mapping = await makeRoom(server, locations, major);
   await server.sql(leader, renewSlots([server.node]));
@@ -230,7 +243,7 @@ async function cloneStandby(server: Server, leader: string, aside: string): Prom
     if (aside === 'old') await discardOld(server);
     await move(server, data, `${data}.${aside}`);
   } else if (await hasFile(server, '.')) await server.run(['rmdir', data], logged);
-  await givePlaces(server, major);
+  await moveIntoRealLocations(server, major);
   await activateDataDirectory(server, fresh, leader);
   const former = hasOld ? `; the former one is in ${data}.${aside}` : '';
   return `a copy was fetched from ${leader}${former}`;

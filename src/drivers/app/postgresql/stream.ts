@@ -2,7 +2,7 @@
 
 import {readSettings} from './files.ts';
 import type {Copy} from './rules/following.ts';
-import {standbyOf, type Look} from './rules/look.ts';
+import {standbyOf, type PgStatus} from './rules/look.ts';
 import {slotOf, sourceIn} from './rules/settings.ts';
 import type {Server} from './server.ts';
 
@@ -10,7 +10,7 @@ import type {Server} from './server.ts';
  * Returns the address for `primary_conninfo`, and keeps the current one for as long as it works.
  * `primary` is the status of the current primary.
  */
-export async function streamAddress(server: Server, own: Copy, primary: Look): Promise<string> {
+export async function streamAddress(server: Server, own: Copy, primary: PgStatus): Promise<string> {
   const leader = server.leader!;
   const route = server.routeTo(leader);
   const present = sourceIn(readSettings(server), server, leader);

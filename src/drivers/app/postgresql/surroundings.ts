@@ -10,7 +10,7 @@ import {basename, dirname, resolve} from 'node:path';
 import {system} from '../../../base/os/system.ts';
 import {adjustSettings, onDisk, settingOf} from './files.ts';
 import {assignmentsIn, exportsOf, foldersOf, socketsIn} from './rules/packages.ts';
-import {asTrouble, type Server} from './server.ts';
+import {asPgFailure, type Server} from './server.ts';
 
 /** The options for `server.run` that give a command the server's environment. */
 interface LaunchOptions {
@@ -45,7 +45,7 @@ const inData = '.';
  * directory or log file that cannot be created is left for the server to complain about.
  */
 export async function surround(server: Server): Promise<Surroundings> {
-  const named = settingOf(server, 'unix_socket_directories').catch(asTrouble);
+  const named = settingOf(server, 'unix_socket_directories').catch(asPgFailure);
   const sockets = named.then((text) =>
     typeof text === 'string' ? socketsIn(text || inData, server.resource.data) : [],
   );
@@ -55,7 +55,7 @@ export async function surround(server: Server): Promise<Surroundings> {
     debianFile(server, 'pg_ctl.conf'),
     setting(server, 'lc_messages'),
     setting(server, 'wal_sender_timeout'),
-    makeFolders(server, sockets).catch((error) => server.context.log(asTrouble(error).message)),
+    makeFolders(server, sockets).catch((error) => server.context.log(asPgFailure(error).message)),
   ]);
   // Without this, the first probe would change `primary_conninfo`, and so restart streaming.
   if (timeout !== '') server.memory.senderTimeoutMs = Number(timeout);
@@ -75,7 +75,7 @@ export async function surround(server: Server): Promise<Surroundings> {
  * Returns the options for a user's command that needs the server's environment, for example for the
  * archive's credentials.
  */
-export async function likeServer(server: Server): Promise<LaunchOptions> {
+export async function serverEnvironment(server: Server): Promise<LaunchOptions> {
   return withVariables(server, await debianFile(server, 'environment'));
 }
 
@@ -105,7 +105,7 @@ async function debianFile(server: Server, name: string): Promise<LaunchOptions['
  * Returns a setting's value, or an empty string if this version lacks it or the files do not load.
  */
 async function setting(server: Server, name: string): Promise<string> {
-  const value = await settingOf(server, name).catch(asTrouble);
+  const value = await settingOf(server, name).catch(asPgFailure);
   return typeof value === 'string' ? value.trim() : '';
 }
 
@@ -178,6 +178,6 @@ async function prepareLog(server: Server): Promise<string> {
     } finally {
       await file.close();
     }
-  }).catch(asTrouble);
+  }).catch(asPgFailure);
   return logFile;
 }

@@ -13,7 +13,7 @@ import {entriesIn, isOn, listIn, trialWords, type Entry} from './config/loading.
 import {tlsFiles} from './loading.ts';
 import {exists, hasLibrary} from './offer.ts';
 import type {Postmaster} from './postmaster.ts';
-import {asTrouble, Trouble, type Server} from './server.ts';
+import {asPgFailure, PgFailure, type Server} from './server.ts';
 
 /**
  * Returns the errors in the files, each prefixed with its file and line. Throws if PostgreSQL
@@ -67,7 +67,7 @@ async function inScratch<Value>(
     return await work(folder);
   } finally {
     const lasting = server.apart(10_000, new AbortController().signal);
-    await lasting.run(['rm', '-rf', folder]).catch(asTrouble);
+    await lasting.run(['rm', '-rf', folder]).catch(asPgFailure);
   }
 }
 
@@ -118,7 +118,7 @@ async function parseInScratchCluster(server: Server, folder: string): Promise<Re
     input: `${query.replaceAll('\n', ' ')}\n`,
   });
   const [, hex] = /answer = "([0-9a-f]+)"/.exec(output) ?? [];
-  if (hex === undefined) throw new Trouble('unreadable', 'the answer of PostgreSQL is empty');
+  if (hex === undefined) throw new PgFailure('unreadable', 'the answer of PostgreSQL is empty');
   return JSON.parse(Buffer.from(hex, 'hex').toString()) as Read;
 }
 
@@ -170,7 +170,7 @@ export async function needingRestart(
     const found: string[] = [];
     for (const name of changed.filter((one) => Object.hasOwn(running, one))) {
       const words = ['-C', name, '-D', data, '-c', `config_file=${folder}/settings`];
-      const value = await server.program('postgres', words).catch(asTrouble);
+      const value = await server.program('postgres', words).catch(asPgFailure);
       if (value !== `${running[name]}\n`) found.push(name);
     }
     return found;

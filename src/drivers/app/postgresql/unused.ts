@@ -10,7 +10,7 @@ import {unitsOf} from './config/check-host.ts';
 import {dataBytes, hasFile, isNewcomer, list, readControl, type Control} from './files.ts';
 import {exists} from './offer.ts';
 import {findPostmaster, halt, type Postmaster} from './postmaster.ts';
-import {asTrouble, type Server} from './server.ts';
+import {asPgFailure, type Server} from './server.ts';
 
 /**
  * Objects that are created after initdb get OIDs from this value on, and their files are named
@@ -76,7 +76,7 @@ export async function isUnusedServer(server: Server): Promise<boolean> {
   // query.
   const asked = async (): Promise<boolean> =>
     (await hasNothing()) && (await server.sql(here, [usesCommand])).trim() === '0' && hasNothing();
-  const isUnused = (await asked().catch(asTrouble)) === true;
+  const isUnused = (await asked().catch(asPgFailure)) === true;
   server.hangUp(here);
   return isUnused;
 }
@@ -89,7 +89,7 @@ export async function endUnusedServer(server: Server, {pid}: Postmaster): Promis
   // If only the process were stopped, the unit would later stop ha's own server on this data.
   if (unit !== undefined && existsSync('/run/systemd/system')) {
     const argv = [host.systemctl ?? 'systemctl', 'stop', unit];
-    await server.run(argv, {before: [], action: 'start', withinMs: 60_000}).catch(asTrouble);
+    await server.run(argv, {before: [], action: 'start', withinMs: 60_000}).catch(asPgFailure);
   }
   await halt(server);
   // ha has not started anything yet, so a start that fails at this point leaves nothing to stop.
@@ -104,7 +104,7 @@ export async function endUnusedServer(server: Server, {pid}: Postmaster): Promis
 export async function prepareNode(server: Server, hasData: boolean): Promise<boolean> {
   const {carried, data, configFile, port, user} = server.resource;
   if (carried === undefined) return false;
-  const note = (error: unknown): void => server.context.log(asTrouble(error).message);
+  const note = (error: unknown): void => server.context.log(asPgFailure(error).message);
   const [, version, name] = /^\/var\/lib\/postgresql\/(\d+)\/([^/]+)$/.exec(data) ?? [];
   const isDebian = configFile === `/etc/postgresql/${version}/${name}/postgresql.conf`;
   const makes = isDebian && !hasData && !(await exists(configFile));

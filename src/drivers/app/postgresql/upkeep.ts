@@ -4,37 +4,41 @@
  * slots.ts).
  */
 
-import {keepArchive, noteGap} from './archive.ts';
+import {maintainArchive, noteGap} from './archive.ts';
 import {adjustSettings} from './files.ts';
 import {reload, type Postmaster} from './postmaster.ts';
 import {dropFormerSlots, holdSlot, limitSlots, prepareSlots} from './replication.ts';
 import {archiveSlot} from './rules/archive.ts';
-import type {Look} from './rules/look.ts';
+import type {PgStatus} from './rules/look.ts';
 import {slotOf} from './rules/settings.ts';
 import type {Server, Target} from './server.ts';
-import {makeWayForCopies, slotsOn, type Slot} from './slots.ts';
+import {replaceStaleFailoverSlots, slotsOn, type Slot} from './slots.ts';
 
 /** Lists a server's slots if it supports failover slots, which requires version 17. */
-const slotsIfFailoverCapable = async (server: Server, target: Target, {major}: Look) =>
+const slotsIfFailoverCapable = async (server: Server, target: Target, {major}: PgStatus) =>
   major < 17 ? [] : slotsOn(server, target);
 
 /** Performs the maintenance on the primary. */
-export async function keepPrimary(server: Server, here: Postmaster, own: Look): Promise<void> {
+export async function maintainPrimary(
+  server: Server,
+  here: Postmaster,
+  own: PgStatus,
+): Promise<void> {
   const slots = await slotsIfFailoverCapable(server, here, own);
   const hasFailoverSlots = slots.some(({failsOver}) => failsOver);
   if (adjustSettings(server, {hasFailoverSlots})) reload(here);
-  await makeWayForCopies(server, here, slots, []);
+  await replaceStaleFailoverSlots(server, here, slots, []);
   await limitSlots(server, here, own);
-  server.memory.run.warning = await keepArchive(server, here, own);
+  server.memory.run.warning = await maintainArchive(server, here, own);
   await dropFormerSlots(server, here, own);
 }
 
 /** Performs the maintenance on a standby, so that it has the right slots if it is promoted. */
-export async function keepStandby(
+export async function maintainStandby(
   server: Server,
   here: Postmaster,
-  own: Look,
-  primary: Look,
+  own: PgStatus,
+  primary: PgStatus,
 ): Promise<void> {
   if (own.receives) server.memory.doubtsBackup = false;
   await prepareSlots(server, here, own, primary);
@@ -44,7 +48,7 @@ export async function keepStandby(
     (one) => one.failsOver,
   );
   const slots = await slotsOn(server, here);
-  await makeWayForCopies(server, here, slots, wanted);
+  await replaceStaleFailoverSlots(server, here, slots, wanted);
   // Slot synchronization stays on while a synchronized slot remains, because only PostgreSQL itself
   // can drop the copy of a slot that is gone from the primary.
   const hasFailoverSlots = wanted.length > 0 || slots.some(({isSynced}) => isSynced);
@@ -59,7 +63,7 @@ export async function keepStandby(
  */
 function abandonedSlotWarning(
   {others, resource}: Server,
-  own: Look,
+  own: PgStatus,
   slots: readonly Slot[],
 ): string | null {
   const ours = new Set([archiveSlot, ...others.map(slotOf)]);

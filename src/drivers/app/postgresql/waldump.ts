@@ -8,7 +8,7 @@ import {printable} from '../../../base/host/output.ts';
 import {put, type Control} from './files.ts';
 import {positionOf} from './rules/look.ts';
 import {endOfRecord, lsnOf, segmentName} from './rules/wal.ts';
-import {Trouble, type Server} from './server.ts';
+import {PgFailure, type Server} from './server.ts';
 
 /** The amount of WAL that one run of pg_waldump reads, unless a single record is longer. */
 const stepBytes = 2 ** 28;
@@ -68,7 +68,7 @@ async function withFiles<Value>(
     const words = [`${programs}/pg_waldump`, ...options, '-s', lsnOf(start), linkTo(start), zeros];
     const said = await server.run(['sh', '-c', '"$@" 2>&1 | head -c 2000', 'sh', ...words]);
     if (/^(?:pg_waldump: |rmgr: |first record )/.test(said)) return said;
-    throw new Trouble('exited', `pg_waldump gives no answer: ${printable(said.trim(), 300)}`);
+    throw new PgFailure('exited', `pg_waldump gives no answer: ${printable(said.trim(), 300)}`);
   };
   try {
     put(zeros, '\0'.repeat(pageBytes), null);

@@ -9,9 +9,9 @@ import {resourceId} from '../../../base/common/ids.ts';
 import {promotedBy} from '../../../base/common/roles.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
 import {isThere} from '../../kit/held-processes.ts';
-import {ownLook} from './health.ts';
+import {localPgStatus} from './health.ts';
 import type {Postmaster} from './postmaster.ts';
-import {standbyOf, type Look} from './rules/look.ts';
+import {standbyOf, type PgStatus} from './rules/look.ts';
 import {hangs, paceOf, pauseMs, watchMs} from './rules/pace.ts';
 import {answerMs, type Server} from './server.ts';
 
@@ -50,7 +50,7 @@ export function watchPrimary(server: Server, here: Postmaster): void {
  */
 async function pollOnce(server: Server, here: Postmaster): Promise<boolean> {
   const {run} = server.memory;
-  const own = await ownLook(server, here);
+  const own = await localPgStatus(server, here);
   if (!own.writes) return false;
   for (const node of server.others) {
     const pace = paceOf(run.paces?.get(node), [own, node], performance.now());
@@ -63,7 +63,7 @@ async function pollOnce(server: Server, here: Postmaster): Promise<boolean> {
 }
 
 /** Returns true if `node` is a synchronous standby that is disconnected or stuck. */
-function blocksCommits({memory: {run, course}}: Server, own: Look, node: string): boolean {
+function blocksCommits({memory: {run, course}}: Server, own: PgStatus, node: string): boolean {
   if (course?.awaited.copies.some((one) => one === node) !== true) return false;
   return standbyOf(own, node)?.streams !== true || hangs(run.paces?.get(node), own, node);
 }
@@ -81,7 +81,7 @@ function requestProbe({host, resource, context}: Server): void {
  * Runs `probe`, or reuses its last outcome if that was healthy and the polling has just seen the
  * same status.
  */
-export async function unlessCalm(
+export async function probeOrReuse(
   server: Server,
   probe: (server: Server) => Promise<ProbeOutcome>,
 ): Promise<ProbeOutcome> {

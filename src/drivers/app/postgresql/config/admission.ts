@@ -127,7 +127,7 @@ export function unmatchedRule(
  * that list is empty, any other machine is assumed. A name that only the server could resolve, such
  * as a group, counts as a match.
  */
-export function linesForCopies(
+export function missingReplicationRules(
   rules: readonly Rule[],
   role: string,
   addresses: readonly string[],

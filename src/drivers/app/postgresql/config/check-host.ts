@@ -5,7 +5,7 @@
 import type {ResourceBase} from '../../../../config/declare/base.ts';
 import type {Report} from '../../../../config/findings/findings.ts';
 import type {DatabaseFact, HostFacts} from '../../../../config/host-facts.ts';
-import {linesForCopies, rulesIn} from './admission.ts';
+import {missingReplicationRules, rulesIn} from './admission.ts';
 import {carriedKinds, type Carried} from './carried.ts';
 import {isOn, listIn, type Entry} from './loading.ts';
 
@@ -165,7 +165,7 @@ function admissionFaults(resource: Database, {admission}: DatabaseFact): readonl
   if (resource.carried?.hba !== undefined) return [];
   const rules = admission && rulesIn(admission.file, admission.text);
   if (rules === null || resource.addresses.size === 1) return [];
-  return linesForCopies(rules, resource.replicationUser, []).map((line) => ({
+  return missingReplicationRules(rules, resource.replicationUser, []).map((line) => ({
     message: `${admission!.file} does not admit the other nodes`,
     hint: `Add "${line}", with the network of the nodes.`,
   }));

@@ -79,7 +79,7 @@ export function badRow({rows, inForce}: Settings): Entry | undefined {
 /**
  * Returns the settings in ha's generated file `own` whose active value in the server is different.
  */
-export function unheeded({rows, inForce}: Settings, own: string): readonly string[] {
+export function unappliedSettings({rows, inForce}: Settings, own: string): readonly string[] {
   return readBack.filter((name) => {
     const row = rows.findLast((one) => one.name === name && one.file === own);
     return row !== undefined && row.value !== inForce[name]?.value;

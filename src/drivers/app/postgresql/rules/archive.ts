@@ -9,7 +9,7 @@
  * and is then retried. After two such rounds, the file is assumed to be in the archive.
  */
 
-import type {Look} from './look.ts';
+import type {PgStatus} from './look.ts';
 
 /** The slot that retains unarchived WAL. No node's slot can have this name. */
 export const archiveSlot = 'ha__archive';
@@ -31,7 +31,7 @@ export const gapWarning =
  * the standby lacks WAL that is not archived yet, as after a fresh clone, or if the primary already
  * has a gap.
  */
-export function wouldLeaveGap(own: Look, {slots}: Look): boolean {
+export function wouldLeaveGap(own: PgStatus, {slots}: PgStatus): boolean {
   return gapSlot in slots || (slots[archiveSlot] ?? Infinity) < own.oldest;
 }
 
@@ -88,7 +88,7 @@ const hex = (digits: string): number => Number.parseInt(digits, 16);
 const timelineOf = (name: string): number => hex(name.slice(0, 8));
 
 /** Returns the position at which a WAL segment starts, or null if the name is not a segment's. */
-function startOf(name: string, {segmentBytes}: Look): number | null {
+function startOf(name: string, {segmentBytes}: PgStatus): number | null {
   if (!/^[0-9A-F]{24}(?:\.partial)?$/.test(name)) return null;
   return hex(name.slice(8, 16)) * 2 ** 32 + hex(name.slice(16, 24)) * segmentBytes;
 }
@@ -97,7 +97,11 @@ function startOf(name: string, {segmentBytes}: Look): number | null {
  * Selects the files that a new primary must archive, from those that it received as a standby.
  * These are the complete segments and history files of its own timeline history from `from` on.
  */
-export function inherited(received: readonly string[], own: Look, from: number): readonly string[] {
+export function inherited(
+  received: readonly string[],
+  own: PgStatus,
+  from: number,
+): readonly string[] {
   return received.filter((name) => {
     const at = own.history.findIndex(({timeline}) => timeline === timelineOf(name));
     if (at < 0) return false;
@@ -110,7 +114,7 @@ export function inherited(received: readonly string[], own: Look, from: number):
 /**
  * Computes the next step from the archiver's current state, as described at the top of the file.
  */
-export function stepOf(before: Backlog, archiver: Archiver, own: Look, nowMs: number): Step {
+export function stepOf(before: Backlog, archiver: Archiver, own: PgStatus, nowMs: number): Step {
   const {ready, accepted, refused, lastRefused} = archiver;
   const doubted = new Map(before.doubted);
   const [setAside, offer, givenUp]: [string[], string[], string[]] = [[], [], []];
@@ -148,7 +152,7 @@ function warningOf({ready, lastRefused}: Archiver, stalledMs: number): string | 
  * Returns the position from which WAL may still be missing from the archive. `own` must have been
  * read before `pending`.
  */
-export function unarchivedFrom(pending: readonly string[], own: Look): number {
+export function unarchivedFrom(pending: readonly string[], own: PgStatus): number {
   const starts = pending.map((name) =>
     name.endsWith('.history') ? 0 : (startOf(name, own) ?? Infinity),
   );

@@ -4,11 +4,11 @@
 
 import type {NodeName} from '../../../../base/common/ids.ts';
 import type {Roles} from '../../../../base/common/roles.ts';
-import type {Look} from './look.ts';
+import type {PgStatus} from './look.ts';
 
 /** The part of a replica's status that is also available from its files, without a connection. */
 export type Copy = Pick<
-  Look,
+  PgStatus,
   | 'system'
   | 'major'
   | 'segmentBytes'
@@ -26,7 +26,7 @@ export type Copy = Pick<
 >;
 
 /** Returns true if this status came from a server that accepts queries, and not from its files. */
-export const isOpen = (copy: Copy): copy is Look => 'slots' in copy;
+export const isOpen = (copy: Copy): copy is PgStatus => 'slots' in copy;
 
 interface NodeView {
   readonly node: NodeName;
@@ -39,7 +39,7 @@ interface NodeView {
  * started as a standby. Any recovery empties the unlogged tables, so this is done while the node is
  * likely to become the primary again. It rests until it or another node is promoted.
  */
-export function mayRest({mark}: Copy, {node, others, context: {roles}}: NodeView): boolean {
+export function mayStayShutDown({mark}: Copy, {node, others, context: {roles}}: NodeView): boolean {
   if (mark === null || roles?.heir !== undefined) return false;
   const leader = roles?.primary ?? roles?.promoting ?? null;
   if (leader !== null) return leader === node;
@@ -51,7 +51,7 @@ export function mayRest({mark}: Copy, {node, others, context: {roles}}: NodeView
 }
 
 /** The repair that a replica needs before it can follow the primary. */
-export interface Mending {
+export interface ReplicaRepair {
   /**
    * `rewind` runs pg_rewind, and `fetch` clones the primary again. `keep` also clones it, but the
    * old data directory is never deleted.
@@ -64,7 +64,7 @@ export interface Mending {
  * Returns the repair that the replica needs, or null if it can follow the primary as it is. `own`
  * must have been read before `primary`, or it could appear to be ahead.
  */
-export function mendingFor(own: Copy, primary: Look): Mending | null {
+export function replicaRepairFor(own: Copy, primary: PgStatus): ReplicaRepair | null {
   const isDivergent = hasDivergentTimeline(own, primary);
   if (isDivergent || isPastFork(own, primary)) {
     if (own.mark?.isAlone === true || primary.mark?.isForced === true) {

@@ -1,6 +1,6 @@
 /** Decides when a running server counts as failed. All times are from the monotonic clock. */
 
-import type {Look} from './look.ts';
+import type {PgStatus} from './look.ts';
 
 /**
  * A primary that cannot commit for this long fails over to a standby. The limit is generous because
@@ -40,7 +40,7 @@ export function closedFor({sinceMs, workedMs}: Closed, nowMs: number): Closure {
 /**
  * Returns true if the authentication rules have changed, so a login that used to work may now fail.
  */
-export function hasNewRules(former: Look['rules'], now: Look['rules']): boolean {
+export function hasNewRules(former: PgStatus['rules'], now: PgStatus['rules']): boolean {
   if (former === null || now === null) return false;
   const isLoaded = now.loaded !== former.loaded && now.changed >= Math.floor(former.loaded);
   return isLoaded || now.mayLogIn !== former.mayLogIn;
@@ -60,7 +60,7 @@ export interface Flow {
  * commits advance the flush position. With `archive_timeout`, every test commit on an idle database
  * would add a segment to the archive, so the test only writes a file unless there is unflushed WAL.
  */
-export function trialFor(own: Look, flow: Flow, nowMs: number): 'commit' | 'write' | null {
+export function dueTestWrite(own: PgStatus, flow: Flow, nowMs: number): 'commit' | 'write' | null {
   // At a page boundary, the insert position is ahead by the page header even if the page is empty.
   const hasUnflushedWal = own.inserted > own.position + (own.position % 1_024 === 0 ? 40 : 0);
   if (nowMs - flow.sinceMs < testAfterMs[hasUnflushedWal ? 'owing' : 'idle']) return null;

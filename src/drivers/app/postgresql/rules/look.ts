@@ -1,7 +1,7 @@
 /**
- * Defines the status of a server (`Look`), on which most of the driver's decisions are based, with
- * the queries that fetch it over one connection and the parser for their output. All positions are
- * WAL positions (LSNs), expressed as a number of bytes.
+ * Defines the status of a server (`PgStatus`), on which most of the driver's decisions are based,
+ * with the queries that fetch it over one connection and the parser for their output. All positions
+ * are WAL positions (LSNs), expressed as a number of bytes.
  */
 
 import {markFile, readMark, type Mark} from './mark.ts';
@@ -14,10 +14,10 @@ export interface Identity {
 }
 
 /** The part of a primary's status that describes its standbys. */
-export type Followed = Pick<Look, 'position' | 'standbys' | 'waits'>;
+export type PgStandbysStatus = Pick<PgStatus, 'position' | 'standbys' | 'waits'>;
 
 /** The status of a running server, primary or standby, at one point in time. */
-export interface Look extends Identity {
+export interface PgStatus extends Identity {
   /** True for a primary, that is, if the server is not in recovery. */
   readonly writes: boolean;
   readonly timeline: number;
@@ -110,7 +110,7 @@ const fileText = (path: string): string =>
 /**
  * The prefix of frequent statements, which are prepared so that each connection plans them once.
  */
-export const often = '/* often */ ';
+export const preparedPrefix = '/* often */ ';
 
 const waiting = `from pg_stat_get_activity(null) where wait_event = 'SyncRep'`;
 
@@ -119,7 +119,7 @@ const waiting = `from pg_stat_get_activity(null) where wait_event = 'SyncRep'`;
  * result is unchanged, the full status is unchanged too, because everything else in the status
  * changes only through new WAL, a reload or a restart.
  */
-export const glanceCommand = `${often}select pg_current_wal_flush_lsn(),
+export const changeDetectionQuery = `${preparedPrefix}select pg_current_wal_flush_lsn(),
   pg_current_wal_insert_lsn(), pg_conf_load_time(), pg_postmaster_start_time(),
   ${fileText(`'${markFile}'`)},
   array(select row(pid, state, sent_lsn, flush_lsn, sync_state) from pg_stat_get_wal_senders()),
@@ -134,7 +134,7 @@ export const glanceCommand = `${often}select pg_current_wal_flush_lsn(),
  * row in the format of IDENTIFY_SYSTEM. On a standby it returns nothing, and the caller must run
  * IDENTIFY_SYSTEM itself.
  */
-export function lookCommands(role: string | null): readonly string[] {
+export function pgStatusQueries(role: string | null): readonly string[] {
   const login = `(select encode(sha256(rolpassword::bytea), 'hex') from pg_authid
     where rolname = '${role}' and rolcanlogin and rolreplication
       and coalesce(rolvaliduntil, 'infinity') = 'infinity')`;
@@ -190,17 +190,17 @@ export function lookCommands(role: string | null): readonly string[] {
   const identity = `select system_identifier,
     ('x' || left(pg_walfile_name(pg_current_wal_insert_lsn()), 8))::bit(32)::int,
     pg_current_wal_flush_lsn(), '' from pg_control_system() where not pg_is_in_recovery()`;
-  return [often + facts, often + identity];
+  return [preparedPrefix + facts, preparedPrefix + identity];
 }
 
 type Texts = Readonly<Record<'history' | 'oldest' | 'mark', string | null>>;
 
 /** Parses the output of the status queries. Returns null if it is incomplete or malformed. */
-export function readLook(output: string): Look | null {
+export function parsePgStatus(output: string): PgStatus | null {
   const found = /^(\{.*\})\n(\d+)\|(\d+)\|([0-9A-F]+\/[0-9A-F]+)\|/.exec(output);
   if (found === null) return null;
   try {
-    const facts = JSON.parse(found[1]!) as Omit<Look, keyof Texts> & Texts;
+    const facts = JSON.parse(found[1]!) as Omit<PgStatus, keyof Texts> & Texts;
     if (typeof facts.writes !== 'boolean' || !Array.isArray(facts.standbys)) return null;
     const oldest = facts.oldest ?? '0'.repeat(16);
     return {
@@ -220,7 +220,7 @@ export function readLook(output: string): Look | null {
 const hex = (digits: string): number => Number.parseInt(digits, 16);
 
 /** Parses the contents of a timeline history file. */
-export function historyOf(text: string): Look['history'] {
+export function historyOf(text: string): PgStatus['history'] {
   return [...text.matchAll(/^(\d+)\t(\w+\/\w+)/gm)].map(([, timeline, end]) => ({
     timeline: Number(timeline),
     end: positionOf(end!),
@@ -233,20 +233,23 @@ export function positionOf(lsn: string): number {
   return hex(high) * 2 ** 32 + hex(low);
 }
 
-export function standbyOf({standbys}: Pick<Look, 'standbys'>, node: string): Standby | undefined {
+export function standbyOf(
+  {standbys}: Pick<PgStatus, 'standbys'>,
+  node: string,
+): Standby | undefined {
   return standbys.find((one) => one.node === node);
 }
 
 /**
  * Returns true if `node` is streaming from the primary, and has flushed the WAL up to `position`.
  */
-export function streamsTo(primary: Look, node: string, position = 0): boolean {
+export function streamsTo(primary: PgStatus, node: string, position = 0): boolean {
   const one = standbyOf(primary, node);
   return one !== undefined && one.streams && one.position >= position;
 }
 
 /** Returns true if `node` is a streaming synchronous standby that has the WAL up to `position`. */
-export function isInStep(primary: Look, node: string, position = 0): boolean {
+export function isSyncStandby(primary: PgStatus, node: string, position = 0): boolean {
   return streamsTo(primary, node, position) && standbyOf(primary, node)!.isAwaited;
 }
 
@@ -254,7 +257,7 @@ export function isInStep(primary: Look, node: string, position = 0): boolean {
  * Describes how the local replica's major version or system identifier differs from that of `node`.
  * Returns null if both belong to the same database cluster.
  */
-export function strangeness(own: Identity, other: Identity, node: string): string | null {
+export function identityMismatch(own: Identity, other: Identity, node: string): string | null {
   if (own.major !== other.major)
     return `is of PostgreSQL ${own.major}, but ${node} runs ${other.major}`;
   if (own.system === other.system) return null;

@@ -6,14 +6,14 @@
  */
 
 import {
-  linesForCopies,
+  missingReplicationRules,
   unmatchedRule,
   wordsIn,
   type Insiders,
   type Rule,
 } from '../config/admission.ts';
 import {isOn, listIn, valueIn, type Settings} from '../config/loading.ts';
-import {often} from './look.ts';
+import {preparedPrefix} from './look.ts';
 
 /** The facts about one server that are compared. */
 export interface Offer {
@@ -57,7 +57,7 @@ export interface Published {
   readonly inserts: Readonly<Record<string, number>>;
 }
 
-export const publishedCommand = `${often}select jsonb_build_object(
+export const publishedCommand = `${preparedPrefix}select jsonb_build_object(
   'base64', case when starts_with(found, ${stamp} || ' ') then split_part(found, ' ', 3) end,
   'inserts', (select jsonb_object_agg(datid, tup_inserted) from pg_stat_database))
   from ${textOf(`'${offerFile}'`)} found`;
@@ -115,7 +115,7 @@ export interface Database {
   readonly inserts: number;
 }
 
-export interface Needing extends Database {
+export interface DatabaseWithNeeds extends Database {
   /** The database's needs, or the error text if it cannot be opened. */
   readonly needs: Needs | string;
   readonly atMs: number;
@@ -202,7 +202,7 @@ export function admissionFault({own, primary, leader}: Pair, insiders: Insiders)
 
 /** Returns an error text if the current primary could not connect here as a standby, or null. */
 export function followerFault({own, primary, leader}: Pair, role: string): string | null {
-  const lines = linesForCopies(own.rules, role, primary.addresses);
+  const lines = missingReplicationRules(own.rules, role, primary.addresses);
   if (lines.length === 0) return null;
   return `${leader} could not follow it: add "${lines.join('" and "')}" to its pg_hba.conf`;
 }

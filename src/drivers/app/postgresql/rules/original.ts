@@ -68,7 +68,7 @@ export interface Objection {
 const lastRecordBytes = 256;
 
 /** Returns the reason why the local data cannot be taken as the original, or null if it can. */
-export function objectionTo(claim: Claim): Objection | null {
+export function adoptionObstacle(claim: Claim): Objection | null {
   const {node, first, writer, own, others} = claim;
   if (writer !== null && writer !== node) return {detail: `${writer} wrote last`};
   const isPresumed = writer === null && node === first;

@@ -4,7 +4,7 @@
  * times are from the monotonic clock.
  */
 
-import {standbyOf, type Followed} from './look.ts';
+import {standbyOf, type PgStandbysStatus} from './look.ts';
 
 /** The interval at which the primary is polled. */
 export const watchMs = 1_000;
@@ -36,7 +36,7 @@ export interface Pace {
  */
 export function paceOf(
   before: Pace | undefined,
-  [primary, node]: readonly [Followed, string],
+  [primary, node]: readonly [PgStandbysStatus, string],
   nowMs: number,
 ): Pace | undefined {
   const one = standbyOf(primary, node);
@@ -87,7 +87,7 @@ export function trialMs({lostMs}: Pace, nowMs: number): number {
 }
 
 /** Returns true if the standby is still on probation, and so must not become synchronous yet. */
-export function isOnTrial(pace: Pace, nowMs: number): boolean {
+export function isOnProbation(pace: Pace, nowMs: number): boolean {
   return nowMs - (pace.wellSinceMs ?? nowMs) < trialMs(pace, nowMs);
 }
 
@@ -95,6 +95,6 @@ export function isOnTrial(pace: Pace, nowMs: number): boolean {
  * Returns true if the standby is stuck. `primary` may be newer than `pace`, so this also checks
  * that the standby has not advanced since.
  */
-export function hangs(pace: Pace | undefined, primary: Followed, node: string): boolean {
+export function hangs(pace: Pace | undefined, primary: PgStandbysStatus, node: string): boolean {
   return pace?.isStuck === true && standbyOf(primary, node)?.position === pace.position;
 }

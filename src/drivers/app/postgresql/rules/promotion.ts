@@ -7,7 +7,7 @@
 import {isCoveredBy, type CopyRecord} from '../../../../base/common/copy-record.ts';
 import type {NodeName} from '../../../../base/common/ids.ts';
 import {isPrefix, type Copy} from './following.ts';
-import {strangeness, type Look} from './look.ts';
+import {identityMismatch, type PgStatus} from './look.ts';
 
 /** The local replica, together with everything that the decision about its promotion needs. */
 export interface Candidate {
@@ -15,7 +15,7 @@ export interface Candidate {
   readonly nodes: readonly NodeName[];
   readonly own: Copy;
   /** The status of each other server that has responded. */
-  readonly others: ReadonlyMap<NodeName, Look>;
+  readonly others: ReadonlyMap<NodeName, PgStatus>;
   readonly record: CopyRecord | undefined;
   /** False if no node knows of any earlier start of the service. */
   readonly hasRun: boolean;
@@ -31,11 +31,11 @@ export interface Doubt {
 }
 
 /** Returns the reason why the local replica must not be promoted, or null if it may be. */
-export function doubtAbout(candidate: Candidate): Doubt | null {
+export function promotionObstacle(candidate: Candidate): Doubt | null {
   const {own, others, record} = candidate;
   for (const [name, other] of others) {
     if (other.writes) return {code: 'held-elsewhere', detail: `PostgreSQL on ${name} writes`};
-    const mismatch = strangeness(own, other, name);
+    const mismatch = identityMismatch(own, other, name);
     if (mismatch !== null) return {code: 'mismatch', detail: `this copy ${mismatch}`};
   }
   if (candidate.isAdopted === true) {
@@ -59,7 +59,7 @@ export function doubtAbout(candidate: Candidate): Doubt | null {
  */
 export function keepsTimeline(candidate: Candidate, isBlind: boolean): boolean {
   const {own, others} = candidate;
-  if (isBlind || doubtAbout(candidate) !== null) return false;
+  if (isBlind || promotionObstacle(candidate) !== null) return false;
   if (own.history.some(({timeline}) => timeline >= own.timeline)) return false;
   return [...others.values()].every(
     (other) => (other.timeline - own.timeline || other.position - own.position) <= 0,
@@ -93,7 +93,7 @@ function nodesAheadByRecord(candidate: Candidate, record: CopyRecord): readonly 
  * Returns true if a standby has replayed more of the last primary's WAL than that primary itself
  * still has. This happens when the primary's data has been restored from a backup.
  */
-function hasLostWal(own: Copy, other: Look): boolean {
+function hasLostWal(own: Copy, other: PgStatus): boolean {
   // The local promotion was interrupted. This replica had every acknowledged commit at that time,
   // so any additional WAL on the other node was never acknowledged.
   if ((own.mark?.timeline ?? 0) > own.timeline) return false;
@@ -120,7 +120,7 @@ export function sourceFor({own, others, record}: Candidate): NodeName | undefine
     if (other === undefined || other.writes || isEarlierPrimary(record, name, other)) return false;
     return other.system === own.system && other.position > own.position && isPrefix(own, other);
   });
-  const order = (one: Look, other: Look): number =>
+  const order = (one: PgStatus, other: PgStatus): number =>
     other.timeline - one.timeline || other.position - one.position;
   return sources.toSorted((one, other) => order(others.get(one)!, others.get(other)!))[0];
 }
@@ -157,7 +157,7 @@ export function isFirstStart({own, others, hasRun}: Candidate): boolean {
  * Returns true if `own` was the primary more recently than `other`. The markers' epochs decide, but
  * the WAL must agree with them, because epochs restart from zero if all nodes lose their state.
  */
-function wroteAfter(own: Copy, other: Look | undefined): boolean {
+function wroteAfter(own: Copy, other: PgStatus | undefined): boolean {
   if (own.mark === null || other === undefined) return false;
   if (own.mark.epoch <= (other.mark?.epoch ?? -1)) return false;
   if (own.mark.timeline > own.timeline) return own.timeline >= other.timeline;

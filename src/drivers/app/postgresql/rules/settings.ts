@@ -24,14 +24,14 @@ export const sharedLimits = {
  * leave settings behind that would make a standby promote itself, pause or shut down. `hasTrigger`
  * is false from version 16 on, which has removed `promote_trigger_file`.
  */
-export function overruling(hasTrigger: boolean): readonly string[] {
+export function standbyOverrides(hasTrigger: boolean): readonly string[] {
   const targets = ['', '_lsn', '_name', '_time', '_xid'].map((one) => `recovery_target${one}=`);
   const trigger = hasTrigger ? ['promote_trigger_file='] : [];
   return [...targets, ...trigger, 'recovery_target_timeline=latest', 'hot_standby=on'];
 }
 
 /** The variable inputs of the generated file, chiefly the synchronous standbys and the upstream. */
-export interface Course {
+export interface SettingsInputs {
   /** The synchronous standbys, and how many of them must acknowledge a commit. */
   readonly awaited: Quorum;
   /** The node from which this server streams WAL. */
@@ -65,7 +65,7 @@ export interface Site {
 const senderTimeoutMsDefault = 60_000;
 
 /** Returns the contents of the generated `postgresql.conf`. */
-export function settingsText(site: Site, course: Course): string {
+export function settingsText(site: Site, course: SettingsInputs): string {
   const {awaited, follows, via, isPromoting, hasFailoverSlots, senderTimeoutMs} = course;
   const {data, port, configFile, carried} = site.resource;
   const {both, hba, ident} = course.copies ?? {};

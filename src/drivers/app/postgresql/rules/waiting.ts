@@ -6,17 +6,17 @@
 
 import {allOf, implies, type Quorum} from '../../../../base/common/copy-record.ts';
 import type {NodeName} from '../../../../base/common/ids.ts';
-import {isInStep, standbyOf, type Followed, type Look} from './look.ts';
+import {isSyncStandby, standbyOf, type PgStandbysStatus, type PgStatus} from './look.ts';
 import {namesOf} from './settings.ts';
 
 /** The quorum of a primary without synchronous standbys. */
 export const nobody = allOf([]);
 
 /** The part of a primary's status that is needed to choose its synchronous standbys. */
-export type Steered = Followed & Pick<Look, 'names' | 'commitLevel' | 'mark'>;
+export type SyncRepStatus = PgStandbysStatus & Pick<PgStatus, 'names' | 'commitLevel' | 'mark'>;
 
 /** What the cluster knows about the primary's peers. */
-export interface Company {
+export interface SyncRepPeers {
   /** The nodes that are eligible as synchronous standbys. */
   readonly others: readonly NodeName[];
   /** The current synchronous standbys. */
@@ -37,7 +37,7 @@ const lagBytesMax = 16 * 2 ** 20;
  * Returns the quorum that commits should wait for. With several standbys, all but one must
  * acknowledge, so losing one standby delays no commit, and any two together have every commit.
  */
-export function toAwait(primary: Steered, company: Company): Quorum {
+export function chooseSyncQuorum(primary: SyncRepStatus, company: SyncRepPeers): Quorum {
   const {others, awaited, living, out, earlier, needsAll} = company;
   const streaming = others.filter((node) => {
     const one = standbyOf(primary, node);
@@ -94,13 +94,15 @@ function commonGuarantee(one: Quorum, other: Quorum): Quorum {
  * Returns the name of a setting that keeps commits from waiting for `awaited`, or null if they wait
  * as ha has configured.
  */
-export function overridden(primary: Steered, awaited: Quorum): string | null {
+export function overridden(primary: SyncRepStatus, awaited: Quorum): string | null {
   if (primary.names !== namesOf(awaited)) return 'synchronous_standby_names';
   return ['on', 'remote_apply'].includes(primary.commitLevel) ? null : 'synchronous_commit';
 }
 
 /** Returns true if enough synchronous standbys are streaming, and have the WAL up to `position`. */
-export function isCovered(primary: Look, awaited: Quorum, position = 0): boolean {
+export function isCovered(primary: PgStatus, awaited: Quorum, position = 0): boolean {
   if (awaited.acks === 0 || overridden(primary, awaited) !== null) return false;
-  return awaited.copies.filter((node) => isInStep(primary, node, position)).length >= awaited.acks;
+  return (
+    awaited.copies.filter((node) => isSyncStandby(primary, node, position)).length >= awaited.acks
+  );
 }
