@@ -126,8 +126,8 @@ export const starts: readonly Defect[] = [
   {
     name: 'the old word of a frozen node makes a conflict',
     file: 'ownership/rival.ts',
-    find: 'return patienceMs(engine, service) > 0;',
-    replace: 'return patienceMs(engine, service) < 0;',
+    find: 'return remainingProbeWaitMs(engine, service) > 0;',
+    replace: 'return remainingProbeWaitMs(engine, service) < 0;',
     by: {scenario: 'moved-unfreeze-new-owner-first'},
   },
   {

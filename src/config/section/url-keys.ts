@@ -9,7 +9,7 @@ const own = {scoped: true, ownOnly: true} as const;
 
 export const urlKeys = {
   check_url: key.text(
-    'The URL for a [built-in health check](#checks-of-tcp-and-http): `tcp://HOST:PORT`, ' +
+    'The URL for a [built-in health check](#tcp-and-http-checks): `tcp://HOST:PORT`, ' +
       '`http://...` or `https://...`.',
     own,
   ),

@@ -107,7 +107,7 @@ const keys = {
   ...readyKeys,
   copy: key.boolean(
     'Set this to `yes` if the commands [maintain a replica of the ' +
-      'data](#copies-that-a-script-keeps) on each node.',
+      'data](#replication-that-a-script-manages) on each node.',
     {default: false},
   ),
   retcodes: retcodesKey,
