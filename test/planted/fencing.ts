@@ -55,8 +55,8 @@ export const fencing: readonly Defect[] = [
   {
     name: 'a device that lied is believed again',
     file: 'engine/service/automatic-fencing.ts',
-    find: '!peer.fence.lied && !isSpent',
-    replace: '!isSpent',
+    find: '!peer.fence.lied && !isInFenceCooldown',
+    replace: '!isInFenceCooldown',
     by: {scenario: 'fence-lies'},
   },
   {

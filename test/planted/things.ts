@@ -6,7 +6,7 @@ export const things: readonly Defect[] = [
   {
     name: 'a service starts what another node still holds for the service that had the section',
     file: 'ownership/start-request.ts',
-    find: 'thingsFree: heldThing,',
+    find: 'thingsFree: refuseIfResourceHeld,',
     replace: 'thingsFree: () => null,',
     by: {seeds: 300, from: 4_000_000},
   },
