@@ -89,7 +89,7 @@ const check = of<AgedCheck>()(
     ],
     score: [
       z.number().exactOptional(),
-      'The promotion score of the instance. The instance with the highest score is ' + 'promoted.',
+      'The promotion score of the instance. The instance with the highest score is promoted.',
     ],
     bars: [onlyTrue, 'True if this instance can currently be promoted only with `--force`.'],
     reach: [
@@ -127,7 +127,7 @@ const readiness = of<ReadinessView>()(
     word: [z.enum(readyWords), 'Whether the node could take the service over.'],
     startWord: [
       z.enum(readyWords),
-      'The same result without the checks of fencing and leases. It applies to a ' + 'switchover.',
+      'The same result without the checks of fencing and leases. It applies to a switchover.',
     ],
     why: [
       check.nullable(),

@@ -56,7 +56,7 @@ const fence = of<FenceView>()(
     detail: [text, 'The result of the last fencing attempt.'],
     lied: [
       flag,
-      'True if a device reported the node as off, but a heartbeat arrived from it ' + 'afterwards.',
+      'True if a device reported the node as off, but a heartbeat arrived from it afterwards.',
     ],
     seenOn: [
       flag.nullable().exactOptional(),
@@ -84,7 +84,7 @@ const fence = of<FenceView>()(
     callMs: [ms.exactOptional(), 'How long the last `status` call to a device took.'],
     isTimed: [
       flag.exactOptional(),
-      'True if the fence delay, which applies without a lease, can be computed from ' + '`callMs`.',
+      'True if the fence delay, which applies without a lease, can be computed from `callMs`.',
     ],
   }),
 ).meta({id: 'Fence'});
@@ -117,7 +117,7 @@ export const node = withKeysOf<StatusJson['nodes'][string]>()(
     leaseReason: [z.string().exactOptional(), 'Why this node holds the long lease.'],
     differences: [
       texts.nullable().exactOptional(),
-      "Sentences that describe how the node's configuration differs. Present only for " + 'peers.',
+      "Sentences that describe how the node's configuration differs. Present only for peers.",
     ],
     fence: [
       fence.nullable().exactOptional(),

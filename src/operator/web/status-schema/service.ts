@@ -21,7 +21,7 @@ const flex = of<FlexView>()(
     starting: [count, 'The number of instances that are starting.'],
     unknown: [
       count,
-      'The number of nodes on which an instance might be running, such as unreachable ' + 'nodes.',
+      'The number of nodes on which an instance might be running, such as unreachable nodes.',
     ],
   }),
 ).meta({id: 'Flex'});
