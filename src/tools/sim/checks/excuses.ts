@@ -58,13 +58,13 @@ export const excuses: readonly SplitBrainCase[] = [
   },
   {
     when:
-      'The guard cannot stop the service and is not allowed to reset the node, and the node is ' +
-      'not fenced. Resets are forbidden by `guard_reset = no`, and when the nodes share one ' +
-      'machine.',
+      'A service unexpectedly fails to stop when the lease expires, resets are turned off, and ' +
+      'the node is not fenced.',
     example:
       'With `guard_reset = no`, a process on node1 is blocked in I/O and survives SIGKILL. It ' +
-      'continues its work after node2 has taken over.',
-    remedy: 'Allow the reset, and give each node its own machine.',
+      'continues its work after node2 has taken over. Resets are also turned off when all ' +
+      'daemons run under one kernel and talk over loopback, as in `ha demo`.',
+    remedy: 'Allow resets or use fencing, and give each node its own physical or virtual machine.',
     covers: (suspect) =>
       isOutleased(suspect) &&
       ((!mayReset(suspect) && survivesKill(suspect)) ||
@@ -123,10 +123,11 @@ export const excuses: readonly SplitBrainCase[] = [
   {
     when:
       'One node is attached to a copy of the heartbeat disk, and the network links fail before ' +
-      "the nodes can notice that, which can take twice the disk's dead time.",
+      'the nodes have noticed the copy.',
     example:
       'A storage migration gives node1 a clone of the LUN, and the network fails a second ' +
-      "later. Each node renews its lease on its own disk, and sees the other's lease expire.",
+      "later. Each node renews its lease on its own disk, and sees the other's lease expire. " +
+      "The nodes need up to twice the `dead` time of the disk's section to notice a copy.",
     remedy: 'Check `ha status` after you move storage.',
     covers: ({sight}) => sight !== null && sight.hasUnseenCopy && !sight.isHeard,
   },
