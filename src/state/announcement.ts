@@ -5,6 +5,7 @@
 
 import {assert} from '../base/common/assert.ts';
 
+/** The announcement of one service's current state. */
 export class Announcement {
   /** Never higher than the sequence number of the last heartbeat that was sent. */
   #sequence = 0;
@@ -39,6 +40,7 @@ export class Announcement {
     this.#sequence ||= sequence;
   }
 
+  /** Sets `isFound`. */
   noteFound(isFound: boolean): void {
     this.#isFound = isFound;
   }
@@ -48,6 +50,7 @@ export class Announcement {
     assert(this.#sequence <= sentSequence, 'a state is told by no heartbeat');
   }
 
+  /** Returns an independent copy of this object. */
   copy(): Announcement {
     const copy = new Announcement();
     copy.#sequence = this.#sequence;

@@ -7,6 +7,7 @@
 import {assert} from '../base/common/assert.ts';
 import type {NodeName} from '../base/common/ids.ts';
 
+/** A takeover claim that this node has written against a peer. */
 export interface Mark {
   /**
    * The etcd revision at which the claim was written. A service that is taken over from the peer
@@ -17,6 +18,7 @@ export interface Mark {
   readonly atMs: number;
 }
 
+/** This node's lease on the witness, with its takeover claims. */
 export class ArbiterLease {
   #id: string | null = null;
   /** -Infinity if there is no lease. */
@@ -49,6 +51,7 @@ export class ArbiterLease {
     return this.#isPresumed;
   }
 
+  /** Returns true if this node has a lease that has not expired. */
   isHeld(nowMs: number): boolean {
     return this.#id !== null && nowMs < this.#untilMs;
   }
@@ -61,17 +64,20 @@ export class ArbiterLease {
     return this.isHeld(nowMs) ? (this.#marks.get(peer) ?? null) : null;
   }
 
+  /** Records a new lease. The claims that were made under the previous one are dropped. */
   acquire(id: string, untilMs: number): void {
     this.#id = id;
     this.#marks.clear();
     this.renew(untilMs);
   }
 
+  /** Extends the lease to `untilMs`. A renewal never shortens it. */
   renew(untilMs: number): void {
     this.#untilMs = Math.max(this.#untilMs, untilMs);
     this.#isPresumed = false;
   }
 
+  /** Forgets the lease and all claims that were made under it. */
   lose(): void {
     this.#id = null;
     this.#untilMs = -Infinity;
@@ -83,6 +89,7 @@ export class ArbiterLease {
     this.#isPresumed = false;
   }
 
+  /** Records a takeover claim that was written against the peer. */
   mark(peer: NodeName, mark: Mark): void {
     this.#marks.set(peer, mark);
   }
@@ -91,12 +98,14 @@ export class ArbiterLease {
     this.#marks.delete(peer);
   }
 
+  /** Asserts that there is no expiry time and no claim without a lease. */
   check(): void {
     if (this.#id !== null) return;
     assert(this.#untilMs === -Infinity, 'a lease in etcd that does not exist was renewed');
     assert(this.#marks.size === 0, 'a node is marked as dead without a lease in etcd');
   }
 
+  /** Returns an independent copy of this object. */
   copy(): ArbiterLease {
     const copy = new ArbiterLease();
     copy.#id = this.#id;

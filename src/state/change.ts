@@ -9,7 +9,9 @@ import type {ClusterConfig} from '../config/types.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {ProposalReport} from '../heartbeat/types.ts';
 
+/** This node's part in a configuration change. */
 export interface ChangeRuntime {
+  /** The new configuration that is waiting to be activated, or null. */
   proposal: Proposal | null;
   /**
    * The configuration that was active before this daemon started with different files. Null as soon
@@ -53,8 +55,8 @@ export interface Proposal {
    */
   newsMs: number;
   /**
-   * True if this node receives every other node's heartbeats on a link of the new configuration,
-   * and can save the change.
+   * True if the new configuration has passed its trial: this node receives every other node's
+   * heartbeats on one of the new links, and can save the change.
    */
   isTried: boolean;
   /**
@@ -68,6 +70,7 @@ export interface Proposal {
 
 /** What a node has last reported about its configuration. */
 export interface ConfigReport {
+  /** The start number of the node's daemon. With `sequence`, it identifies the heartbeat. */
   readonly incarnation: number;
   readonly sequence: number;
   readonly atMs: number;
@@ -77,6 +80,7 @@ export interface ConfigReport {
    * When the node's last heartbeat arrived on a link that is not part of the active configuration.
    */
   readonly besideMs: number;
+  /** The checksum of the node's active configuration. */
   readonly digest: string;
   readonly proposal: ProposalReport | null;
   /** True if the node has decided for its proposal, perhaps before its daemon was restarted. */

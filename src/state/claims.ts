@@ -3,6 +3,9 @@
  * and the checksum of these reports. The checksum tells a peer whether it has all current reports.
  * It is a sum over all services, so it is cheap to update when one service changes. All nodes
  * compute it in the same way.
+ *
+ * A report's `epoch` grows with each start of the service, like a term in Raft, and `owner` is true
+ * on the node that made that start. `handTo` is the target of a switchover, or 0 if there is none.
  */
 
 import type {ServiceClaim} from '../heartbeat/types.ts';
@@ -31,6 +34,7 @@ export function digestPart(hash: number, sent: Sent): number {
   return mix32(mix32(hash, sent.epoch), state);
 }
 
+/** Returns true if two reports agree in all fields that the checksum covers. */
 export function isSameSent(left: Sent, right: Sent): boolean {
   return (
     left.state === right.state &&
@@ -46,6 +50,11 @@ export function isSameSent(left: Sent, right: Sent): boolean {
  */
 export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim {
   const {sent} = service;
+  // Collect the fields that the checksum does not cover (see `ServiceClaim`). `looks` holds the
+  // probe requests and answers, `reach` whether clients can reach this node, `ready` whether it
+  // could take the service over, `bid` its score for a promotion, and `copy` its replication
+  // report. `keeps` tells the peers that release 0.3 has never managed this service, which affects
+  // the default of `parents_down`.
   const unable = isUnable(engine, service);
   const looks = service.reprobe.sent;
   const reach = reachToSend(service);
@@ -62,6 +71,7 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim 
     sent.ready === ready &&
     sent.copy === copy &&
     sent.bid === bid;
+  // A service is unguarded if it might keep running here after this node's lease has expired.
   const unguarded = engine.guard.unguarded.has(service.config.name);
   if (isSame && isSameSent(sent, service) && (sent.unguarded ?? false) === unguarded) return sent;
   const {hash, state, epoch, owner, handTo} = service;
@@ -84,7 +94,10 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim 
   return service.sent;
 }
 
-/** Returns what to report about whether clients can reach the service on this node. */
+/**
+ * Returns what to report about whether clients can reach the service on this node. `left` means
+ * that the service is being switched over because they cannot.
+ */
 function reachToSend({reach, handTo}: ServiceRuntime): Reach {
   return reach.isLeft && handTo !== 0 ? 'left' : reach.word;
 }
@@ -96,7 +109,8 @@ function reachToSend({reach, handTo}: ServiceRuntime): Reach {
  */
 function isUnable({nowMs, config}: Engine, service: ServiceRuntime): boolean {
   const {state, unableSinceMs} = service;
-  // peer 0.4: the peer may really run 0.3, which learns from this flag that its replica is behind.
+  // peer 0.4: the peer may really run 0.3. For a running service, that release takes this flag to
+  // mean that its replica is behind.
   if (state === 'STARTED' || state === 'FROZEN_START') return service.copies.isAhead;
   if (state !== 'STOPPED') return false;
   if (trackFault(service, 'required') !== null) return true;
@@ -147,6 +161,7 @@ export function keepClaim(peer: PeerRuntime, service: ServiceRuntime, claim: Pee
   peer.knownDigest = (peer.knownDigest + digestPart(service.hash, claim)) >>> 0;
 }
 
+/** Removes a peer's report about one service, and subtracts it from that peer's checksum. */
 export function forgetClaim(peer: PeerRuntime, name: ServiceName, hash: number): void {
   const known = peer.claims.get(name);
   if (known === undefined) return;
@@ -154,6 +169,7 @@ export function forgetClaim(peer: PeerRuntime, name: ServiceName, hash: number):
   peer.knownDigest = (peer.knownDigest - digestPart(hash, known)) >>> 0;
 }
 
+/** Removes all reports of a peer. */
 export function forgetClaims(peer: PeerRuntime): void {
   peer.claims.clear();
   peer.knownDigest = 0;

@@ -3,7 +3,16 @@
  *
  * The code calls a replica a `copy`, and the primary the `writer`. The replication record
  * (`CopyRecord`) names the last primary and the replicas that have its confirmed writes, and only a
- * replica that it lists as up to date is promoted automatically.
+ * replica that it lists as up to date is promoted automatically. The record's `Quorum` says that
+ * every confirmed write is on at least so many nodes of a given set.
+ *
+ * Only the primary makes new records, and every node sends the newest one that it knows in its
+ * heartbeats. Before the primary confirms writes without a standby, it must be sure that the
+ * standby will not be promoted on the basis of an old record. For example, if node1 drops node2:
+ * 1. node1 makes a record without node2, and stores it on the shared disks or the witness.
+ * 2. node1 waits until node2's heartbeats show the new record, or node2 is known to be down.
+ * 3. node1 can skip that wait if node2 has announced beforehand that it will read the stored record
+ *    before any takeover. This announcement is called node2's promise (ownership/doubts.ts).
  */
 
 import type {CopyRecord, Quorum} from '../base/common/copy-record.ts';
@@ -28,12 +37,13 @@ export interface Feed {
   readonly kind: CopyKind;
   readonly rid: ResourceId;
   /**
-   * Set if the replicas count as outdated until the resource reports otherwise, as with a script.
+   * Set if the replicas count as outdated until the resource reports that they are up to date. This
+   * applies to replication by a script.
    */
   readonly isDoubted?: true;
   /**
-   * Set if the resource never waits for a replica at the other site, so that no record names one
-   * there.
+   * Set if the resource never waits for a replica at the other site (primary or disaster recovery),
+   * so that no record lists such a replica.
    */
   readonly staysOnSite?: true;
   /** Set if the program may lose confirmed writes when it crashes and restarts. */
@@ -47,7 +57,7 @@ export interface Feed {
 
 /** How one service replicates its data. */
 export interface Copying {
-  /** The kind of the strictest feed. */
+  /** The kind of the feed that gives the strongest guarantee. */
   readonly kind: CopyKind;
   /**
    * True if the replication is synchronous, so that an up-to-date replica has every confirmed
@@ -57,28 +67,35 @@ export interface Copying {
   readonly feeds: readonly Feed[];
 }
 
+/** Returns true if any feed of the service may lose confirmed writes in a crash. */
 export function losesInCrash(copying: Copying | null): boolean {
   return copying?.feeds.some((feed) => feed.losesInCrash === true) === true;
 }
 
-/** What a peer reports about a service's replicas. The fields are explained at `CopyReport`. */
+/** What a peer reports about a service's replicas in its heartbeats. */
 export interface HeardCopies {
+  /** The newest record that the peer knows. */
   readonly record: CopyRecord | null;
+  /** True if the record names the peer, but the peer's saved state was lost or restored since. */
   readonly isUnsure: boolean;
+  /** True if the peer's standby replicates from the current primary. */
   readonly follows: boolean;
+  /** Set if the peer's instance may have lost writes in a crash (see `CopiesRuntime`). */
   readonly isReloaded?: true;
   /**
-   * Set if the peer promises to read our stored record before a takeover. It is taken only from a
-   * report that is known to be newer than this daemon's start.
+   * Set if the peer promises to read the primary's stored record before it takes over. The promise
+   * counts only if the peer is known to have sent it after this daemon started.
    */
   readonly readsStore?: true | undefined;
 }
 
+/** The replication state of one service on this node, apart from the record (replica.ts). */
 export interface CopiesRuntime {
   /** The last report of each peer. A node with release 0.3 sends none. */
   readonly heard: Map<NodeName, HeardCopies>;
-  /** The report (`word`) that this node sends. Null if the service has no replicas. */
+  /** What this node reports to its peers. Null if the service has no replicas. */
   sent: {
+    /** The report itself, which has the same fields as `HeardCopies`. */
     readonly word: CopyReport;
     /** True from when this node announces a start until that start has ended. */
     readonly starts: boolean;
@@ -91,25 +108,31 @@ export interface CopiesRuntime {
     stored: 'yes' | 'no' | 'never';
   } | null;
   /**
-   * True if a peer with release 0.3 must be told that its replica is behind. That release reads
-   * this from the flag `unable` of a running service.
+   * True if a peer that may run release 0.3 must be told that its replica is behind ours. That
+   * release ignores records, so our heartbeats tell it by setting the service's flag `unable`.
    */
   isAhead: boolean;
-  /** True if the local instance of a promotable agent replicates from the current primary. */
+  /**
+   * True if the local instance of a promotable resource, such as a database server, is a standby
+   * that replicates from the current primary.
+   */
   follows: boolean;
   /**
-   * True if that instance has crashed or exited since it last was a standby or the primary, so that
-   * it may have lost writes.
+   * True if the local instance may have lost writes, because it has crashed or exited and must
+   * reload its data from an older file, as an in-memory database does. It becomes false when the
+   * instance replicates from the primary again, or is the primary.
    */
   isReloaded: boolean;
   /**
-   * True if the local standby has been running alongside the primary, and has since neither stopped
-   * nor been open to manual changes.
+   * True if this daemon has seen the local standby run without interruption since it ran alongside
+   * the record's primary. Nobody can then have restored older data, so the record can be trusted
+   * without comparing positions with that primary. It becomes false when the standby stops, or when
+   * the service has no primary during an operator's freeze (maintenance mode).
    */
   isWatched: boolean;
   /**
-   * True once this node may have promised to read the stored record before a takeover
-   * (ownership/doubts.ts).
+   * True if this node may have promised, at any time, to read the stored record before a takeover.
+   * It stays true, because the primary may rely on a promise until it learns of the withdrawal.
    */
   hasPromised: boolean;
   /**
@@ -117,20 +140,27 @@ export interface CopiesRuntime {
    * started.
    */
   readonly reports: Map<ResourceId, Quorum>;
-  /** The replica sets of earlier records on which another node may still base a promotion. */
-  open: readonly Quorum[];
   /**
-   * The start that is in progress, or the most recent one. `before` is the record from before it.
+   * The quorums of earlier records that are not obsolete yet, because a node that has not learned
+   * of the new record could still be promoted on their basis. While any remain, the primary must
+   * not stop waiting for a standby.
    */
+  open: readonly Quorum[];
+  /** The start of the service that is in progress on this node, or the most recent one. */
   start: {
+    /** The record from before the start. It is needed if the start fails without a write. */
     readonly before: CopyRecord | null;
     /**
-     * The replicas that were up to date when the start began, and have received nothing from it
-     * yet.
+     * The replicas that were up to date when the start began, and have received no transfer from
+     * this node since.
      */
     successors: readonly NodeName[];
+    /** True once the start has got far enough that the data may have changed. */
     mayHaveWritten: boolean;
   } | null;
-  /** True from an interruption of the replication until a probe has shown the resulting state. */
+  /**
+   * True from an interruption of the replication until a probe has shown in which state that has
+   * left the replicas.
+   */
   isCut: boolean;
 }

@@ -11,6 +11,7 @@ import type {ServiceRuntime} from './service.ts';
 import type {Engine} from './state.ts';
 import type {Answer, NoticeLevel, RecordEntry} from './types.ts';
 
+/** Builds a `Cause` from a reason code and a message. */
 export const cause = (reason: ReasonCode, detail: string): Cause => ({reason, detail});
 
 /** Adds a record to the journal. */
@@ -48,7 +49,7 @@ export function recordTransition(
     data: {from, to, epoch: service.epoch, owner: service.owner, ...clone},
   });
   const isFailure = to === 'START_FAILED' || to === 'STOP_FAILED';
-  const level = isFailure ? (isExpected(service, change) ? 'warning' : 'alarm') : 'info';
+  const level = isFailure ? (isOnlyWarning(service, change) ? 'warning' : 'alarm') : 'info';
   notice(engine, level, service, {
     reason: change.cause.reason,
     detail: `${from} -> ${to}: ${change.cause.detail}`,
@@ -60,7 +61,7 @@ export function recordTransition(
  * cases: the start was only refused for now, because a precondition was not met, or the start has
  * failed again after an earlier failure was already reported.
  */
-function isExpected(
+function isOnlyWarning(
   {retry}: ServiceRuntime,
   {to, cause: why}: {readonly to: ServiceState; readonly cause: Cause},
 ): boolean {
@@ -81,7 +82,10 @@ export function persistChanged(engine: Engine, service: ServiceRuntime): void {
   engine.out.push({type: 'persist-service', service: service.config.name, facts});
 }
 
-/** Sends the final answer to the client that is waiting for command `id`. */
+/**
+ * Sends the final answer to the client that is waiting for command `id`. `unrecorded` says what the
+ * client is told if the command's journal record cannot be written (see the effect `reply`).
+ */
 export function reply(
   engine: Engine,
   id: number,
@@ -91,6 +95,7 @@ export function reply(
   engine.out.push({type: 'reply', id, answer: final, ...options});
 }
 
+/** Builds the answer to a command from an exit code and a message. */
 export function answer(exit: number, text: string): Answer {
   return {exit, text, askNode: null};
 }

@@ -13,6 +13,8 @@ import {itemsText} from './inventory.ts';
  */
 export function factsOf(service: ServiceRuntime, bootId: string): ServiceFacts {
   const {items} = service.inventory;
+  // `held` lists the resources that an operator has stopped. `unlooked` means that this node is
+  // still waiting for its peers to probe the service again. saved-state.ts explains all fields.
   const held = service.held.size === 0 ? {} : {held: [...service.held].toSorted()};
   const unlooked = service.reprobe.request.isOpen ? {unlooked: true as const} : {};
   // A start that was only refused because of an obstacle is not saved as a failure. So a restarted
@@ -46,7 +48,10 @@ export function factsOf(service: ServiceRuntime, bootId: string): ServiceFacts {
   };
 }
 
-/** Returns the data to save about the service's replicas. */
+/**
+ * Returns the data to save about the service's replicas: the replication record with its flags and,
+ * if a synchronous local replica is behind, the node that has the newer data (`ahead`).
+ */
 function copiesOf({replica, copies, config}: ServiceRuntime): Partial<ServiceFacts> {
   const {record, isUnsure, ahead} = replica;
   const marks = {
@@ -76,6 +81,7 @@ export function frozenOf(service: ServiceRuntime): 'stop' | 'start' | null {
   return service.state === 'STARTED' || service.state === 'STARTING' ? 'start' : 'stop';
 }
 
+/** The settings that determine when a failed start is retried. */
 export type Pace = Pick<ServiceConfig, 'retry' | 'failureMemoryMs'>;
 
 /** Returns true if the configuration says that an operator must clear each failure. */

@@ -7,6 +7,7 @@ import type {NodeName} from '../base/common/ids.ts';
 import type {Cause} from '../base/common/words.ts';
 import type {FailbackFacts} from './saved-state.ts';
 
+/** The failback state of one service on this node. */
 export interface FailbackRuntime {
   /**
    * How many failbacks in a row this node has begun without the service being known to have stayed
@@ -51,6 +52,7 @@ export interface FailbackWord {
   readonly dueMs: number | null;
 }
 
+/** Creates the failback state, from the saved data if there is any. */
 export function createFailback(facts?: FailbackFacts): FailbackRuntime {
   return {
     tries: facts?.tries ?? 0,

@@ -32,9 +32,10 @@ export function fenceCooldownMs(engine: Engine, {name, fence}: PeerRuntime): num
 }
 
 /**
- * Returns true if a fence device has reported the peer as powered off since its last heartbeat, so
- * that the heartbeat timeout need not be waited for. Each working shared disk must have been read
- * since then, or the peer's last disk heartbeat could still be mistaken for a sign of life.
+ * Returns true if a fence device has reported the peer as powered off, and no heartbeat has arrived
+ * since (`isUnheard`). The heartbeat timeout then need not be waited for. Each working shared disk
+ * must have been read since that report, or the peer's last disk heartbeat could still be mistaken
+ * for a sign of life.
  */
 export function wentOff(engine: Engine, {fence}: PeerRuntime): boolean {
   return fence.state === 'confirmed' && fence.isUnheard && areDisksRead(engine, fence.sinceMs);

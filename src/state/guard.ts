@@ -10,6 +10,7 @@ import type {PeerRuntime} from './peer.ts';
 import type {Outliving} from './saved-state.ts';
 import type {ServiceRuntime} from './service.ts';
 
+/** What the engine knows about this node's guard. */
 export interface GuardRuntime {
   /**
    * `off` means that no service needs a guard, and `holding` that a guard is running. `failed`
@@ -56,7 +57,7 @@ export interface GuardRuntime {
    * this time, the daemon leaves their stop to the guard, and meanwhile renews its lease.
    */
   trustedMs: number;
-  /** True if the next order must cover all services. */
+  /** True if the next order must cover all services, and not only those in `changed`. */
   isStale: boolean;
   /** The value of `NodeLease.stamp` at the last order that covered all services. */
   stamp: number;
@@ -78,6 +79,7 @@ export interface GuardRuntime {
   last: {readonly news: GuardNews; readonly atMs: number} | null;
 }
 
+/** Returns the initial state, in which no guard is running. */
 export function createGuard(): GuardRuntime {
   return {
     state: 'off',
@@ -106,18 +108,23 @@ export function createGuard(): GuardRuntime {
 }
 
 /**
- * Returns why, according to the peer's reports, the service may keep running there after the peer's
- * lease has expired. That applies to every service that runs on a frozen peer. Returns null
- * otherwise.
+ * Returns why the service may keep running on the peer after the peer's lease has expired,
+ * according to the peer's reports:
+ * - `service`: the peer's guard cannot stop this service.
+ * - `frozen`: the peer is frozen (maintenance mode), and has not reported the service as down.
+ * - null: the peer has reported no such reason.
  */
 export function unguardedOn(peer: PeerRuntime, name: ServiceName): Outliving | null {
   if (peer.guard === 'partial' && !peer.guarded.has(name)) return 'service';
   const state = peer.claims.get(name)?.state;
-  const rests = state === 'STOPPED' || state === 'FROZEN_STOP' || state === 'START_FAILED';
-  return peer.frozen && !rests ? 'frozen' : null;
+  const isStopped = state === 'STOPPED' || state === 'FROZEN_STOP' || state === 'START_FAILED';
+  return peer.frozen && !isStopped ? 'frozen' : null;
 }
 
-/** Like `unguardedOn`, but also uses the reports that an earlier daemon has saved. */
+/**
+ * Returns why the service may keep running on the peer after its lease has expired, or null. Unlike
+ * `unguardedOn`, it also uses the reports that an earlier daemon has saved.
+ */
 export function outlivesOn(peer: PeerRuntime, service: ServiceRuntime): Outliving | null {
   return unguardedOn(peer, service.config.name) ?? service.holders.outlivesOn(peer.name);
 }

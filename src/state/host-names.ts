@@ -1,11 +1,13 @@
 /**
  * Translates between the current name of a renamed service and the name under which it was started
- * on this host. Cgroups, flag files, containers, the deadlines of the guard process, and scripts
- * that read `HA_SERVICE` are all tied to the name with which the service was started. So a renamed
- * service keeps its old name on this host until it is down (`startedAs`).
+ * on this host. Cgroups, flag files, containers, the deadlines of the guard (the process that
+ * enforces the lease), and scripts that read `HA_SERVICE` are all tied to the name with which the
+ * service was started. So a renamed service keeps its old name on this host until it is down
+ * (`startedAs`).
  *
- * The engine and the other nodes use only the new name. The runner, the drivers and the guard see
- * only the old one. The engine's inputs and effects are translated as they pass between the two.
+ * The engine and the other nodes use only the new name. The runner, which executes starts and
+ * stops, the drivers and the guard see only the old one. The engine's inputs and effects are
+ * translated as they pass between the two.
  */
 
 import type {ServiceConfig} from '../config/types.ts';
@@ -16,7 +18,7 @@ import type {Engine} from './state.ts';
 import type {Effect, Input} from './types.ts';
 
 /** Caches the translated configurations, because their users treat a new object as a change. */
-const made = new WeakMap<ServiceConfig, Map<ServiceName, ServiceConfig>>();
+const hostConfigs = new WeakMap<ServiceConfig, Map<ServiceName, ServiceConfig>>();
 
 /** Returns the configuration with which the service's resources are probed and stopped. */
 export function hostConfigOf({config, startedAs}: ServiceRuntime): ServiceConfig {
@@ -24,7 +26,7 @@ export function hostConfigOf({config, startedAs}: ServiceRuntime): ServiceConfig
   const {name, triggers} = startedAs;
   // The cache is also keyed by name, because simulated nodes share one configuration object, and
   // may have started the service under different names.
-  const known = made.get(config) ?? made.set(config, new Map()).get(config)!;
+  const known = hostConfigs.get(config) ?? hostConfigs.set(config, new Map()).get(config)!;
   if (!known.has(name)) {
     known.set(name, {...config, name, ...(triggers && {triggers}), current: config});
   }
@@ -38,10 +40,12 @@ export function serviceOnHost(engine: Engine, name: ServiceName): ServiceRuntime
   return engine.byName.get(name) ?? renamed;
 }
 
+/** Returns the current name of the service that the runner or the guard knows as `name`. */
 export function engineName(engine: Engine, name: ServiceName): ServiceName {
   return serviceOnHost(engine, name)?.config.name ?? name;
 }
 
+/** Translates a service name, in either direction. */
 type Names = (name: ServiceName) => ServiceName;
 
 /** Translates the service names in an input to the names that the engine uses. */
@@ -53,6 +57,7 @@ export function fromHost(engine: Engine, input: Input): Input {
   return 'service' in input ? named(input, names) : input;
 }
 
+/** Returns the guard's report with every service name translated by `names`. */
 export function reportWithNames(report: GuardReport, names: Names): GuardReport {
   if (report.kind === 'kill-targets') return named(report, names);
   if (report.kind === 'news') return {...report, news: named(report.news, names)};
@@ -73,6 +78,7 @@ export function toHost(engine: Engine, effects: readonly Effect[]): readonly Eff
   return effects.map((effect) => effectWithNames(effect, names));
 }
 
+/** Returns the effect with its service names translated, if it goes to the runner or the guard. */
 function effectWithNames(effect: Effect, names: Names): Effect {
   const {type} = effect;
   if (type === 'probe' || type === 'abort-plan') return named(effect, names);
@@ -84,6 +90,7 @@ function effectWithNames(effect: Effect, names: Names): Effect {
   return type === 'guard' ? {...effect, order: orderWithNames(effect.order, names)} : effect;
 }
 
+/** Returns a message to the guard (an `order`) with every service name translated. */
 function orderWithNames(order: GuardOrder, names: Names): GuardOrder {
   const {terms, resumed, released, ...rest} = order;
   return {

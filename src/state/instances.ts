@@ -20,6 +20,7 @@ interface Instances {
   readonly unknown: readonly NodeName[];
 }
 
+/** Returns the nodes on which the clone is up, is starting, or is in an unknown state. */
 export function countInstances(engine: Engine, service: ServiceRuntime): Instances {
   const nodesIn = (...states: readonly ServiceState[]): readonly NodeName[] =>
     service.config.nodes.filter((node) => states.includes(instanceOn(engine, service, node)));
@@ -37,6 +38,8 @@ export function instanceOn(engine: Engine, service: ServiceRuntime, node: NodeNa
   if (peer === undefined) return 'STOPPED';
   const state = claimOf(service, peer)?.state ?? 'UNKNOWN';
   if (isAlive(peer)) return state;
+  // The peer is unreachable. Its instance counts as stopped only if the peer is known to be powered
+  // off, or has shut down cleanly (`left`) with the instance down.
   return isOff(peer) || (peer.left && isDown(state)) ? 'STOPPED' : 'UNKNOWN';
 }
 

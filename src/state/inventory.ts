@@ -33,10 +33,11 @@ export interface Inventory {
   readonly moving: {readonly to: ServiceName; readonly next: readonly ResourceConfig[]} | null;
 }
 
+/** One resource that this node has started, and the things that it occupies. */
 export interface Item {
   /**
-   * The definition with which the resource was started. Its field `older` says whether the current
-   * file differs.
+   * The definition with which the resource was started. If the configuration file has changed
+   * since, its field `older` says how, for example `changed` or `removed`.
    */
   readonly resource: ResourceConfig;
   readonly things: readonly Thing[];
@@ -48,8 +49,9 @@ export interface Item {
 }
 
 /**
- * A thing that this node holds for one service, although the current configuration assigns it to
- * another.
+ * A thing that this node holds for one service (`holder`), although the current configuration
+ * assigns it to another (`successor`). For example, an IP address was moved from service `a` to
+ * service `b` in the file, but is still up as part of `a`.
  */
 export interface Hold {
   readonly holder: ServiceName;
@@ -81,6 +83,7 @@ export interface HoldElsewhere {
   readonly isAsked?: true;
 }
 
+/** Caches the results of `itemsText`. */
 const texts = new WeakMap<readonly Item[], string>();
 
 /** Returns the items as text, in the form in which they are saved. */
@@ -96,9 +99,9 @@ export function itemsText(items: readonly Item[]): string {
 export function readItems(text: string | undefined): readonly Item[] | null {
   try {
     const items = fromText(text ?? '') as readonly Item[];
-    const isWhole = ({resource, things}: Item): boolean =>
+    const isValid = ({resource, things}: Item): boolean =>
       typeof resource.rid === 'string' && typeof resource.type === 'string' && things.length >= 0;
-    return items.every(isWhole) ? items : null;
+    return items.every(isValid) ? items : null;
   } catch {
     return null;
   }

@@ -12,17 +12,17 @@ const flapWindowDeadTimes = 60;
 /** A flapping lease must be held for this many dead times before the next automatic start. */
 const steadyDeadTimes = 4;
 
-/**
- * A suspension. `endMs` is the deadline at which it began. `endedBy` is set if the guard has killed
- * the processes since then.
- */
+/** A suspension of the service by the guard. */
 export interface Suspension {
+  /** The lease deadline at which the suspension began. */
   readonly endMs: number;
+  /** Why the guard has killed the suspended processes. Null if it has not. */
   readonly endedBy: Cause | null;
   /** Set if the guard must kill the processes, although no stop is running. */
   readonly givenUpBy?: Cause;
 }
 
+/** The effects of a lost lease on one service. */
 export class LeaseHold {
   #isLost = false;
   /** When the service was last stopped for lack of a lease. Never in the future. */
@@ -70,14 +70,20 @@ export class LeaseHold {
     this.#isLost = isLost;
   }
 
-  /** Call this when the daemon stops the service because the lease is about to expire. */
+  /**
+   * Records that the daemon stops the service because the lease is about to expire. If that has
+   * happened recently before, the lease counts as flapping.
+   */
   noteStopped({nowMs, deadMs}: {readonly nowMs: number; readonly deadMs: number}): void {
     if (nowMs - (this.#stoppedMs ?? -Infinity) < flapWindowDeadTimes * deadMs)
       this.#missingMs = nowMs;
     this.#stoppedMs = nowMs;
   }
 
-  /** Call this when a start was refused for lack of a lease. */
+  /**
+   * Records that a start was refused for lack of a lease. If the lease is flapping, the wait for it
+   * to become stable begins again.
+   */
   noteMissing(nowMs: number): void {
     if (this.#missingMs !== null) this.#missingMs = nowMs;
   }
@@ -87,18 +93,22 @@ export class LeaseHold {
     this.#missingMs = null;
   }
 
+  /** Sets `isSpared`. */
   spare(isSpared: boolean): void {
     this.#isSpared = isSpared;
   }
 
+  /** Records that the guard has suspended the service at the deadline `endMs`. */
   suspend(endMs: number): void {
     this.#suspension = {endMs, endedBy: null};
   }
 
+  /** Records that the suspended service will not be resumed, so that the guard must kill it. */
   giveUp(givenUpBy: Cause): void {
     this.#suspension &&= {...this.#suspension, givenUpBy};
   }
 
+  /** Records that the guard has killed the suspended processes. */
   noteKilled(endedBy: Cause): void {
     this.#suspension &&= {...this.#suspension, endedBy};
   }
@@ -107,6 +117,7 @@ export class LeaseHold {
     this.#suspension = null;
   }
 
+  /** Asserts that the recorded times are consistent, and not in the future. */
   check(nowMs: number): void {
     assert(this.#missingMs === null || this.#stoppedMs !== null, 'a lease flaps without a stop');
     assert(
@@ -115,6 +126,7 @@ export class LeaseHold {
     );
   }
 
+  /** Returns an independent copy of this object. */
   copy(): LeaseHold {
     const copy = new LeaseHold(this);
     copy.#isLost = this.#isLost;

@@ -42,8 +42,12 @@ export interface Version {
   readonly sequence: number;
 }
 
+/** A version that is older than every real one. */
 export const noVersion: Version = {incarnation: 0, sequence: 0};
 
+/**
+ * Returns true if `one` precedes `other`, comparing first the incarnation and then the sequence.
+ */
 export function isOlder(one: Version, other: Version): boolean {
   return (one.incarnation - other.incarnation || one.sequence - other.sequence) < 0;
 }
@@ -60,6 +64,7 @@ export interface MediumFacts {
   readonly replaced?: string;
 }
 
+/** What this node has found out about one medium. */
 export interface MediumTrust {
   /** The section of cluster.conf, such as `hb#3`. */
   readonly id: string;
@@ -118,6 +123,7 @@ export interface PeerOnMedium {
   leaseless: {readonly sinceMs: number; readonly memberRevision: number} | null;
 }
 
+/** A peer's receipt for a write, which this node has yet to find on the medium. */
 export interface AwaitedReceipt {
   readonly receipt: Receipt;
   readonly incarnation: number;

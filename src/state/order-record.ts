@@ -19,6 +19,7 @@ import type {OrderKind, OrderRow, StandingOrder} from './saved-state.ts';
  */
 const historyMax = 1_024;
 
+/** The set of directives as this node knows it. A row is a directive or a tombstone. */
 export interface OrderRecord {
   /** Each row by its id, with the value that the counter `mark` had at the row's last change. */
   readonly rows: Map<string, {readonly row: OrderRow; readonly mark: number}>;
@@ -28,7 +29,10 @@ export interface OrderRecord {
   digest: number;
   /** The highest version of any row. */
   version: number;
-  /** Counts the changes since this daemon started. */
+  /**
+   * Counts the changes since this daemon started. It serves as a local log position: a peer whose
+   * digest we had at mark 7 needs only the rows that have changed after mark 7.
+   */
   mark: number;
   /** For each recent digest, the `mark` at which the record had that digest. */
   readonly history: Map<number, number>;
@@ -43,6 +47,7 @@ export interface OrderChange {
   readonly now: StandingOrder | null;
 }
 
+/** Creates the record from the saved rows. */
 export function createRecord(saved: readonly OrderRow[]): OrderRecord {
   const record: OrderRecord = {
     rows: new Map(),
@@ -69,6 +74,7 @@ export function mergeRows(record: OrderRecord, rows: readonly OrderRow[]): reado
     const before = known !== undefined && stands(known) ? known : null;
     if (before !== null || stands(row)) changes.push({before, now: stands(row) ? row : null});
   }
+  // If any row has changed, drop surplus tombstones and remember the new digest.
   if (record.mark !== mark) return changes;
   forgetOldLifts(record);
   record.history.delete(record.digest);
@@ -78,7 +84,8 @@ export function mergeRows(record: OrderRecord, rows: readonly OrderRow[]): reado
 }
 
 /**
- * Notes that this node has carried out the directive. The change is local, and is not replicated.
+ * Notes that this node has carried out the directive, by removing its flag `isOwed`. The change is
+ * local, and is not replicated.
  */
 export function noteObeyed(record: OrderRecord, owed: StandingOrder): void {
   const {isOwed: _, ...order} = owed;
@@ -93,6 +100,7 @@ export function noteName(record: OrderRecord, order: StandingOrder): void {
   put(record, order, record.rows.get(order.id)!.mark);
 }
 
+/** Adds or replaces a row, and updates the digest, the version and the index by service. */
 function put(record: OrderRecord, row: OrderRow, mark: number): void {
   const known = record.rows.get(row.id)?.row;
   if (known !== undefined) drop(record, known);
@@ -104,6 +112,7 @@ function put(record: OrderRecord, row: OrderRow, mark: number): void {
   record.bySubject.set(subject, [...ordersAbout(record, subject), row].toSorted(byVersion));
 }
 
+/** Removes a row, and updates the digest and the index by service. */
 function drop(record: OrderRecord, row: OrderRow): void {
   record.rows.delete(row.id);
   record.digest = (record.digest - digestOfRow(row)) >>> 0;
@@ -143,6 +152,7 @@ export function markOfDigest({history}: OrderRecord, digest: number): number | u
   return digest === 0 ? 0 : history.get(digest);
 }
 
+/** Returns all directives that have not been lifted. */
 export function standingOrders({bySubject}: OrderRecord): readonly StandingOrder[] {
   return [...bySubject.values()].flat();
 }

@@ -31,15 +31,17 @@ export function digestOfRow(row: OrderRow): number {
 }
 
 /**
- * Merges two versions of one row. A tombstone wins over an active directive. Otherwise the nodes in
- * `except` are united, and the service's later name wins. Returns `known` itself if `heard` adds
- * nothing.
+ * Merges a received version of a row (`heard`) into ours (`known`). A tombstone wins over an active
+ * directive. Returns `known` itself if `heard` adds nothing.
  */
 export function mergeRow(known: OrderRow, heard: OrderRow): OrderRow {
   if (!stands(heard)) return stands(known) || heard.version > known.version ? heard : known;
   if (!stands(known)) return known;
+  // Both are active. `except` lists the nodes on which the directive was lifted, so take the union.
   const except = [...new Set([...(known.except ?? []), ...(heard.except ?? [])])].toSorted();
   const merged = except.length === (known.except?.length ?? 0) ? known : {...known, except};
+  // `names` is the history of the service's renames. The longer history wins, and a tie is broken
+  // alphabetically so that all nodes choose the same one.
   const {names = [], service} = heard;
   const own = known.names ?? [];
   const isLater =
@@ -79,6 +81,7 @@ export function readRow(
   };
 }
 
+/** Parses who issued a directive, why, and for how long. */
 function readInfo({by, why, since, until}: Fields, untilMs: number | null): FreezeInfo {
   const text = (one: unknown): string => (typeof one === 'string' ? one : '');
   const end = typeof until === 'string' ? until : null;

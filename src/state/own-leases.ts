@@ -36,7 +36,9 @@ export interface ArbiterRuntime {
   answeredMs: number | null;
   /** The etcd revision in the last response that was accepted. */
   revision: number;
+  /** What the witness showed about each node in that response. */
   rows: ReadonlyMap<NodeName, ArbiterRow>;
+  /** The request to the witness that is in progress, with its time limit. Null if none is. */
   asked: {
     readonly id: number;
     readonly question: ArbiterQuestion;
@@ -45,6 +47,7 @@ export interface ArbiterRuntime {
   questions: number;
   /** The time when the lease is renewed or requested next. */
   nextMs: number;
+  /** The earliest time for writing the next takeover claim. */
   nextMarkMs: number;
   /**
    * The unreachable nodes against which this node must write a takeover claim, because a service is
@@ -69,6 +72,7 @@ export interface ArbiterRuntime {
   releasing: 'no' | 'asked' | 'over';
 }
 
+/** The state of this node's watchdog device. */
 export interface WatchdogRuntime {
   state: 'off' | 'arming' | 'armed' | 'releasing' | 'failed';
   /** Text that explains which proof the watchdog gives, or why it has failed. */
@@ -108,6 +112,7 @@ export interface WatchdogRuntime {
   withdrawnSequence: number;
 }
 
+/** The leases that a configuration gives a node. */
 export type Leases = ReturnType<typeof leasesOf>;
 
 /**
@@ -118,7 +123,9 @@ export type Leases = ReturnType<typeof leasesOf>;
  */
 export interface LeasesLeft {
   readonly atMs: number;
+  /** When the lease on each shared disk expires. */
   readonly disksMs: ReadonlyMap<DiskId, number>;
+  /** Until when each peer has promised not to take over, by acknowledging our heartbeats. */
   readonly promisesMs: ReadonlyMap<NodeName, number>;
   /**
    * `promisedMs` and `leases` come from the configuration before the reload. `promisedMs` is how

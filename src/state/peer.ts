@@ -23,8 +23,11 @@ import type {Means} from '../config/times/takeover.ts';
 /** What another node reports about one service. */
 export interface PeerClaim {
   readonly state: ServiceState;
+  /** The highest epoch that the peer knows. It grows with each start, like a term in Raft. */
   readonly epoch: number;
+  /** True if the start with this epoch happened on the peer. */
   readonly owner: boolean;
+  /** The target of a switchover, as a position in `nodes` counted from 1. 0 if there is none. */
   readonly handTo: number;
   /** For a stopped service: true if the reporting node could not start it now. */
   readonly unable: boolean;
@@ -71,10 +74,13 @@ export interface PeerRuntime {
    * interval (readiness/proofs.ts).
    */
   lastMeans?: {readonly means: Means; readonly key: string};
+  /** True if an operator has frozen the peer (maintenance mode). */
   frozen: boolean;
   drained: boolean;
+  /** True if the peer cannot start a service now, for example because it cannot save its state. */
   unfit: boolean;
   leaving: boolean;
+  /** How late the peer's engine was running when it built its last heartbeat. */
   decisionAgeMs: number;
   /** The configuration digest in the peer's last heartbeat, as `digestOf` returns it. */
   configDigest: string;
@@ -101,6 +107,7 @@ export interface PeerRuntime {
    * The peer's incarnation that was found to run release 0.3, which is too old. 0 if there is none.
    */
   tooOldLife: number;
+  /** The peer's own lease time and watchdog timeout, as its heartbeats announce them. */
   leaseMs: number;
   watchdogMs: number;
   /**
@@ -160,6 +167,7 @@ export interface PeerRuntime {
   proven: boolean;
   /** True if `proven` has been true at some time since this daemon started. */
   heardThisLife: boolean;
+  /** The number of the peer's services and the checksum of its reports, as it announces them. */
   claimsTotal: number;
   claimsDigest: number;
   /** For each third node, the newest heartbeat that the peer has received from it. */
@@ -177,6 +185,7 @@ export interface PeerRuntime {
    * also updates their checksum.
    */
   readonly claims: Map<ServiceName, PeerClaim>;
+  /** The checksum of the reports in `claims`. If it equals `claimsDigest`, none is missing. */
   knownDigest: number;
   /** True if this node has received the peer's current report for every service. */
   complete: boolean;
@@ -289,6 +298,7 @@ export interface FenceRuntime {
    * delayed heartbeats from before the power was cut.
    */
   strayMs: number | null;
+  /** True if the engine began the last attempt by itself, and not on an operator's command. */
   automatic: boolean;
   /**
    * Set if the last attempt began because the peer was unreachable. A sign of life aborts such an
@@ -456,10 +466,13 @@ export function digestOf(
   {tooOldLife}: PeerRuntime,
   frame: Pick<Frame, 'configDigest' | 'incarnation' | 'orders'>,
 ): string {
+  // The peer is too old if its heartbeats lack the field `orders`, or if this run of its daemon was
+  // found to be release 0.3.
   const isOld = frame.orders === undefined || frame.incarnation === tooOldLife;
   return isOld ? tooOldMark + frame.configDigest : frame.configDigest;
 }
 
+/** Returns true if the peer runs a release that is too old to work with this one. */
 export function isTooOld({configDigest}: PeerRuntime): boolean {
   return configDigest.startsWith(tooOldMark);
 }

@@ -23,6 +23,7 @@ export function answering(engine: Engine, config: PingConfig): readonly string[]
   return config.targets.filter((target) => (replyAgeMs(engine, target) ?? Infinity) < keptMs);
 }
 
+/** Returns how many ms ago the last ping that the target answered was sent, or null if none was. */
 export function replyAgeMs(engine: Engine, target: string): number | null {
   const askedMs = engine.ping.askedMs.get(target);
   return askedMs === undefined ? null : engine.nowMs - askedMs;

@@ -10,6 +10,7 @@ import type {DurableFacts} from './saved-state.ts';
 /** What the previous daemon was still running when it exited: a start, a stop or a task. */
 export type LeftoverKind = 'start' | 'stop' | 'run';
 
+/** Everything that the daemon passes to a new engine. */
 export interface EngineOptions {
   readonly config: ClusterConfig;
   /**
@@ -27,6 +28,7 @@ export interface EngineOptions {
    * the state that its last start or stop left, but only if the machine has not rebooted since.
    */
   readonly bootId: string;
+  /** The state that the previous daemon has saved. */
   readonly facts: DurableFacts;
   /**
    * The services for which an action of the previous daemon may still run. For each of them, the
@@ -48,6 +50,7 @@ export interface EngineOptions {
    * or empty if no guard is needed.
    */
   readonly guard?: readonly GuardReport[];
+  /** Signs and verifies heartbeats. */
   readonly auth: Authenticator;
   /** The load of this node, for the first heartbeat. Absent or null if no service needs it. */
   readonly load?: NodeLoad | null;

@@ -5,8 +5,10 @@
 
 import {assert} from '../base/common/assert.ts';
 
+/** A request for another probe after the running one. See `follow`. */
 type Wish = 'whole' | 'repeat' | 'discard';
 
+/** When one service is probed next, and whether a probe is running. */
 export class ProbeSchedule {
   #dueMs: number | null = null;
   #isRunning = false;
@@ -35,6 +37,7 @@ export class ProbeSchedule {
     this.#dueMs = Math.min(this.dueMs, atMs);
   }
 
+  /** Records that a probe has started. */
   begin(): void {
     this.#isRunning = true;
   }
@@ -52,8 +55,9 @@ export class ProbeSchedule {
   }
 
   /**
-   * Ends the running probe. `isWhole` says whether it covered all resources. Another probe must
-   * follow if the result is old or void, and a void result must not be used.
+   * Ends the running probe. `isWhole` says whether it covered all resources. In the result, `isOld`
+   * means that the probe's findings may be used but another probe must follow. `isVoid` means that
+   * they must be discarded, and another probe must follow.
    */
   end(isWhole: boolean): {readonly isOld: boolean; readonly isVoid: boolean} {
     const isOld = this.#wishes.has('repeat') || (this.#wishes.has('whole') && !isWhole);
@@ -63,10 +67,12 @@ export class ProbeSchedule {
     return {isOld, isVoid};
   }
 
+  /** Asserts that a follow-up probe is requested only while a probe is running. */
   check(): void {
     assert(this.#isRunning || this.#wishes.size === 0, 'a probe is to follow one that has ended');
   }
 
+  /** Returns an independent copy of this object. */
   copy(): ProbeSchedule {
     const copy = new ProbeSchedule();
     copy.#dueMs = this.#dueMs;

@@ -9,6 +9,7 @@ import {holdsMove, readyClaimOf, weakestOf} from '../base/common/readiness.ts';
 import type {AgedCheck, Check, ReadyClaim, Transfers} from '../base/common/readiness.ts';
 import type {Bid, Roles} from '../base/common/roles.ts';
 
+/** The readiness checks of one service on this node, and the peers' results. */
 export interface ReadyRuntime {
   /** The last check result of each resource since the service was last started or stopped. */
   readonly answers: Map<string, Answered>;
@@ -18,7 +19,10 @@ export interface ReadyRuntime {
   dueMs: number;
   /** How many checks in a row have found a fault. */
   faultCount: number;
-  /** The situation in which the results were obtained. If it changes, a new check is due. */
+  /**
+   * The situation in which the results were obtained: how many starts and stops had begun here,
+   * which node ran the service, and the configuration. If it changes, a new check is due.
+   */
   about: {readonly planCount: number; readonly runner: NodeName | null; readonly config: object};
   /** How many freezes and drains had ended when a check was last scheduled for that reason. */
   lifts: number;
@@ -48,6 +52,7 @@ export interface ReadyRuntime {
 
 /** The state of choosing a standby to promote. Each node reports a bid with its score. */
 export interface Election {
+  /** Which node is the primary, and which is being promoted or demoted. */
   roles: Roles;
   /** The check from which the current results come. */
   measured: Question | null;
@@ -65,6 +70,7 @@ export interface Election {
   standby: {readonly faultSinceMs: number | null; readonly end: string | null};
 }
 
+/** The latest result of one check, and its recent history. */
 export interface Answered {
   readonly check: Check;
   readonly atMs: number;
@@ -100,6 +106,7 @@ export interface Heard {
   readonly atMs: number;
 }
 
+/** Returns the initial state, in which a check is due at once. */
 export function createReady(): ReadyRuntime {
   return {
     answers: new Map(),
@@ -123,6 +130,7 @@ export function createReady(): ReadyRuntime {
  * heartbeats have reported a different readiness since.
  */
 export function heardChecks({claim, checks, atMs}: Heard, nowMs: number): readonly AgedCheck[] {
+  // Recompute the summary, which is the worst result among the checks that can block a switchover.
   const word = weakestOf(checks.filter(holdsMove))?.word ?? 'ready';
   if (word !== claim.word) return [];
   return checks.map((one) => ({...one, ageMs: one.ageMs + nowMs - atMs}));

@@ -44,6 +44,7 @@ export interface Doubt {
   readonly sinceMs: number;
 }
 
+/** The newest record of one service, and this node's doubts about whether a newer one exists. */
 export class Replica {
   /**
    * Derives the kind of replication from the resource types. It is not a field of a resource,
@@ -54,6 +55,7 @@ export class Replica {
   #belief: Belief;
   #doubts: Map<NodeName, Doubt>;
 
+  /** `node` is this node. It begins with a doubt about each of the peers in `unheard`. */
   constructor(node: NodeName, copyingOf: CopyingOf, belief: Belief, unheard: readonly NodeName[]) {
     this.copyingOf = copyingOf;
     this.#node = node;
@@ -69,13 +71,14 @@ export class Replica {
     return this.#belief.isUnsure;
   }
 
+  /** The peers that may have made a newer record, each with the reason. */
   get doubts(): ReadonlyMap<NodeName, Doubt> {
     return this.#doubts;
   }
 
   /**
-   * The last primary, if the record does not list this node, whose replica is then behind.
-   * Otherwise null.
+   * Returns the last primary if the local replica is behind it, that is, if the record does not
+   * list this node. Otherwise returns null.
    */
   get ahead(): NodeName | null {
     const node = this.#node;
@@ -83,6 +86,7 @@ export class Replica {
     return writer === node || copies.includes(node) ? null : writer;
   }
 
+  /** Adopts a record as the newest one. */
   believe(belief: Belief): void {
     this.#belief = belief;
   }
@@ -100,16 +104,19 @@ export class Replica {
   /** Raises a doubt about each of the nodes, because this node has lost its lease. */
   lapse(nodes: readonly NodeName[], nowMs: number): void {
     for (const node of nodes) {
+      // An `unheard` doubt stays as it is. An existing doubt keeps its start time if it is already
+      // `lapsed`, or is about the primary.
       const {cause, sinceMs = nowMs} = this.#doubts.get(node) ?? {};
-      const isOfWriter = cause === 'lapsed' || node === this.record?.writer;
+      const keepsSince = cause === 'lapsed' || node === this.record?.writer;
       if (cause === 'unheard') continue;
-      this.#doubts.set(node, {cause: 'lapsed', sinceMs: isOfWriter ? sinceMs : nowMs});
+      this.#doubts.set(node, {cause: 'lapsed', sinceMs: keepsSince ? sinceMs : nowMs});
     }
   }
 
   /**
    * Updates the doubt about a node. Call this for each new report from it, because any report may
-   * be the last. `isLeased` is true if the node may continue without this one.
+   * be the last. The doubt ends, unless the node is a primary that may continue without this one
+   * (`isLeased`).
    */
   hear(node: NodeName, {nowMs, isLeased}: {nowMs: number; isLeased: boolean}): void {
     if (isLeased) this.#doubts.set(node, {cause: 'leased', sinceMs: nowMs});
@@ -130,6 +137,7 @@ export class Replica {
     if (this.isUnsure) this.#belief = {...this.#belief, isUnsure: false};
   }
 
+  /** Returns an independent copy of this object. */
   copy(): Replica {
     const copy = new Replica(this.#node, this.copyingOf, this.#belief, []);
     copy.#doubts = new Map(this.#doubts);

@@ -1,10 +1,17 @@
 /**
- * Tracks the requests that all nodes probe a service again (engine/service/probe-freshness.ts). A
- * node makes such a request when an operator may have moved the service by hand, for example after
- * a freeze (maintenance mode) or before a takeover.
+ * Tracks the requests by which one node asks all nodes to probe a service again, that is, to check
+ * whether it really runs there (engine/service/probe-freshness.ts). A node asks when an operator
+ * may have moved the service by hand, for example after a freeze (maintenance mode) or before a
+ * takeover.
  *
- * The class holds this node's request with its answers, the requests of the other nodes, and the
- * probe that this node still owes. Requests and answers travel in the heartbeats.
+ * Requests and answers travel in the heartbeats. For example:
+ * 1. node1 opens a request, and sends its id.
+ * 2. node2 now owes a probe. It runs one, and then sends the same id back as its answer.
+ * 3. When all nodes have answered, node1 closes the request and stops sending the id.
+ *
+ * A `lift` is the end of a freeze or drain, or the clearing of a failure. A peer that sees a
+ * request which was caused by a lift opens a request of its own, because its knowledge may be
+ * outdated too.
  */
 
 import {assert} from '../base/common/assert.ts';
@@ -13,11 +20,13 @@ import type {NodeName} from '../base/common/ids.ts';
 import type {ProbeNumber} from '../heartbeat/types.ts';
 
 /**
- * A request's id has two bytes, `lifts` and `asks`. Each counts from 1 to this value, and then
- * wraps.
+ * A request's id has two bytes: the high byte counts the node's lifts, and the low byte its
+ * requests. Each counter goes from 1 to this value, and then wraps. The high byte is 0 before the
+ * first lift.
  */
 const countMax = 0xfe;
-const liftStep = 0x100;
+/** The weight of the high byte in a request's id. */
+const liftByteWeight = 0x100;
 /** The value that is sent in place of an answer while the probe has not finished. */
 const notYet = 0xffff;
 
@@ -26,14 +35,15 @@ interface Owed {
   readonly sinceMs: number;
   /** When to probe. A probe without a clear result is repeated. */
   readonly dueMs: number;
-  /** True if a freeze or drain has ended on this node, or a failure was cleared here. */
+  /** True if a lift on this node is among the reasons for the probe. */
   readonly isThawed: boolean;
 }
 
+/** This node's latest request. Its two counters form its id. */
 interface Request {
-  /** Counts the freezes that have ended on this node. */
+  /** Counts the lifts on this node. A peer recognizes a new lift by a change of this number. */
   readonly lifts: number;
-  /** Counts this node's requests. */
+  /** Counts this node's requests, whether or not a lift caused them. */
   readonly asks: number;
   readonly askedMs: number;
   /** False once all nodes have answered. */
@@ -46,9 +56,11 @@ interface Request {
  */
 type TakeoverCheck = 'open' | number | null;
 
+/** For one service: this node's request, the peers' requests, and the probe that is owed. */
 export class Reprobe {
   readonly #hash: number;
   #request: Request;
+  /** The nodes that have answered our current request. */
   #answeredBy = new Set<NodeName>();
   /** The current request of each peer. While any of them is unanswered, this node owes a probe. */
   #asked = new Map<NodeName, {readonly id: number; readonly isAnswered: boolean}>();
@@ -79,6 +91,7 @@ export class Reprobe {
     return this.#owed;
   }
 
+  /** True from a lift on this node until the probe that follows it has finished. */
   get isThawed(): boolean {
     return this.#owed?.isThawed === true;
   }
@@ -105,6 +118,7 @@ export class Reprobe {
     this.#takeoverCheck = check;
   }
 
+  /** Call this when the service is seen to run on this node. */
   noteUp(): void {
     this.#isAskedSinceUp = false;
   }
@@ -116,12 +130,12 @@ export class Reprobe {
 
   /** Returns true if `id` is the id of our current request. */
   isAnswer(id: number): boolean {
-    return id === this.#request.lifts * liftStep + this.#request.asks;
+    return id === this.#request.lifts * liftByteWeight + this.#request.asks;
   }
 
   /**
-   * Opens a new request, for which earlier answers do not count. `isLift` is true if a freeze has
-   * ended.
+   * Opens a new request, for which earlier answers do not count. This node then owes a probe too.
+   * `isLift` is true if a lift has caused the request.
    */
   ask(nowMs: number, {isLift}: {readonly isLift: boolean}): void {
     const {lifts, asks} = this.#request;
@@ -144,9 +158,11 @@ export class Reprobe {
   }
 
   /**
-   * Processes the id of a peer's request, which is 0 if it has none. Returns `closed` or `asked` if
-   * the request has ended or is new, `lift` if it is new and a freeze has ended on the peer, and
-   * null if nothing has changed.
+   * Processes the id of a peer's request, which is 0 if the peer has none. Returns:
+   * - null if nothing has changed.
+   * - `closed` if the peer's request has ended.
+   * - `lift` if the request is new, and shows a lift on the peer that this node did not know of.
+   * - `asked` for any other new request.
    */
   hearRequest(node: NodeName, id: number, nowMs: number): 'closed' | 'asked' | 'lift' | null {
     if (id === (this.#asked.get(node)?.id ?? 0)) return null;
@@ -156,7 +172,8 @@ export class Reprobe {
     }
     this.#asked.set(node, {id, isAnswered: false});
     this.#owe(nowMs, false);
-    const lifts = Math.floor(id / liftStep);
+    // The id's high byte shows whether there was a lift since the peer's previous request.
+    const lifts = Math.floor(id / liftByteWeight);
     if (lifts === 0 || lifts === this.#liftsOf.get(node)) return 'asked';
     this.#liftsOf.set(node, lifts);
     return 'lift';
@@ -171,6 +188,7 @@ export class Reprobe {
     this.#liftsOf.delete(node);
   }
 
+  /** Moves the owed probe, if there is one, to `dueMs`. */
   postpone(dueMs: number): void {
     this.#owed &&= {...this.#owed, dueMs};
   }
@@ -181,7 +199,10 @@ export class Reprobe {
     for (const [node, {id}] of this.#asked) this.#asked.set(node, {id, isAnswered: true});
   }
 
-  /** Rebuilds `sent`. */
+  /**
+   * Rebuilds `sent` from our request, if it is open, and our answer to each peer's request. Each
+   * entry names the node that has made the request.
+   */
   send(): void {
     const {lifts, asks, isOpen} = this.#request;
     const answers = [...this.#asked].map(([node, {id, isAnswered}]) => ({
@@ -189,16 +210,18 @@ export class Reprobe {
       number: isAnswered ? id : notYet,
     }));
     this.#sent = isOpen
-      ? [{node: this.#hash, number: lifts * liftStep + asks}, ...answers]
+      ? [{node: this.#hash, number: lifts * liftByteWeight + asks}, ...answers]
       : answers;
   }
 
+  /** Asserts that a probe is owed as long as any peer's request is unanswered. */
   check(): void {
     if (this.#owed !== null) return;
     for (const {isAnswered} of this.#asked.values())
       assert(isAnswered, 'a peer waits for no probe');
   }
 
+  /** Returns an independent copy of this object. */
   copy(): Reprobe {
     const copy = new Reprobe({hash: this.#hash, nowMs: 0}, false);
     copy.#request = this.#request;
@@ -212,6 +235,7 @@ export class Reprobe {
     return copy;
   }
 
+  /** Records that a probe is due now. */
   #owe(nowMs: number, isLift: boolean): void {
     this.#owed = {sinceMs: nowMs, dueMs: nowMs, isThawed: isLift || this.isThawed};
   }

@@ -19,10 +19,13 @@ export function rolesOf({node: own, peers}: Engine, service: ServiceRuntime): Ro
   const {record} = replica;
   const others = config.nodes.flatMap((node) => peers.get(node) ?? []);
   const heard = others.filter(isAlive);
+  // Finds a reachable node on which the service is in one of these states, preferring this node.
   const nodeIn = (...states: readonly (ServiceState | undefined)[]): NodeName | null =>
     states.includes(service.state)
       ? own
       : (heard.find((peer) => states.includes(claimOf(service, peer)?.state))?.name ?? null);
+  // A peer that reports the service but not its replicas runs an old release, which ignores the
+  // replication record. `isMixed` says that there is such a peer.
   const isOld = (peer: PeerRuntime): boolean =>
     claimOf(service, peer) !== undefined && !copies.heard.has(peer.name);
   return {
@@ -37,8 +40,9 @@ export function rolesOf({node: own, peers}: Engine, service: ServiceRuntime): Ro
 }
 
 /**
- * Returns the roles as they are passed to the service's resource drivers, including the target of a
- * switchover (`heir`). The result is empty if the service has no promotable resource.
+ * Returns the roles as they are passed to the service's resource drivers. They include the target
+ * of a switchover (`heir`), and whether clients cannot reach this node (`isCutOff`). The result is
+ * empty if the service has no promotable resource.
  */
 export function rolesToSend(engine: Engine, service: ServiceRuntime): {readonly roles?: Roles} {
   if (!hasRoles(service.config)) return {};

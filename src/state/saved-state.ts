@@ -139,6 +139,7 @@ export interface FailbackFacts {
   readonly isChosen: boolean;
 }
 
+/** The saved count of failed starts in a row. */
 export interface TriesFacts {
   readonly count: number;
   /**
@@ -153,6 +154,7 @@ export interface TriesFacts {
   readonly latched?: true;
 }
 
+/** A peer, and the state that it has reported which forbids a takeover from it. */
 export interface PeerLatch {
   readonly node: NodeName;
   readonly state: 'FROZEN_START' | 'STOP_FAILED';
@@ -167,6 +169,7 @@ export interface DurableFacts {
   readonly node: NodeFacts;
 }
 
+/** The saved state that concerns this node and its peers, as opposed to one service. */
 export interface NodeFacts {
   readonly frozen: FreezeInfo | null;
   readonly drained: FreezeInfo | null;
@@ -205,8 +208,8 @@ export interface NodeFacts {
    */
   readonly formerLinks?: readonly OwnLink[];
   /**
-   * The resources that other nodes still hold for a service to which they no longer belong. May be
-   * absent.
+   * The resources that other nodes still hold for one service, although the configuration now
+   * assigns them to another. May be absent.
    */
   readonly holds?: readonly HoldElsewhere[];
   /**
@@ -273,6 +276,10 @@ export interface Confirmation {
  */
 export type Outliving = 'service' | 'frozen';
 
+/**
+ * The kinds of directive. `keep` announces that a node's daemon exits and leaves its services
+ * running, and `confirm-dead` is an operator's statement that a node is off.
+ */
 export type OrderKind = 'freeze' | 'stop' | 'drain' | 'keep' | 'confirm-dead';
 
 /** The tombstone of a directive that was lifted. */
@@ -310,8 +317,10 @@ export interface StandingOrder extends LiftedOrder {
   readonly isOwed?: true;
 }
 
+/** One entry in the set of directives: an active directive or a tombstone. */
 export type OrderRow = StandingOrder | LiftedOrder;
 
+/** The node's state if nothing was saved. */
 export const noNodeFacts: NodeFacts = {
   frozen: null,
   drained: null,

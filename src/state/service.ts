@@ -1,8 +1,12 @@
 /**
  * Holds what the engine knows about a service on its own node.
  *
- * A probe checks whether the service's resources are up. A plan is a sequence of steps that starts
- * or stops them. A freeze is an operator's maintenance mode.
+ * - A probe checks whether the service's resources are up.
+ * - A plan is a sequence of steps that starts or stops them. A side plan (`side`) acts on only some
+ *   resources, and leaves the service's state unchanged.
+ * - A freeze is an operator's maintenance mode.
+ * - A standby resource is one that also runs on the nodes where the service is stopped.
+ * - A `rid` is the id of a resource, such as `ip#1`.
  */
 
 import type {Verdict} from '../judge/types.ts';
@@ -35,6 +39,7 @@ export interface StartedAs extends Pick<ServiceConfig, 'name' | 'triggers'> {
   readonly resources: ServiceConfig['resources'];
 }
 
+/** The state of one service on this node. */
 export interface ServiceRuntime {
   /** When the outage began, if the service should run but no node runs it. Otherwise null. */
   downSinceMs: number | null;
@@ -46,23 +51,31 @@ export interface ServiceRuntime {
   config: ServiceConfig;
   /** The nodes as configured, without removed ones. */
   listed: readonly NodeName[];
+  /** The service's position in the engine's list of services. */
   index: number;
+  /** The hash of the service's name, which identifies the service in heartbeats. */
   hash: number;
   /** Set while the service runs on this host under a former name (host-names.ts). */
   startedAs: StartedAs | null;
+  /** The resources that this node has started, with the definitions that it used. */
   readonly inventory: Inventory;
+  /** The state machine that determines `state`. */
   actor: ServiceActor;
   readonly state: ServiceState;
+  /** When the current state began. `cause` says why. */
   sinceMs: number;
   cause: Cause;
   /**
-   * `epoch` grows with each start of the service on any node. This is the highest value that this
-   * node knows. `owner` is true if the start with this epoch happened on this node. Only
-   * ownership/epoch.ts changes these two, `state` and `freeze`.
+   * The highest epoch of the service that this node knows. Like a term in Raft, the epoch grows
+   * with each start on any node. Only ownership/epoch.ts changes `epoch`, `owner`, `state` and
+   * `freeze`.
    */
   readonly epoch: number;
+  /** True if the start with this epoch happened on this node. */
   readonly owner: boolean;
+  /** How the loss of this node's lease has affected the service. */
   readonly lease: LeaseHold;
+  /** What the service is waiting for, or null. `waitUntilMs` is when that is checked again. */
   waiting: Cause | null;
   waitUntilMs: number | null;
   /**
@@ -71,9 +84,14 @@ export interface ServiceRuntime {
    */
   readonly verdicts: Map<NodeName, {readonly verdict: Verdict; readonly atMs: number}>;
   readonly freeze: FreezeInfo | null;
+  /** Which action has failed, if the service is in START_FAILED or STOP_FAILED. */
   failed: 'start' | 'stop' | null;
-  /** Only failed-start.ts and retry.ts in engine/service change this field. */
+  /**
+   * The failed starts and stops, and when they are repeated. Only failed-start.ts and retry.ts in
+   * engine/service change this field.
+   */
   readonly retry: Readonly<RetryRuntime>;
+  /** The last action that was completed here. `bootId` identifies the boot in which it ran. */
   lastAction: 'started' | 'stopped' | null;
   bootId: string;
   plan: RunningPlan | null;
@@ -84,7 +102,7 @@ export interface ServiceRuntime {
   interrupted: {
     readonly kind: 'start' | 'stop';
     readonly untilMs: number;
-    /** True if its scripts did not end by themselves, but were killed by this daemon. */
+    /** True if this daemon had to kill the action's scripts, because they were still running. */
     readonly isCut: boolean;
   } | null;
   /**
@@ -92,17 +110,21 @@ export interface ServiceRuntime {
    * service is not probed.
    */
   leftover: LeftoverRuntime | null;
-  /** A running action for only some resources, which does not change the state of the service. */
+  /** The side plan that is running, such as the restart of one resource by an operator. */
   side: SidePlan | null;
   /**
-   * The attempts to repair the local replicas while this node is passive: how many there were, and
-   * when the next one is allowed.
+   * The backoff for putting the local replicas into their passive (resting) role while the service
+   * does not run here, for example by reconnecting them. `tries` counts the attempts, and `nextMs`
+   * is when the next one is allowed. Null if no replica needs this.
    */
   rest: {readonly tries: number; readonly nextMs: number} | null;
   /** When a local replica was first found disconnected. Null if none is disconnected. */
   severedMs: number | null;
+  /** The newest replication record, which names the last primary and its up-to-date replicas. */
   readonly replica: Replica;
+  /** What this node and its peers report about their replicas. */
   readonly copies: CopiesRuntime;
+  /** The peers on which the service may still be running. */
   readonly holders: Holders;
   /**
    * True if this node began without a saved state, and has not seen the service run since. The node
@@ -116,24 +138,36 @@ export interface ServiceRuntime {
   readonly held: Set<ResourceId>;
   /** True if the stop in progress also stops the standby resources. */
   stopAll: boolean;
+  /** Counts the plans that were begun, including side plans. */
   planCount: number;
   /**
    * The proof and other evidence behind the last decision to start. Empty if there was none yet.
    */
   startGrounds: Grounds;
+  /** The progress of the running plan. */
   progress: PlanProgress | null;
+  /** The result of the last probe. `probeAtMs` is when it arrived. */
   probe: ServiceProbe | null;
   probeAtMs: number | null;
   readonly probes: ProbeSchedule;
+  /** The results of the periodic health checks of each resource. */
   readonly checks: Map<ResourceId, Checked>;
   /** The faults that the last probes have found. */
   faults: readonly ResourceFault[];
+  /** The requests by which the nodes ask each other to probe the service again. */
   readonly reprobe: Reprobe;
-  /** Only engine/placement/reach.ts changes this field. */
+  /**
+   * Whether clients can reach the service here. Only engine/placement/reach.ts changes this field.
+   */
   readonly reach: Readonly<ReachRuntime>;
+  /** The results of the `[track#N]` checks, which test whether this node is fit for the service. */
   readonly tracking: TrackingRuntime;
+  /** Whether each node would be able to take the service over. */
   readonly ready: ReadyRuntime;
-  /** Only engine/service/failback.ts changes this field. */
+  /**
+   * The state of the automatic return to a preferred node. Only engine/service/failback.ts changes
+   * this field.
+   */
   readonly failback: Readonly<FailbackRuntime>;
   /** The recent restarts of each resource on this node, which still count towards the limit. */
   readonly restarts: Map<ResourceId, Restarts>;
@@ -155,6 +189,7 @@ export interface ServiceRuntime {
    * and failed.
    */
   fallback: MonitorAction | null;
+  /** Which of our heartbeats first reported the current state. */
   readonly announcement: Announcement;
   /**
    * Describes a switchover away from this node. `handTo` is the target node's position in `nodes`,
@@ -173,6 +208,7 @@ export interface ServiceRuntime {
    * no such problem.
    */
   unableSinceMs: number | null;
+  /** The pending command to start the service on this node. */
   readonly ordered: StartOrder;
   /** The freeze to apply after the next successful start. The service then becomes FROZEN_START. */
   freezeAfterStart: FreezeInfo | null;
@@ -204,6 +240,7 @@ export interface ServiceRuntime {
    * (engine/service/seniority.ts).
    */
   hasOutbid?: boolean;
+  /** True while the service is queued to be re-evaluated. */
   dirty: boolean;
   /**
    * The data of the service as it was last saved, as text. If the current data differs, it is saved
@@ -257,6 +294,7 @@ export interface Ailing {
   asksUntilMs: number;
 }
 
+/** The recent restarts of one resource. */
 export interface Restarts {
   readonly count: number;
   /** When the last restart began. */
@@ -280,14 +318,26 @@ export interface RunningPlan {
   /** True if the action was cancelled, and what it has changed is being undone. */
   readonly aborted: boolean;
   /**
-   * Set for a stop that has not begun, because it waits for the dependent services to stop. Such a
-   * stop has no `id` yet.
+   * Set for a stop that is held back until the dependent services have stopped. Such a stop has no
+   * `id` yet.
    */
   readonly isHeld?: true;
 }
 
-/** An action for some resources, which does not change the state of the service. */
+/**
+ * A side plan: a start or stop of the resources `rids` that leaves the service's state unchanged.
+ */
 export interface SidePlan extends RunningPlan {
+  /**
+   * What the plan is for:
+   * - `standby`: to start or stop standby resources.
+   * - `part`: to start or stop selected resources, usually on an operator's command.
+   * - `rest`: to put local replicas into their passive role by running their stop action.
+   * - `claim`: to give a CARP address the priority of an active node, after the address has become
+   *   master here by itself.
+   * - `resume`: to add the IP addresses again when a suspended service continues.
+   * - `address`: to restore an IP address that another program has removed.
+   */
   readonly purpose: 'standby' | 'part' | 'rest' | 'claim' | 'resume' | 'address';
   readonly rids: readonly ResourceId[];
   /** The operator's command that is waiting for this action to finish. */
@@ -296,8 +346,16 @@ export interface SidePlan extends RunningPlan {
   readonly next: 'start' | null;
 }
 
+/**
+ * What a probe has found wrong with a resource:
+ * - `broken`: it has failed, although the service runs here.
+ * - `unknown`: its state could not be determined.
+ * - `impaired`: it works, but is degraded.
+ * - `stray`: it is up, although the service does not run here.
+ */
 export type FaultKind = 'broken' | 'unknown' | 'impaired' | 'stray';
 
+/** A fault of one resource. */
 export interface ResourceFault {
   readonly rid: ResourceId;
   readonly kind: FaultKind;
@@ -321,12 +379,14 @@ export interface ReachRuntime {
   /** Why clients cannot reach this node, as text. Empty if there is no fault. */
   detail: string;
   /**
-   * True if clients cannot reach this node at this moment. It becomes false as soon as the
-   * connection returns. The report to the other nodes (`word`) can stay `unreachable` for some time
-   * after that.
+   * True if clients cannot reach this node at this moment, for any reason. It becomes false as soon
+   * as the connection returns, whereas `word` can stay `unreachable` for some time after that.
    */
   isOut: boolean;
-  /** True if clients cannot reach this node because of a fault of a network interface. */
+  /**
+   * True if clients cannot reach this node specifically because a network interface has failed, as
+   * opposed to unanswered pings, for example.
+   */
   isCut: boolean;
   /** When this node began to report `unreachable`. Null if it does not report that. */
   sinceMs: number | null;
@@ -335,6 +395,7 @@ export interface ReachRuntime {
    * for which a recovered interface must stay up before it is trusted again.
    */
   losses: number;
+  /** When an interface last failed. `backMs` is when it last recovered. */
   lostMs: number;
   backMs: number;
   /**
@@ -347,8 +408,9 @@ export interface ReachRuntime {
    * doubles the wait before the next one.
    */
   moves: number;
+  /** When the last such move happened. */
   movedMs: number;
-  /** True while the service is being moved away because clients cannot reach it here. */
+  /** True while the service is leaving this node because clients cannot reach it here. */
   isLeft: boolean;
   /**
    * `waiting`: why the service stays here although clients cannot reach it. `dueMs`: when to check
@@ -396,7 +458,10 @@ export interface RetryRuntime {
   stop: FailedStop | null;
   /** A start that has just failed. Reset to null once the failure has been recorded. */
   ended: EndedStart | null;
-  /** True if the service was stopped because another node has taken its disks. */
+  /**
+   * True if this node has lost the reservation of the service's disks to another node, and has
+   * stopped the service for that reason. The start is then not retried automatically.
+   */
   isLost: boolean;
   /**
    * How many other nodes were known to be off at the last start or obstacle check. If the number

@@ -6,6 +6,7 @@
 
 import {assert} from '../base/common/assert.ts';
 
+/** The statistics of this daemon's stalls. */
 export interface Stalls {
   readonly count: number;
   readonly worstMs: number;
@@ -15,6 +16,7 @@ export interface Stalls {
   readonly lastMs: number | null;
 }
 
+/** The recovery from the last stall, and the statistics of all stalls. */
 export class Stall {
   #history: Stalls = {count: 0, worstMs: 0, sinceMs: 0, lastMs: null};
   #isDraining = false;
@@ -62,6 +64,7 @@ export class Stall {
     this.#sequence = end.sequence;
   }
 
+  /** Ends the grace period early. */
   endGrace(nowMs: number): void {
     this.#graceEndsMs = nowMs;
   }
@@ -70,6 +73,7 @@ export class Stall {
     assert(this.#sequence <= sentSequence, 'a stall has ended after a heartbeat that was not sent');
   }
 
+  /** Returns an independent copy of this object. */
   copy(): Stall {
     const copy = new Stall();
     copy.#history = this.#history;

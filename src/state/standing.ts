@@ -12,6 +12,7 @@ import {createRecord, markOfDigest, type OrderRecord} from './order-record.ts';
 import type {OrderRow} from './saved-state.ts';
 import type {Answer, Asked, Command} from './types.ts';
 
+/** The directives that this node knows, and the progress of their replication. */
 export interface Standing {
   readonly record: OrderRecord;
   /** What is known about the record of each peer that has announced one. */
@@ -20,6 +21,7 @@ export interface Standing {
   count: number;
   /** When the next directive expires, or a received parcel must be merged. */
   dueMs: number;
+  /** The parcel that this node is sending, or null. */
   parcel: Parcel | null;
   /** For each frozen service, the id of the directive that froze it. */
   readonly applied: Map<ServiceName, string>;
@@ -30,10 +32,11 @@ export interface Standing {
   readonly stopsMs: Map<ServiceName, number>;
   /**
    * For each `ha confirm-dead` directive that came from another node, when it arrived. `isVouched`
-   * is true if the sender has not rebooted since the confirmation, which then also replaces the
-   * lease.
+   * is true if the sender has not rebooted since the confirmation. Only then does the confirmation
+   * also allow this node to run services without its lease.
    */
   readonly learned: Map<string, {readonly atMs: number; readonly isVouched: boolean}>;
+  /** The commands whose answer waits until the other nodes have received their directive. */
   awaited: readonly Awaited[];
   /**
    * The commands that lift directives, and that wait until the other nodes' directives have
@@ -42,12 +45,16 @@ export interface Standing {
   readonly early: {readonly command: Command; readonly asked: Asked; readonly untilMs: number}[];
 }
 
+/** What this node knows about a peer's record. */
 export interface PeerRecord {
   readonly incarnation: number;
   digest: number;
   /** When `digest` last changed, or was last equal to ours. */
   digestMs: number;
-  /** The last state of our record that the peer is known to contain. */
+  /**
+   * The last state of our record that the peer is known to contain. `mark` is the value of our
+   * record's change counter in that state.
+   */
   agreed: {readonly mark: number; readonly digest: number};
   /** The peer's last digest for which all rows have been merged into our record. */
   merged: number;
@@ -82,6 +89,7 @@ export interface Inbox {
 /** A command that is answered once all reachable nodes have received its directive. */
 export interface Awaited {
   readonly id: number;
+  /** The value of our record's change counter that the peers must reach. */
   readonly mark: number;
   readonly startedMs: number;
   readonly answer: Answer;
@@ -91,6 +99,7 @@ export interface Awaited {
   readonly dead: NodeName | null;
 }
 
+/** Creates the state from the saved directives. */
 export function createStanding(saved: readonly OrderRow[] = []): Standing {
   return {
     record: createRecord(saved),
@@ -106,7 +115,10 @@ export function createStanding(saved: readonly OrderRow[] = []): Standing {
   };
 }
 
-/** Returns true unless the node has announced directives that this node has not merged yet. */
+/**
+ * Returns true if this node has every directive that `node` has announced. That is so if it has
+ * merged that node's rows, or if its own record has had the same digest.
+ */
 export function hasOrdersOf({record, peers}: Standing, node: NodeName): boolean {
   const peer = peers.get(node);
   if (peer === undefined || peer.digest === peer.merged) return true;

@@ -1,18 +1,22 @@
 /**
- * Holds an operator's pending command to start a service on this node. Such a start ignores the key
- * `orchestrate` and the placement preferences.
+ * Holds a pending request to start a service on this node. It normally comes from an operator's
+ * command, which the code calls an `order`. It has nothing to do with the sequence in which
+ * services start. Such a start ignores the key `orchestrate` and the placement preferences.
  */
 
 import {assert} from '../base/common/assert.ts';
 import type {ResourceId} from '../base/common/ids.ts';
 
+/** The command. The engine also uses `restart` itself, to start a service again that it stops. */
 type Kind = 'start' | 'takeover' | 'restart';
 
+/** The options of `ha start`. See the getters of the same names below. */
 interface Options {
   readonly isForced: boolean;
   readonly part: ReadonlySet<ResourceId> | null;
 }
 
+/** The pending start command of one service. */
 export class StartOrder {
   #kind: Kind | null = null;
   /** Null if no command is pending, so that no later start inherits `--force`. */
@@ -46,14 +50,17 @@ export class StartOrder {
     this.#options = options;
   }
 
+  /** Forgets the command and its options. */
   end(): void {
     this.#kind = this.#options = null;
   }
 
+  /** Asserts that there are no options without a pending command. */
   check(): void {
     assert(this.#kind !== null || this.#options === null, 'options have outlived their order');
   }
 
+  /** Returns an independent copy of this object. */
   copy(): StartOrder {
     const copy = new StartOrder();
     if (this.#kind !== null) copy.give(this.#kind, this.#options);

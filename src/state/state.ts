@@ -40,7 +40,10 @@ import type {Hold} from './inventory.ts';
 /** After a change, the new state is sent three times: at once, after 5 ms and after 20 ms. */
 export const announceCopies = 3;
 
-/** A command in progress, whose client is waiting for the result. */
+/**
+ * An operator's command in progress, whose client is waiting for the result. It is unrelated to the
+ * stored cluster-wide directives (`standing`), which the code also calls orders.
+ */
 export interface Order {
   readonly id: number;
   readonly verb: string;
@@ -113,11 +116,13 @@ interface LeaveOrder {
   idleSinceMs: number | null;
 }
 
+/** The whole state of one node's engine. */
 export interface Engine {
   /** The active configuration. */
   config: ClusterConfig;
   /** The resources, such as addresses or disks, that the configuration assigns to two services. */
   contests: Contests;
+  /** The configuration change that is in progress, if any. */
   readonly change: ChangeRuntime;
   readonly node: NodeName;
   readonly hash: number;
@@ -126,9 +131,11 @@ export interface Engine {
    * runtime, if the peers remember a higher one for this node (recovered-incarnation.ts).
    */
   incarnation: number;
+  /** A random number that is new at each start of the daemon. */
   readonly nonce: number;
   readonly bootId: string;
   readonly auth: Authenticator;
+  /** The wall-clock time at engine time 0, in ms since 1970. */
   readonly wallOffsetMs: number;
   /**
    * Like `wallOffsetMs`, but for the local time that the daemon last reported. Until the first
@@ -144,6 +151,7 @@ export interface Engine {
    * counts as a stall.
    */
   dueMs: number;
+  /** Which peers' heartbeats arrive on which links and disks. */
   peerView: PeerView;
   /** The load of this node. Null if no service needs it. */
   load: NodeLoad | null;
@@ -154,7 +162,9 @@ export interface Engine {
    * configuration has not changed since the daemon started.
    */
   leasesLeft: LeasesLeft | null;
+  /** The extended lease that this node takes when all other nodes have shut down, or null. */
   lastLease: LastLease | null;
+  /** Whether this node currently has the short or the long lease. */
   readonly ownLease: OwnLease;
   readonly peers: Map<NodeName, PeerRuntime>;
   readonly peersByHash: Map<number, PeerRuntime>;
@@ -167,8 +177,9 @@ export interface Engine {
   /** The renamed services, by their former names. */
   readonly byOldName: Map<ServiceName, ServiceRuntime>;
   /**
-   * The resources that this node still holds for a service to which they no longer belong. The list
-   * is derived from the inventories, and must be recomputed if `areHoldsStale` is true.
+   * The resources that this node still holds for one service, although the configuration now
+   * assigns them to another. The list is derived from the inventories, and must be recomputed if
+   * `areHoldsStale` is true.
    */
   holds: readonly Hold[];
   areHoldsStale: boolean;
@@ -178,10 +189,14 @@ export interface Engine {
    * `heard` has the digest in each peer's request.
    */
   readonly holdQuestions: {sequence: number; readonly heard: Map<NodeName, number>};
+  /** The sequence number of our last heartbeat. */
   sequence: number;
   nextBeatMs: number;
   /** The times of the additional heartbeats after a change, in ascending order. */
   burst: number[];
+  /**
+   * True if something has changed that the peers must be told before the next regular heartbeat.
+   */
   announce: boolean;
   readonly news: NewsRuntime;
   /** True if a peer has asked us to send our service states again, because it is missing some. */
@@ -196,6 +211,10 @@ export interface Engine {
    * expired.
    */
   readsAgain: boolean;
+  /**
+   * If not all services fit into one heartbeat, they take turns. This is the index of the service
+   * whose turn is next.
+   */
   rotation: number;
   /**
    * True if our service states did not all fit into one heartbeat. A peer's acknowledgement of a
@@ -204,6 +223,7 @@ export interface Engine {
   isPartial: boolean;
   /** The checksum of everything that this node reports. Null if it must be computed again. */
   claimsDigest: number | null;
+  /** The measured response times of this node's own fence device. */
   readonly ownDevice: OwnDevice;
   /** The earliest time at which a timer of any service expires. Infinity if there is none. */
   serviceDueMs: number;
@@ -211,11 +231,13 @@ export interface Engine {
   peerDueMs: number;
   /** When a peer's heartbeat will be overdue (readiness/expect.ts). */
   expectDueMs: number;
+  /** The actions that a service's state machine has just requested. */
   readonly intents: ServiceIntent[];
   /** Events that this turn itself has caused. They are handled before the turn ends. */
   readonly internal: {readonly service: ServiceRuntime; readonly event: ServiceEvent}[];
   /** The services that must be re-evaluated. */
   readonly dirty: ServiceRuntime[];
+  /** The operators' commands in progress, by their id. */
   readonly orders: Map<number, Order>;
   /** The unfinished switchovers that move several services together. */
   readonly moves: GroupMove[];
@@ -235,6 +257,10 @@ export interface Engine {
    * that is removed and later added again gets its data back from here.
    */
   readonly storedFacts: Map<ServiceName, ServiceFacts>;
+  /**
+   * The progress of this daemon's shutdown. It is either `stopping` its services, or `keeping` them
+   * running (`--keep`). `gone` means that it has finished stopping them, and announces its exit.
+   */
   leaving: 'no' | 'stopping' | 'keeping' | 'gone';
   /** How many ms the other nodes are asked to refrain from a takeover during maintenance. */
   keepMs: number;
@@ -262,6 +288,7 @@ export interface Engine {
    * Set once this node has decided to reset itself, with the reason. From then on it sends nothing.
    */
   fenced: Cause | null;
+  /** Why this node cannot write to its local storage. Null if it can. */
   storageFault: string | null;
   readonly stall: Stall;
   /**
@@ -278,10 +305,12 @@ export interface Engine {
    * Grows when a peer reports a different readiness. The daemon then fetches the reason from it.
    */
   readyNewsCount: number;
+  /** True while another machine sends heartbeats under this node's name. */
   duplicateNode: boolean;
   /** True if a verdict was computed in this turn. */
   judgedAny: boolean;
   readonly alarms: Map<string, Alarm & {readonly sinceMs: number}>;
+  /** The decisions (effects) of the current turn, which the daemon then carries out. */
   out: Effect[];
 }
 
@@ -324,6 +353,7 @@ export function markDirty(engine: Engine, service: ServiceRuntime): void {
   engine.dirty.push(service);
 }
 
+/** Schedules all services, and the guard's deadlines, to be re-evaluated. */
 export function markAllDirty(engine: Engine): void {
   engine.guard.followsLeases = true;
   for (const service of engine.services) markDirty(engine, service);
@@ -363,6 +393,7 @@ export interface Drain {
   readonly moving: readonly ServiceName[];
   /** One message for each service that stays here, with the reason. */
   readonly staying: readonly string[];
+  /** One message for each loss of data that the moves cause. */
   readonly losses: readonly string[];
   readonly deadlineMs: number;
   /**

@@ -14,6 +14,7 @@ export interface Run {
   readonly untilMs: number;
 }
 
+/** The state of one track check. Its verdict changes after enough contrary results in a row. */
 export interface CheckRuntime {
   /**
    * Why the check counts as failed. Null if it counts as passed, and undefined if there is no
@@ -27,15 +28,19 @@ export interface CheckRuntime {
   run: Run | null;
 }
 
+/** The track checks and role commands of one service. */
 export interface TrackingRuntime {
   /** The state of each check, by the name of its section. */
   readonly checks: Map<string, CheckRuntime>;
   /** The role whose command ran last. Null until this daemon has determined a role. */
   role: Role | 'active' | null;
+  /** The role command that is running, or null. */
   roleRun: (Run & {readonly name: string}) | null;
+  /** Counts the commands that were started, in order to give each an id. */
   runs: number;
 }
 
+/** Returns the initial state, in which no check has a verdict. */
 export function createTracking(): TrackingRuntime {
   return {checks: new Map(), role: null, roleRun: null, runs: 0};
 }
@@ -51,6 +56,7 @@ interface Tracked {
  */
 type Which = 'any' | 'required';
 
+/** Returns the first of the selected checks whose `fault` satisfies the predicate `is`. */
 function findCheck(
   {config, tracking}: Tracked,
   which: Which,

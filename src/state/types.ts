@@ -121,11 +121,13 @@ export type Command =
  */
 export type On = NodeName | '*';
 
+/** What a freeze or unfreeze covers. */
 export type Scope =
   | {readonly kind: 'service'; readonly service: ServiceName}
   | {readonly kind: 'node'}
   | {readonly kind: 'cluster'};
 
+/** One event that the daemon passes to the engine. */
 export type Input = News & {
   /** Set if more heartbeats or probe results are waiting. The engine acts after the last one. */
   readonly hasMore?: true;
@@ -133,6 +135,7 @@ export type Input = News & {
   readonly waitedMs?: number;
 };
 
+/** The kinds of input. */
 type News =
   /** The received bytes, and the address of the sender. */
   | {
@@ -328,6 +331,7 @@ export interface Answer {
   readonly losses?: readonly string[];
 }
 
+/** The severity of a log message. */
 export type NoticeLevel = 'info' | 'warning' | 'alarm';
 
 /**
@@ -349,6 +353,7 @@ export interface RunCommand {
   readonly timeoutMs: number;
 }
 
+/** One decision of the engine, which the daemon carries out. */
 export type Effect =
   /**
    * A record for the journal. It must be on disk BEFORE the later decisions of the same turn are

@@ -21,6 +21,11 @@ import type {FreezeInfo, OrderKind} from './saved-state.ts';
 import type {ResourceBase} from '../config/declare/base.ts';
 import type {Work} from './work.ts';
 
+/**
+ * The state of a node. `alive` and `degraded` mean reachable, the latter with failed links or
+ * disks. `silent` means unreachable, `left` shut down cleanly, and `dead` known to be off.
+ * `joining` means that this daemon is still waiting for the node's first heartbeats.
+ */
 export type NodeState = 'alive' | 'degraded' | 'silent' | 'left' | 'dead' | 'joining';
 /**
  * Whether heartbeats arrive in one direction of a link or disk. `unknown` if there is no current
@@ -28,6 +33,7 @@ export type NodeState = 'alive' | 'degraded' | 'silent' | 'left' | 'dead' | 'joi
  */
 export type Direction = 'up' | 'down' | 'unknown';
 
+/** A network link or shared disk that carries heartbeats. */
 export interface MediumView {
   readonly id: LinkId | DiskId;
   readonly kind: 'multicast' | 'unicast' | 'disk';
@@ -43,6 +49,7 @@ export interface MediumView {
   readonly peers: readonly MediumPeerView[];
 }
 
+/** The heartbeats from (`rx`) and to (`tx`) one peer on one link or disk. */
 export interface MediumPeerView {
   readonly node: NodeName;
   readonly rx: Direction;
@@ -56,6 +63,7 @@ export interface MediumPeerView {
   readonly deadMs: number;
 }
 
+/** One node, as this node sees it. */
 export interface NodeView {
   readonly name: NodeName;
   readonly local: boolean;
@@ -72,12 +80,15 @@ export interface NodeView {
   readonly frozen: boolean;
   readonly drained: boolean;
   readonly leaving: boolean;
+  /** True if the node has announced that its daemon exits and leaves the services running. */
   readonly keeping: boolean;
   /** Set if the node runs a release that is too old, and so is refused. */
   readonly takesNoOrders?: true;
+  /** True if the node has a different configuration than this node. */
   readonly configSkew: boolean;
   /** Set if the node was added to the cluster, and has sent no heartbeat yet. */
   readonly isNew?: true;
+  /** How late the node's engine was running when it built its last heartbeat. */
   readonly decisionAgeMs: number;
   /** For each link, the address from which the last heartbeat of the node came. */
   readonly addresses: Readonly<Record<string, string>>;
@@ -101,6 +112,7 @@ export interface NodeView {
   readonly leaseReason?: string;
 }
 
+/** The state of this node's attempts to fence another node. */
 export interface FenceView {
   readonly state: 'none' | 'pending' | 'confirmed' | 'failed';
   /** The number of configured fence devices. */
@@ -134,6 +146,7 @@ export interface FenceView {
   readonly isTimed?: boolean;
 }
 
+/** One service on one node. */
 export interface InstanceView {
   readonly node: NodeName;
   readonly state: ServiceState;
@@ -168,6 +181,7 @@ export interface InstanceView {
   readonly local: LocalInstanceView | null;
 }
 
+/** The role of one instance of a promotable resource. */
 export interface RoleView {
   /** The node's role. `changing` means that it is being promoted or demoted. */
   readonly word: 'primary' | 'standby' | 'changing' | 'down' | 'unknown';
@@ -180,6 +194,7 @@ export interface RoleView {
   readonly archive?: {readonly lagBytes: number; readonly hasGap: boolean};
 }
 
+/** How current the replica on one node is. */
 export interface CopyState {
   /**
    * Whether the replica has every confirmed write. `in-quorum` means that it belongs to a set of
@@ -214,6 +229,7 @@ export interface FlexView {
   readonly unknown: number;
 }
 
+/** Whether a node could take a service over. `word` is the overall result. */
 export interface ReadinessView {
   readonly word: ReadyWord;
   /**
@@ -238,6 +254,7 @@ export interface ReadinessView {
   readonly ageMs?: number;
 }
 
+/** The details about a service that only its own node knows. */
 export interface LocalInstanceView {
   readonly cause: Cause;
   /** What the service waits for. Null if it does not wait. */
@@ -285,6 +302,7 @@ export interface LocalInstanceView {
   readonly stepLimitMs?: number;
 }
 
+/** The recent failures and restarts of one resource. */
 export interface RepairView {
   readonly rid: ResourceId;
   /** The number of failed checks in a row. The resource counts as failed at `failedChecksMax`. */
@@ -301,12 +319,14 @@ export interface RepairView {
   readonly forgetMs: number | null;
 }
 
+/** A resource whose definition in the file has changed since it was started. */
 export interface OlderView {
   readonly rid: ResourceId;
   readonly why: NonNullable<ResourceBase['older']>;
   readonly detail: string;
 }
 
+/** A fault that a probe has found in one resource. */
 export interface ResourceFaultView {
   readonly rid: ResourceId;
   readonly kind: FaultKind;
@@ -316,12 +336,14 @@ export interface ResourceFaultView {
   readonly ageMs: number;
 }
 
+/** The last verdict on whether a takeover from `node` is safe. */
 export interface VerdictView {
   readonly node: NodeName;
   readonly verdict: Verdict;
   readonly ageMs: number;
 }
 
+/** One active directive. */
 export interface OrderView extends FreezeInfo {
   readonly kind: OrderKind;
   /** Null if the directive is about a node or the cluster. */
@@ -332,6 +354,7 @@ export interface OrderView extends FreezeInfo {
   readonly version: number;
 }
 
+/** One service across all its nodes. */
 export interface ServiceView {
   /** The active directives about the service. Absent if there are none. */
   readonly orders?: readonly OrderView[];
@@ -413,6 +436,7 @@ export interface TakeoverView {
   };
 }
 
+/** The whole cluster, as this node sees it. */
 export interface EngineView {
   readonly cluster: string;
   readonly node: NodeName;
@@ -429,6 +453,7 @@ export interface EngineView {
   readonly services: readonly ServiceView[];
   /** The current alarms: JEOPARDY, DUAL_ACTIVE, CONFIG_SKEW, PERSIST_FAILED and others. */
   readonly alarms: readonly AlarmView[];
+  /** How many received heartbeats were discarded, by reason. */
   readonly drops: Readonly<Record<string, number>>;
   readonly stalls: {
     readonly count: number;
@@ -453,11 +478,13 @@ export interface EngineView {
   readonly nodeFrozen: FreezeInfo | null;
   /** The active directives about nodes and the cluster. */
   readonly orders?: readonly OrderView[];
+  /** True while any peer is in the state `joining`. */
   readonly joining: boolean;
   /** The operator commands that are in progress. The daemon adds those of the other nodes. */
   readonly work?: readonly Work[];
 }
 
+/** The state of this node's guard. */
 export interface GuardView {
   readonly state: 'holding' | 'failed';
   /** Why the guard has failed. */
@@ -492,6 +519,7 @@ export interface HoldView {
   readonly suspended?: true;
 }
 
+/** The state of this node's watchdog device. */
 export interface WatchdogView {
   readonly mode: 'off' | 'automatic' | 'required';
   readonly state: 'off' | 'arming' | 'armed' | 'releasing' | 'failed';
@@ -552,6 +580,7 @@ export interface ArbiterView {
   }[];
 }
 
+/** An active alarm, and how long it has lasted. */
 export interface AlarmView extends Alarm<string> {
   readonly ageMs: number;
 }

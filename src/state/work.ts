@@ -4,6 +4,7 @@
 
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
 
+/** One command in progress. `by` is who ran it, and `ageMs` how long ago. */
 export interface Work {
   readonly service: ServiceName;
   /** The command as the operator entered it, such as `restart`. */
