@@ -8,7 +8,7 @@ export const copies: readonly Defect[] = [
   {
     name: 'an old primary does not learn from the witness that another node has written',
     file: 'engine/proof/copy-reports.ts',
-    find: 'if (record !== undefined) take(engine, service, record, {});',
+    find: 'if (record !== undefined) adoptIfNewer(engine, service, record, {});',
     replace: '',
     by: {seeds: 600, from: 5_000_000},
   },

@@ -92,15 +92,15 @@ export const rights: readonly Defect[] = [
   {
     name: 'a daemon that comes back feeds the watchdog before it has a right',
     file: 'engine/proof/watchdog.ts',
-    find: "engine.leaving === 'no' && mayProlong(engine);",
+    find: "engine.leaving === 'no' && mayOpenDevice(engine);",
     replace: "engine.leaving === 'no';",
     by: {scenario: 'watchdog-crash-loop'},
   },
   {
     name: 'a daemon that ends arms the watchdog for what others run',
     file: 'engine/proof/watchdog.ts',
-    find: "const mayArm = isWanted && engine.leaving === 'no' && mayProlong(engine);",
-    replace: "const mayArm = (isWanted || engine.leaving !== 'no') && mayProlong(engine);",
+    find: "const mayArm = isWanted && engine.leaving === 'no' && mayOpenDevice(engine);",
+    replace: "const mayArm = (isWanted || engine.leaving !== 'no') && mayOpenDevice(engine);",
     by: {scenario: 'keep-passive-node'},
   },
   {

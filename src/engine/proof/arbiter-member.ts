@@ -21,6 +21,9 @@ const heldMax = 64;
 
 /** Returns this node's current `member` record. Its field `life` is the daemon's incarnation. */
 export function memberOf(engine: Engine, {ttlMs}: ArbiterConfig): MemberEntry {
+  // List the services that could fail over but would outlive our lease: those that are frozen
+  // (alone, or with this node or the cluster), have failed to stop, or cannot be ended by the
+  // guard.
   const held = engine.services
     .filter(({state, config}) => {
       const isFrozen =
@@ -48,6 +51,7 @@ export function memberOf(engine: Engine, {ttlMs}: ArbiterConfig): MemberEntry {
   };
 }
 
+/** Returns true if the two records have the same content, so that no new write is needed. */
 export function isSameMember(left: MemberEntry, right: MemberEntry): boolean {
   return (
     left.life === right.life &&

@@ -10,6 +10,12 @@
  *
  * Only one request is pending at a time. A timeout is never taken as proof of anything. In the
  * stored entries, `life` is the incarnation of the daemon that wrote them.
+ *
+ * In the state `engine.arbiter`, `asked` is the pending request, and `rows` is our copy of each
+ * node's entries in the witness. `wanted` lists the peers against which a claim is yet to be
+ * written, and `markedUs` is set while there is a claim against this node. The `member` record is
+ * what a node publishes about itself (arbiter-member.ts). `releasing` tracks the release of our
+ * lease: it goes from `no` to `asked` (the release is due or pending) to `over`.
  */
 
 import type {
@@ -43,6 +49,9 @@ const lateMs = 2_000;
 /** A lease id is this daemon's random nonce times this factor, plus a counter. */
 const idsPerNonce = 2n ** 31n;
 
+/**
+ * Returns the initial state, in which this node has no lease and its first request is due at once.
+ */
 export function createArbiter(nowMs: number): ArbiterRuntime {
   return {
     bornMs: nowMs,
@@ -85,7 +94,10 @@ export function noteArbiterSign({arbiter, nowMs}: Engine, peer: NodeName): void 
   arbiter.wanted.delete(peer);
 }
 
-/** Sends a request to the witness if one is due. The engine calls this once per step. */
+/**
+ * Sends a request to the witness if one is due. The engine calls this once per step, and `beat` is
+ * true if a regular heartbeat is due in that step.
+ */
 export function tendArbiter(engine: Engine, beat: boolean): void {
   const {arbiter, config, nowMs} = engine;
   if (config.arbiter === null || engine.leaving === 'gone') return;
@@ -95,6 +107,8 @@ export function tendArbiter(engine: Engine, beat: boolean): void {
   // retry it.
   if (arbiter.asked?.question.kind === 'release') arbiter.releasing = 'over';
   arbiter.asked = null;
+  // Send the most urgent request: the release, then `term`, then the regular request (early if our
+  // `member` record has changed), and last a takeover claim.
   if (arbiter.releasing !== 'no') return release(engine, config.arbiter);
   const term = nowMs < engine.ownLease.nextWriteMs ? null : termQuestion(engine);
   if (term !== null) {
@@ -123,6 +137,7 @@ function markNext(engine: Engine, config: ArbiterConfig): void {
   if (arbiter.wanted.size === 0) arbiter.nextMarkMs = nowMs + markEveryMs(config.ttlMs);
   const entry = {by: engine.node, life: engine.incarnation};
   const known = engine.peers.get(peer);
+  // If the peer's short lease has expired, the claim need not wait for its lease in etcd to end.
   const short = known && shortInArbiter(engine, known);
   sendRequest(engine, config, {kind: 'mark', peer, leaseId, entry, ...(short && {short})});
 }
@@ -180,6 +195,8 @@ function dueQuestion(engine: Engine, config: ArbiterConfig): ArbiterQuestion {
   }
   const own = arbiter.rows.get(node);
   if (own === undefined || !mayAcquire(engine)) return {kind: 'read'};
+  // The acquisition is a compare-and-swap on the revisions of our lease entry (`present`) and of
+  // any claim against us, as we last read them.
   const count = BigInt((engine.hash + arbiter.questions) % Number(idsPerNonce));
   return {
     kind: 'acquire',
@@ -253,9 +270,11 @@ export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
   }
   if (!outcome.ok) return onRequestFailed(engine, outcome);
   checkWitnessAnswer(engine, outcome, issuedMs);
+  // Treat the response as a failure if this witness is no longer trusted to grant leases.
   const distrust = whyNoLease(engine, config.arbiter.id);
   if (distrust !== null)
     return onRequestFailed(engine, {ok: false, fault: 'foreign', detail: distrust});
+  // Update our copy of the witness's entries, and act on what they say about each node.
   arbiter.revision = outcome.revision;
   arbiter.warnings = outcome.warnings ?? {};
   const gapMs = issuedMs - (arbiter.answeredMs ?? -Infinity);
@@ -282,6 +301,7 @@ export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
   wakeWaitingServices(engine);
 }
 
+/** A request, the time when it was sent, and its successful response. */
 interface Answered {
   readonly question: ArbiterQuestion;
   readonly issuedMs: number;
@@ -292,6 +312,7 @@ interface Answered {
 function applyResponse(engine: Engine, config: ArbiterConfig, answered: Answered): void {
   const {arbiter, nowMs} = engine;
   const {question, issuedMs, outcome} = answered;
+  // `outcome.done` is false if the witness has answered but has not carried out the request.
   switch (question.kind) {
     case 'release':
       return;
@@ -309,10 +330,13 @@ function applyResponse(engine: Engine, config: ArbiterConfig, answered: Answered
       else dropLease(engine);
       return;
     case 'term':
+      // Only a request for the long lease needs a confirmation.
       if (question.entry.isShort) return;
       return outcome.done ? noteRequestStored(engine, config.id) : dropLease(engine);
     case 'mark': {
       const {peer, leaseId} = question;
+      // The claim is void if the peer has shown a sign of life since it was sent, or if our own
+      // lease has changed.
       const isLate =
         issuedMs <= (arbiter.lastSignMs.get(peer) ?? -1) || leaseId !== arbiter.lease.id;
       if (!outcome.done || isLate) return;

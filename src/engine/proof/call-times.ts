@@ -15,7 +15,10 @@ import type {PowerReport} from '../../failover/types.ts';
 import type {Call, PeerRuntime} from '../../state/peer.ts';
 import {heardAgeMs, type Engine} from '../../state/state.ts';
 
-/** `callsMax` measurements are kept for each device, and `callsMin` recent ones are needed. */
+/**
+ * At most `callsMax` measurements are kept for each device. A fencing delay is shortened only with
+ * at least `callsMin` recent ones.
+ */
 const callsMax = 32;
 const callsMin = 2;
 
@@ -32,6 +35,7 @@ export function timeOwnDevice(engine: Engine): void {
   const {config, node, ownDevice, nowMs} = engine;
   const device = powerDeviceOf(config, node);
   if (device === null || ownDevice.askedMs !== null || leasesOf(config).length > 0) return;
+  // Measurements are not needed if the device of every peer has a configured delay.
   if (config.fences.every((one) => one.node === node || one.delayMs !== null)) return;
   ownDevice.attempt += 1;
   ownDevice.askedMs = nowMs;
@@ -63,6 +67,7 @@ export function noteCall(
 export function callsSince(engine: Engine, peer: PeerRuntime): {ownMs: number; peerMs: number} {
   const {ownDevice, nowMs} = engine;
   const heardMs = nowMs - (heardAgeMs(engine, peer) ?? Infinity);
+  // `openMs` is how long a call that has not been answered yet has taken so far.
   const longestMs = (calls: readonly Call[], openMs = 0): number => {
     const recent = calls.filter(({askedMs}) => askedMs >= heardMs).map(({tookMs}) => tookMs);
     const worstMs = recent.length < callsMin ? Infinity : Math.max(openMs, ...recent);
@@ -82,7 +87,12 @@ function usualMs(calls: readonly Call[]): number {
   return timesMs.toSorted((left, right) => left - right)[(timesMs.length - 1) >> 1] ?? Infinity;
 }
 
-/** Returns the typical response time of the two devices, for forecasts of the failover time. */
+/**
+ * Returns the typical response time (`callMs`) of the peer's fence device, or else of our own, for
+ * forecasts of the failover time. `isTimed` is true if measurements can shorten the fencing delay.
+ * `isOld` is true if the peer runs a release that is too old for that, which is recognized by the
+ * missing heartbeat flag `storesClaims`.
+ */
 export function lastCalls(
   engine: Engine,
   {fence, storesClaims, incarnation}: PeerRuntime,

@@ -6,6 +6,17 @@
  * This file sends our record, and adopts newer ones from heartbeats, from the heartbeat disks and
  * from the witness (`arbiter`). The newer record always wins, no matter which node relayed it,
  * because only a primary can create one. A peer's `claim` is its heartbeat's report on one service.
+ *
+ * A primary may drop an unreachable standby from the record and continue alone, but only if that
+ * standby has *promised* to read the record from the disks or the witness before it promotes
+ * itself. A standby makes this promise with the flag `readsStore` in its report. While it may have
+ * missed a record from a peer, it keeps a *doubt* about that peer, which blocks a promotion
+ * (ownership/doubts.ts).
+ *
+ * `service.replica` holds our record and our doubts. Its flag `isUnsure` means that our saved state
+ * may have been lost or restored from a backup. In `service.copies`, `sent` is the report that we
+ * send (its content is `word`), and `heard` has each peer's last report. `open` lists the replica
+ * sets of earlier records on which another node might still base a promotion.
  */
 
 import type {StoredCopies} from '../../arbitration/arbiter.ts';
@@ -42,9 +53,11 @@ const entryCharsMax = 12_000;
  */
 const strangerPrefix = 'removed-';
 
+/** Returns true if a service in this state is running, whether or not it is frozen. */
 export const runs = (state: ServiceState): boolean =>
   state === 'STARTED' || state === 'FROZEN_START';
 
+/** Returns the service's nodes, except for this one. */
 export function otherNodes({node}: Engine, {config}: ServiceRuntime): readonly NodeName[] {
   return config.nodes.filter((name) => name !== node);
 }
@@ -60,6 +73,8 @@ export function sendCopies(engine: Engine, service: ServiceRuntime): boolean {
     copies.isAhead = false;
     return false;
   }
+  // `follows` says that our instance replicates from the current primary, and `isReloaded` that it
+  // has crashed or exited since it last held its role, so that it may have lost writes.
   const {record, isUnsure} = replica;
   const word = {
     record: record && toWire(record),
@@ -71,7 +86,8 @@ export function sendCopies(engine: Engine, service: ServiceRuntime): boolean {
   copies.hasPromised ||= word.readsStore === true;
   const starts = state === 'START_READY' || state === 'STARTING';
   // peer 0.4: Such a peer may really run release 0.3, which ignores records. It understands only
-  // one flag, `isAhead`, which says that some replica is not up to date.
+  // one flag, `isAhead`, which says that some replica is not up to date. The flag applies only to
+  // synchronous replication (`isWhole`).
   const isMisled = (node: NodeName): boolean =>
     !copies.heard.has(node) && (record === null || !isComplete(record, node));
   const isAhead = copying.isWhole && otherNodes(engine, service).some(isMisled);
@@ -109,7 +125,8 @@ function fromWire(engine: Engine, service: ServiceRuntime, word: CopyReport): He
 
 /**
  * Processes the replication part of a peer's report on a service. Call this for each report, BEFORE
- * the service's epoch is updated from it.
+ * the service's epoch is updated from it. `isCurrent` is true if the heartbeat is known to have
+ * been sent after this daemon started.
  */
 export function hearCopies(
   engine: Engine,
@@ -126,6 +143,7 @@ export function hearCopies(
   // Ignore the peer's promise to read the stored record (`readsStore`) if the report may be old,
   // because the peer may have withdrawn it in a heartbeat to our previous daemon.
   const report = reported && (isCurrent ? reported : {...reported, readsStore: undefined});
+  // `isLeased` means that the peer may rely on our promise, so that our doubt about it must remain.
   const mayWrite = report !== undefined && config.nodes.includes(peer.name);
   const isLeased = mayWrite && mayContinueWithoutUs(engine, service, peer);
   const heard = {nowMs: engine.nowMs, isLeased};
@@ -135,14 +153,21 @@ export function hearCopies(
   else copies.heard.set(peer.name, report);
   const record =
     report === undefined ? deriveLegacyRecord(engine, service, arrived) : report.record;
+  // Adopt the peer's record if it is newer, and let a new heartbeat update our doubt about the
+  // peer.
   const isWriter = isCurrent && record?.writer === peer.name;
   const isLive = isWriter && (runs(claim.state) || claim.state === 'STARTING');
-  if (record !== null) take(engine, service, record, {isLive, isDerived: report === undefined});
+  if (record !== null)
+    adoptIfNewer(engine, service, record, {isLive, isDerived: report === undefined});
   if (isNews && !hasForgotten(engine, service, peer.name)) replica.hear(peer.name, heard);
+  // A running primary whose record agrees with ours confirms that record, which ends `isUnsure`.
+  // Two records are rivals if they name different primaries for the same epoch.
   const isNewest = isNews && isWriter && runs(claim.state) && !isNewer(replica.record!, record);
   const wasUnsure = replica.isUnsure;
   if (isNewest && !isRival(replica.record!, record)) replica.hearWriter();
   if (wasUnsure !== replica.isUnsure) persistChanged(engine, service);
+  // Re-evaluate the service if the peer's report or our promise has changed, or if a decision may
+  // have been waiting for this report.
   const isSame = JSON.stringify(before.report) === JSON.stringify(report);
   const isSent = promisesToRead(engine, service) === (copies.sent?.word.readsStore === true);
   if (!isSame || !isSent || before.isInDoubt || copies.open.length > 0 || wasUnsure)
@@ -177,7 +202,7 @@ function deriveLegacyRecord(
  * Adopts `record` if it is newer than ours. `isLive` means that it came directly from the running
  * primary, and `isDerived` that `deriveLegacyRecord` made it up.
  */
-function take(
+function adoptIfNewer(
   engine: Engine,
   service: ServiceRuntime,
   record: CopyRecord,
@@ -185,6 +210,7 @@ function take(
 ): void {
   const {replica, copies} = service;
   const own = replica.record;
+  // A derived record has no version, so it replaces a different record of the same epoch.
   const isRevised =
     isDerived && own?.epoch === record.epoch && !(own.version === 0 && isSameQuorum(own, record));
   if (!isRevised && (!isNewer(record, own) || isRival(record, own))) return;
@@ -224,6 +250,7 @@ function isDirectSuccessor({node}: Engine, own: CopyRecord | null, record: CopyR
   return isNextStart && record.writer !== node;
 }
 
+/** Returns true if commits wait for synchronous standbys, as with PostgreSQL. */
 function awaitsCopies({replica, config}: ServiceRuntime): boolean {
   return replica.copyingOf(config)?.kind === 'awaited';
 }
@@ -245,8 +272,9 @@ export function hearStoredCopies(engine: Engine): void {
     for (const [name, {record}] of Object.entries(member?.copies ?? {})) {
       const service = engine.byName.get(name as never) ?? engine.byOldName.get(name as never);
       if (service === undefined || service.copies.sent === null) continue;
-      if (record !== undefined) take(engine, service, record, {});
+      if (record !== undefined) adoptIfNewer(engine, service, record, {});
       const isUnmet = engine.peers.get(node)?.incarnation === 0;
+      // For a peer from which no heartbeat has arrived yet, the entry stands in for its report.
       const word = {record: record ?? null, isUnsure: false, follows: false};
       if (isUnmet) service.copies.heard.set(node, word);
     }
@@ -289,8 +317,9 @@ export function storedCopies(engine: Engine): Readonly<Record<string, StoredCopi
 }
 
 /**
- * Updates `sent.stored`, which says whether the record that this node sends has reached a majority
- * of the heartbeat disks as well as the witness.
+ * Updates `sent.stored`, which becomes `yes` once the record that this node sends has reached a
+ * majority of the heartbeat disks as well as the witness. It becomes `never` if the cluster does
+ * not store records there, or if there is no room for this one.
  */
 export function noteStored(engine: Engine, {copies: {sent}, config}: ServiceRuntime): void {
   if (sent?.stored !== 'no') return;
@@ -316,6 +345,7 @@ export function noteStored(engine: Engine, {copies: {sent}, config}: ServiceRunt
  * node may take a service over without this node learning of it.
  */
 export function lapseCopies(engine: Engine, nodeLease: NodeLease): void {
+  // `markedUs` is set if a peer has written a takeover claim against this node in the witness.
   const isMarked = engine.arbiter.markedUs !== null;
   for (const service of engine.services) {
     if (service.copies.sent === null || !nodeLease.bind(service)) continue;

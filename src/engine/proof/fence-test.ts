@@ -5,6 +5,11 @@
  * A device becomes trusted when it reports "on" for a node that is alive. A failed test normally
  * only changes what `ha status` shows. The trust is revoked only if the device reports "off" for a
  * node that is alive. A running test is abandoned if a real fencing begins.
+ *
+ * In a peer's state `fence.power`, `tests` has one entry for each device, in the order of the
+ * fencing levels. `testing` is the running test, and `asked` is a running query of an unreachable
+ * peer's power (power-check.ts). A device's `wasSeenOn` means that it is trusted. For the first
+ * device, that trust is also saved across restarts, in `known`.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -39,6 +44,7 @@ export function testDevices(engine: Engine, peer: PeerRuntime): void {
   const {fence} = peer;
   const {power} = fence;
   for (const test of power.tests) confirmFailure(engine, peer, test);
+  // Test nothing while the peer is unreachable, is being fenced, or is scheduled to be fenced.
   if (!isAlive(peer) || fence.state === 'pending' || fence.dueMs !== Infinity) return;
   const test = power.tests.find(({dueMs}) => dueMs <= engine.nowMs);
   if (test === undefined || power.asked !== null) return;
@@ -66,11 +72,13 @@ export function planTests(engine: Engine, {name, fence: {power}}: PeerRuntime): 
   });
 }
 
+/** Returns the time until the device's next test, given its number of consecutive failures. */
 function pauseMs({device, failures}: Pick<FenceTest, 'device' | 'failures'>): number {
   const defaultMs = failures === 0 ? usualMs : backoff(firstRetryMs, failures - 1, usualMs);
   return device.testIntervalMs ?? defaultMs;
 }
 
+/** Returns the error message if the device gave no power state, and otherwise null. */
 export function errorOf({state, detail = 'no answer'}: PowerReport): string | null {
   return state === 'unknown' ? detail : null;
 }
@@ -90,6 +98,7 @@ export function onTested(engine: Engine, peer: PeerRuntime, report: PowerReport)
   test.failures = report.state === 'on' ? 0 : test.failures + 1;
   test.dueMs = engine.nowMs + pauseMs(test);
   const reportedOff = report.state === 'off';
+  // A failure does not count yet. It is kept in `doubted` until `confirmFailure` decides.
   test.doubted = report.state === 'on' ? null : {check, atMs: engine.nowMs, reportedOff};
   if (report.state !== 'on') return;
   test.last = answered(test.last, check, engine.nowMs);

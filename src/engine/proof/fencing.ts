@@ -11,6 +11,15 @@
  * - A new daemon sends the heartbeat. The node has booted again, so the proof is no longer valid.
  * - The same daemon as before sends it. The node was never off, and the fence device has given a
  *   false answer (`lied`). The device is not trusted until an operator has checked it.
+ *
+ * In a peer's state `fence`:
+ * - `state` is `pending` during an attempt, and `confirmed` once the peer is verified to be off.
+ * - `recheck` is set for an attempt with two phases. Its `goMs` is when the agent may send `off`.
+ * - `asked` lists the `ha fence` commands that are waiting for the result.
+ * - `strayMs` is set while `lied` is only a suspicion, because the heartbeats that contradict the
+ *   device may be delayed packets.
+ * - `power` holds the tests of the devices (fence-test.ts). `power.known` is a checksum of the
+ *   first device's settings, and is set once that device has reported "on" for the running peer.
  */
 
 import {powerDeviceOf, promptMs, secondLookMs} from '../../config/times/fence-time.ts';
@@ -68,7 +77,11 @@ export function createFence(known: FenceFact | undefined, nowMs: number): FenceR
   };
 }
 
-/** Saves what the next daemon must know about the fence devices and earlier fencing. */
+/**
+ * Saves what the next daemon must know about each peer: whether its fence device has given a false
+ * answer for certain (`lied`), whether it has been fenced automatically (`spent`), and whether its
+ * device has reported "on" (`saidOn`).
+ */
 export function rememberFences(engine: Engine): void {
   const fences: FenceFact[] = [];
   for (const {name, fence} of engine.peers.values()) {
@@ -82,6 +95,7 @@ export function rememberFences(engine: Engine): void {
   remember(engine, {fences});
 }
 
+/** Returns true if the two lists of saved fencing data are equal. */
 function isSameFences(left: readonly FenceFact[], right: readonly FenceFact[]): boolean {
   if (left.length !== right.length) return false;
   return left.every(({node, lied, spent, saidOn}, index) => {
@@ -151,6 +165,7 @@ export function beginFence(engine: Engine, peer: PeerRuntime, why: Cause): void 
   const data = {over: peer.name, attempt, levels, automatic, incarnation: peer.incarnation};
   record(engine, {kind: 'fence', service: null, cause: why, data});
   notice(engine, 'warning', null, why);
+  // Tell the agent which devices have reported "on" before, so that their answer "off" is credible.
   const known = wasSeenOn(engine, peer) ? {known: true as const} : {};
   const trusted = trustedDevices(engine, peer).map(({device}) => device.level);
   const second = rechecks ? {rechecks: {trusted}} : {};
@@ -158,7 +173,11 @@ export function beginFence(engine: Engine, peer: PeerRuntime, why: Cause): void 
   markAllDirty(engine);
 }
 
-/** Dispatches a progress report or the result of a fencing attempt. */
+/**
+ * Dispatches a report on a fencing attempt. `fence-ready` means that the device has answered and
+ * the agent is waiting for permission to send `off`. `fence-tried` means that one call to a device
+ * has failed, and `fence-result` that the attempt has ended.
+ */
 export function onFenceNews(
   engine: Engine,
   news: Input & {readonly type: 'fence-ready' | 'fence-tried' | 'fence-result'},
@@ -206,6 +225,7 @@ export function recheckPeer(engine: Engine, peer: PeerRuntime): void {
   const {name: node, fence} = peer;
   const {recheck, attempt} = fence;
   if (fence.state !== 'pending' || recheck === null) return;
+  // A sign of life does not cancel an attempt that an operator has also requested.
   const sign = fence.asked.length > 0 ? null : whyNotSilent(engine, peer);
   if (sign !== null) return cancelFencing(engine, peer, sign);
   // Wait for the grace time after a stall of this daemon, because the peer's heartbeats may not
@@ -272,6 +292,7 @@ function onFenceResult(
     return;
   }
   if (!off) for (const test of fence.power.tests) test.error ??= detail;
+  // An "off" is no proof if the peer has already booted again.
   const isBack = off && hasStartedSince(peer, fence.begunMs + (result.report.offAfterMs ?? 0));
   fence.state = isBack ? 'none' : off ? 'confirmed' : 'failed';
   if (fence.state === 'confirmed') {
@@ -345,6 +366,7 @@ export function forgetFence({fence, incarnation}: PeerRuntime): void {
 export function doubtFence(engine: Engine, peer: PeerRuntime, pathMs: number): void {
   const {fence} = peer;
   fence.isUnheard = false;
+  // The heartbeat invalidates a power query that is in progress, and ends the wait for a boot.
   if (fence.power.asked !== null) fence.power.asked.isVoid = true;
   if (fence.boot !== null && engine.nowMs > fence.boot.sinceMs + pathMs) fence.boot = null;
   // The node is sending heartbeats again, so the failed attempts to fence it are forgotten.
@@ -353,6 +375,7 @@ export function doubtFence(engine: Engine, peer: PeerRuntime, pathMs: number): v
   // can decide whether the device gave a false answer.
   if (fence.state === 'confirmed' && fence.reportedBy !== null) forgetFence(peer);
   confirmFalseOff(engine, peer);
+  // The device is wrong if the very daemon that it reported as off is still sending.
   const isSame = fence.state === 'confirmed' && fence.incarnation === peer.incarnation;
   if (!isSame || engine.nowMs <= fence.sinceMs + pathMs) return;
   fence.state = 'failed';
@@ -394,7 +417,10 @@ function hasAnswered({peerView}: Engine, {name, fence}: PeerRuntime): boolean {
   return (peerView.echoSentMs(name) ?? -Infinity) > fence.sinceMs;
 }
 
-/** Returns the peer's fencing state for `ha status`, or null if there is nothing to show. */
+/**
+ * Returns the peer's fencing state for `ha status`, or null if there is nothing to show. `levels`
+ * is the number of its fence devices.
+ */
 export function fenceView(engine: Engine, peer: PeerRuntime): FenceView | null {
   const {state, sinceMs, detail, lied, dueMs, power} = peer.fence;
   const levels = fencesOf(engine, peer.name).length;

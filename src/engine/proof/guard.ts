@@ -7,6 +7,18 @@
  * start until it has stopped, or until no other node could take it over on an expired lease. The
  * engine sends the guard an *order*, which contains a *term* for each held service: its deadline,
  * and what to do when the deadline passes. This file also handles the guard's reports.
+ *
+ * The state `engine.guard` has these collections of services:
+ * - `deadlines`: the held services, each with its deadline.
+ * - `spent`: the services whose deadline the guard has already enforced.
+ * - `doomed`: the services that the guard has begun to stop or kill.
+ * - `measured`: for each running service, whether the guard can suspend it, and which of its
+ *   resources the guard cannot kill (`loose`).
+ * - `unguarded`: the services that could outlive the lease.
+ *
+ * `guard.sent` is set while our heartbeats announce a freeze of this node or the cluster, or a
+ * shutdown with `--keep` (`isKeep`), which leaves the services running. `guard.isStale` means that
+ * the next order must cover all services.
  */
 
 import {
@@ -95,6 +107,10 @@ export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void
   if (beat) guard.beatMs = nowMs;
   if (guard.state === 'off') return;
   const {beatMs, stallMs} = engine.config.timing;
+  // Decide whether the order must cover all services. The `proven` lease is the one that this
+  // daemon has obtained itself, without the lease that a new daemon is presumed to have. Its
+  // `stamp` changes with renewals, which matter only if some deadline depends on the lease
+  // (`followsLeases`). `alone` means that all other nodes are off.
   let proven = guard.followsLeases ? new NodeLease(engine, 'proven') : null;
   const isRenewed = proven !== null && Math.abs(proven.stamp - guard.stamp) >= beatMs / 2;
   const alone = guard.state === 'holding' && isAlone(engine);
@@ -107,6 +123,7 @@ export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void
   const ask = longLeaseRequestOf(engine);
   if (isAll) guard.followsLeases = ask !== null;
   noteSent(engine);
+  // Compute the terms. Services with identical terms share one entry in the order.
   const changed = () => [...guard.changed].flatMap((name) => engine.byName.get(name) ?? []);
   const terms: (Term & {readonly services: ServiceName[]})[] = [];
   const released: ServiceName[] = [];
@@ -160,6 +177,7 @@ function longLeaseRequestOf(engine: Engine): Ask | null {
   };
 }
 
+/** The fields that must be equal for two services to share a term. */
 const termFields = Object.keys({
   stopMs: true,
   endMs: true,
@@ -181,13 +199,15 @@ function updateTerm(
 ): Omit<Term, 'services'> | null {
   const {guard} = engine;
   const {name} = service.config;
+  // `isBound` is true if the service may run only with a lease.
   const isBound = nodeLease.presumed.bind(service);
   if (isDown(service.state) || service.state === 'START_READY') {
     if (guard.doomed.has(name)) markDirty(engine, service);
     for (const known of [guard.spent, guard.doomed, guard.measured]) known.delete(name);
     service.lease.endSuspension();
   }
-  if (guard.doomed.has(name) && isUp(service)) {
+  // The guard is ending a service that still counts as running, so make the engine stop it too.
+  if (guard.doomed.has(name) && isRunningOrStarting(service)) {
     service.lease.noteLost(true);
     markDirty(engine, service);
   }
@@ -196,6 +216,7 @@ function updateTerm(
   const isPlain = !isBound && service.state === 'STARTED' && guard.sent === null;
   guard.followsLeases ||= !isPlain && !isDown(service.state);
   noteUnguarded(engine, service, isBound);
+  // `endedBy` is null while the service is suspended and its processes have not been killed.
   if (service.lease.suspension?.endedBy === null) return suspendedTerm(engine, service);
   const term = needsGuard(engine, service) ? termOf(engine, service, {nodeLease, isBound}) : null;
   if (term === null || isAlreadyEnforced(engine, name, term)) {
@@ -256,7 +277,8 @@ function isAlreadyEnforced(
 }
 
 /**
- * Computes the term of a service, or null if it needs none. `isBound` is true if the service needs
+ * Computes the term of a service, or null if it needs none. In a term, `stopMs` is when the stop
+ * must begin, and `endMs` is when the service must be gone. `isBound` is true if the service needs
  * a lease. Otherwise only a service of class `address` gets a term, for removing its addresses.
  */
 function termOf(
@@ -281,7 +303,7 @@ function termOf(
   return endMs === null ? null : {scope: 'addresses', isStopping, stopMs: endMs, endMs};
 }
 
-function isUp({state, plan}: ServiceRuntime): boolean {
+function isRunningOrStarting({state, plan}: ServiceRuntime): boolean {
   return state === 'STARTED' || (state === 'STARTING' && plan?.aborted !== true);
 }
 
@@ -302,6 +324,7 @@ function noteUnguarded(engine: Engine, service: ServiceRuntime, isBound: boolean
   announceService(engine, service);
 }
 
+/** Deletes the guard state of services that no longer exist. */
 function forgetRemoved({guard, byName}: Engine): void {
   const {deadlines, recovered, spent, doomed, measured, unguarded} = guard;
   for (const known of [deadlines, recovered, spent, doomed, measured, unguarded]) {
@@ -321,16 +344,21 @@ function needsGuard(engine: Engine, service: ServiceRuntime): boolean {
   const wasHeld = guard.deadlines.has(service.config.name);
   if (isDown(state) || state === 'START_READY') return false;
   const {sent} = guard;
+  // Release the service once the other nodes know of a shutdown with `--keep`.
   if (sent?.isKeep === true && (isKeepKnown(engine) || isOnMedium(engine, sent.atMs))) return false;
+  // A service in an unknown state stays held. It becomes held if it may run and could be taken
+  // over.
   if (state === 'UNKNOWN') {
     const isForbidden = freeze !== null || failed === 'stop' || sent !== null;
     return wasHeld || (!isForbidden && (interrupted !== null || mayRun(engine, service)));
   }
+  // A frozen service, or one whose stop has failed, stays held until the other nodes know that.
   if (state === 'FROZEN_START' || state === 'STOP_FAILED') {
     const announced = {sequence: service.announcement.sequence, atMs: service.sinceMs};
     return wasHeld && !isKnown(engine, service, announced);
   }
 
+  // Any other service is held, unless this node is frozen and the other nodes know of the freeze.
   if (sent?.isKeep !== false || !allHeedFreeze(engine)) return true;
   return (wasHeld || state === 'STARTING') && !isKnown(engine, service, sent);
 }
@@ -372,6 +400,7 @@ export function onGuard(engine: Engine, report: GuardReport): void {
   const {guard} = engine;
   if (report.kind === 'news') return onGuardAction(engine, report);
   if (report.kind === 'recovered') return onRecovered(engine, report.saved);
+  // The drivers have determined what the guard could kill or suspend in a running service.
   if (report.kind === 'kill-targets') {
     const service = engine.byName.get(report.service);
     if (service === undefined || !guard.deadlines.has(report.service)) return;
@@ -381,14 +410,17 @@ export function onGuard(engine: Engine, report: GuardReport): void {
     guard.changed.add(report.service);
     return;
   }
+  // The remaining reports give the guard's new state: `off`, `failed`, or `holding` (running).
   const {pid} = guard;
   guard.state = report.kind;
   guard.isStale = engine.announce = true;
   guard.detail = report.kind === 'failed' ? report.detail : '';
-  if (report.kind === 'failed') warn(engine, null, 'alarm', cause('guard-failed', report.detail));
+  if (report.kind === 'failed')
+    recordAndLog(engine, null, 'alarm', cause('guard-failed', report.detail));
   if (report.kind !== 'holding') return;
   guard.pid = report.pid;
   guard.resetFault = report.resetFault;
+  // Adopt the deadlines that the guard already has, for example from the previous daemon.
   for (const {service: name, endMs, isDoomed, isSuspended} of report.found) {
     guard.deadlines.set(name, endMs);
     const service = engine.byName.get(name);
@@ -398,7 +430,7 @@ export function onGuard(engine: Engine, report: GuardReport): void {
   if (pid === null) return;
   guard.replacedCount += 1;
   const detail = `the guard (pid ${pid}) had ended or hung, and was replaced by pid ${report.pid}`;
-  warn(engine, null, 'warning', cause('guard-replaced', detail));
+  recordAndLog(engine, null, 'warning', cause('guard-replaced', detail));
 }
 
 /**
@@ -426,10 +458,13 @@ function onGuardAction(engine: Engine, report: GuardReport & {readonly kind: 'ne
   // absent at the time.
   const alone = kind === 'reset' ? '' : ', while no daemon answered';
   const when = isNow ? '' : ` (at ${date ?? dateOf(engine, atMs)}${alone})`;
-  const {reason, detail} = causeOf(news);
+  const {reason, detail} = describeAction(news);
   const why = cause(reason, `${detail}${when}`);
   guard.last = {news, atMs};
-  warn(engine, service, 'alarm', {...why, ...(!isNow && {ageMs: Math.round(engine.nowMs - atMs)})});
+  recordAndLog(engine, service, 'alarm', {
+    ...why,
+    ...(!isNow && {ageMs: Math.round(engine.nowMs - atMs)}),
+  });
   if (service === null) return;
   const endMs = guard.deadlines.get(name);
   const mayRunHere = date === undefined ? endMs !== undefined : mayRun(engine, service);
@@ -437,6 +472,7 @@ function onGuardAction(engine: Engine, report: GuardReport & {readonly kind: 'ne
     if (mayRunHere) noteSuspended(engine, service, Math.min(atMs - news.lateMs, endMs ?? Infinity));
     return;
   }
+  // The guard has ended the service or begun to, or has removed only its addresses (`unplugged`).
   service.lease.noteKilled(why);
   // A service that the guard ended while no daemon was running is also started again later.
   if (date !== undefined && kind !== 'unplugged') service.resumes = true;
@@ -450,6 +486,7 @@ function onGuardAction(engine: Engine, report: GuardReport & {readonly kind: 'ne
   service.dueMs = engine.serviceDueMs = engine.nowMs;
 }
 
+/** Records that the guard has suspended the service at the deadline `endMs`. */
 function noteSuspended(engine: Engine, service: ServiceRuntime, endMs: number): void {
   service.lease.suspend(endMs);
   // Discard a running check, because it may have seen the service half suspended.
@@ -468,7 +505,8 @@ function noteResumed(engine: Engine, service: ServiceRuntime): void {
   markDirty(engine, service);
 }
 
-function causeOf({kind, remains}: GuardNews): Cause {
+/** Returns the reason code and the message for an action of the guard. */
+function describeAction({kind, remains}: GuardNews): Cause {
   const left = remains.join('; ');
   return {
     suspended: cause(
@@ -497,7 +535,8 @@ function causeOf({kind, remains}: GuardNews): Cause {
   }[kind];
 }
 
-function warn(
+/** Writes an event of the guard to the journal and the log. `ageMs` is how long ago it happened. */
+function recordAndLog(
   engine: Engine,
   service: ServiceRuntime | null,
   level: 'warning' | 'alarm',

@@ -7,6 +7,9 @@
  * both of which another node must read before it takes over. So safety does not depend on whether
  * the other nodes are really off. This node relies on the extension only after a write has
  * announced it, and stops relying on it before it announces the ordinary lease again.
+ *
+ * `engine.lastLease` is set while the extension is announced, and holds when it expires on each
+ * disk and in the witness.
  */
 
 import {formatDuration} from '../../base/common/duration.ts';
@@ -49,6 +52,7 @@ export function endLastLease(engine: Engine): void {
   notify(engine, 'the lease of this node has its ordinary length again');
 }
 
+/** Logs and records a change of the lease's length, and sends a heartbeat at once. */
 function notify(engine: Engine, detail: string): void {
   const why = cause('last-node', detail);
   const data = {isLong: engine.lastLease !== null};
@@ -76,6 +80,7 @@ function hasShutDown(engine: Engine, peer: PeerRuntime): boolean {
   return (peer.leaving && isLastReport) || hasLeftArbiter(engine, peer);
 }
 
+/** Returns true if the peer's newest daemon has recorded its clean shutdown in the witness. */
 function hasLeftArbiter({arbiter}: Engine, {name, latestIncarnation}: PeerRuntime): boolean {
   const member = arbiter.rows.get(name)?.member;
   return member?.left === true && member.life >= latestIncarnation;

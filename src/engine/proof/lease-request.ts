@@ -22,7 +22,9 @@ export function noteAware(engine: Engine): void {
     const disk = media.find((medium) => medium.id === id);
     // A peer must have acknowledged a heartbeat from a later step than the one that first carried
     // the request. Third nodes rely on that when they compare sequence numbers (see
-    // `nonGrantingPeers` in ownership/short-lease.ts).
+    // `nonGrantingPeers` in ownership/short-lease.ts). A disk must have been written with the
+    // request. The witness is removed only by its response (arbiter.ts), and an id that is no
+    // longer configured is removed at once.
     const isAware = peer
       ? (peerView.echoSentMs(peer.name) ?? 0) > ownLease.askedMs || isExcludedAsDead(engine, peer)
       : disk
@@ -48,6 +50,8 @@ export function termQuestion(engine: Engine): ArbiterQuestion | null {
   const {isShort, revision, unaware} = ownLease;
   const leaseId = arbiter.lease.id;
   if (leaseId === null || !unaware.has(config.arbiter!.id)) return null;
+  // Do not write "short" if the entry already says so, or if it has changed since our lease became
+  // short. Such a change may be the guard's request for the long lease.
   if (isShort && (isStoredShort(engine) || revisionOf(engine) !== revision)) return null;
   return {kind: 'term', leaseId, entry: {life, isShort}, ...(isShort && {revision})};
 }

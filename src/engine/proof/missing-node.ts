@@ -21,6 +21,10 @@ export function isMissing(engine: Engine, peer: PeerRuntime): boolean {
   return isUnheard && engine.config.timing.startupFencingMs > 0 && hasMajority(engine);
 }
 
+/**
+ * Returns true if the cluster has at least three nodes, and this node is in two-way contact with
+ * enough of them for quorum.
+ */
 function hasMajority(engine: Engine): boolean {
   const answering = [...engine.peers.values()].filter((peer) => peer.proven && isAlive(peer));
   return nodesCounted(engine) > 2 && answering.length + 1 >= majorityOf(engine);

@@ -23,6 +23,7 @@ import {willSuspend} from './guard.ts';
 import {isStoredShort, revisionOf} from './lease-request.ts';
 import {attestedMs} from './watchdog.ts';
 
+/** Returns the initial state, in which this node has the long lease. */
 export function createOwnLease(): OwnLease {
   const never = {shortMs: 0, askedMs: -Infinity, overdueMs: -Infinity, guardAsksMs: 0};
   const unwritten = {askedSequence: 1, clearedSequence: 0, revision: 0, nextWriteMs: 0};
@@ -39,9 +40,13 @@ export function tendOwnLease(engine: Engine, beat: boolean): void {
     ownLease.why = '';
     return ownLease.isShort ? requestLongLease(engine) : undefined;
   }
+  // Note whether a peer's acknowledgement is overdue, and postpone the time at which the guard
+  // would request the long lease in place of a hung daemon (`guardAsksMs`).
   const acknowledgedMs = lastAcknowledgedMs(engine);
   if (nowMs >= acknowledgedMs + overdueMs(config)) ownLease.overdueMs = nowMs;
   ownLease.guardAsksMs = Math.max(ownLease.guardAsksMs, acknowledgedMs + guardAsksMs(config));
+  // All services are examined at a regular heartbeat (`beat`) or when all deadlines must be
+  // recomputed, and otherwise only the changed ones. Only a full examination can shorten the lease.
   const isAll = beat || guard.isStale;
   if (!isAll && !ownLease.isShort) return;
   const changed = () => [...guard.changed].flatMap((name) => engine.byName.get(name) ?? []);
@@ -93,11 +98,13 @@ function mediumTrouble(engine: Engine): string | null {
   const {media, config, arbiter, ownLease} = engine;
   for (const {id, kind, fault, writeMs, isAsked} of media) {
     if (kind === 'disk' && (fault !== null || writeMs === null)) return `${id} is slow or fails`;
+    // `isAsked` means that the guard has written a request for the long lease to this disk.
     if (isAsked === true) return 'its guard has asked';
   }
   if (config.arbiter === null) return null;
   if (!isHeld(engine) || (arbiter.fault ?? arbiter.write.fault) !== null)
     return 'the witness is slow or fails';
+  // If our entry in the witness has changed and no longer says "short", the guard has written it.
   const isAsked =
     ownLease.isShort && !isStoredShort(engine) && revisionOf(engine) !== ownLease.revision;
   return isAsked ? 'its guard has asked' : null;
@@ -122,13 +129,18 @@ function whyUnsuspendable(engine: Engine, services: readonly ServiceRuntime[]): 
  * lease is still in effect, and that no pending disk write could overwrite a future request.
  */
 function mayShorten({ownLease, media, peers, leasesLeft, lastLease, nowMs}: Engine): boolean {
+  // A longer lease may remain from the time when a peer was confirmed dead (`spared`), from before
+  // a reload (`leasesLeft`), or from being the last running node (`lastLease`).
   const sparedMs = [...peers.values()].map(({spared}) => spared?.quorumMs ?? -Infinity);
   if (lastLease !== null || nowMs < Math.max(leasesLeft?.quorumMs ?? 0, ...sparedMs)) return false;
   const sequence = Math.max(ownLease.clearedSequence, ownLease.askedSequence);
   return media.every(({kind, writeSequence = 0}) => kind === 'link' || writeSequence >= sequence);
 }
 
-/** Switches to the short lease. */
+/**
+ * Switches to the short lease. Every peer, disk and witness is added to `unaware`, the set of those
+ * that will grant the long lease only after they have received a new request.
+ */
 function switchToShortLease(engine: Engine): void {
   const {ownLease, config, peers, nowMs} = engine;
   const {disks, arbiter} = config;

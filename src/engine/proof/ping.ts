@@ -9,9 +9,14 @@ import type {Input} from '../../state/types.ts';
 import type {PingView} from '../../state/view.ts';
 import {answering, pingReachable, replyAgeMs} from '../../state/ping.ts';
 
+/**
+ * Stores the results of a round of pings, and re-evaluates all services if this node has gained or
+ * lost its network.
+ */
 export function onPinged(engine: Engine, input: Input & {readonly type: 'pinged'}): void {
   const {ping} = engine;
   const configured = engine.config.pings.get(engine.node)?.targets ?? [];
+  // `askedMs` holds, for each target, the send time of the last ping that it has answered.
   for (const target of ping.askedMs.keys()) {
     if (!configured.includes(target)) ping.askedMs.delete(target);
   }
@@ -26,6 +31,7 @@ export function onPinged(engine: Engine, input: Input & {readonly type: 'pinged'
   markAllDirty(engine);
 }
 
+/** Returns the state of the ping targets for `ha status`, or null if this node has none. */
 export function pingView(engine: Engine): PingView | null {
   const config = engine.config.pings.get(engine.node);
   if (config === undefined) return null;

@@ -12,6 +12,11 @@
  *
  * If the peer is powered on right after the reading, it cannot obtain the same proof against this
  * node, because this node has had power since before the peer booted.
+ *
+ * In a peer's state `fence.power`, `asked` is the reading in progress, and `vain` counts the
+ * readings that have brought no proof. `tests` has one entry for each device, and `testing` is a
+ * routine device test in progress. `known` is a checksum of the first device's settings, and is set
+ * once that device is trusted.
  */
 
 import {lateBeats, powerDeviceOf} from '../../config/times/fence-time.ts';
@@ -35,6 +40,7 @@ const eagerMs = 3_000;
 const eagerMax = 10;
 const patientMs = 15_000;
 
+/** Returns the initial state for a peer. `known` is the value that the previous daemon saved. */
 export function createPowerCheck(known: string | null): PowerCheck {
   return {
     tests: [],
@@ -63,7 +69,7 @@ export function checkPower(engine: Engine, peer: PeerRuntime): void {
   const rereadMs = Math.max(
     ...[missedMs(engine, peer, 'link'), missedMs(engine, peer)].filter((ms) => ms <= engine.nowMs),
   );
-  if (isMissedOn(engine, peer, 'link') && power.rereadMs < rereadMs) {
+  if (isHeartbeatOverdue(engine, peer, 'link') && power.rereadMs < rereadMs) {
     engine.readsAgain = true;
     power.rereadMs = engine.nowMs;
   }
@@ -75,6 +81,7 @@ export function checkPower(engine: Engine, peer: PeerRuntime): void {
   const trusted = trustedDevices(engine, peer);
   const test = trusted[power.vain % trusted.length];
   if (test === undefined) return;
+  // Within the dead time, wait for a read of the disks, which may still show a heartbeat.
   if (isAlive(peer) && !areDisksRead(engine, missedMs(engine, peer))) return;
   power.testing = null;
   power.attempt += 1;
@@ -84,6 +91,7 @@ export function checkPower(engine: Engine, peer: PeerRuntime): void {
   engine.out.push({type: 'look-power', node: peer.name, attempt, level: test.device.level});
 }
 
+/** Returns the earliest time for the next reading, counted from the end of the last one. */
 function nextReadingMs(peer: PeerRuntime): number {
   const {endedMs, vain} = peer.fence.power;
   if (isAlive(peer)) return endedMs + earlyMs;
@@ -111,7 +119,7 @@ export function powerDueMs(engine: Engine, peer: PeerRuntime): number {
 /**
  * Returns true from the peer's first missed heartbeat until the dead time of the links has passed.
  */
-function isMissedOn(engine: Engine, peer: PeerRuntime, only?: 'link'): boolean {
+function isHeartbeatOverdue(engine: Engine, peer: PeerRuntime, only?: 'link'): boolean {
   const {peerView, nowMs} = engine;
   if (!isAlive(peer) || !peer.heardThisLife || peer.leaving) return false;
   if (nowMs < missedMs(engine, peer, only)) return false;
@@ -135,13 +143,17 @@ export function onPower(
   if (answer.attempt !== asked?.attempt) return;
   power.asked = null;
   power.endedMs = engine.nowMs;
+  // Discard the answer if, since the request, a heartbeat has arrived (`isVoid`), this daemon has
+  // stalled, or a new daemon has started on the peer.
   const isStale = asked.isVoid || (engine.stall.history.lastMs ?? -Infinity) > asked.atMs;
   const isSame = !isStale && peer.latestIncarnation === asked.latestIncarnation;
-  if (!isSame || !isUnproved(engine, peer) || !power.tests.includes(asked.test)) return;
+  if (!isSame || !acceptsReading(engine, peer) || !power.tests.includes(asked.test)) return;
   asked.test.error = errorOf(answer);
   if (asked.test === power.tests[0]) {
     noteCall(engine, power.calls, {askedMs: asked.atMs, isGood: answer.state === 'on'});
   }
+  // `isAwaited` means that a fencing may still follow: the dead time is running, or the fencing is
+  // scheduled. Its delay depends on the speed of our own device, so measure that (call-times.ts).
   const isAwaited = isAlive(peer) || fence.dueMs !== Infinity;
   if (isAwaited && fence.state === 'none' && answer.state === 'on') timeOwnDevice(engine);
   // `vain` selects the next device. Within the dead time, move on only if this one gave no answer.
@@ -150,9 +162,11 @@ export function onPower(
   if (answer.state !== 'off') return;
   const {device} = asked.test;
   const {level} = device;
+  // Fencing would have rebooted the peer, so note the device in `dark` to have the peer powered on.
   if (device.action === 'reboot' && isAwaited && peer.heardThisLife) power.dark = device;
   const detail = `level ${level}: ${answer.detail ?? 'status'}: off`;
   noteOff(engine, peer, {begunMs: asked.atMs, detail, reportedBy: null});
+  // `isUnheard` lets the proof end the dead time early. The next heartbeat clears it.
   fence.isUnheard = peer.heardThisLife;
   engine.readsAgain = true;
   const why = cause('fenced', `${peer.name} already has no power: ${detail}`);
@@ -191,7 +205,7 @@ export function noteOff(
  * Returns true if the peer has stopped sending heartbeats, and nothing proves yet that it is off.
  */
 export function lacksProof(engine: Engine, peer: PeerRuntime): boolean {
-  return isUnproved(engine, peer) && (!isAlive(peer) || isMissedOn(engine, peer));
+  return acceptsReading(engine, peer) && (!isAlive(peer) || isHeartbeatOverdue(engine, peer));
 }
 
 /**
@@ -199,7 +213,7 @@ export function lacksProof(engine: Engine, peer: PeerRuntime): boolean {
  * operator's `ha confirm-dead` from before this node's reboot does not count, because it may be
  * outdated.
  */
-function isUnproved(engine: Engine, peer: PeerRuntime): boolean {
+function acceptsReading(engine: Engine, peer: PeerRuntime): boolean {
   const {state, fence} = peer;
   const isOpen =
     isAlive(peer) || state === 'silent' || (state === 'dead' && !isExcludedAsDead(engine, peer));

@@ -19,7 +19,10 @@ import {mayRun} from './watchdog.ts';
  */
 const firstLeaseMs = 1_500;
 
-/** Takes over the deadlines that the previous guard saved. `saved` is null if none were found. */
+/**
+ * Loads the deadlines that the previous guard saved into `guard.recovered`. `saved` is null if none
+ * were found. A null entry in `guard.recovered` means that the service has no usable deadline.
+ */
 export function onRecovered(engine: Engine, saved: SavedDeadlines | null): void {
   const {guard, services, startedMs} = engine;
   if (saved === null) {
@@ -50,7 +53,8 @@ function wasKept({facts, node}: Engine): boolean {
 
 /**
  * Returns the latest deadline that the service may have, or Infinity if no limit applies. The first
- * lease that this daemon obtains removes the limit permanently.
+ * lease that this daemon obtains itself (`proven`) removes the limit permanently. `suspends` tells
+ * whether the guard would suspend the service, in which case no time is needed for a stop.
  *
  * A saved deadline that has passed, or is about to, is enforced only once the guard is known to be
  * able to end the service. Otherwise the guard would reset the node, perhaps for a service that no
@@ -69,6 +73,9 @@ export function recoveredEndMs(
     return Infinity;
   }
   const stopMs = proven.reserveMs(service) / 2;
+  // `loose` lists the resources that the guard cannot kill, and is undefined until that is known.
+  // Use the saved deadline if the guard can kill everything, or if it leaves the daemon enough
+  // time.
   const loose = guard.measured.get(name)?.loose;
   const neededMs = loose === undefined ? firstLeaseMs : Math.min(firstLeaseMs, stopMs);
   if (savedMs !== null && (loose?.length === 0 || savedMs >= startedMs + neededMs))

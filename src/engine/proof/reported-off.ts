@@ -22,6 +22,8 @@ export function offReports(engine: Engine): Pick<Frame, 'off'> {
   const off: OffReport[] = [];
   for (const peer of engine.peers.values()) {
     const {state, reportedBy, begunMs} = peer.fence;
+    // Skip a peer that is not known to be off, or that only another node has verified
+    // (`reportedBy`).
     if (state !== 'confirmed' || reportedBy !== null || off.length >= offReportsMax) continue;
     off.push({
       node: peer.hash,
@@ -34,22 +36,24 @@ export function offReports(engine: Engine): Pick<Frame, 'off'> {
 
 /**
  * Accepts the fencing results in a heartbeat from the peer `teller`. Call this with that peer's
- * newest heartbeat, and only if it acknowledges a heartbeat of this daemon.
+ * newest heartbeat, and only if it acknowledges a heartbeat of this daemon. Nothing is accepted
+ * while this daemon reads the packets that queued up during a stall (`isDraining`).
  */
 export function hearOff(engine: Engine, teller: PeerRuntime, {off = []}: Frame): void {
   for (const {node, incarnation, ageMs} of engine.stall.isDraining ? [] : off) {
     const peer = engine.peersByHash.get(node);
     if (peer === undefined || !lacksProof(engine, peer)) continue;
+    // Ignore a result that concerns an earlier run of the fenced node's daemon.
     if (incarnation < lastIncarnation(engine, peer)) continue;
-    // Compute the earliest possible time of the proof. The peer's heartbeat cannot be older than
+    // Compute the earliest possible time of the proof. The teller's heartbeat cannot be older than
     // our heartbeat that it acknowledges.
     const madeMs = engine.peerView.echoSentMs(teller.name) ?? -Infinity;
     const begunMs = madeMs - ageMs * (1 + 2 * engine.config.timing.clockErrorRatio);
-    // Reject the proof if an unreachable peer shows another sign of life. If the peer still counts
-    // as alive, the proof takes effect only after the dead time, and any heartbeat before then
-    // cancels it.
-    const isHeard = !isAlive(peer) && whyNotSilent(engine, peer) !== null;
-    if (begunMs < engine.startedMs || isHeard) continue;
+    // Reject the proof if the fenced node is unreachable but shows another sign of life. If that
+    // node still counts as alive, the proof takes effect only after the dead time, and any
+    // heartbeat before then cancels it.
+    const showsLife = !isAlive(peer) && whyNotSilent(engine, peer) !== null;
+    if (begunMs < engine.startedMs || showsLife) continue;
     const detail = `${teller.name} has verified it`;
     noteOff(engine, peer, {begunMs, detail, reportedBy: teller.name});
     const why = cause('fenced', `${peer.name} is off: ${detail}`);

@@ -14,8 +14,8 @@ import type {Engine} from '../../state/state.ts';
 import {isMemberWritten} from './arbiter.ts';
 
 /**
- * Notes when our heartbeats began to say that this node is frozen or is shutting down with
- * `--keep`.
+ * Notes in `guard.sent` when our heartbeats began to say that this node is frozen, or is shutting
+ * down with `--keep` (`isKeep`). The field is null if they say neither.
  */
 export function noteSent(engine: Engine): void {
   const {guard, facts} = engine;
@@ -35,6 +35,8 @@ export function noteSpared(engine: Engine, service: ServiceRuntime): void {
   const {state, lease, config} = service;
   const {isSpared} = lease;
   if (sent === null && !isSpared) return;
+  // A service is not spared without a freeze, or if the guard has already begun to end it
+  // (`doomed`).
   if (sent === null || isDown(state) || doomed.has(config.name)) service.lease.spare(false);
   else if (state === 'STARTED' && !isSpared && !sent.isKeep) {
     service.lease.spare(allHeedFreeze(engine) && isKnown(engine, service, sent));
@@ -63,6 +65,8 @@ export function isKnown(
   const others = [...engine.peers.values()].filter(({name}) => config.nodes.includes(name));
   const knows = (peer: PeerRuntime): boolean =>
     hasReceivedStates(engine, peer, sequence) || isExcludedAsDead(engine, peer);
+  // `isPartial` means that our heartbeats have no room for all services, so a write may have
+  // omitted this one.
   return others.every(knows) || (!engine.isPartial && isOnMedium(engine, atMs));
 }
 

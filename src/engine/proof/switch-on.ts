@@ -18,6 +18,7 @@ const streakMax = 3;
 /**
  * Powers the peer on after `device` has shown it to be off, unless it has failed too often.
  * `hasFailed` is true if the peer is off because of a failure, and not at an operator's request.
+ * The decision is kept in `fence.boot` until the peer sends a heartbeat again.
  */
 export function switchOn(
   engine: Engine,
@@ -26,6 +27,7 @@ export function switchOn(
 ): void {
   if (device.method.kind !== 'agent') return;
   const {nowMs} = engine;
+  // `fence.row` counts the peer's consecutive failures, and holds the time of the last one.
   const before = nowMs - fence.row.lastMs < streakWindowMs ? fence.row.count : 0;
   const staysOff = hasFailed && before + 1 >= streakMax;
   if (hasFailed) fence.row = {count: staysOff ? 0 : before + 1, lastMs: nowMs};
@@ -41,6 +43,7 @@ function staysOffText(node: string): string {
   return `${node} stays off: it has failed ${streakMax} times, ${pace}`;
 }
 
+/** Returns the longest time that a node may need to boot. */
 function bootMs({config}: Engine): number {
   return config.timing.startupFencingMs || clusterKeys.startup_fencing.default;
 }

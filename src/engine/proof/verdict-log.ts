@@ -36,6 +36,10 @@ export function recordJudged(engine: Engine): void {
   }
 }
 
+/**
+ * A verdict of this step (`fresh`) on one peer and service class, with the log's state for them
+ * (`known`).
+ */
 interface Change {
   readonly peer: PeerRuntime;
   readonly serviceClass: ServiceClass;
@@ -43,6 +47,10 @@ interface Change {
   readonly fresh: Judged;
 }
 
+/**
+ * Writes a verdict to the journal if it differs from the last one `written`. If the rate limit
+ * forbids that, the verdict is counted in `leftOut` instead, once for each change.
+ */
 function recordChange(engine: Engine, {peer, serviceClass, known, fresh}: Change): void {
   const {verdict, question} = fresh;
   const current = textOf(verdict);
@@ -84,6 +92,7 @@ function isAllowed({nowMs}: Engine, known: JudgedRuntime): boolean {
   return true;
 }
 
+/** Returns a verdict as text without its times, so that two verdicts can be compared. */
 function textOf({decision, proof, cause, clauses}: Verdict): string {
   return `${decision} ${proof} ${cause.reason} ${clauses.join()}`;
 }

@@ -5,6 +5,11 @@
  * have reset it, which is the proof P3. So the watchdog is armed before the first start of such a
  * service, is fed only while this node may run these services, and is disarmed only when all of
  * them have stopped. If a service misses its deadline for stopping, this node resets itself.
+ *
+ * A service that depends on this proof is recognized by `needsP3`. To *feed* the watchdog is to
+ * restart its timer, and to *release* it is to disarm it. `engine.leaving` is `keeping` during `ha
+ * daemon stop --keep`, which leaves the services running. `watchdog.isLeft` means that the previous
+ * daemon may have left the watchdog armed.
  */
 
 import type {WatchdogReport} from '../../arbitration/watchdog.ts';
@@ -23,8 +28,10 @@ import {markAllDirty, type Engine} from '../../state/state.ts';
 import {isExcludedAsDead} from '../../ownership/quorum.ts';
 import {needsP3, watchdogOf} from '../../ownership/watchdog-rule.ts';
 
+/** The pause before the next attempt to open the watchdog device after a failure. */
 const retryAfterMs = 10_000;
 
+/** Returns the initial state, in which the watchdog is not armed. */
 export function createWatchdog(): WatchdogRuntime {
   return {
     state: 'off',
@@ -74,8 +81,8 @@ export function tendWatchdog(
 ): void {
   const {watchdog, nowMs} = engine;
   const config = watchdogOf(engine);
-  const mayForfeit = engine.config.quorum?.policy === 'self-fence';
-  if (config === null && watchdog.state === 'off' && !mayForfeit) {
+  const resetsWithoutQuorum = engine.config.quorum?.policy === 'self-fence';
+  if (config === null && watchdog.state === 'off' && !resetsWithoutQuorum) {
     // Clear any deadline that is left from before a reload, because it would stay due forever.
     watchdog.leaseEndsMs = Infinity;
     return;
@@ -83,14 +90,14 @@ export function tendWatchdog(
   const isWanted = watchdog.isLeft || isWatchdogNeeded(engine);
   if (watchdog.state === 'off' || (watchdog.state === 'failed' && nowMs >= watchdog.retryMs)) {
     // Do not arm the watchdog during a shutdown: nothing would feed it after the daemon has exited.
-    const mayArm = isWanted && engine.leaving === 'no' && mayProlong(engine);
+    const mayArm = isWanted && engine.leaving === 'no' && mayOpenDevice(engine);
     if (config !== null && mayArm) arm(engine, config);
     else watchdog.state = 'off';
   }
   const isDue = nowMs >= Math.min(watchdog.nextFeedMs, watchdogDueMs(engine));
-  if (beat || mayForfeit || isDue) feedOrFence(engine, reading.nodeLease);
+  if (beat || resetsWithoutQuorum || isDue) feedOrFence(engine, reading.nodeLease);
   if (isWanted) watchdog.withdrawnSequence = 0;
-  else if (watchdog.state === 'armed' && watchdog.mayRelease && isWithdrawn(engine)) {
+  else if (watchdog.state === 'armed' && watchdog.mayRelease && prepareDisarming(engine)) {
     watchdog.state = 'releasing';
     watchdog.nextFeedMs = Infinity;
     engine.out.push({type: 'release-watchdog'});
@@ -104,7 +111,7 @@ export function tendWatchdog(
  * the services here are allowed to keep running, with a lease or with heartbeat acknowledgements
  * that it has obtained itself.
  */
-function mayProlong(engine: Engine): boolean {
+function mayOpenDevice(engine: Engine): boolean {
   const proven = new NodeLease(engine, 'proven');
   return engine.services.every(
     (service) =>
@@ -123,7 +130,7 @@ function mayProlong(engine: Engine): boolean {
  * to rely on it. This function then requests that heartbeat, and returns false until they have
  * acknowledged it.
  */
-function isWithdrawn(engine: Engine): boolean {
+function prepareDisarming(engine: Engine): boolean {
   const {watchdog, leaving} = engine;
   const runs = engine.services.filter((service) => needsP3(service) && isLeftRunning(service));
   if (runs.length === 0) return true;
@@ -146,6 +153,7 @@ export function onWatchdog(engine: Engine, report: WatchdogReport): void {
       onArmed(engine, report);
       break;
     case 'counting':
+      // The watchdog's timer may already be running, although this daemon has not armed it.
       watchdog.isLeft = watchdog.state === 'off';
       return;
     case 'released':
@@ -204,12 +212,14 @@ function onArmed(engine: Engine, report: WatchdogReport & {readonly state: 'arme
   notify(engine, 'info', cause('watchdog-armed', describe(report)));
 }
 
+/** Returns the log message for a newly armed watchdog. */
 function describe(report: WatchdogReport & {readonly state: 'armed'}): string {
   const nowayout = report.mayRelease ? '' : '; it can not be disarmed (nowayout)';
   const worth = report.proof === 'P3' ? 'enough' : 'not enough';
   return `armed, ${report.timeoutMs} ms, ${worth} for class data: ${report.detail}${nowayout}`;
 }
 
+/** Writes a change of the watchdog's state to the journal and the log. */
 function notify(engine: Engine, level: 'info' | 'alarm', why: Cause): void {
   const {state, timeoutMs, proof, detail} = engine.watchdog;
   const data = {watchdog: state, timeoutMs, proof, detail};
@@ -217,6 +227,7 @@ function notify(engine: Engine, level: 'info' | 'alarm', why: Cause): void {
   notice(engine, level, null, why);
 }
 
+/** Asks the daemon to open the watchdog device. The result arrives in `onWatchdog`. */
 function arm(engine: Engine, config: WatchdogConfig): void {
   engine.watchdog.state = 'arming';
   engine.watchdog.config = config;
@@ -235,6 +246,8 @@ function feedOrFence(engine: Engine, nodeLease: NodeLease): void {
   watchdog.leaseEndsMs = Infinity;
   for (const service of engine.services) {
     if (!nodeLease.bind(service) || isSpared(service)) continue;
+    // `isGuarded` means that other nodes rely on the watchdog to end this service, so the watchdog
+    // may be fed only until the service's lease expires.
     const isGuarded = needsP3(service) && mayRun(engine, service);
     if (!isGuarded && !isActiveState(service.state)) continue;
     const endMs = nodeLease.untilMs(service);
@@ -374,6 +387,9 @@ function isSpared(service: ServiceRuntime): boolean {
   return service.lease.isSpared && (service.state === 'STARTED' || service.state === 'UNKNOWN');
 }
 
+/**
+ * Returns true if resources may be up in this state, not counting the frozen and unknown states.
+ */
 function isActiveState(state: ServiceState): boolean {
   return (
     state === 'STARTING' || state === 'STARTED' || state === 'STOPPING' || state === 'STOP_FAILED'

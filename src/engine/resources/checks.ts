@@ -46,7 +46,7 @@ export function onProcessEnded(
   markDirty(engine, service);
 }
 
-/** Begins a round of the checks that are due. */
+/** Begins a round of the checks that are due, if there are any. */
 export function checkDue(engine: Engine, service: ServiceRuntime): void {
   const enabled = service.config.resources.filter(({disabled}) => !disabled);
   const hasCome = (one: ResourceConfig): boolean => dueMsOf(service, one) <= engine.nowMs;
@@ -63,8 +63,10 @@ export function checkDue(engine: Engine, service: ServiceRuntime): void {
   // Always include disk reservations, because no repair may begin on a disk that another node has
   // taken.
   const asked = enabled.filter((one) => isDue(one) || traitsOf(one).reserves === true);
-  // The round must wait for the results of the replication resources, because their report on the
-  // replicas has to arrive before their driver is given the next replication record.
+  // Choose the results for which the round waits. It does not wait for the checks of programs
+  // (`mayLiveUnseen`), which can be slow, except for promotable resources (`part`) and replication
+  // resources (`feeds`). The latter must report on the replicas before their driver is given the
+  // next replication record.
   const feeds = service.replica.copyingOf(service.config)?.feeds ?? [];
   const isAwaited = (one: ResourceConfig): boolean =>
     !mayLiveUnseen(one) || one.part !== undefined || feeds.some(({rid}) => rid === one.rid);
@@ -82,6 +84,8 @@ export function noteChecks(
   probe: ServiceProbe,
 ): ServiceProbe {
   const {config, checks, held} = service;
+  // `pending` is undefined for a probe of the whole service. For a round, it lists the resources
+  // whose checks are still running.
   const {pending} = probe;
   const answers = new Map(probe.resources.map((one) => [one.rid, one]));
   let hasHung = false;
@@ -95,6 +99,7 @@ export function noteChecks(
     }
     const counted = seen && countResult(engine, service, {resource, seen, before: known.failures});
     const wasUp = known.wasUp || seen?.state === 'up';
+    // Check again soon if the program does not respond but has not timed out yet (`silent`).
     const again = seen?.silent === true && {againMs: engine.nowMs + silentPauseMs};
     const ails = seen?.ailing === true && ({isAiling: true} as const);
     const failures = counted?.failures ?? 0;
@@ -103,6 +108,8 @@ export function noteChecks(
     answers.set(rid, {...seen!, broken: true});
     hasHung = true;
   }
+  // Recompute the service's state unless the probe is complete and needs no correction, either for
+  // a hung resource or for one that an operator has stopped (`held`).
   if (pending === undefined && !hasHung && held.size === 0) return probe;
   const last = pending === undefined ? probe.resources : (service.probe?.resources ?? []);
   const all = config.resources.flatMap(
@@ -111,6 +118,7 @@ export function noteChecks(
   return mergeProbes(all, config.resources, held);
 }
 
+/** The result of one resource's check (`seen`). */
 interface Answer {
   readonly resource: ResourceConfig;
   readonly seen: ResourceProbe;
@@ -136,6 +144,7 @@ function countResult(
   }
   if (!shouldRun(engine, service, resource)) return {failures: 0, hangs: false};
   const policy = policyOf(service.config, resource);
+  // A check that has timed out (`late`) is a failure only if the policy says so.
   const isLate = seen.late === true && policy.timeoutFails && !resource.neutral;
   if (!isLate && !isDead(seen) && !isUnfit(seen)) return {failures: before, hangs: false};
   const hasFailed = before + 1 >= policy.failures;

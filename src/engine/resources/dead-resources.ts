@@ -36,6 +36,9 @@ export function deadIn(service: ServiceRuntime, probe: ServiceProbe): readonly R
   );
 }
 
+/**
+ * Returns the resource's repair policy, which says how it is checked and how often it is restarted.
+ */
 export function policyFor({config}: ServiceRuntime, rid: ResourceId): RepairPolicy {
   return policyOf(
     config,
@@ -59,8 +62,12 @@ export function isExcused(service: ServiceRuntime, rid: ResourceId): boolean {
  */
 export function isNew(service: ServiceRuntime, rid: ResourceId): boolean {
   const resource = service.config.resources.find((one) => one.rid === rid);
-  const holds = resource?.starts === true && !resource.standby && !resource.neutral;
-  return holds && itemOf(service, rid) === undefined && thingsOf(resource, {}).length > 0;
+  // The inventory (`itemOf`) lists what this node has started. Only a resource that occupies
+  // something, such as an address or a mount point (`thingsOf`), can be recognized as new by it.
+  const isStartedWithService = resource?.starts === true && !resource.standby && !resource.neutral;
+  return (
+    isStartedWithService && itemOf(service, rid) === undefined && thingsOf(resource, {}).length > 0
+  );
 }
 
 /** Returns true unless an operator has stopped the resource, or removed or disabled it. */

@@ -23,6 +23,7 @@ export function claimElected(engine: Engine, service: ServiceRuntime): void {
   const {state, plan, side, probes, held, sinceMs} = service;
   if (state !== 'STARTED' || probes.isRunning || plan !== null || side !== null) return;
   const elected = those(service, (one) => one.elected === true && one.state === 'up');
+  // Leave out the addresses that an operator has stopped (`held`).
   const rids = elected.filter((rid) => !held.has(rid));
   if (rids.length === 0 || isUnderFreeze(engine, service)) return;
   // Wait one dead time, because the start may raise our `advskew`. The other nodes must raise
@@ -48,6 +49,7 @@ export function claimEnded(
   const isDone = outcome.kind === 'done';
   const why = cause(isDone ? 'adopted' : 'part-failed', outcome.detail);
   endSide(engine, service, {side, outcome, why});
+  // Success resets the backoff, which is kept in `service.rest`.
   if (isDone) service.rest = null;
   else notice(engine, 'warning', service, why);
 }

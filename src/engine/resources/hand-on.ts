@@ -31,10 +31,15 @@ export function handOn(engine: Engine): void {
       engine.byName.get(hold.holder)!,
       engine.byName.get(hold.successor)!,
     ];
+    // Skip a hold if an action is running for the old service, or if the inventory of what that
+    // service has started here (`itemOf`) no longer lists the resource.
     const isBusy = holder.plan !== null || holder.side !== null || holder.state === 'UNKNOWN';
     if (isBusy || itemOf(holder, hold.rid) === undefined) continue;
+    // The new service may adopt the resource if the old one no longer needs it, and no other node
+    // runs the new service.
     const mayAdopt = !isKeptFrom(engine, successor, hold);
     if (mayAdopt && adopt(engine, hold, {holder, successor})) continue;
+    // If an adoption is allowed, wait for the new service's probe before resorting to a stop.
     const isProbing =
       successor.probes.isRunning ||
       successor.probe === null ||
@@ -53,6 +58,7 @@ function adopt(
   {rid, thing}: Hold,
   {holder, successor}: {readonly holder: ServiceRuntime; readonly successor: ServiceRuntime},
 ): boolean {
+  // Find the new service's resource that refers to the same thing, such as the same address.
   const own = successor.inventory.items.find(({things}) => things.some((one) => meet(one, thing)));
   if (own === undefined || isPort(thing) || !isUpState(successor.state)) return false;
   const to = {service: successor.config.name, rid: own.resource.rid};
@@ -70,7 +76,8 @@ function adopt(
 
 /**
  * Stops a held resource so that the new service can start it. Failed stops are retried with
- * backoff.
+ * backoff. The resource must have been removed from the old service or disabled there
+ * (`isRetired`), and must not be storage (`stopsAlone`), which programs may still be using.
  */
 function stopForSuccessor(engine: Engine, holder: ServiceRuntime, hold: Hold): void {
   const {rid, successor, thing, stops} = hold;

@@ -27,6 +27,8 @@ export const unansweredProbes = 3;
 export function noteHealth(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
   // Do nothing while the service is being repaired or stopped. The next probe shows the result.
   if (service.plan !== null || service.side?.purpose === 'address') return;
+  // An operator may have moved a frozen service by hand. Until the other nodes have probed it, a
+  // new fault is only a note.
   const mayBeMoved = isBeingLocated(engine, service, probe);
   service.faults = probe.resources.flatMap((seen) => {
     const kind = kindOf(service, seen) ?? strayKind(engine, service, seen);
@@ -43,6 +45,12 @@ export function noteHealth(engine: Engine, service: ServiceRuntime, probe: Servi
   });
 }
 
+/**
+ * Returns the fault that a probe shows in a resource, or null if there is none. `broken` means that
+ * the resource has failed, `unknown` that the probe was inconclusive, and `impaired` that the
+ * resource is up but reports a problem. Resources that an operator has stopped (`held`) and those
+ * that cannot be probed have no faults.
+ */
 function kindOf(service: ServiceRuntime, seen: ResourceProbe): FaultKind | null {
   const {state, held} = service;
   if (held.has(seen.rid) || !seen.verifiable) return null;
@@ -71,12 +79,14 @@ export const atRest: readonly ServiceState[] = [
  */
 function strayKind(engine: Engine, service: ServiceRuntime, seen: ResourceProbe): FaultKind | null {
   const config = service.config.resources.find(({rid}) => rid === seen.rid);
+  // Only the probe of an address supplies `removal`, the command that would remove it.
   if (seen.removal === undefined || seen.state !== 'up' || config?.standby !== false) return null;
   const {state} = service;
   const isElsewhere = state === 'UNKNOWN' && runsElsewhere(engine, service);
   return atRest.includes(state) || isElsewhere ? 'stray' : null;
 }
 
+/** Returns true if a reachable peer reports that it runs the service. */
 function runsElsewhere({peers}: Engine, service: ServiceRuntime): boolean {
   return [...peers.values()].some((peer) => isAlive(peer) && claimsToRun(service, peer));
 }
@@ -93,10 +103,14 @@ function severityOf(
   const {intervalMs, idleBy} = policyFor(service, rid);
   const isLasting = probeCount >= unansweredProbes && engine.nowMs - sinceMs >= 2 * intervalMs;
   const seen = service.probe?.resources.find((one) => one.rid === rid);
+  // An inconclusive result counts at once if the driver knows that the program does not respond
+  // (`silent`).
   if (kind === 'unknown' && !isLasting && seen?.silent !== true) return 'note';
+  // A failure is only a note below the `check_failures` threshold, or while other probes are
+  // awaited, unless another node has taken the resource (`lost`).
   const isLost = seen?.lost === true;
-  const isMended = isExcused(service, rid) || service.waiting?.reason === 'waiting-for-probe';
-  if (kind === 'broken' && !isLost && isMended) return 'note';
+  const isTolerated = isExcused(service, rid) || service.waiting?.reason === 'waiting-for-probe';
+  if (kind === 'broken' && !isLost && isTolerated) return 'note';
   // Most faults of a frozen service are only warnings, because an operator is looking after it. A
   // broken resource stays critical, because a freeze does not mean that the service should be down.
   const isFrozen = (freeze ?? engine.facts.frozen ?? engine.facts.clusterFrozen) !== null;

@@ -4,6 +4,10 @@
  * stays down until an operator starts it again, even after a restart of the daemon. If the service
  * does not run here, it is started with only that part, under the usual rules for a start. The
  * other resources count as stopped by the operator.
+ *
+ * `service.held` lists the resources that an operator has stopped. `service.plan` is a running
+ * action on the whole service, and `service.side` one on individual resources. An *order* is a
+ * command whose client is waiting for the result, and `asked` identifies that client.
  */
 
 import {buildPlan} from '../../failover/plan.ts';
@@ -48,6 +52,8 @@ export function orderPart(
   const {select: selection, verb, force} = command;
   const kind = verb === 'start' ? 'start' : 'stop';
   const {epoch} = service;
+  // Build a trial plan to find out which resources the command selects. Without a selection, it
+  // applies to the resources that an operator has stopped.
   const part = selection === undefined ? {rids: service.held} : {selection};
   const intent = {kind, epoch, count: 0, ...part} as const;
   const named = buildPlan(service.config, {
@@ -129,6 +135,10 @@ function permitFor(
   return askPermit(type, new StartRequest(engine, service, new Reading(engine)));
 }
 
+/**
+ * Begins the start or stop that an operator has requested, and cancels any automatic action on
+ * individual resources. A restart begins with its stop.
+ */
 function beginPartAction(
   engine: Engine,
   service: ServiceRuntime,
@@ -166,6 +176,10 @@ function markStoppedByOperator(service: ServiceRuntime, rids: readonly ResourceI
   }
 }
 
+/**
+ * Returns the outcome `first` for a service that does not run here, or a refusal if the service is
+ * frozen or its state allows no start.
+ */
 function firstStart(service: ServiceRuntime, rids: readonly ResourceId[]): PartOutcome {
   const {state, freeze, config} = service;
   if (freeze !== null) {
@@ -219,6 +233,7 @@ export function partEnded(
   );
 }
 
+/** Returns the response to a command that has succeeded. */
 function doneText(engine: Engine, service: ServiceRuntime, {rids, kind}: SidePlan): string {
   const {name} = service.config;
   const list = rids.join(', ');
@@ -245,6 +260,7 @@ function runsHere({state}: ServiceRuntime): boolean {
   return state === 'STARTED' || state === 'FROZEN_START';
 }
 
+/** Returns a message if another action is in the way of a new command, and otherwise null. */
 function busyText({config, plan, side}: ServiceRuntime): string | null {
   if (plan !== null) return `${config.name}: a ${plan.kind} is in progress`;
   if (side?.purpose !== 'part') return null;

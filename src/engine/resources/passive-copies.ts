@@ -4,6 +4,9 @@
  *   reconnects it, because that action prepares a replica for the passive role.
  * - A replica may lose its connection while another node keeps writing. The stop action then marks
  *   the replica as outdated, so that nobody starts the service on it by mistake.
+ *
+ * The same stop action also demotes a primary that is found on a passive node (stray-primary.ts).
+ * The code calls this action `rest`, and `service.rest` holds its backoff.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -38,14 +41,14 @@ export function tendPassiveReplicas(engine: Engine, service: ServiceRuntime): vo
   const {probe, plan, side, probes} = service;
   if (probe === null || probes.isRunning || plan !== null || side !== null) return;
   const stray = strayPrimary(engine, service);
-  const debt = stray ?? unconfiguredReplicas(service) ?? outdatedReplicas(engine, service);
-  if (debt === null) {
+  const neededStop = stray ?? unconfiguredReplicas(service) ?? outdatedReplicas(engine, service);
+  if (neededStop === null) {
     service.rest = null;
     return;
   }
   if (!tryAfterBackoff(engine, service)) return;
   if (stray !== null) notice(engine, 'alarm', service, stray.why);
-  const order = {kind: 'stop', purpose: 'rest', order: null, next: null, ...debt} as const;
+  const order = {kind: 'stop', purpose: 'rest', order: null, next: null, ...neededStop} as const;
   const error = beginSide(engine, service, order);
   if (error !== null) notice(engine, 'alarm', service, cause('rest-failed', error.message));
 }
@@ -93,19 +96,20 @@ function unconfiguredReplicas(service: ServiceRuntime): NeededStop | null {
  * after the disconnect was found.
  */
 function outdatedReplicas(engine: Engine, service: ServiceRuntime): NeededStop | null {
+  // `severed` means disconnected, and `severedMs` is when a probe first found that.
   const rids = those(service, ({severed}) => severed === true);
   if (rids.length === 0) {
     service.severedMs = null;
     return null;
   }
   service.severedMs ??= engine.nowMs;
-  const provenMs = service.severedMs + engine.config.timing.deadMs;
+  const confirmAfterMs = service.severedMs + engine.config.timing.deadMs;
   const writer = [...engine.peers.values()].find((peer) => {
     const heardMs = engine.nowMs - (heardAgeMs(engine, peer) ?? Infinity);
-    return claimOf(service, peer)?.state === 'STARTED' && heardMs >= provenMs;
+    return claimOf(service, peer)?.state === 'STARTED' && heardMs >= confirmAfterMs;
   });
   if (writer === undefined) {
-    if (provenMs > engine.nowMs) service.probes.planBy(provenMs);
+    if (confirmAfterMs > engine.nowMs) service.probes.planBy(confirmAfterMs);
     return null;
   }
   const text =

@@ -48,21 +48,22 @@ export function restoreAddresses(
   if (rids.length === 0) removals.failed = 0;
   if (rids.length === 0 || removals.failed >= triesMax) return false;
   if (frozenBy(engine, service) !== null || config.removed === true) return false;
-  const askAgain = (atMs: number): true => {
+  const retryAt = (atMs: number): true => {
     service.probes.planBy(atMs);
     return true;
   };
   const dueMs = isRemovedRepeatedly(engine, service)
     ? removals.timesMs.at(-1)! + rateLimit.pauseMs
     : 0;
-  if (engine.nowMs < dueMs) return askAgain(dueMs);
+  if (engine.nowMs < dueMs) return retryAt(dueMs);
+  // Wait while the guard, the process that enforces the lease, is ending the service.
   if (engine.guard.doomed.has(config.name))
-    return askAgain(engine.nowMs + temporaryRefusals.againMs);
+    return retryAt(engine.nowMs + temporaryRefusals.againMs);
   const request = new StartRequest(engine, service, new Reading(engine));
   const answered = askPermit('repair', request);
   if (!answered.ok) {
-    const isPassing = temporaryRefusals.rules.includes(request.refusal?.rule ?? '');
-    return isPassing && askAgain(engine.nowMs + temporaryRefusals.againMs);
+    const isTemporary = temporaryRefusals.rules.includes(request.refusal?.rule ?? '');
+    return isTemporary && retryAt(engine.nowMs + temporaryRefusals.againMs);
   }
   removals.timesMs = [...removals.timesMs, engine.nowMs].slice(-rateLimit.count);
   for (const rid of rids) removals.seenUp.delete(rid);
@@ -83,6 +84,8 @@ function removedIn(service: ServiceRuntime, probe: ServiceProbe): readonly Resou
     if (!isPlainAddress(resource) || encap || disabled || !starts) return [];
     const state = probe.resources.find((one) => one.rid === rid)?.state;
     if (state === 'up') seenUp.add(rid);
+    // The address was up if a probe has seen it. A required address also counts if it is a standby
+    // resource, or if this node has started it (`itemOf`).
     const wasHere =
       seenUp.has(rid) || (!optional && (standby || itemOf(service, rid) !== undefined));
     return state === 'down' && wasHere && isWanted(service, rid) ? [rid] : [];
@@ -90,8 +93,8 @@ function removedIn(service: ServiceRuntime, probe: ServiceProbe): readonly Resou
 }
 
 /**
- * Cancels a restoration if the service has stopped or was frozen. The action can run for a long
- * time, because it waits for its network interface.
+ * Cancels a running restoration (`service.side`) if the service has stopped or was frozen. The
+ * action can run for a long time, because it waits for its network interface.
  */
 export function tendRestoring(engine: Engine, service: ServiceRuntime): void {
   if (service.side?.purpose !== 'address') return;
@@ -113,10 +116,15 @@ export function restoringEnded(
   if (!isDone) notice(engine, 'warning', service, why);
 }
 
+/**
+ * Returns the service's removal history, creating it if necessary. It holds the times of the last
+ * removals, the number of consecutive failed restorations, and the addresses that were seen up.
+ */
 function removalsOf(service: ServiceRuntime): NonNullable<ServiceRuntime['removals']> {
   return (service.removals ??= {timesMs: [], failed: 0, seenUp: new Set()});
 }
 
+/** Returns true if the removals have reached the rate limit. */
 function isRemovedRepeatedly({nowMs}: Engine, {removals}: ServiceRuntime): boolean {
   const timesMs = removals?.timesMs ?? [];
   return timesMs.length === rateLimit.count && nowMs - timesMs[0]! < rateLimit.withinMs;

@@ -5,6 +5,10 @@
  *
  * A resource is *ailing* if its program is running but fails its check. Such a resource gets
  * special treatment, because the cause may lie outside the program (service/ailing.ts).
+ *
+ * In a `RepairPolicy`, `actions` says what happens when no restarts are left. If nothing is to
+ * happen, `idleBy` names the configuration key that says so, such as `optional` or `on_fail`.
+ * Otherwise `idleBy` is null.
  */
 
 import {isClusterWide, rivalriesOf} from '../../config/service/rivals.ts';
@@ -51,9 +55,11 @@ export function restartsOf(
   return repairStateOf(engine, service, rid);
 }
 
+/** Counts one restart of the resource against its limit, and resets its count of failed checks. */
 export function countRestart(engine: Engine, service: ServiceRuntime, rid: ResourceId): void {
   const {count} = repairStateOf(engine, service, rid);
   const known = service.checks.get(rid);
+  // `hasFailed` stays false while these are only the initial starts of a standby resource.
   const hasFailed =
     isRunning(service) || known?.wasUp === true || service.restarts.get(rid)?.hasFailed === true;
   service.restarts.set(rid, {count: count + 1, atMs: engine.nowMs, hasFailed});
@@ -64,7 +70,7 @@ export function countRestart(engine: Engine, service: ServiceRuntime, rid: Resou
  * A failed resource is not restarted while another node may be running the service. Meanwhile, the
  * service is probed at this interval (in ms).
  */
-const otherMs = 5_000;
+const blockedProbeMs = 5_000;
 
 /** A failed resource, with its repair policy and its remaining restarts. */
 interface FailedResource {
@@ -86,8 +92,9 @@ interface FailedResource {
 }
 
 /**
- * Called when a probe finds that a running service has a failed resource, or that the whole service
- * is down.
+ * Decides what to do when a probe finds that a running service has a failed resource, or is
+ * completely down. The service is repaired unless a freeze, its removal or another service prevents
+ * that.
  */
 export function onResourceDown(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
   const detail = deadIn(service, probe)
@@ -99,7 +106,7 @@ export function onResourceDown(engine: Engine, service: ServiceRuntime, probe: S
     const text =
       `${detail}; no repair is attempted, because ${freeze.by} has frozen ` +
       (clusterFrozen === null ? 'this node' : 'the cluster');
-    waitFor(
+    noteWaiting(
       engine,
       service,
       cause(clusterFrozen === null ? 'node-frozen' : 'cluster-frozen', text),
@@ -110,16 +117,17 @@ export function onResourceDown(engine: Engine, service: ServiceRuntime, probe: S
     const why = cause('service-removed', `${detail}; a removed service is not repaired`);
     if (probe.state === 'down')
       sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
-    else waitFor(engine, service, why);
+    else noteWaiting(engine, service, why);
     return;
   }
   // Leave the service as it is while another service still holds one of its resources, because it
   // could not be started again, either here or on another node.
   const held = refuseIfResourceHeld({engine, service, reading: new Reading(engine)});
   if (held !== null) {
-    service.probes.planBy(engine.nowMs + otherMs);
-    return waitFor(engine, service, cause('thing-held', `${detail}; ${held.cause.detail}`));
+    service.probes.planBy(engine.nowMs + blockedProbeMs);
+    return noteWaiting(engine, service, cause('thing-held', `${detail}; ${held.cause.detail}`));
   }
+  // An operator may have moved the service by hand, so the other nodes may have to probe it first.
   const awaited = awaitOtherProbes(engine, service, probe);
   if (awaited !== null) {
     service.probes.planBy(engine.nowMs + awaited.waitMs!);
@@ -132,7 +140,8 @@ export function onResourceDown(engine: Engine, service: ServiceRuntime, probe: S
   else handleAiling(engine, service, {dead, probe, detail}, ailing);
 }
 
-const wasTried = ({ailing}: FailedResource): boolean => ailing?.triedMs != null;
+/** Returns true if a start or restart has already left the resource ailing. */
+const hasRestartFailed = ({ailing}: FailedResource): boolean => ailing?.triedMs != null;
 
 /**
  * Returns true if the resource is ailing and restarts have not helped, so that the next step would
@@ -142,7 +151,7 @@ function wouldMoveForAiling({config}: ServiceRuntime, one: FailedResource): bool
   const {ailing, left, policy} = one;
   const moves = policy.idleBy === null && policy.actions[0] !== 'freezestop';
   const isSpent = left === 0 && moves && config.orchestrate === 'ha';
-  return wasTried(one) || (ailing !== undefined && isSpent);
+  return hasRestartFailed(one) || (ailing !== undefined && isSpent);
 }
 
 /**
@@ -159,10 +168,12 @@ function handleAiling(
   const rids = ailing.map(({rid}) => rid);
   const stay = reasonToStay(engine, service, rids);
   if (stay === null) {
-    if (!ailing.some(wasTried)) return handleFailure(engine, service, failure);
+    if (!ailing.some(hasRestartFailed)) return handleFailure(engine, service, failure);
     const text = `the restart on this node failed: ${detail}`;
     return takeAction(engine, service, {action: 'switch', fallback: null, detail: text});
   }
+  // The service stays here. Grant one more restart to each ailing resource whose pause is over,
+  // unless we are still asking the other nodes whether they could do better (`isAsking`).
   service.probes.planBy(engine.nowMs + stay.probeMs);
   const due = ailing
     .filter(({rid}) => !stay.isAsking && nextRestartMs(service, rid) <= engine.nowMs)
@@ -171,37 +182,44 @@ function handleAiling(
     (one) => !ailing.includes(one) && (one.left > 0 || one.policy.idleBy === null),
   );
   const why = cause(stay.isAsking ? 'waiting-for-probe' : 'check-fails', `${detail}; ${stay.why}`);
-  if (due.length + others.length === 0) waitFor(engine, service, why);
+  if (due.length + others.length === 0) noteWaiting(engine, service, why);
   else handleFailure(engine, service, {...failure, dead: [...others, ...due]});
 }
 
 /** Restarts the failed resources, or takes the policy's action if one has no restarts left. */
 function handleFailure(engine: Engine, service: ServiceRuntime, failure: Failure): void {
   const {dead, probe, detail} = failure;
+  // `spent` are the resources without restarts left, and `given` those of them whose policy has an
+  // action for that case.
   const spent = dead.filter(({left}) => left === 0);
   const given = spent.filter(({policy}) => policy.idleBy === null);
   if (given.length > 0) {
     const [action, fallback = null] = given[0]!.policy.actions;
-    if (given.every(({unfit}) => unfit === true) && successorOf(engine, service) === undefined) {
+    if (
+      given.every(({unfit}) => unfit === true) &&
+      failoverTargetOf(engine, service) === undefined
+    ) {
       const text = `${detail}; the service continues to run, because no other node can run it`;
-      waitFor(engine, service, cause('monitor-none', text));
+      noteWaiting(engine, service, cause('monitor-none', text));
     } else takeAction(engine, service, {action, fallback, detail});
     return;
   }
+  // No action applies, so restart the resources that have restarts left.
   const tried = dead.filter(({left}) => left > 0);
-  const idleBy = spent.find(({policy}) => isNeeded(policy))?.policy.idleBy;
+  const idleBy = spent.find(({policy}) => isRequired(policy))?.policy.idleBy;
   // Do not restart anything if a resource without restarts must stay failed, or if required storage
   // does not work. The restart could fail, and a failed restart would move the service.
   const isStuck = spent.some(
-    ({unfit, policy}) => policy.idleBy === 'monitor_action' || (unfit && isNeeded(policy)),
+    ({unfit, policy}) => policy.idleBy === 'monitor_action' || (unfit && isRequired(policy)),
   );
   if (tried.length > 0 && !isStuck) restart(engine, service, {dead: tried, probe, detail});
   else if (idleBy != null) {
     const text = `${detail}; ${idleTexts[idleBy]}`;
-    waitFor(engine, service, cause('monitor-none', text));
+    noteWaiting(engine, service, cause('monitor-none', text));
   }
 }
 
+/** The failed resources (`dead`) that a probe has found, and a description of them for the log. */
 interface Failure {
   readonly dead: readonly FailedResource[];
   readonly probe: ServiceProbe;
@@ -224,22 +242,24 @@ function restart(engine: Engine, service: ServiceRuntime, failure: Failure): voi
     due: () => (waitMs > 0 ? {...early, waitMs} : null),
   });
   const answered = askPermit('repair', request);
+  // The rule `vouched` refuses if an unreachable node may also run a service that was found
+  // running. `request.over` lists the absent nodes for which the start relies on a proof.
   const isDoubted = request.refusal?.rule === 'vouched';
   if (isUnproven && (isDoubted || request.over.length > 0)) {
     const why = cause('resource-failed', `${detail}; ${foundText}`);
     sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
-  } else if (isTakenByRival(engine, request) && tried.some(({policy}) => isNeeded(policy))) {
+  } else if (isTakenByRival(engine, request) && tried.some(({policy}) => isRequired(policy))) {
     const why = cause('claimed-twice', `${detail}; ${request.refusal!.cause.detail}`);
     sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
   } else if (answered.ok) {
     service.waiting = null;
-    const extent = extentOf(service, tried);
+    const extent = restartScopeOf(service, tried);
     for (const {rid} of tried) if (!isNew(service, rid)) countRestart(engine, service, rid);
     const left = Math.min(...tried.map((one) => one.left - 1));
     const along = extent.followers.length === 0 ? '' : `; with it: ${extent.followers.join(', ')}`;
     const why = cause('restarting-resource', `${detail}; ${left} restarts left${along}`);
     notice(engine, 'warning', service, why);
-    const patient = successorOf(engine, service) === undefined;
+    const patient = failoverTargetOf(engine, service) === undefined;
     const touched = new Set([...tried.map(({rid}) => rid), ...extent.followers]);
     startPlan(engine, service, {
       type: 'start',
@@ -251,19 +271,20 @@ function restart(engine: Engine, service: ServiceRuntime, failure: Failure): voi
     });
   } else {
     const doubt = isDoubted ? `${foundText}; not restarted: ` : '';
-    waitFor(
+    noteWaiting(
       engine,
       service,
       cause(answered.cause.reason, `${detail}; ${doubt}${answered.cause.detail}`),
     );
     const isEarly = request.refusal?.rule === 'due';
-    const againMs = engine.nowMs + (isEarly ? waitMs : otherMs);
+    const againMs = engine.nowMs + (isEarly ? waitMs : blockedProbeMs);
     if (isEarly) service.waitUntilMs = againMs;
     service.probes.planBy(againMs);
   }
 }
 
-const isNeeded = ({idleBy}: RepairPolicy): boolean => idleBy !== 'optional';
+/** Returns true unless the resource is optional. */
+const isRequired = ({idleBy}: RepairPolicy): boolean => idleBy !== 'optional';
 
 /**
  * Returns the scope of a restart. `followers` are the resources that must be restarted together
@@ -271,7 +292,7 @@ const isNeeded = ({idleBy}: RepairPolicy): boolean => idleBy !== 'optional';
  * `spared` resources, which are left to their own policy. Those are the ones whose check is slow,
  * and the ones that have failed but are not to be restarted now.
  */
-function extentOf(
+function restartScopeOf(
   service: ServiceRuntime,
   tried: readonly FailedResource[],
 ): Record<'followers' | 'spared', readonly ResourceId[]> {
@@ -285,7 +306,9 @@ function extentOf(
   const spared = (service.probe?.resources ?? []).filter(({rid, code}) => {
     if (rids.includes(rid) || followers.includes(rid)) return false;
     const {failures = 0, isPending = false} = service.checks.get(rid) ?? {};
-    return isPending || code === 'timed-out' || (failures > 0 && isNeeded(policyFor(service, rid)));
+    return (
+      isPending || code === 'timed-out' || (failures > 0 && isRequired(policyFor(service, rid)))
+    );
   });
   return {followers, spared: spared.map(({rid}) => rid)};
 }
@@ -321,22 +344,28 @@ function failedResourcesOf(
   return dead.map((one) => {
     const known = repairStateOf(engine, service, one.rid);
     if (isUnfit(one)) return {...known, left: 0, unfit: true};
-    if (one.ailing === true && isNeeded(known.policy) && !hasRoles(service.config)) {
+    if (one.ailing === true && isRequired(known.policy) && !hasRoles(service.config)) {
       return {...known, ailing: noteAiling(engine, service, one.rid)};
     }
+    // With `policy.yields`, a hung resource is not restarted if another node can run the service,
+    // because promoting a standby is faster.
     const yields =
-      one.late === true && known.policy.yields && successorOf(engine, service) !== undefined;
+      one.late === true && known.policy.yields && failoverTargetOf(engine, service) !== undefined;
     return yields ? {...known, left: 0} : known;
   });
 }
 
+/**
+ * Returns the resource's policy, its restarts so far and those left, and when the next one is
+ * allowed. A newly added, required resource always has one left, for its first start.
+ */
 function repairStateOf({nowMs}: Engine, service: ServiceRuntime, rid: ResourceId): FailedResource {
   const policy = policyFor(service, rid);
   const known = service.restarts.get(rid);
   const hasExpired = policy.expireMs > 0 && nowMs - (known?.atMs ?? 0) >= policy.expireMs;
   const count = known === undefined || hasExpired ? 0 : known.count;
   const dueMs = count === 0 ? nowMs : known!.atMs + policy.delayMs;
-  const least = isNeeded(policy) && isNew(service, rid) ? 1 : 0;
+  const least = isRequired(policy) && isNew(service, rid) ? 1 : 0;
   return {rid, policy, count, left: Math.max(least, policy.restarts - count), dueMs};
 }
 
@@ -364,10 +393,11 @@ function takeAction(
       return;
     case 'reboot':
     case 'crash':
-      endOwnNode(engine, service, {action, detail});
+      resetOwnNode(engine, service, {action, detail});
   }
 }
 
+/** Carries out `monitor_action = freezestop`, which stops the service and leaves it frozen. */
 function freezeAndStop(engine: Engine, service: ServiceRuntime, why: Cause): void {
   const since = dateOf(engine, engine.nowMs);
   setFreeze(service, {by: 'monitor_action', why: why.detail, since, untilMs: null, until: null});
@@ -378,7 +408,7 @@ function freezeAndStop(engine: Engine, service: ServiceRuntime, why: Cause): voi
 }
 
 /** Returns a reachable peer that could run the service, or undefined if there is none. */
-function successorOf(engine: Engine, service: ServiceRuntime): PeerRuntime | undefined {
+function failoverTargetOf(engine: Engine, service: ServiceRuntime): PeerRuntime | undefined {
   const hasCopy = ({name}: PeerRuntime): boolean =>
     !hasRoles(service.config) ||
     (!lacksCopy(service) && readyOn(engine, service, name)?.word !== 'not-ready');
@@ -391,17 +421,17 @@ function successorOf(engine: Engine, service: ServiceRuntime): PeerRuntime | und
  * Resets this node if another node can run the service. Without such a node, a reset would not help
  * the service.
  */
-function endOwnNode(
+function resetOwnNode(
   engine: Engine,
   service: ServiceRuntime,
   {action, detail}: {readonly action: 'reboot' | 'crash'; readonly detail: string},
 ): void {
-  const successor = successorOf(engine, service);
+  const successor = failoverTargetOf(engine, service);
   if (successor === undefined) {
     const text =
       `${detail}; monitor_action = ${action} is skipped, ` +
       'because no other node can run the service';
-    waitFor(engine, service, cause('monitor-none', text));
+    noteWaiting(engine, service, cause('monitor-none', text));
     return;
   }
   const why = cause('monitor-reboot', `${detail}; monitor_action = ${action}`);
@@ -422,10 +452,11 @@ export function fallBack(engine: Engine, service: ServiceRuntime): void {
   const {fallback} = service;
   service.fallback = null;
   if (fallback !== 'reboot' && fallback !== 'crash') return;
-  endOwnNode(engine, service, {action: fallback, detail: service.cause.detail});
+  resetOwnNode(engine, service, {action: fallback, detail: service.cause.detail});
 }
 
-function waitFor(engine: Engine, service: ServiceRuntime, why: Cause): void {
+/** Records why the service is not being repaired now, and logs a warning if the reason is new. */
+function noteWaiting(engine: Engine, service: ServiceRuntime, why: Cause): void {
   const isKnown = service.waiting?.reason === why.reason;
   service.waiting = why;
   if (!isKnown) notice(engine, 'warning', service, why);

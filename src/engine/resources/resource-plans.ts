@@ -22,6 +22,17 @@ import {rolesToSend} from '../../state/roles.ts';
 import {notePlan, prepareItems} from '../inventory/items.ts';
 import {spareShared} from '../inventory/shared.ts';
 
+/**
+ * A request for a side action. `kind` is `start` or `stop`, and `rids` are the resources. `order`
+ * is the operator's command that waits for the result, if any, and `next` is `start` if this stop
+ * is the first half of a restart. `purpose` is one of:
+ * - `part`: an operator's command, or a stop that frees a resource for another service.
+ * - `standby`: starting or stopping standby resources.
+ * - `rest`: preparing a replica on a passive node.
+ * - `claim`: adopting a CARP address.
+ * - `resume`: adding the addresses again after a suspension.
+ * - `address`: restoring addresses that another program has removed.
+ */
 export interface SideOrder extends Pick<SidePlan, 'kind' | 'purpose' | 'rids' | 'order' | 'next'> {
   readonly why: Cause;
   /** The state machine's permission, which every start needs. */
@@ -66,6 +77,7 @@ export function beginSide(
     standby: side.kind === 'start' && side.purpose === 'standby',
   });
   if (!built.ok) return built.error;
+  // Adjust the plan so that it does not stop anything that another service also uses.
   const plan = spareShared(engine, service, built.value);
   const {id, budgetMs} = plan;
   const running = {id, startedMs: engine.nowMs, budgetMs, repair: false, aborted: false};
@@ -104,6 +116,7 @@ export function endSide(engine: Engine, service: ServiceRuntime, ended: SideEnd)
   markDirty(engine, service);
 }
 
+/** A side action that has ended, with its outcome and the reason to record in the journal. */
 export interface SideEnd {
   readonly side: SidePlan;
   readonly outcome: PlanOutcome;

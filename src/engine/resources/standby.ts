@@ -7,6 +7,9 @@
  * grow as they do after a failed start of the service. The backoff is reset when an operator acts,
  * or when another node has started the service, because a database replica may need a running
  * primary.
+ *
+ * `service.plan` is a running action on the whole service, and `service.side` one on individual
+ * resources. `service.held` lists the resources that an operator has stopped.
  */
 
 import type {PlanOutcome} from '../../failover/types.ts';
@@ -39,11 +42,14 @@ export function keepStandby(engine: Engine, service: ServiceRuntime): void {
   const {probe, plan, side, probes} = service;
   if (standby.length === 0 || probe === null || probes.isRunning || plan !== null || side !== null)
     return;
+  // Start nothing if, for example, the service is frozen or this node is drained.
   if (forbidden(engine, service) !== null) return;
-  followActive(engine, service, standby);
+  resetAttemptsOnNewStart(engine, service, standby);
   const due: ResourceId[] = [];
   for (const one of probe.resources) {
     if (!standby.includes(one.rid) || !isWanted(service, one.rid)) continue;
+    // Skip a resource that has not failed, or has not yet failed `check_failures` checks
+    // (`isExcused`).
     if (!isDead(one) || isExcused(service, one.rid) || isIgnored(service, one.rid)) continue;
     const dueMs = nextTryMs(engine, service, one.rid);
     if (dueMs <= engine.nowMs) due.push(one.rid);
@@ -52,6 +58,7 @@ export function keepStandby(engine: Engine, service: ServiceRuntime): void {
   if (due.length > 0) startStandby(engine, service, due);
 }
 
+/** Returns true if a check has found the resource up since it was last stopped or restarted. */
 const wasUp = ({checks}: ServiceRuntime, rid: ResourceId): boolean =>
   checks.get(rid)?.wasUp === true;
 
@@ -70,8 +77,8 @@ function nextTryMs(engine: Engine, service: ServiceRuntime, rid: ResourceId): nu
   const known = service.restarts.get(rid);
   // If the last start left the program running but failing its check, another start would probably
   // do the same, so use the longest pause.
-  const isVain = service.checks.get(rid)?.isAiling === true && !wasUp(service, rid);
-  if (isVain && known !== undefined && !hasRoles(service.config)) {
+  const wouldFailAgain = service.checks.get(rid)?.isAiling === true && !wasUp(service, rid);
+  if (wouldFailAgain && known !== undefined && !hasRoles(service.config)) {
     return known.atMs + (service.config.retry ?? retryDefaults).retryDelayMaxMs;
   }
   if (left > 0 || known === undefined) return dueMs;
@@ -84,7 +91,7 @@ function nextTryMs(engine: Engine, service: ServiceRuntime, rid: ResourceId): nu
 /**
  * Resets the standby resources' count of start attempts when another node has started the service.
  */
-function followActive(
+function resetAttemptsOnNewStart(
   engine: Engine,
   service: ServiceRuntime,
   standby: readonly ResourceId[],
@@ -99,6 +106,10 @@ function followActive(
   service.activePeer = name;
 }
 
+/**
+ * Starts the standby resources `due`, if the state machine permits it. Standby resources that must
+ * be restarted together with one of them (its `followers`) are included.
+ */
 function startStandby(engine: Engine, service: ServiceRuntime, due: readonly ResourceId[]): void {
   const answered = askPermit(
     'start.standby',
@@ -128,7 +139,7 @@ function startStandby(engine: Engine, service: ServiceRuntime, due: readonly Res
 export function stopStandby(engine: Engine, service: ServiceRuntime): void {
   const rids = standbyOf(service);
   if (rids.length === 0 || service.plan !== null) return;
-  leaveRunning(engine, service, rids);
+  settleRunningAction(engine, service, rids);
   const why = cause('operator-order', `${rids.join(', ')}: stopped together with the service`);
   beginSide(engine, service, {
     kind: 'stop',
@@ -146,7 +157,7 @@ export function stopStandby(engine: Engine, service: ServiceRuntime): void {
  * because it may be marking a replica as outdated. In both cases, the command that requested the
  * action gets its response now.
  */
-function leaveRunning(
+function settleRunningAction(
   engine: Engine,
   service: ServiceRuntime,
   standby: readonly ResourceId[],
@@ -155,8 +166,8 @@ function leaveRunning(
   if (side === null) return;
   const [part, follows] = [side.rids.join(', '), `${standby.join(', ')} will be stopped next`];
   if (side.kind === 'start') abortSide(engine, service);
-  const isCut = side.kind === 'start' || side.next === 'start';
-  const final = isCut
+  const isStartCancelled = side.kind === 'start' || side.next === 'start';
+  const final = isStartCancelled
     ? answer(exitCodes.failed, `the start of ${part} was cancelled, because ${follows}`)
     : answer(exitCodes.running, `the stop of ${part} has not finished yet; ${follows}`);
   closeOrder(engine, side.order, {...final, text: `${config.name}: ${final.text}`});
@@ -182,6 +193,10 @@ export function forceStandby(engine: Engine, service: ServiceRuntime): void {
   if (!runs) stopStandby(engine, service);
 }
 
+/**
+ * Handles the result of a start or stop of standby resources. A failure is logged as a warning, or
+ * as an alarm once no restarts are left.
+ */
 export function standbyEnded(
   engine: Engine,
   service: ServiceRuntime,

@@ -29,7 +29,11 @@ export function probesOfPart(
     .flatMap(({rid}) => probe?.resources.find((one) => one.rid === rid) ?? []);
 }
 
-/** Returns the stray primaries of a service that does not run here, or null if there are none. */
+/**
+ * Returns the stray primaries of a service that does not run here, or null if there are none. It
+ * also returns null during a freeze and just after one (`isThawed`), because an operator may have
+ * moved the primary on purpose.
+ */
 export function strayPrimary(
   engine: Engine,
   service: ServiceRuntime,
@@ -50,6 +54,8 @@ export function strayPrimary(
 export function takeStray(engine: Engine, service: ServiceRuntime): boolean {
   const stray = strayPrimary(engine, service);
   if (stray === null || wasStartedHere(engine, service)) return false;
+  // If no other node runs the service, wait for peers that have not reported yet (`joining`). Then
+  // leave the primary alone if the service has never been started (epoch 0), or is completely up.
   if (runnerOf(engine, service, ['STARTING', 'STARTED', 'FROZEN_START']) === null) {
     if (service.config.nodes.some((node) => engine.peers.get(node)?.state === 'joining'))
       return true;

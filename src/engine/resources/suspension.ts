@@ -6,6 +6,11 @@
  * count it as running, and it is not probed. It is resumed if the state machine permits that, which
  * requires that no other node can have run it. If a takeover has happened or cannot be ruled out,
  * it is killed and stopped.
+ *
+ * In `lease.suspension`, `givenUpBy` is set once this daemon has asked the guard to kill the
+ * processes, and `endedBy` once the guard has killed them. Both hold the reason. Like
+ * `tendSuspension`, the helper functions return true if the service is still suspended.
+ * `service.side` is a running action on individual resources.
  */
 
 import type {Cause, ServiceState} from '../../base/common/words.ts';
@@ -128,6 +133,8 @@ function resume(engine: Engine, service: ServiceRuntime, permit: Permit): false 
   service.lease.endSuspension();
   engine.guard.resumed.add(service.config.name);
   notice(engine, 'info', service, resumed);
+  // Add the addresses that the guard has removed, except those that an operator has stopped
+  // (`held`).
   const {removed} = engine.guard.measured.get(service.config.name)!;
   const rids = service.config.resources
     .filter(({rid, neutral}) => removed.includes(rid) && !neutral && !service.held.has(rid))

@@ -2,6 +2,10 @@
  * Evaluates one service, that is, decides what must be done in its current state. A service is
  * evaluated only if something about it has changed or one of its timers has expired. The evaluation
  * is repeated until it causes no further change.
+ *
+ * A function named `tend...` does the routine work of one mechanism, and does nothing if no work is
+ * due. `service.plan` is the running start or stop. The *guard* is the separate process that
+ * suspends or kills a service when this node's lease expires.
  */
 
 import {isAcross} from '../../config/times/sites.ts';
@@ -56,8 +60,12 @@ import {tendRecord} from '../service/copy-record.ts';
 
 /** Evaluates the service once. `reading` caches this step's view of the leases and the peers. */
 export function reviewService(engine: Engine, service: ServiceRuntime, reading: Reading): void {
+  // `isLost` means that the lease has lapsed since the last evaluation, for example during a stall.
+  // The service must then stop even if the lease has been renewed.
   const leaseLost = service.lease.isLost;
   service.lease.noteLost(false);
+  // First do the bookkeeping that applies in every state, such as following a rename, applying
+  // cluster-wide directives, and updating the replication record.
   dropOldWaits(engine, service);
   settleName(engine, service);
   obeyOrders(engine, service);
@@ -70,6 +78,7 @@ export function reviewService(engine: Engine, service: ServiceRuntime, reading: 
   tendRole(engine, service);
   if (tendRecord(engine, service) && service.plan === null) probeAgain(engine, service);
   tendBid(engine, service);
+  // A suspension by the guard, or a split brain, takes priority over the normal handling.
   if (tendSuspension(engine, service, reading)) return reviewSuspended(engine, service);
   tendRestoring(engine, service);
   if (resolveConflict(engine, service, reading)) return tendFailback(engine, service);
@@ -126,6 +135,7 @@ export function reviewService(engine: Engine, service: ServiceRuntime, reading: 
   settleOrders(engine, service);
 }
 
+/** Does the little that remains for a suspended service, such as answering the waiting commands. */
 function reviewSuspended(engine: Engine, service: ServiceRuntime): void {
   // Update the failback state, because an expired failback timer would keep waking the engine.
   tendFailback(engine, service);
@@ -153,6 +163,8 @@ function reviewUnknown(engine: Engine, service: ServiceRuntime, reading: Reading
   if (service.probe === null) requestProbe(engine, service);
   probeDue(engine, service);
   const {interrupted, probe} = service;
+  // The state may be unknown because another service still holds one of the resources, or because
+  // processes of the previous daemon's action (a leftover) are still running.
   const isHidden = probe !== null && isAwaitingThing(engine, service, probe);
   const hidden = isHidden ? refuseIfResourceHeld({engine, service, reading})!.cause : null;
   const left = waitsForLeftover(service) ?? hidden;
@@ -175,6 +187,7 @@ function reviewStopped(engine: Engine, service: ServiceRuntime, reading: Reading
   // instance. It releases the service at the end of this step, and would kill an earlier start.
   if (engine.guard.doomed.has(service.config.name)) return;
   const refusal = proposeHere(engine, service, reading);
+  // If the obstacle is local (`isOurs`), the other nodes are told not to wait for this node.
   if (refusal?.isOurs === true) service.unableSinceMs ??= engine.nowMs;
   else service.unableSinceMs = null;
   if (refusal === null) return;
@@ -182,6 +195,8 @@ function reviewStopped(engine: Engine, service: ServiceRuntime, reading: Reading
   // the next time.
   if (refusal.cause.reason === 'peer-runs-it') service.deferredMs = null;
   const untilMs = refusal.waitMs === null ? null : engine.nowMs + refusal.waitMs;
+  // Read the disks at once when the timed wait for a peer's lease has ended. Also read the disks
+  // and the witness when the start begins to wait for a peer's stored replication record.
   const isOver = untilMs === null && service.waitUntilMs !== null;
   if (isOver && refusal.cause.reason === 'disk-wait') engine.readsAgain = true;
   if (refusal.cause.reason === 'copy-unheard' && service.waiting?.reason !== 'copy-unheard')
@@ -253,6 +268,8 @@ function stopForLostLease(
  * stop on this node has failed.
  */
 function expireHandOver(engine: Engine, service: ServiceRuntime): void {
+  // `handTo` is the target's position in `nodes`, counted from 1, or 0 if there is no switchover.
+  // `claim` below is the target's report on the service.
   if (service.handTo === 0 || service.state === 'STOPPING' || service.state === 'STARTED') return;
   const node = service.config.nodes[service.handTo - 1];
   const peer = node === undefined ? undefined : engine.peers.get(node);
@@ -300,8 +317,9 @@ export function serviceDueMs(
     conflictDueMs(engine, service),
     trackingDueMs(service),
   );
-  const holds =
+  // A service that runs on a lease must also be evaluated when its stop has to begin.
+  const needsLease =
     (service.state === 'STARTED' && !service.lease.isSpared) || service.state === 'STARTING';
-  if (!holds || service.plan?.aborted === true || !nodeLease.bind(service)) return due;
+  if (!needsLease || service.plan?.aborted === true || !nodeLease.bind(service)) return due;
   return willSuspend(engine, service) ? due : Math.min(due, nodeLease.stopBeginsMs(service));
 }

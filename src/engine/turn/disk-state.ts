@@ -13,6 +13,10 @@ import {wakeCopies} from '../proof/copy-reports.ts';
 import {noteSlotWritten} from '../proof/last-node.ts';
 import {refreshPeer} from './peers.ts';
 
+/**
+ * Stores the result of one read or write of a heartbeat disk, and logs when the disk fails or
+ * recovers.
+ */
 export function onDiskState(engine: Engine, input: DiskAccess): void {
   const medium = engine.media.find((entry) => entry.id === input.disk);
   if (medium === undefined) return;
@@ -25,9 +29,11 @@ export function onDiskState(engine: Engine, input: DiskAccess): void {
     if (input.action === 'write') {
       medium.sentMs = input.issuedMs;
       medium.writeSequence = input.sequence ?? 0;
+      // `isAsked` means that the write found the guard process's request for the long lease there.
       medium.isAsked = input.isAsked === true;
       noteSlotWritten(engine, input);
     } else {
+      // Note which of our own heartbeats was already on the disk when this read began.
       if (input.issuedMs >= (medium.writeMs ?? Infinity))
         medium.readSequence = medium.writeSequence!;
       noteSlotsRead(engine, input.disk, input.issuedMs);
@@ -53,6 +59,8 @@ export function onDiskState(engine: Engine, input: DiskAccess): void {
  */
 function wakeServicesAwaitingDisk(engine: Engine): void {
   for (const peer of engine.peers.values()) {
+    // Update the peer's state if this read may end its dead time early. That is so if its short
+    // lease is over, or if a fence device has reported it as off (`isUnheard`).
     if (giveUpSlots(engine, peer) || peer.fence.isUnheard) refreshPeer(engine, peer);
   }
   for (const service of engine.services) {

@@ -5,6 +5,11 @@
  *
  * A heartbeat carries this node's report on each service, called a *claim*. If there is no room for
  * all services, those that have changed come first.
+ *
+ * Other modules request heartbeats through flags on the engine. `announce` means that a change
+ * (*news*) must be sent, and `wanted` that a peer has asked for all our service states. `burst`
+ * holds the times at which the last change is repeated. `isPartial` is set once a heartbeat has had
+ * no room for all services.
  */
 
 import {encodeFrame} from '../../heartbeat/encode-frame.ts';
@@ -77,7 +82,7 @@ export function sendDue(engine: Engine): boolean {
   const sends = beat || copy || wanted || news;
   // `readsAgain` means that the shared disks must be read again. We trigger a write for that,
   // because the disk process has no separate read request: it reads all slots after every write.
-  const isUrgent = news || wanted || engine.readsAgain || (beat && awaitsAnswer(engine));
+  const isUrgent = news || wanted || engine.readsAgain || (beat && awaitsResume(engine));
   // Write a routine slot update before the network heartbeat, so that it has the lower sequence
   // number. A peer that reads the slot late then does not take it for a more recent sign of life.
   if (beat && !isUrgent && hasShortLease(engine.config)) writeSlots(engine, nextBeat(engine));
@@ -91,6 +96,10 @@ export function sendDue(engine: Engine): boolean {
   return sends;
 }
 
+/**
+ * Returns the rate limit for sending changes, a token bucket in which `credit` is the number of
+ * changes that may be sent at once.
+ */
 export function createNews(nowMs: number): NewsRuntime {
   return {credit: newsAtOnceMax, creditMs: nowMs};
 }
@@ -131,6 +140,7 @@ function nextBeat(engine: Engine): number {
  * activated that configuration receives them as ordinary heartbeats.
  */
 function sendOnProposedLinks(engine: Engine): void {
+  // `beside` lists those links.
   for (const link of engine.change.beside) {
     const services = selectServices(engine, claimsMax(frameBytesMax));
     const claims = services.map((service) => ownClaim(engine, service));
@@ -178,6 +188,9 @@ function sendOnLinks(engine: Engine, all: boolean): void {
   }
 }
 
+/**
+ * Returns the heartbeat field with the checksum of our directives, and optionally a piece of them.
+ */
 function ordersReport({standing}: Engine, piece: OrdersPiece | null): OrdersReport {
   return {digest: standing.record.digest, ...(piece !== null && {piece})};
 }
@@ -189,7 +202,7 @@ function ordersReport({standing}: Engine, piece: OrdersPiece | null): OrdersRepo
  * network links, writing the state to a disk marks it as sent.
  */
 function writeSlots(engine: Engine, untilMs: number): void {
-  const isAlone = engine.config.links.length === 0;
+  const hasNoLinks = engine.config.links.length === 0;
   for (const medium of engine.media) {
     if (medium.kind !== 'disk' || untilMs < medium.nextWriteMs) continue;
     const disk = engine.config.disks.find((entry) => entry.id === medium.id);
@@ -204,10 +217,10 @@ function writeSlots(engine: Engine, untilMs: number): void {
     const slot = encodeSlot(frame, {slotBlocks, auth: engine.auth, ...orders});
     if (due !== null) notePieceSent(due.parcel, medium.id, slot.pieceWritten);
     const {claimsWritten, claimsAtOnce} = slot;
-    const bytes = clearingRequest(engine, medium, slot.bytes);
+    const bytes = padToEraseGuardRequest(engine, medium, slot.bytes);
     engine.isPartial ||= claimsAtOnce < engine.services.length;
     medium.isCramped = claimsWritten < engine.services.length;
-    if (isAlone) noteClaimsSent(engine, services, claimsWritten);
+    if (hasNoLinks) noteClaimsSent(engine, services, claimsWritten);
     const {sequence} = frame;
     engine.out.push({type: 'write-slot', disk: medium.id as DiskId, bytes, sequence});
   }
@@ -218,8 +231,14 @@ function writeSlots(engine: Engine, untilMs: number): void {
  * lease at the end of the slot, the bytes are padded with zeros to erase it. That is done only once
  * the slot itself carries the daemon's own request.
  */
-function clearingRequest(engine: Engine, medium: MediumRuntime, bytes: Uint8Array): Uint8Array {
+function padToEraseGuardRequest(
+  engine: Engine,
+  medium: MediumRuntime,
+  bytes: Uint8Array,
+): Uint8Array {
   const {ownLease, config} = engine;
+  // `isAsked` means that the guard's request is in the slot, and `unaware` lists the disks that do
+  // not have the daemon's request yet.
   if (medium.isAsked !== true || ownLease.unaware.has(medium.id) || !hasShortLease(config))
     return bytes;
   ownLease.clearedSequence = engine.sequence;
@@ -249,7 +268,7 @@ function frameOf(
       frozen: facts.frozen !== null || facts.clusterFrozen !== null,
       drained: facts.drained !== null,
       wantAll:
-        lacksClaims(engine) || isInGrace(engine) || awaitsAnswer(engine) || awaitsReports(engine),
+        lacksClaims(engine) || isInGrace(engine) || awaitsResume(engine) || awaitsReports(engine),
       unfit:
         engine.leaving === 'stopping' || engine.stall.isDraining || engine.storageFault !== null,
       diskless: isDiskless(engine),
@@ -293,7 +312,7 @@ function lacksClaims(engine: Engine): boolean {
  * Returns true if the peers and the disks should be asked for their state now, because a suspended
  * service may be able to resume. They are asked right after the suspension and at each heartbeat.
  */
-function awaitsAnswer({services, nowMs, config, nextBeatMs}: Engine): boolean {
+function awaitsResume({services, nowMs, config, nextBeatMs}: Engine): boolean {
   const isAsked = ({lease, sinceMs}: ServiceRuntime): boolean =>
     lease.suspension !== null && (nowMs >= nextBeatMs || nowMs - sinceMs < config.timing.beatMs);
   return services.some(isAsked);
@@ -327,6 +346,8 @@ function noteClaimsSent(
 ): void {
   for (let index = 0; index < written; index += 1) {
     const service = services[index]!;
+    // `announceLeft` counts the heartbeats in which a change still has priority. `rotation` is
+    // where the round-robin over the unchanged services continues.
     if (service.announceLeft > 0) service.announceLeft -= 1;
     else engine.rotation = (service.index + 1) % engine.services.length;
     service.announcement.noteSent(engine.sequence);

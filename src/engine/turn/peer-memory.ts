@@ -6,6 +6,9 @@
  *
  * To detect this, the daemon saves for each peer the sequence number of the heartbeat with the last
  * such announcement. A slot with a lower sequence number is outdated and proves nothing.
+ *
+ * An *incarnation* is the number of one run of a daemon. `keeping` means that the peer's daemon has
+ * exited for maintenance (`ha daemon stop --keep`), and has left its services running.
  */
 
 import type {Frame} from '../../heartbeat/types.ts';
@@ -19,6 +22,7 @@ import {isConfigNews} from '../change/change.ts';
 /** The longest maintenance period that a peer may announce: one day, in ms. */
 export const keepingMsMax = 86_400_000;
 
+/** Returns the saved data about a peer, or null if there is none. */
 export function peerFactsOf(facts: NodeFacts, node: NodeName): PeerFacts | null {
   return facts.peers.find((one) => one.node === node) ?? null;
 }

@@ -6,6 +6,10 @@
  *
  * A *claim* in this file is a peer's report on one service. The peer state `silent` means
  * unreachable.
+ *
+ * A heartbeat is `fresh` if it counts as a new sign of life. Its list `heard` acknowledges the
+ * heartbeats that its sender has received. The imported functions named `hear...` each pass one
+ * part of a heartbeat to the module that is responsible for it.
  */
 
 import type {Frame, Heard} from '../../heartbeat/types.ts';
@@ -70,10 +74,13 @@ export function onPacket(
   const {delayMs, stallMs} = engine.config.timing;
   if (got.fresh) noteSignOfLife(engine, peer, {frame: got.frame, pathMs: delayMs + stallMs});
   const word = {frame: got.frame, heard: acknowledgedSequence(engine, got.frame)};
+  // The peer is alive, so its slots should keep changing too, unless it reports failed disks.
   if (got.fresh && isCurrentFrame(word)) expectSlots(engine, peer, got.frame.flags.diskless);
   applyFrame(engine, peer, word);
+  // Receipts give the peer's last writes to the disks and the witness, which our reads must show.
   if (isNewest(peer, got.frame))
     hearReceipts(engine, peer, {frame: got.frame, isOnLink: got.fresh && isCurrentFrame(word)});
+  // The peer made its reports on third nodes after it received the heartbeat that it acknowledges.
   if (got.fresh && got.frame.sequence === peer.appliedSequence)
     peer.reportedMs = engine.peerView.echoSentMs(peer.name) ?? -Infinity;
   refreshPeer(engine, peer);
@@ -90,6 +97,7 @@ export function onSlot(
   const got = engine.peerView.receiveSlot(slot, slot.bytes, engine.nowMs, options);
   refreshDuplicate(engine);
   noteSlotVersion(engine, peer, {disk: slot.disk, bytes: slot.bytes, got});
+  // Note whether the peer's guard process has left a request for the long lease in this slot.
   if (mayHoldRequest(slot.bytes)) peer.askedOn.add(slot.disk);
   else peer.askedOn.delete(slot.disk);
   if (got.kind !== 'accepted') return;
@@ -127,7 +135,10 @@ function isConfigured({media}: Engine, id: LinkId | DiskId): boolean {
   return media.some((medium) => medium.id === id);
 }
 
-/** Handles a sign of life from a peer. This also cancels an operator's `ha confirm-dead`. */
+/**
+ * Handles a sign of life from a peer. This also cancels an operator's `ha confirm-dead`. `pathMs`
+ * is the longest time that the heartbeat can have been under way.
+ */
 function noteSignOfLife(
   engine: Engine,
   peer: PeerRuntime,
@@ -242,7 +253,10 @@ function noteThirdNodes(engine: Engine, peer: PeerRuntime, heard: readonly Heard
   }
 }
 
-/** Stores the sequence number of the last heartbeat that the peer has received from us. */
+/**
+ * Stores the sequence number of the last heartbeat that the peer has received from us, and wakes
+ * the services that are waiting for an acknowledgement.
+ */
 function noteAcknowledgement(engine: Engine, peer: PeerRuntime, frame: Frame): void {
   for (const heard of frame.heard) {
     if (heard.peer !== engine.hash || heard.incarnation !== engine.incarnation) continue;
@@ -274,12 +288,15 @@ function applyFlags(engine: Engine, peer: PeerRuntime, word: ReceivedFrame): voi
   peer.drained = flags.drained;
   peer.unfit = flags.unfit;
   peer.leaving = leaving;
+  // `wantAll` asks us to send the states of all our services at once.
   engine.wanted ||= flags.wantAll;
   if (peer.lacksClaims && !flags.wantAll && engine.isPartial) markAllDirty(engine);
   peer.lacksClaims = flags.wantAll;
   peer.decisionAgeMs = frame.decisionAgeMs;
   peer.configDigest = digestOf(peer, frame);
   hearConfig(engine, peer, frame);
+  // With `keeping` (`ha daemon stop --keep`), `leaseMs` carries the length of the maintenance
+  // instead.
   if (!flags.keeping) peer.leaseMs = frame.leaseMs;
   peer.watchdogMs = frame.watchdogMs;
   peer.guard = frame.guard ?? null;
@@ -322,6 +339,9 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: ReceivedFrame): vo
   for (const claim of frame.claims) {
     const service = engine.byHash.get(claim.service);
     if (service === undefined) continue;
+    // `holders` remembers where the service may still be running: on the peer that last ran it, and
+    // on any peer that has it frozen or failed to stop it (the *latch*). Its methods return true if
+    // they have changed something that must be saved.
     const {holders, config} = service;
     const report = {node, isCurrent, state: claim.state, isClone: config.flex !== undefined};
     if (holders.hearLatch(report)) persistChanged(engine, service);
@@ -332,19 +352,23 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: ReceivedFrame): vo
     hearReach(engine, service, {peer, word: claim.reach});
     hearReady(engine, service, {node: peer.name, claim: claim.ready});
     if (claim.bid !== undefined) hearBid(engine, service, peer.name, claim.bid);
+    // Track whether the service would keep running on the peer after the peer's lease has expired
+    // (`outlives`), because it is frozen there or the peer's guard process cannot end it.
     if (claim.unguarded === true) peer.guarded.delete(service.config.name);
     else if (peer.guard === 'partial') peer.guarded.add(service.config.name);
     const outlives = unguardedOn(peer, config.name);
     const lasts = holders.hearOutlasting(report, outlives);
+    // `isUnseen` means that this node began without saved state, and has not seen the service run.
     const isSeen = service.isUnseen && isCurrent && activeStates.includes(claim.state);
     service.isUnseen &&= !isSeen;
-    const isMoved =
+    const mustSave =
       holders.hearOutlives(node, outlives, isCurrent) || isNewHolder || lasts || isSeen;
+    // The remaining steps are needed only if the report differs from the peer's previous one.
     const known = peer.claims.get(service.config.name);
     engine.areHoldsStale ||= isNewHolder && engine.holds.length > 0;
     const hasSameFlags = known?.unable === claim.unable && known.unseen === claim.unseen;
     if (hasSameFlags && isSameSent(known, claim)) {
-      if (isMoved) persistChanged(engine, service);
+      if (mustSave) persistChanged(engine, service);
       continue;
     }
     const {state, epoch, owner, handTo, unable, unseen} = claim;
@@ -359,12 +383,13 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: ReceivedFrame): vo
       ...(unseen && {unseen}),
     });
     engine.guard.followsLeases = true;
+    // A higher epoch means that the service was started elsewhere, so this node is not its owner.
     const isNewEpoch = epoch > service.epoch;
     if (isNewEpoch) {
       cedeOwnership(service, epoch);
       engine.claimsDigest = null;
     }
-    if (isNewEpoch || isMoved) persistChanged(engine, service);
+    if (isNewEpoch || mustSave) persistChanged(engine, service);
     // A node that is about to start a service waits for our acknowledgement, so send a heartbeat at
     // once.
     if (state === 'START_READY') engine.announce = true;
@@ -374,6 +399,7 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: ReceivedFrame): vo
   if (peer.claims.size > frame.claimsTotal) forgetDropped(engine, peer, frame);
   peer.claimsTotal = frame.claimsTotal;
   peer.claimsDigest = frame.claimsDigest;
+  // We have all of the peer's reports if our checksum of them matches the one that it sent.
   peer.complete = peer.knownDigest === frame.claimsDigest;
 }
 
@@ -475,6 +501,7 @@ function nodeStateOf(engine: Engine, peer: PeerRuntime): NodeState {
   return allSilent || peer.state === 'silent' ? 'silent' : peer.state;
 }
 
+/** Returns the reason code that the journal gives for a peer's new state. */
 function stateReason(state: NodeState, {proven, confirmedDead}: PeerRuntime): ReasonCode {
   switch (state) {
     case 'alive':
@@ -510,6 +537,7 @@ function lastKnown(engine: Engine, peer: PeerRuntime): Record<string, unknown> {
   const ranAgesMs = ran.map(([, {state, sinceMs}]) =>
     state === 'STARTING' ? 0 : Math.round(engine.nowMs - sinceMs),
   );
+  // `goOn` lists the clones (`flex`) that still have an instance running elsewhere.
   const goOn = ran.flatMap(([name]) => {
     const service = engine.byName.get(name);
     return service?.config.flex && countInstances(engine, service).up.length > 0 ? name : [];

@@ -1,6 +1,9 @@
 /**
  * Handles the progress and the results of actions (*plans*), which start or stop a service's
  * resources, and passes the results to the service's state machine.
+ *
+ * `service.plan` is the running action for the whole service, and `service.side` one for individual
+ * resources. `engine.orders` holds the operator commands that are waiting for a result.
  */
 
 import {mergeProbes} from '../../failover/merge-probes.ts';
@@ -32,6 +35,8 @@ export function onPlanProgress(engine: Engine, {seen, ...progress}: PlanProgress
   if (service.plan?.id !== progress.plan && service.side?.id !== progress.plan) return;
   service.progress = progress;
   noteCopyStep(service, progress);
+  // `seen` is the state in which the step has found its resource. `ailing` means that the program
+  // runs but fails its check.
   if (seen?.ailing === true && service.plan?.id === progress.plan && progress.action === 'start')
     noteStartLeftAiling(engine, service, progress.rid);
   if (seen !== undefined) showSeen(service, {rid: progress.rid, ...seen});
@@ -69,6 +74,7 @@ function showSeen(service: ServiceRuntime, seen: ResourceProbe): void {
   service.probe = mergeProbes(probes, resources, service.held);
 }
 
+/** Returns the reason code that the journal gives for a finished step. */
 function stepReason(
   progress: PlanProgress,
 ): 'start-done' | 'stop-done' | 'stop-failed' | 'start-failed-clean' {
@@ -88,6 +94,7 @@ export function onPlanResult(
   const service = engine.byName.get(input.service);
   if (service !== undefined) notePlanEnd(engine, service, input);
   if (service?.side?.id === input.plan) {
+    // Pass the result of an action on individual resources to the module that began it.
     const ended = {side: service.side, outcome: input.outcome};
     if (service.side.purpose === 'part') partEnded(engine, service, ended);
     else if (service.side.purpose === 'rest') restEnded(engine, service, ended);
@@ -112,6 +119,7 @@ export function onPlanResult(
     cause: event.cause,
     data: {plan: input.plan, ...outcome},
   });
+  // Pass the result on. In STOP_FAILED, the action was a retry of the stop.
   if (running.repair) onRepaired(engine, service, outcome, event);
   else if (service.state !== 'STOP_FAILED') sendEvent(engine, service, event);
   else if (outcome.kind === 'done') endFailedStop(engine, service, event.cause);
@@ -129,8 +137,8 @@ function onRepaired(
   event: ServiceEvent,
 ): void {
   if (outcome.kind === 'done') {
-    const isVain = [...service.ailing.values()].some(({triedMs}) => triedMs !== null);
-    const text = `the failed resource was restarted${isVain ? ', but a check still fails' : ''}`;
+    const isAiling = [...service.ailing.values()].some(({triedMs}) => triedMs !== null);
+    const text = `the failed resource was restarted${isAiling ? ', but a check still fails' : ''}`;
     notice(engine, 'info', service, cause('restarting-resource', text));
     return;
   }
@@ -154,7 +162,10 @@ function refusedIn(
   return untouched === true || config.retry !== undefined ? refusedBy : [];
 }
 
-/** Converts the outcome of an action into the event for the state machine. */
+/**
+ * Converts the outcome of an action into the event for the state machine. A failure is `clean` if
+ * the start has left nothing running.
+ */
 function eventOf(kind: 'start' | 'stop', outcome: PlanOutcome, isRefused: boolean): ServiceEvent {
   const start = kind === 'start';
   const {detail} = outcome;

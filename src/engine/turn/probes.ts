@@ -6,6 +6,11 @@
  * A service that is found running here, and on no other node, is *adopted*, which means that it
  * counts as started here. If a resource is down, either the resource is restarted or the service is
  * stopped here. An inconclusive probe never starts anything.
+ *
+ * `service.plan` is a running start or stop of the whole service, and `service.side` one of
+ * individual resources. `service.interrupted` is an action that the previous daemon did not
+ * complete. A probe is `verifiable` if the resources can be checked at all, and `partial` if some
+ * are up and some down.
  */
 
 import {isDisasterNode} from '../../config/times/sites.ts';
@@ -69,11 +74,16 @@ export function onProbeResult(
 ): void {
   const service = engine.byName.get(input.service);
   if (service === undefined) return;
+  // `isWhole` is true if the probe covered all resources, and not only those whose check was due.
+  // `isOld` means that another probe was requested meanwhile, and `isVoid` that this result must
+  // not be used at all.
   const isWhole = input.probe.pending === undefined;
   const {isOld, isVoid} = service.probes.end(isWhole);
   // Update the replication record first, so that the next probe is not given a record that this
   // result has made obsolete.
   if (!isVoid && service.lease.suspension === null) noteReports(engine, service, input.probe);
+  // `mayRelax` means that the primary may now wait for fewer replicas, which its driver learns from
+  // the next probe.
   const mayRelax = !isReviewing(engine) && tendRecord(engine, service);
   if (isOld || isVoid || (mayRelax && service.plan === null)) requestProbe(engine, service);
   if (isVoid || service.lease.suspension !== null) return;
@@ -82,6 +92,9 @@ export function onProbeResult(
     service.probes.planAt(engine.nowMs);
     return;
   }
+  // If a resource was started with a script that no longer exists, it is listed in `tried`, and one
+  // more probe tries its current definition. `counts` is false if that trial did not find the
+  // resource. `own` is the result without the resources that are up only for another service.
   const wasTry = service.inventory.tried.length > 0;
   const own = withoutShared(engine, service, input.probe);
   const counts = noteProbe(engine, service, own);
@@ -97,8 +110,9 @@ export function onProbeResult(
   const resting = !isRunning(service);
   if (isWhole || !service.probes.isPlanned) service.probes.planAt(nextProbe(engine, service));
   if (isWhole && !isOld) endCut(service, probe);
-  // While the replicas on other nodes may be out of date, those nodes cannot start the service.
-  // Probe again soon, so that we can tell them quickly when their replicas have caught up.
+  // After an interruption of the replication (`isCut`), or while the replicas on other nodes may be
+  // out of date, those nodes cannot start the service. Probe again soon, so that we can tell them
+  // quickly when their replicas have caught up.
   if (service.copies.isCut || awaitsCopy(engine, service)) {
     service.probes.planBy(engine.nowMs + lackingProbeMs);
   }
@@ -139,6 +153,9 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
   const believed = stateFromProbe(engine, service, probe);
   switch (service.state) {
     case 'UNKNOWN':
+      // Wait while processes of the previous daemon still run (`leftover`), or while the result may
+      // change for another reason. Then try the special cases, each of which returns true if it has
+      // dealt with the service. If none applies, the probe decides the state.
       if (service.leftover !== null) return;
       if (isAwaitingThing(engine, service, probe)) return;
       if (mayStillChange(engine, service, probe)) return;
@@ -159,6 +176,7 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
       if (onResourceLost(engine, service, probe)) return;
       if (isFoundStopped(engine, service, probe)) return;
       if (probe.state !== 'down') service.reprobe.noteUp();
+      // An adopted service (`isFound`) counts as properly started once no peer can be running it.
       if (service.announcement.isFound)
         service.announcement.noteFound(!isKnownToAll(engine, service));
       if (restoreAddresses(engine, service, probe)) return;
@@ -205,9 +223,11 @@ function needsRepair(service: ServiceRuntime, probe: ServiceProbe, believed: Pro
   // A resource that an operator has stopped needs no repair, so `dead` leaves it out. If no other
   // resource is down, there is nothing to repair.
   if (!probe.verifiable || (dead.length === 0 && probe.resources.length > 0)) return false;
+  // A repair is needed if the service is down or partly broken, or if it counts as up although a
+  // resource, such as an optional one, has failed.
   const isPart = probe.partial || dead.some((one) => one.broken === true || isUnfit(one));
-  const isBeside = probe.state === 'up' && dead.length > 0;
-  return believed === 'down' || isPart || isBeside;
+  const isUpDespiteFailure = probe.state === 'up' && dead.length > 0;
+  return believed === 'down' || isPart || isUpDespiteFailure;
 }
 
 /**
@@ -257,9 +277,13 @@ function resolveBrokenResources(
   // Epoch 0 means that no daemon has ever started the service, so no other node can have run it in
   // the meantime.
   const isOwn = ranHere(engine, service) || (isAdopted && service.epoch === 0);
+  // In a partly running service of ours, a resource that is down has failed, unless an operator may
+  // have moved it.
   const isDue = isOwn || (isAdopted && deadIn(service, probe).length > 0);
-  const hasLost = probe.partial && isDue && !mayBeMoved(engine, service);
-  const broken = asked.filter((one) => one.broken === true || (hasLost && one.state === 'down'));
+  const countsDownAsBroken = probe.partial && isDue && !mayBeMoved(engine, service);
+  const broken = asked.filter(
+    (one) => one.broken === true || (countsDownAsBroken && one.state === 'down'),
+  );
   const isClear = asked.every((one) => one.broken === true || one.state !== 'unknown');
   const {freeze, failed, interrupted} = service;
   if (broken.length === 0 || !isClear || !probe.verifiable) return false;
@@ -451,6 +475,9 @@ function reportLost(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
   if (!isKnown) notice(engine, 'alarm', service, why);
 }
 
+/**
+ * Returns a description of the resources that another node has taken, or null if there are none.
+ */
 function lostCause({resources}: ServiceProbe): Cause | null {
   const lost = resources.filter((resource) => resource.lost === true);
   if (lost.length === 0) return null;

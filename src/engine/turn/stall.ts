@@ -18,7 +18,7 @@ import {isAlive} from '../../state/peer.ts';
 
 /**
  * Detects a stall, and begins the recovery from it. Returns true if this step or its input is so
- * late that the daemon must have been blocked.
+ * late that the daemon must have been blocked. `waitedMs` is how long the input was queued.
  */
 export function detectStall(engine: Engine, nowMs: number, waitedMs = 0): boolean {
   const lateMs = Math.max(nowMs - engine.dueMs, waitedMs);
@@ -52,8 +52,9 @@ export function onDrained(engine: Engine): void {
   const nodeLease = new NodeLease(engine);
   const {deadlines, isAlone} = engine.guard;
   for (const service of engine.services) {
-    // Abort a running action whose deadline has passed, without waiting for a renewal, because a
-    // start must never continue past its deadline.
+    // Mark the lease as lost if it is over. If an action (`plan`) is running, it is enough that the
+    // guard's deadline has passed, because a start must never continue past its deadline. That
+    // deadline does not apply if all other nodes are off (`isAlone`).
     const hasLapsed = !isAlone && engine.nowMs >= (deadlines.get(service.config.name) ?? Infinity);
     const isLate = service.plan !== null && hasLapsed && nodeLease.bind(service);
     service.lease.noteLost(isLate || nodeLease.isOver(service));
