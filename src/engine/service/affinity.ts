@@ -2,6 +2,9 @@
  * Enforces `hard_affinity` and `hard_anti_affinity`, the colocation constraints, while a service
  * runs. If its constraints no longer allow a service on this node, the service is stopped here. The
  * normal start rules then start it on a node where the constraints are met.
+ *
+ * A constraint can also name a standby, as in `hard_affinity = db:standby`. `standbyEnd` returns
+ * why this node's standby of such a service is no longer usable, or null if it is usable.
  */
 
 import {isPlain} from '../../config/options/placement.ts';
@@ -30,12 +33,14 @@ export function keepAffinity(engine: Engine, service: ServiceRuntime): void {
   if (state !== 'STARTED' || plan !== null || isPlain(config.placement)) return;
   if (config.removed === true || engine.leaving !== 'no' || isUnderFreeze(engine, service)) return;
   const broken =
-    missingPartner(engine, service) ??
+    missingRequiredService(engine, service) ??
     missingStandby(engine, service) ??
-    forbiddenNeighbour(engine, service);
-  if (broken === null) return followStandby(engine, service);
+    forbiddenServiceHere(engine, service);
+  if (broken === null) return moveTowardsStandby(engine, service);
   if (broken.mayMend || hasPeerWithOtherConfig(engine)) return probeLater(engine, service);
   const why = cause('affinity', broken.detail);
+  // If a required service will be restarted by the daemon (`resumes`), this service returns with
+  // it.
   service.resumes = config.placement.hardAffinity.some(
     (name) => engine.byName.get(name)?.resumes === true,
   );
@@ -55,11 +60,13 @@ function probeLater({nowMs, config}: Engine, service: ServiceRuntime): void {
  * Moves a service to a better node if it has a constraint such as `soft_affinity = db:standby` and
  * this node no longer has a standby of `db`.
  */
-function followStandby(engine: Engine, service: ServiceRuntime): void {
+function moveTowardsStandby(engine: Engine, service: ServiceRuntime): void {
   const {placement, flex} = service.config;
   const name = placement.softStandby?.find((one) => standbyEnd(engine, one) !== null);
   if (name === undefined || flex !== undefined) return;
   const costOn = (node: NodeName): number => unfulfilledOn(engine, placement, node);
+  // A node is better only if it violates fewer soft constraints, and also has a better instance to
+  // read from. `readerRank` is lowest for a standby, followed by the primary.
   const better = targetsOf(engine, service, null)
     .map((peer) => peer.name)
     .filter((node) => costOn(node) < costOn(engine.node))
@@ -67,6 +74,8 @@ function followStandby(engine: Engine, service: ServiceRuntime): void {
   if (better.length === 0) return;
   probeLater(engine, service);
   if (whyNoAutomaticMove(engine, service) !== null || isBusy(engine, service)) return;
+  // Take the first of these nodes where the service has not failed, that clients can reach, and
+  // that would accept a switchover. `chooseTarget` returns a number if the node would accept one.
   const to = better.find(
     (node) =>
       readyOn(engine, service, node)?.hasFailed !== true &&
@@ -116,16 +125,16 @@ interface BrokenRule {
  * Returns the violation if a service named in `hard_affinity` is down or stopping on this node. A
  * required service that is UNKNOWN or STOP_FAILED may still be running, so it causes no violation.
  */
-function missingPartner(engine: Engine, {config}: ServiceRuntime): BrokenRule | null {
+function missingRequiredService(engine: Engine, {config}: ServiceRuntime): BrokenRule | null {
   const gone = config.placement.hardAffinity.filter((name) =>
     ['STOPPING', 'STOPPED', 'FROZEN_STOP', 'START_FAILED'].includes(stateHere(engine, name)),
   );
-  const isComing = (name: ServiceName): boolean =>
+  const hasPendingStart = (name: ServiceName): boolean =>
     (engine.byName.get(name)?.ordered.kind ?? null) !== null;
-  const name = gone.find((one) => !isComing(one)) ?? gone[0];
+  const name = gone.find((one) => !hasPendingStart(one)) ?? gone[0];
   if (name === undefined) return null;
   const detail = `hard_affinity requires ${name} on the same node, but ${isNow(engine, name)}`;
-  return {detail, mayMend: isComing(name)};
+  return {detail, mayMend: hasPendingStart(name)};
 }
 
 /** Returns the violation if `hard_affinity` requires a standby that this node no longer has. */
@@ -139,17 +148,18 @@ function missingStandby(engine: Engine, {config}: ServiceRuntime): BrokenRule | 
 /**
  * Returns the violation if a service named in `hard_anti_affinity` runs or is about to run here.
  */
-function forbiddenNeighbour(engine: Engine, service: ServiceRuntime): BrokenRule | null {
+function forbiddenServiceHere(engine: Engine, service: ServiceRuntime): BrokenRule | null {
   const beside = service.config.placement.hardAntiAffinity
     .flatMap((name) => engine.byName.get(name) ?? [])
     .filter((one) => isUpState(one.state) || isAboutToRun(one));
-  const other = beside.find((one) => !givesWay(one, service)) ?? beside[0];
+  const other = beside.find((one) => !mustLeave(one, service)) ?? beside[0];
   if (other === undefined) return null;
   const {name} = other.config;
   const detail = `hard_anti_affinity forbids ${name} on the same node, but ${isNow(engine, name)}`;
-  return {detail, mayMend: givesWay(other, service)};
+  return {detail, mayMend: mustLeave(other, service)};
 }
 
+/** Returns true if the service is starting, or only waits for `makeRoom` to clear this node. */
 function isAboutToRun({state, waiting}: ServiceRuntime): boolean {
   return state === 'STARTING' || (state === 'START_READY' && waiting?.reason === 'affinity');
 }
@@ -159,7 +169,7 @@ function isAboutToRun({state, waiting}: ServiceRuntime): boolean {
  * `other`. If two running services forbid each other, only the one that started later leaves. If
  * `one` is in any state but STARTED (frozen, for example), it is always the one that must leave.
  */
-function givesWay(one: ServiceRuntime, other: ServiceRuntime): boolean {
+function mustLeave(one: ServiceRuntime, other: ServiceRuntime): boolean {
   const {state, sinceMs, index, config} = one;
   if (!config.placement.hardAntiAffinity.includes(other.config.name)) return false;
   if (state !== 'STARTED') return true;

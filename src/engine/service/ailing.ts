@@ -6,6 +6,11 @@
  * An ailing program is therefore restarted once, and its service moves only if another node might
  * do better. Otherwise the service keeps running with its IP address, so it serves clients again as
  * soon as the cause is gone. The rules in this file only suppress stops, and never permit a start.
+ *
+ * `service.ailing` has one entry for each ailing resource. `triedMs` is when a start or restart
+ * last failed to cure it, and `isFromStart` is true if it has passed no check since the service
+ * started here. Until `asksUntilMs`, this node asks the other nodes to check whether they would do
+ * better.
  */
 
 import type {ResourceId} from '../../base/common/ids.ts';
@@ -108,9 +113,12 @@ export function reasonToStay(
   );
   const better = betterNodes(engine, service, heedsFailures);
   if (better.length > 0) {
+    // Move, unless this node is still waiting for new check results and no candidate has sent one
+    // (`isFresh`).
     if (!asksOthers(engine, service) || better.some((one) => one?.isFresh !== false)) return null;
     return {why: 'the other nodes check whether they do better', probeMs: askingMs, isAsking: true};
   }
+  // No node would do better, so stop asking the others.
   for (const known of service.ailing.values()) known.asksUntilMs = 0;
   const why =
     'it keeps running, because no other node would do better. Look at what it depends on, and ' +
@@ -132,8 +140,10 @@ export function nextRestartMs(service: ServiceRuntime, rid: ResourceId): number 
 
 /**
  * Returns the readiness reports of the peers that could take the service and show no sign that it
- * would fail there. An entry is null if that peer has sent no report. With `heedsFailures`, a peer
- * on which the same program was already ailing is left out.
+ * would fail there. An entry is null if that peer has sent no report.
+ *
+ * With `heedsFailures`, a peer on which the service was already ailing is left out. Such a peer
+ * reports a failure (`hasFailed`) that was not a hard one such as a crash (`hasEnded`).
  */
 function betterNodes(
   engine: Engine,

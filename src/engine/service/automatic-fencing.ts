@@ -10,6 +10,9 @@
  *
  * A failed attempt is repeated with exponential backoff. After a fenced node has come back, the
  * `damping` setting may delay its next fencing.
+ *
+ * The proof classes P0 to P4 rank the evidence that a peer no longer runs a service. Fencing
+ * matters for the services that need P2 (an expired lease) or better.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -50,14 +53,17 @@ const retryMsMax = 300_000;
  * once per step if fencing is configured.
  */
 export function driveFencing(engine: Engine, reading: () => Reading): void {
-  const mayFire = mayFenceOthers(engine);
+  const isAllowedToFence = mayFenceOthers(engine);
   for (const peer of engine.peers.values()) {
+    // Forget the last automatic fencing once `damping` no longer applies to it.
     if (peer.fence.autoAtMs !== null && !isInFenceCooldown(engine, peer))
       peer.fence.autoAtMs = null;
     enforceTurnDeadline(engine, peer);
     recheckPeer(engine, peer);
-    const why = mayFire ? whyFence(engine, peer, reading) : null;
-    if (mayFire && peer.fence.power.dark !== null) reboot(engine, peer, peer.fence.power.dark);
+    const why = isAllowedToFence ? whyFence(engine, peer, reading) : null;
+    // `dark` is the fence device that has just found the peer powered off, if any.
+    if (isAllowedToFence && peer.fence.power.dark !== null)
+      powerOnAgain(engine, peer, peer.fence.power.dark);
     peer.fence.power.dark = null;
     scheduleFencing(engine, peer, why);
     if (engine.nowMs >= peer.fence.dueMs) beginAutomaticFencing(engine, peer, why ?? '');
@@ -98,8 +104,9 @@ function mayFenceOthers(engine: Engine): boolean {
 function whyFence(engine: Engine, peer: PeerRuntime, reading: () => Reading): string | null {
   const {fence} = peer;
   if (peer.state !== 'silent' && !isAlive(peer)) return null;
-  const isOpen = fence.state === 'none' || fence.state === 'failed';
-  if (!isOpen || !mayFence(engine, peer)) return null;
+  // Do not begin an attempt while another is running, or after one has succeeded.
+  const mayAttempt = fence.state === 'none' || fence.state === 'failed';
+  if (!mayAttempt || !mayFence(engine, peer)) return null;
   if (
     peer.state === 'silent' ? whyNotSilent(engine, peer) !== null : !mayFenceAlive(engine, peer)
   ) {
@@ -118,17 +125,24 @@ function whyFence(engine: Engine, peer: PeerRuntime, reading: () => Reading): st
 
 /**
  * Returns true if nothing about the peer itself rules out automatic fencing. For example, the peer
- * must have a fence device, must not be frozen, and must not have been fenced too recently.
+ * must have a fence device, must not be frozen, and must not have been fenced too recently. Its
+ * device must also not have reported it as off while it was running (`lied`).
  */
 function mayFence(engine: Engine, peer: PeerRuntime): boolean {
   if (fencesOf(engine, peer.name).length === 0 || isFrozenPeer(engine, peer)) return false;
+  // Either startup fencing applies to the peer (`isMissing`), or this daemon has been in contact
+  // with it (`heardThisLife`) and has no reason to think that its configuration differs
+  // (`isSkewed`).
   const isKnown = isMissing(engine, peer) || (peer.heardThisLife && !peer.isSkewed);
   return (
     isKnown && !peer.fence.lied && !isInFenceCooldown(engine, peer) && !isBooting(engine, peer)
   );
 }
 
-/** Returns true if the service can fail over automatically between this node and the peer. */
+/**
+ * Returns true if the service can fail over automatically between this node and the peer. Across
+ * sites, that is so only while an operator's start command is pending here (`ordered`).
+ */
 function failsOverBetween({node}: Engine, service: ServiceRuntime, {name}: PeerRuntime): boolean {
   const {config, ordered, freeze} = service;
   if (ordered.kind === null && isAcross(config, node, name)) return false;
@@ -139,7 +153,7 @@ function failsOverBetween({node}: Engine, service: ServiceRuntime, {name}: PeerR
  * Powers a peer on again after `device` has reported that the peer lost power. This is done only if
  * the peer would otherwise have been fenced, because that fencing would have rebooted it too.
  */
-function reboot(engine: Engine, peer: PeerRuntime, device: FenceConfig): void {
+function powerOnAgain(engine: Engine, peer: PeerRuntime, device: FenceConfig): void {
   if (!mayFence(engine, peer) || engine.config.takeover === 'manual') return;
   const needsProof = (service: ServiceRuntime): boolean =>
     proofRank(proofNeeded[service.config.serviceClass]) >= proofRank('P2');
@@ -158,13 +172,15 @@ interface FencingCase {
 /** Returns the reason why `service` requires an unreachable peer to be fenced, or null. */
 function whyFenceUnreachable(engine: Engine, {service, peer, reading}: FencingCase): string | null {
   const {name, serviceClass} = service.config;
+  // Ask the takeover rules (src/judge) what is needed before the service may be taken from the
+  // peer.
   const judged = reading().judged(peer, name, serviceClass);
   noteJudged(engine, peer, judged);
   const {decision, cause: found} = judged.verdict;
   if (!peer.heardThisLife) return whyFenceNeverSeen(engine, {service, peer, found});
-  // Request a takeover claim (a `mark`) in the witness. The witness accepts the claim as soon as
-  // the peer's lease has expired, so this node learns of the expiry before its own next lease
-  // renewal.
+  // If the verdict is to wait for the peer's lease in the etcd witness, write a takeover claim
+  // there. The witness accepts the claim as soon as that lease has expired, so this node learns of
+  // the expiry sooner than at its own next lease renewal.
   if (found.reason === 'arbiter-wait' && holds(service)) requestTakeoverClaim(engine, peer);
   if (decision !== 'fence' && found.reason !== 'fence-failed') return null;
   if (holds(service)) return `is silent and might start ${name}, which already runs here`;
@@ -202,6 +218,7 @@ function whyFenceReachable(engine: Engine, {service, peer, reading}: FencingCase
   if (proofRank(proofNeeded[serviceClass]) < proofRank('P2')) return null;
   if (claimOf(service, peer)?.state !== 'STOP_FAILED') return null;
   if (!isWaitingFor(engine, service, ['peer-stop-failed'])) return null;
+  // Do not fence if this node may be the faulty one.
   const {stalled, pingReachable} = reading().own;
   if (stalled || pingReachable === false) return null;
   return `could not stop ${name}, and this node is waiting to start ${name}`;
@@ -214,6 +231,9 @@ export function fencesFailedStops({config}: Engine): boolean {
   return config.stopFailed === 'fence' && config.takeover !== 'manual';
 }
 
+/**
+ * Returns true if a reachable peer may be fenced. `proven` means that heartbeats pass both ways.
+ */
 function mayFenceAlive(engine: Engine, {proven}: PeerRuntime): boolean {
   return fencesFailedStops(engine) && proven;
 }
@@ -242,19 +262,24 @@ function scheduleFencing(engine: Engine, peer: PeerRuntime, why: string | null):
     fence.dueMs = Infinity;
     return;
   }
+  // `aimed` holds when the wait began and how many turns it lasts. It is chosen only once.
   const isNew = fence.dueMs === Infinity;
-  if (isNew) fence.aimed = turnOf(engine, peer);
+  if (isNew) fence.aimed = chooseTurn(engine, peer);
   const {atMs, turns} = fence.aimed;
-  const rest = fence.state === 'failed' ? backoff(retryMs, fence.failures - 1, retryMsMax) : 0;
-  const endMs = isMissing(engine, peer)
+  const backoffMs = fence.state === 'failed' ? backoff(retryMs, fence.failures - 1, retryMsMax) : 0;
+  // A peer that was never seen gets the time to boot. Any other peer is fenced after the turns.
+  const delayEndMs = isMissing(engine, peer)
     ? nowMs + bootLeftMs(engine)
     : atMs + turnMs(engine, peer, turns);
-  fence.dueMs = Math.max(fence.sinceMs + rest, endMs);
+  fence.dueMs = Math.max(fence.sinceMs + backoffMs, delayEndMs);
   if (!isNew || fence.dueMs <= nowMs) return;
+  // A new wait has begun. Read the heartbeat disks again at once, and log the plan.
   engine.readsAgain = true;
   const seconds = Math.ceil((fence.dueMs - nowMs) / 1_000);
   const next =
-    leasesOf(engine.config).length > 0 && endMs > fence.sinceMs + rest && peer.heardThisLife
+    leasesOf(engine.config).length > 0 &&
+    delayEndMs > fence.sinceMs + backoffMs &&
+    peer.heardThisLife
       ? `will be fenced once its lease has run out, and at the latest in ${seconds} s`
       : `will be fenced in ${seconds} s if nothing changes`;
   notice(engine, 'warning', null, cause('fencing', `${peer.name} ${why}; ${peer.name} ${next}`));
@@ -264,7 +289,7 @@ function scheduleFencing(engine: Engine, peer: PeerRuntime, why: string | null):
  * Returns how many turns this node must wait before it fences the peer, and when that wait begins.
  * If this node should have gone first but is already too late for that, it goes last.
  */
-function turnOf(engine: Engine, peer: PeerRuntime): PeerRuntime['fence']['aimed'] {
+function chooseTurn(engine: Engine, peer: PeerRuntime): PeerRuntime['fence']['aimed'] {
   const turns = peerMayFenceUs(engine, peer) ? turnsOf(engine, peer) : 0;
   const isLate =
     turns === 0 && peer.fence.state === 'none' && engine.nowMs > turnEndsMs(engine, peer);
@@ -278,6 +303,8 @@ function turnOf(engine: Engine, peer: PeerRuntime): PeerRuntime['fence']['aimed'
  */
 function enforceTurnDeadline(engine: Engine, peer: PeerRuntime): void {
   const {state, recheck, aimed, failures, asked} = peer.fence;
+  // The deadline applies only to an attempt that has not sent `off` yet and that no operator has
+  // requested (`asked`). The waiting fence agent may send `off` at `recheck.goMs`.
   if (state !== 'pending' || recheck?.isSent !== false || asked.length > 0) return;
   if (aimed.turns !== 0 || failures > 0) return;
   const lastMs = lastOffMs(engine, peer);
@@ -288,6 +315,7 @@ function enforceTurnDeadline(engine: Engine, peer: PeerRuntime): void {
   }
 }
 
+/** Begins to fence the peer, and marks the attempt as one that no operator has requested. */
 function beginAutomaticFencing(engine: Engine, peer: PeerRuntime, why: string): void {
   peer.fence.automatic = true;
   beginFence(engine, peer, cause('fencing', `${peer.name} ${why}; fencing ${peer.name}`));

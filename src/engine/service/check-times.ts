@@ -11,6 +11,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
  */
 export const unclearProbeMs = 5_000;
 
+/** Returns true if the service runs on this node, whether or not it is frozen. */
 export function isRunning({state}: Pick<ServiceRuntime, 'state'>): boolean {
   return state === 'STARTED' || state === 'FROZEN_START';
 }
@@ -25,16 +26,22 @@ export function isRunning({state}: Pick<ServiceRuntime, 'state'>): boolean {
  */
 export function dueMsOf(service: ServiceRuntime, resource: ResourceConfig): number {
   const {config, probes, plan, leftover, lease} = service;
+  // No check is due during a probe or an action, or while the service is suspended. A `leftover` is
+  // an action of the previous daemon that may still be running.
   if (probes.isRunning || plan !== null || leftover !== null || lease.suspension !== null)
     return Infinity;
   const intervalMs = resource.disabled ? 0 : checkIntervalMs(service, resource);
   const last = service.checks.get(resource.rid);
-  const isAsked = service.ready.wantedMs !== null;
-  const isWatched = service.side === null && (isAsked || last?.isAiling === true);
-  const hasOwn =
-    resource.standby && (intervalMs !== config.monitorMs || isWatched) && isDown(service.state);
-  if (intervalMs === 0 || !(hasOwn || isRunning(service))) return Infinity;
+  const isResultWanted = service.ready.wantedMs !== null;
+  // `side` is a running action on individual resources.
+  const needsCloseWatch = service.side === null && (isResultWanted || last?.isAiling === true);
+  const isCheckedWhilePassive =
+    resource.standby &&
+    (intervalMs !== config.monitorMs || needsCloseWatch) &&
+    isDown(service.state);
+  if (intervalMs === 0 || !(isCheckedWhilePassive || isRunning(service))) return Infinity;
   if (last?.isPending === true) return service.sinceMs;
+  // The interval counts from the last result, and `againMs` can bring the next check forward.
   const lastMs = Math.max(last?.atMs ?? service.probeAtMs ?? -Infinity, service.sinceMs);
   return Math.min(lastMs + intervalMs, last?.againMs ?? Infinity);
 }

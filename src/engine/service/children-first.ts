@@ -1,11 +1,16 @@
 /**
- * Delays the stop of a service until the services that depend on it have stopped. A service lists
- * the services that it depends on in `parents`, and is then their *child*. This file implements the
- * parent's side of that ordering, and follow-parents.ts implements the child's side.
+ * Delays the stop of a service until the services that depend on it have stopped. For example, if
+ * `web` has `parents = db`, then `db` is the *parent* and `web` is its *child*, and `db` stops only
+ * after `web`. In this file, `service` is always the parent. The child's side is in
+ * follow-parents.ts.
  *
  * The parent first announces the state STOPPING, which makes its children stop on whichever node
- * they run. It runs its own stop commands only when the children are down. Because the parent is
- * still running during that wait, anything that makes running unsafe ends the wait at once.
+ * they run. The parent then waits, and runs its own stop commands only when the children are down.
+ * Because the parent is still running during that wait, anything that makes running unsafe ends the
+ * wait at once.
+ *
+ * A `Tie` is one dependency between a parent and a child. The *guard* is the process that enforces
+ * this node's lease, by suspending or killing the processes of a service.
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
@@ -52,14 +57,16 @@ export function beginStop(
 ): void {
   const {nowMs, config} = engine;
   const waitMs = childrenWaitMs(config.services, service.config.name);
+  // If the stop is part of a switchover, extend the switchover's deadline by the possible delay.
   if (service.handUntilMs !== null) service.handUntilMs += orderingDelayMs(engine, service);
-  const isFree = waitMs === 0 || !isUpState(from) || safetyReasons.has(why.reason);
-  if (isFree && service.lease.suspension === null) {
+  const skipsChildren = waitMs === 0 || !isUpState(from) || safetyReasons.has(why.reason);
+  if (skipsChildren && service.lease.suspension === null) {
     startPlan(engine, service, {type: 'stop', cause: why});
     return;
   }
-  // Defer the stop without looking at the children yet. Whether a child must be waited for is known
-  // only after the current command has been applied to all services.
+  // Defer the stop, by storing a placeholder plan with `isHeld`, and cancel any action on
+  // individual resources. `awaitChildren` later decides which children to wait for, because that is
+  // known only after the current command has been applied to all services.
   abortSide(engine, service);
   service.plan = {
     id: '',
@@ -79,11 +86,15 @@ export function beginStop(
  * service. It includes the service's parents, because they may be moving as well.
  */
 export function orderingDelayMs({config: {services}}: Engine, {config}: ServiceRuntime): number {
-  const line = withAncestors(services, config);
-  const waitMs = Math.max(...line.map(({name}) => childrenWaitMs(services, name)));
-  return line.length === 1 ? waitMs : waitMs + 2 * startsMs(line.slice(1));
+  const family = withAncestors(services, config);
+  const waitMs = Math.max(...family.map(({name}) => childrenWaitMs(services, name)));
+  return family.length === 1 ? waitMs : waitMs + 2 * startsMs(family.slice(1));
 }
 
+/**
+ * What the engine has found in its current evaluation of the service. `leaseLost` is true if the
+ * service has lost its lease, and `reading` is a snapshot of the leases and the peers' liveness.
+ */
 export interface Review {
   readonly leaseLost: boolean;
   readonly reading: Reading;
@@ -97,6 +108,7 @@ export function awaitChildren(engine: Engine, service: ServiceRuntime, review: R
   const {plan, config} = service;
   if (plan?.isHeld !== true) return;
   const {nowMs} = engine;
+  // If the guard has suspended the processes but has not killed them yet, wait briefly for that.
   if (service.lease.suspension?.endedBy === null && nowMs < plan.startedMs + killMsMax) {
     service.waitUntilMs = plan.startedMs + killMsMax;
     return;
@@ -104,21 +116,26 @@ export function awaitChildren(engine: Engine, service: ServiceRuntime, review: R
   service.lease.endSuspension();
   const {nodeLease} = review.reading;
   const children = awaitedChildren(engine, service, review.reading);
-  const limitOf = ({state}: Child): number =>
+  // A child that is still STARTED has only `beginWaitMs` to begin its stop. Any other child has the
+  // whole time that is allowed for the children.
+  const waitEndMsOf = ({state}: Child): number =>
     plan.startedMs + (state === 'STARTED' ? beginWaitMs : plan.budgetMs);
-  const awaited = children.find((child) => nowMs < limitOf(child));
+  const awaited = children.find((child) => nowMs < waitEndMsOf(child));
   const danger = whyUnsafeToWait(engine, service, review);
+  // Keep waiting. Meanwhile the parent is still probed, and is evaluated again after one heartbeat
+  // interval, or sooner if its lease requires a stop.
   if (awaited !== undefined && danger === null) {
     service.waiting = cause(
       'children-first',
       `its child ${awaited.name} on ${awaited.node} stops first`,
     );
-    service.waitUntilMs = limitOf(awaited);
+    service.waitUntilMs = waitEndMsOf(awaited);
     const leaseMs = nodeLease.bind(service) ? nodeLease.stopBeginsMs(service) : Infinity;
     service.relativesDueMs = Math.min(leaseMs, nowMs + engine.config.timing.beatMs);
     if (service.probes.dueMs <= nowMs) requestProbe(engine, service);
     return;
   }
+  // The wait is over. Warn if children are still running, and begin the real stop.
   if (children.length > 0) {
     const names = children.map(({name, node}) => `${name} on ${node}`).join(', ');
     const why = danger ?? 'the wait has run out';
@@ -136,6 +153,7 @@ function whyUnsafeToWait(
   service: ServiceRuntime,
   {leaseLost, reading}: Review,
 ): string | null {
+  // A service is `doomed` once the guard has begun to stop or kill it.
   const isDoomed = engine.guard.doomed.has(service.config.name);
   if (leaseLost || isDoomed || reading.nodeLease.isOver(service)) return 'its lease ends';
   if (findRival(engine, service) !== null) return 'another node runs it too';
@@ -162,30 +180,36 @@ function awaitedChildren(
   const isDryRun = engine.preparing === null;
   return tiesToChildren(engine.config.services, config.name).flatMap((tie) => {
     const {name, nodes} = tie.child;
+    // Skip a child that needs the parent on one particular other node (`parents = db@node2`). A tie
+    // of the kind `beside` binds a child to the clone instance on its own node, so only this node
+    // counts.
     if ((tie.node ?? engine.node) !== engine.node) return [];
     return (tie.kind === 'beside' || isDryRun ? [engine.node] : nodes).flatMap<Child>((node) => {
       const state = childState(engine, tie, node);
       if (state === 'STOPPING') return [{name, node, state}];
-      const follows =
+      const isAboutToStop =
         (state === 'STARTED' || state === 'STARTING' || state === 'START_READY') &&
         stopsChild(engine, tie) &&
         obeysStopOrdering(engine, node) &&
         parentState(engine, tie, {on: node, reading}) === 'down';
-      return follows ? [{name, node, state}] : [];
+      return isAboutToStop ? [{name, node, state}] : [];
     });
   });
 }
 
-/** Returns a child's state on `node`. A child whose move is about to stop it counts as STOPPING. */
+/**
+ * Returns a child's state on `node`. A local child that a group move is about to stop counts as
+ * STOPPING.
+ */
 function childState(engine: Engine, {child}: Tie, node: NodeName): ServiceState {
   const state = presentState(engine, child.name, node);
-  const isNext = state === 'STARTED' && node === engine.node && awaitsItsMove(engine, child);
-  return isNext ? 'STOPPING' : state;
+  const isAboutToMove = state === 'STARTED' && node === engine.node && awaitsItsMove(engine, child);
+  return isAboutToMove ? 'STOPPING' : state;
 }
 
 /**
- * Returns true if the service belongs to a group that is being moved. The group move stops its
- * services in the right order (companions.ts).
+ * Returns true if the named service belongs to a group move whose main service has not begun to
+ * stop yet. That move stops the group's services in the right order by itself (companions.ts).
  */
 export function awaitsItsMove({moves}: Engine, {name}: Tie['child']): boolean {
   return moves.some(({first, along, isHanded}) => !isHanded && [first, ...along].includes(name));

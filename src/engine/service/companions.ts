@@ -4,8 +4,10 @@
  * none of them moves. A dependent service is stopped before the service that it needs, and is
  * started after that service.
  *
- * In a `GroupMove`, `first` is the main service and `along` lists its companions. A service's
- * `handTo` is nonzero while it is being handed over to another node (hand-over.ts).
+ * In a `GroupMove`, `first` is the main service, which stops last, and `along` lists its
+ * companions. `isHanded` becomes true when the main service begins to stop. `order` is the id of
+ * the operator's command that waits for the move, if any. A service's `handTo` is nonzero while it
+ * is being handed over to another node (hand-over.ts).
  */
 
 import {isDisasterNode} from '../../config/times/sites.ts';
@@ -51,16 +53,19 @@ export function continueMoves(engine: Engine): void {
 function continueMove(engine: Engine, move: GroupMove): boolean {
   const [first, ...along] = membersOf(engine, move);
   if (first === undefined || along.length === 0) return false;
+  // In the first phase, the group's services are stopped one after the other.
   if (!move.isHanded) {
     const stuck = [first, ...along].find((one) => isStuck(one, first));
     if (stuck === undefined) stopNextMembers(engine, move);
     else abortMove(engine, move, stuck);
     return stuck === undefined;
   }
+  // In the second phase, wait until the main service runs on a peer (`runner`) or its move has
+  // failed.
   if (first.handTo !== 0) return true;
   const runner = runnerOf(engine, first);
-  const isPassing = first.ordered.kind !== null || isOnItsWay(engine, first);
-  if (runner === null && isPassing) return true;
+  const isInTransit = first.ordered.kind !== null || isOnItsWay(engine, first);
+  if (runner === null && isInTransit) return true;
   if (runner !== move.to) {
     for (const one of along) {
       if (runner === null || !redirectHandOver(engine, one, runner)) cancelHandOver(engine, one);
@@ -105,6 +110,7 @@ function stopNextMembers(engine: Engine, move: GroupMove): void {
   }
 }
 
+/** Returns the reason to record for the stop of one service of the group. */
 function causeOf({first, to, why}: GroupMove, {config}: ServiceRuntime): Cause {
   if (config.name === first) return why;
   return cause(
@@ -160,6 +166,7 @@ function cancelHandOver(engine: Engine, service: ServiceRuntime): void {
   markDirty(engine, service);
 }
 
+/** Returns the services of the group, with the main service first. */
 function membersOf(engine: Engine, {first, along}: GroupMove): readonly ServiceRuntime[] {
   return [first, ...along].flatMap((name) => engine.byName.get(name) ?? []);
 }

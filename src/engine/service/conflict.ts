@@ -3,6 +3,10 @@
  * start of a service has an epoch, like a term in Raft, and the instance with the lower epoch is
  * stopped. A service of class `data` is frozen on both nodes instead, because the two replicas may
  * have diverged and only an operator can choose between them.
+ *
+ * An instance is *senior* if it ran first and has served clients throughout a partition. It then
+ * raises its epoch in order to win (seniority.ts). `service.dual` is true while a conflict that has
+ * been reported lasts.
  */
 
 import {announceService} from '../../state/claims.ts';
@@ -42,6 +46,7 @@ export function resolveConflict(
     endAbsence(engine, service, reading);
     return false;
   }
+  // `claim` is the other node's report about its instance.
   const {peer, claim} = rival;
   // During a freeze, an operator may be moving the service by hand. So if one of the two instances
   // was started by hand, leave both running until the freeze ends.
@@ -57,6 +62,7 @@ export function resolveConflict(
     freezeSplitBrain(engine, service, peer);
     return true;
   }
+  // This instance would lose by its epoch. If it is senior, it takes a higher epoch instead.
   if (!outranks(engine, service, rival) && isSenior(engine, service, rival)) {
     takeOwnership(service);
     [service.hasOutbid, service.dual] = [true, false];
@@ -66,7 +72,7 @@ export function resolveConflict(
     reportSplitBrainOnce(engine, service, peer);
     return false;
   }
-  // The start on this node is already being undone, so nothing more is done.
+  // This node loses, and stops its instance, unless its start is already being undone.
   if (service.plan?.aborted === true) return false;
   const why = cause(
     'higher-epoch',
@@ -89,6 +95,7 @@ export function resolveConflict(
  */
 export function conflictDueMs(engine: Engine, service: ServiceRuntime): number {
   const {state, reprobe} = service;
+  // This node still has to probe (`owed`), or is waiting for the probes of the other nodes.
   const isAsking = reprobe.owed !== null || reprobe.request.isOpen;
   if (!isAsking || (state !== 'STARTED' && state !== 'STARTING')) return Infinity;
   const leftMs = remainingProbeWaitMs(engine, service);

@@ -16,6 +16,10 @@
  * - `scheduled`: periodic transfers, such as rsync, update the replicas.
  *
  * The first two kinds are synchronous, which the code calls `isWhole`.
+ *
+ * Each node announces the newest record that it knows in its heartbeats (`copies.heard` holds those
+ * of the peers). The record is also *stored* on the heartbeat disks and in the witness, where a
+ * peer can read it after the primary has failed.
  */
 
 import {allOf, implies, isComplete, isCoveredBy, isRival} from '../../base/common/copy-record.ts';
@@ -70,6 +74,8 @@ export function lacksCopy(service: ServiceRuntime, to: NodeName | null = null): 
   const {replica, copies, state} = service;
   if (copyingOf(service)?.isWhole !== true || (to !== null && isUnawaited(service, to)))
     return false;
+  // `isCut` means that replication was just interrupted, with an effect that is not known yet. On a
+  // passive node, `ahead` is the last primary if the local replica is behind it.
   return copies.isCut || (runs(state) ? replica.record?.acks === 0 : replica.ahead !== null);
 }
 
@@ -79,16 +85,18 @@ export function lacksCopy(service: ServiceRuntime, to: NodeName | null = null): 
  */
 export function awaitsCopy(engine: Engine, service: ServiceRuntime): boolean {
   if (!runs(service.state) || copyingOf(service)?.isWhole !== true) return false;
-  const isBack = (node: NodeName): boolean =>
-    isLiving(engine, node) && service.replica.record?.copies.includes(node) !== true;
+  const isMissingFromRecord = (node: NodeName): boolean =>
+    isReachable(engine, node) && service.replica.record?.copies.includes(node) !== true;
   return otherNodes(engine, service).some(
-    (node) => !isUnawaited(service, node) && (lacksCopy(service) || isBack(node)),
+    (node) => !isUnawaited(service, node) && (lacksCopy(service) || isMissingFromRecord(node)),
   );
 }
 
 /**
  * Returns the record that the primary's driver may use to decide which replicas commits wait for.
- * Returns an empty object while some node could still be promoted under an older record.
+ * `alone` is set if commits need to wait for no replica. Returns an empty object if this node is
+ * not the primary of an `awaited` service, or while some node could still be promoted under an
+ * older record.
  */
 export function recordToSend(
   engine: Engine,
@@ -109,9 +117,10 @@ export function firstRecord(engine: Engine, service: ServiceRuntime): Pick<Groun
   return {record: buildFirstRecord(engine, service)};
 }
 
+/** Builds the record with which a start begins. It names the peers that are up to date. */
 function buildFirstRecord(engine: Engine, service: ServiceRuntime): CopyRecord {
   const first = {epoch: service.epoch, version: nextVersion(service), writer: engine.node};
-  return {...first, ...allOf(successorsOf(engine, service))};
+  return {...first, ...allOf(upToDatePeers(engine, service))};
 }
 
 /**
@@ -123,14 +132,16 @@ const nextVersion = ({replica}: ServiceRuntime): number => (replica.record?.vers
 /**
  * Returns the reachable peers whose replicas contain all the data on which this node is starting.
  */
-function successorsOf(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
+function upToDatePeers(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
   const {record} = service.replica;
   const {kind} = copyingOf(service)!;
   const living = otherNodes(engine, service).filter(
-    (node) => isLiving(engine, node) && service.copies.heard.get(node)?.isUnsure !== true,
+    (node) => isReachable(engine, node) && service.copies.heard.get(node)?.isUnsure !== true,
   );
+  // Nothing has been written yet (`isBlank`), or nothing is known. Only a mirror starts in sync.
   if (record === null || record.isBlank === true) return kind === 'mirror' ? living : [];
   const isOwn = record.writer === engine.node;
+  // A forced start on an outdated replica begins a new history, which no other replica has.
   if (service.ordered.isForced && !isComplete(record, engine.node)) return [];
   // After a switchover with scheduled transfers, the final transfer has updated every replica. This
   // does not hold for an agent's standbys, which must first attach to the new primary.
@@ -140,8 +151,8 @@ function successorsOf(engine: Engine, service: ServiceRuntime): readonly NodeNam
 }
 
 /**
- * Prepares the record for a start on this node, and publishes it if the replication kind needs one
- * from the outset. Call this BEFORE the start action is saved and run.
+ * Prepares the record for a start on this node, and publishes it at once if the replication is
+ * synchronous or of the kind `agent`. Call this BEFORE the start action is saved and run.
  */
 export function beginRecord(engine: Engine, service: ServiceRuntime): void {
   const {copies, replica} = service;
@@ -152,7 +163,7 @@ export function beginRecord(engine: Engine, service: ServiceRuntime): void {
   const record = isAgent ? buildFirstRecord(engine, service) : firstRecord(engine, service).record;
   copies.start = {
     before: replica.record,
-    successors: successorsOf(engine, service),
+    successors: upToDatePeers(engine, service),
     mayHaveWritten: false,
   };
   copies.reports.clear();
@@ -177,6 +188,8 @@ export function endStart(engine: Engine, service: ServiceRuntime, outcome: PlanO
   const copying = copyingOf(service);
   if (start === null || copying === null || outcome.kind === 'done') return;
   if (!copying.isWhole && copying.kind !== 'agent') return;
+  // Go on only if the start was completely undone (`clean`), and wrote nothing: it never got that
+  // far, it changed no data (`untouched`), or all replication resources refused it.
   const isRefused = copying.feeds.every(({rid}) => outcome.refusedBy?.includes(rid));
   if (!outcome.clean || (start.mayHaveWritten && outcome.untouched !== true && !isRefused)) return;
   const before = start.before ?? {
@@ -184,6 +197,8 @@ export function endStart(engine: Engine, service: ServiceRuntime, outcome: PlanO
     isBlank: true,
     ...allOf(otherNodes(engine, service)),
   };
+  // The higher epoch makes the restored record replace the one of the failed start. Version 0 marks
+  // a record that its `writer` has not made.
   publish(engine, service, {...before, epoch: service.epoch + 1, version: 0}, []);
 }
 
@@ -194,11 +209,13 @@ export function endStart(engine: Engine, service: ServiceRuntime, outcome: PlanO
 export function noteReports(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
   for (const {rid, kind} of copyingOf(service)?.feeds ?? []) {
     const {state, shared, behind, quorum} = probe.resources.find((one) => one.rid === rid) ?? {};
+    // A resource reports an explicit `quorum`, or that no replica is up to date (`behind`), or that
+    // all are (`shared`).
     const isShared = shared === true || (kind === 'mirror' && state === 'up');
     // A report that the data is `shared` does not name any nodes. Apply it only to nodes that are
     // reachable or already in the record, so that it never adds an unreachable node.
     const others = otherNodes(engine, service).filter(
-      (node) => isLiving(engine, node) || service.replica.record?.copies.includes(node) === true,
+      (node) => isReachable(engine, node) || service.replica.record?.copies.includes(node) === true,
     );
     const report = quorum ?? (behind === true ? emptyQuorum : isShared ? allOf(others) : undefined);
     if (report !== undefined) service.copies.reports.set(rid, report);
@@ -239,13 +256,15 @@ export function tendRecord(engine: Engine, service: ServiceRuntime): boolean {
   const before = service.replica.record;
   if (isDown(service.state)) copies.start = null;
   // A stop runs one final scheduled transfer, which must be recorded too.
-  const sends =
+  const runsFinalTransfer =
     service.state === 'STOPPING' &&
     copying?.kind === 'scheduled' &&
     before?.writer === engine.node &&
     before.epoch === service.epoch;
   const isWriter =
-    copying !== null && (runs(service.state) || sends) && updateRecord(engine, service, copying);
+    copying !== null &&
+    (runs(service.state) || runsFinalTransfer) &&
+    updateRecord(engine, service, copying);
   sendRecord(engine, service);
   noteStored(engine, service);
   if (!isWriter) return false;
@@ -289,19 +308,27 @@ function updateRecord(engine: Engine, service: ServiceRuntime, copying: Copying)
   if (run === null) return false;
   const {record} = replica;
   const others = otherNodes(engine, service);
+  // A new run is a start for which this node has not written a record yet.
   const isNewRun = record?.epoch !== run.epoch || record.writer !== engine.node;
   // A service that was started by release 0.3 has no record. Assume that its replicas are up to
   // date, because the next scheduled transfer may be hours away.
-  const found = record === null && copying.kind === 'scheduled' ? others : [];
-  const base = isNewRun ? allOf(copies.start?.successors ?? found) : record;
+  const assumedUpToDate = record === null && copying.kind === 'scheduled' ? others : [];
+  const base = isNewRun ? allOf(copies.start?.successors ?? assumedUpToDate) : record;
   const feeds = copying.feeds.filter(({kind}) => kind === copying.kind || kind === 'mirror');
   const quorum = intersectQuorums(feeds.map((feed) => reportOf(engine, service, {feed, base})));
   if (isNewRun || record.version === 0 || !isSameQuorum(quorum, record)) {
-    const known = isNewRun || record.version === 0 ? eachAlone(others) : [record];
-    const open = [...copies.open.filter((one) => !isSameQuorum(one, known[0] ?? one)), ...known];
+    // The replaced record stays open. If the earlier records are unknown, assume the worst case, in
+    // which each replica may consider itself up to date (`eachAlone`).
+    const replaced = isNewRun || record.version === 0 ? eachAlone(others) : [record];
+    const open = [
+      ...copies.open.filter((one) => !isSameQuorum(one, replaced[0] ?? one)),
+      ...replaced,
+    ];
     const version = nextVersion(service);
     publish(engine, service, {...run, version, copies: quorum.copies, acks: quorum.acks}, open);
   }
+  // If this daemon started the primary and still holds its lease, no other primary can be newer. So
+  // drop any suspicion that this node has missed a start elsewhere.
   const isSure = owner && !service.announcement.isFound && service.lease.suspension === null;
   if (isSure && replica.mayHaveMissed() && !new NodeLease(engine).isOver(service))
     replica.hearWriter();
@@ -321,14 +348,17 @@ function nextEpochAndWriter(
   if (record === null || (service.owner && service.epoch > record.epoch)) {
     return {epoch: service.epoch, writer};
   }
+  // The record is contested if another node has written a record in the same epoch.
   const isContested = [...service.copies.heard.values()].some((one) => isRival(record, one.record));
   // If every other node is reachable and reports the service as down, this node's data is the
   // authoritative one, so it may replace a record of another primary.
-  const yields = (node: NodeName): boolean =>
-    isLiving(engine, node) && isDown(claimOf(service, engine.peers.get(node)!)?.state);
-  const isLeft = service.state === 'STARTED' && otherNodes(engine, service).every(yields);
-  if (record.writer === writer && !(isContested && isLeft)) return {epoch: record.epoch, writer};
-  if (!isLeft || mayHaveNewerPrimary(engine, service)) return null;
+  const reportsDown = (node: NodeName): boolean =>
+    isReachable(engine, node) && isDown(claimOf(service, engine.peers.get(node)!)?.state);
+  const isDownElsewhere =
+    service.state === 'STARTED' && otherNodes(engine, service).every(reportsDown);
+  if (record.writer === writer && !(isContested && isDownElsewhere))
+    return {epoch: record.epoch, writer};
+  if (!isDownElsewhere || mayHaveNewerPrimary(engine, service)) return null;
   service.copies.start = null;
   service.copies.reports.clear();
   return {epoch: record.epoch + 1, writer};
@@ -344,9 +374,10 @@ function nextEpochAndWriter(
 function mayHaveNewerPrimary(engine: Engine, service: ServiceRuntime): boolean {
   const {guard, config, nowMs} = engine;
   const nodeLease = new NodeLease(engine);
+  // The guard, which enforces the lease, has suspended the service or has begun to stop it.
   const isEnded = service.lease.suspension !== null || guard.doomed.has(service.config.name);
-  const hasWoken = nowMs < guard.trustedMs + config.timing.deadMs;
-  return nodeLease.isOver(service) || (nodeLease.bind(service) && (isEnded || hasWoken));
+  const wasJustStalled = nowMs < guard.trustedMs + config.timing.deadMs;
+  return nodeLease.isOver(service) || (nodeLease.bind(service) && (isEnded || wasJustStalled));
 }
 
 /**
@@ -391,9 +422,9 @@ function reportOf(
       const isGone = (node: NodeName): boolean =>
         !others.includes(node) || isNodeDown(engine, node);
       if (report.acks < report.copies.length || !report.copies.some(isGone)) return report;
-      const rest = allOf(report.copies.filter((node) => !isGone(node)));
-      reports.set(feed.rid, rest);
-      return rest;
+      const remaining = allOf(report.copies.filter((node) => !isGone(node)));
+      reports.set(feed.rid, remaining);
+      return remaining;
     }
   }
 }
@@ -415,39 +446,47 @@ function closeOldRecords(engine: Engine, service: ServiceRuntime): void {
   if (copies.open.length === 0) return;
   const record = replica.record!;
   const peers = [...engine.peers.values()];
-  const sends = ({name}: PeerRuntime): boolean => {
+  const announcesRecord = ({name}: PeerRuntime): boolean => {
     const {epoch, version} = copies.heard.get(name)?.record ?? {};
     return epoch === record.epoch && version === record.version;
   };
+  // The new record is stored if it is on the disks and the witness. With leases that are granted by
+  // a majority of the nodes, it is stored once a majority announces it.
   const isStored =
     (isLeasedByMajority(engine.config)
-      ? 2 * (peers.filter(sends).length + 1) > peers.length + 1
+      ? 2 * (peers.filter(announcesRecord).length + 1) > peers.length + 1
       : copies.sent?.stored === 'yes') &&
     // The stored record counts only while this node holds its lease, because a delayed write may
     // have reached the disk or witness after a takeover.
     !new NodeLease(engine).isOver(service);
-  const knows = (peer: PeerRuntime): boolean => {
+  const knowsRecord = (peer: PeerRuntime): boolean => {
     // A node that is down will return with a new daemon, which promotes nothing until it has
     // received this node's record.
     if (isNodeDown(engine, peer.name)) return true;
+    // A peer knows the record if it announces it. It is also enough that the record is stored, if
+    // the peer has announced that it reads the stored record before any takeover.
     if (copies.heard.has(peer.name))
-      return (isStored && hasPromisedToRead(engine, service, peer)) || sends(peer);
+      return (isStored && hasPromisedToRead(engine, service, peer)) || announcesRecord(peer);
     // peer 0.4: Such a peer may really run release 0.3, which ignores records. It learns that its
     // replica is behind only from the flag `isAhead`.
     const isSent = copies.isAhead && hasReceivedStates(engine, peer, copies.sent?.sequence ?? 0);
     return isComplete(record, peer.name) || (isAlive(peer) && isSent);
   };
-  const unaware = peers.filter((peer) => !knows(peer)).map(({name}) => name);
+  // An older record stays open if it is not implied by the new one, and an unaware node could be
+  // promoted under it.
+  const unaware = peers.filter((peer) => !knowsRecord(peer)).map(({name}) => name);
   // Include the nodes that are down, because one of them may return and compare its position with
   // that of a node that is unaware of the new record.
-  const out = peers.map(({name}) => name).filter((name) => isNodeDown(engine, name));
-  const mayCount = (one: Quorum): boolean =>
-    unaware.some((name) => one.copies.includes(name)) && isCoveredBy(one, [...unaware, ...out]);
-  copies.open = copies.open.filter((one) => !implies(record, one) && mayCount(one));
+  const downNodes = peers.map(({name}) => name).filter((name) => isNodeDown(engine, name));
+  const mayAllowPromotion = (one: Quorum): boolean =>
+    unaware.some((name) => one.copies.includes(name)) &&
+    isCoveredBy(one, [...unaware, ...downNodes]);
+  copies.open = copies.open.filter((one) => !implies(record, one) && mayAllowPromotion(one));
   if (copies.open.length === 0) persistChanged(engine, service);
 }
 
-function isLiving({peers}: Engine, node: NodeName): boolean {
+/** Returns true if `node` is a peer whose heartbeats arrive. */
+function isReachable({peers}: Engine, node: NodeName): boolean {
   const peer = peers.get(node);
   return peer !== undefined && isAlive(peer);
 }

@@ -6,6 +6,13 @@
  *
  * A failback has *not lasted* if the service soon returns to this node. Each such failback doubles
  * the delay before the next one.
+ *
+ * The other fields of `service.failback` are:
+ * - `fit`: the target node, and since when it has been ready without interruption.
+ * - `tries`: the number of consecutive failbacks that have not lasted.
+ * - `refused`: how often the target's final readiness check has refused the move.
+ * - `isChosen`: true if an operator has put the service on this node, which disables failback.
+ * - `awayMs`: since when the service has been stopped on this node.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -49,6 +56,7 @@ const recordsMax = 16;
 export function tendFailback(engine: Engine, service: ServiceRuntime): void {
   const {config, state} = service;
   const failback = writable(service.failback);
+  // Failback is not configured, so discard any state that an earlier configuration has left.
   if (config.failback === undefined) {
     if (failback.word === null && failback.tries === 0 && !failback.isChosen) return;
     Object.assign(failback, createFailback());
@@ -61,16 +69,22 @@ export function tendFailback(engine: Engine, service: ServiceRuntime): void {
     return;
   }
   failback.awayMs = null;
+  // A start by hand counts as an operator's choice of this node.
   if (service.byHand) chooseHere(engine, service);
   const peers = preferredPeers(engine, service);
   const isMoving = engine.moves.some(({first}) => first === config.name);
   if (peers.length === 0 || isMoving) return;
-  const found = permanentBlock(service, peers[0]!.name) ?? targetAmong(engine, service, peers);
-  if ('cause' in found) failback.word = found;
+  const targetOrReason =
+    permanentBlock(service, peers[0]!.name) ?? targetAmong(engine, service, peers);
+  if ('cause' in targetOrReason) failback.word = targetOrReason;
   else {
-    const sinceMs = fit?.node === found.name ? fit.sinceMs : engine.nowMs;
-    failback.fit = {node: found.name, sinceMs: Math.max(sinceMs, found.daemonSinceMs)};
-    failback.word = scheduleFailback(engine, service, found);
+    // The delay starts over if the target has changed, or if its daemon has restarted.
+    const sinceMs = fit?.node === targetOrReason.name ? fit.sinceMs : engine.nowMs;
+    failback.fit = {
+      node: targetOrReason.name,
+      sinceMs: Math.max(sinceMs, targetOrReason.daemonSinceMs),
+    };
+    failback.word = scheduleFailback(engine, service, targetOrReason);
   }
   // Set a timer, because some conditions for a failback can change without any event that would
   // trigger a new evaluation of this service.
@@ -114,7 +128,7 @@ function targetAmong(
   const reasons = peers.map((peer) => whyUnfit(engine, service, peer));
   const peer = peers[reasons.indexOf(null)];
   if (peer === undefined) return postponed(service, peers[0]!.name, reasons.join('; '));
-  const why = whyHeld(engine, service, peer);
+  const why = whyGroupMustStay(engine, service, peer);
   return why === null ? peer : postponed(service, peer.name, why);
 }
 
@@ -122,7 +136,11 @@ function targetAmong(
  * Returns why the service or one of its colocated services must stay here although `peer` is ready.
  * Returns null if the whole group can move.
  */
-function whyHeld(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): string | null {
+function whyGroupMustStay(
+  engine: Engine,
+  service: ServiceRuntime,
+  peer: PeerRuntime,
+): string | null {
   if (engine.isPatching) return 'ha patch is under way';
   // A drained node would not take the service back if the start on the peer failed.
   if (engine.facts.drained !== null) return `${engine.node} is drained`;
@@ -164,6 +182,8 @@ function scheduleFailback(
   const {nowMs} = engine;
   const {failback, config} = service;
   const {tries, refused, fit} = failback;
+  // The target must have been ready for the delay, which doubles with each unsuccessful attempt.
+  // The move then waits for `failback_window`.
   const leastMs = Math.max(config.failback!.delayMs, engine.config.timing.deadMs);
   const delayMs = Math.max(leastMs, backoff(leastMs, tries + (refused?.count ?? 0), backoffMsMax));
   const readyMs = Math.max(nowMs, fit!.sinceMs + delayMs);
@@ -281,6 +301,7 @@ function hasLeftOnPurpose(service: ServiceRuntime, peer: PeerRuntime): boolean {
  */
 function isOperatorsChoice(engine: Engine, service: ServiceRuntime): boolean {
   const preferred = preferredPeers(engine, service);
+  // The operator has run `ha start` or `ha takeover` for this node.
   if (service.ordered.isExplicit) {
     return preferred.some(
       (peer) =>
@@ -289,12 +310,15 @@ function isOperatorsChoice(engine: Engine, service: ServiceRuntime): boolean {
         claimOf(service, peer)?.state !== 'START_FAILED',
     );
   }
-  const giver = handedBy(engine, service);
-  if (giver === null || giver.drained || giver.leaving) return false;
-  if (reachOn(engine, service, giver.name) === 'left') return false;
+  // Otherwise it must be a switchover that was not caused by a drain, by a shutdown, or by clients
+  // being unable to reach the previous node (`left`).
+  const previousNode = handedBy(engine, service);
+  if (previousNode === null || previousNode.drained || previousNode.leaving) return false;
+  if (reachOn(engine, service, previousNode.name) === 'left') return false;
   // A handover from a more preferred node cannot be a failback. One from a less preferred node can
   // be, but a failback would have chosen a better node than this one if any were ready.
   return (
-    preferred.includes(giver) || preferred.some((peer) => whyUnfit(engine, service, peer) === null)
+    preferred.includes(previousNode) ||
+    preferred.some((peer) => whyUnfit(engine, service, peer) === null)
   );
 }

@@ -4,6 +4,10 @@
  * obstacle is checked again every few seconds.
  * - The start failed and was undone. It is repeated after a pause.
  * - The start failed, and a part of the service may still run: see failed-stop.ts.
+ *
+ * A failure also sets the *failure mark* (`retry.mark`), which tells the other nodes that the
+ * service has failed here. A refusal sets `retry.obstacle` instead. retry.ts acts on what this file
+ * records.
  */
 
 import {retryDefaults} from '../../config/declare/deadlines.ts';
@@ -38,8 +42,8 @@ export function countOff(engine: Engine, {config}: ServiceRuntime): number {
 }
 
 /**
- * Updates `service.retry` when the service changes its state. Must be called before the rest of the
- * transition resets fields that are read here, such as `ordered`.
+ * Updates `service.retry` when the service changes its state. Call this before the transition
+ * clears the operator's pending command (`service.ordered`), which is read here.
  */
 export function noteRetry(
   engine: Engine,
@@ -56,14 +60,17 @@ export function noteRetry(
   retry.stop = to === 'STOP_FAILED' ? failedStop(service) : null;
   if (to === 'STARTED') retry.obstacle = retry.mark = null;
   if (cause.reason === 'failure-forgotten') retry.mark = null;
+  // The result of the last action (see `noteEnded`) has now been used.
   if (to !== 'STARTING') retry.ended = null;
   else retry.offCount = countOff(engine, service);
+  // `isLost` means that another node has taken the reservation of the service's disks.
   if (to !== 'START_FAILED') retry.isLost = cause.reason === 'reservation-lost';
 }
 
 /**
- * Stores how a start ended, for the next call of `noteRetry`. Call this with the result of an
- * action, before the state changes. `ended` is null for a repair.
+ * Stores in `retry.ended` when a finished action began, and which resources refused it, if any.
+ * Call this before the service changes its state, so that `noteRetry` can use the result. Pass null
+ * if the action only restarted some failed resources of a running service.
  */
 export function noteEnded({retry}: ServiceRuntime, ended: RetryRuntime['ended']): void {
   writable(retry).ended = ended;
@@ -78,8 +85,8 @@ export function setMark({retry}: ServiceRuntime, mark: RetryRuntime['mark']): vo
 }
 
 /**
- * Creates the entry for a failed stop, which remembers the switchover or restart that it was part
- * of.
+ * Creates the entry for a failed stop. If the stop was part of a switchover or a restart, the entry
+ * remembers that (`successor` is the target node), so that the operation can continue later.
  */
 function failedStop({config, handTo, ordered}: ServiceRuntime): FailedStop {
   const goal = {successor: config.nodes[handTo - 1] ?? null, isRestart: ordered.kind === 'restart'};
@@ -92,12 +99,15 @@ function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceS
   const retry = writable(service.retry);
   const {nowMs} = engine;
   const {ended, failures, obstacle} = retry;
+  // First case: resources refused the start. Record the obstacle, but count no failure.
   const refusedBy = ended?.refusedBy ?? [];
   if (refusedBy.length > 0) {
     const longestMs = (config.retry ?? retryDefaults).retryDelayMaxMs;
-    const isAgain = obstacle !== null && nowMs - obstacle.sinceMs < longestMs;
-    const refusals = isAgain ? obstacle.refusals + 1 : 1;
+    const isRepeated = obstacle !== null && nowMs - obstacle.sinceMs < longestMs;
+    const refusals = isRepeated ? obstacle.refusals + 1 : 1;
     const {detail} = service.cause;
+    // No check for the obstacle has run yet, so none has found it (`isSeen`), found it gone
+    // (`isGone`) or is in progress (`isAsked`).
     const checks = {
       isSeen: false,
       isGone: false,
@@ -109,6 +119,8 @@ function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceS
     return;
   }
   retry.obstacle = null;
+  // Second case: a real failure. If the service comes from UNKNOWN, the failure happened before
+  // this daemon started, and has already been counted.
   if (from === 'UNKNOWN') retry.failures = afterRestart(failures, nowMs, config);
   else {
     // `mayStay` allows this node to retry at once, before another node gets a chance. It is false:
@@ -116,9 +128,13 @@ function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceS
     // - if the service was being moved here, so that the previous node can take it back.
     const mayStay =
       from === 'STARTING' && ordered.kind === null && handedBy(engine, service) === null;
-    // A crashed primary is restarted as a standby, so the regular checks keep watching its program.
-    // A later successful check may therefore clear the failure mark (`isSeen`).
+    // The mark's `isSeen` says that the regular checks can detect this fault, so a later successful
+    // check may clear the mark. That is true for a crashed primary, because it is restarted as a
+    // standby and its program is still checked.
     const isSeen = hasRoles(config) && service.cause.reason === 'resource-failed';
+    // The mark's `hasEnded` is true for a hard failure, such as a crash. It is false if a program
+    // kept running and only failed its health check (ailing.ts), which may not be this node's
+    // fault.
     const hasEnded = service.ailing.size === 0;
     if (!retry.isLost)
       retry.mark = {detail: service.cause.detail, sinceMs: nowMs, isSeen, hasEnded};
@@ -136,15 +152,17 @@ function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceS
 
 /**
  * Makes the retry of a failed start due at once. Called after the service's configuration has
- * changed, because the change may have corrected the fault. Does nothing if the failure is one that
- * an operator has to clear.
+ * changed, because the change may have corrected the fault. `before` holds the previous retry
+ * settings. Does nothing if the failure is one that an operator has to clear.
  */
 export function reconsider({nowMs}: Engine, service: ServiceRuntime, before: Pace): void {
   const {retry, config, state} = service;
   const {failures} = retry;
   if (state !== 'START_FAILED' || failures === null || isUntilCleared(config)) return;
-  const waitsForPerson = failures.nextMs === null && !isUntilCleared(before);
-  if (!waitsForPerson && !retry.isLost) writable(retry).failures = {...failures, nextMs: nowMs};
+  // A null `nextMs` means that no retry is scheduled. If only the old settings caused that, it no
+  // longer applies.
+  const waitsForOperator = failures.nextMs === null && !isUntilCleared(before);
+  if (!waitsForOperator && !retry.isLost) writable(retry).failures = {...failures, nextMs: nowMs};
 }
 
 /** Restores a service's retry state from the data that the previous daemon saved. */

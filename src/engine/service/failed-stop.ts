@@ -28,6 +28,7 @@ const probeMs = 2_000;
  * is down, it leaves STOP_FAILED. Otherwise the stop is repeated when its backoff has passed.
  */
 export function tendFailedStop(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
+  // `isUnproven` is true if a resource may still be running although its check says "down".
   const isDown = probe.verifiable && probe.state === 'down' && !isUnproven(probe);
   if (isDown && !isStopUnconfirmed(engine, service)) {
     return endFailedStop(
@@ -59,6 +60,7 @@ function mayRepeat(engine: Engine, service: ServiceRuntime, {resources}: Service
   const {config, leaving, storageFault} = engine;
   if (config.stopFailed === 'latch' || isUnderFreeze(engine, service)) return false;
   const isStuck = resources.some(({lingering}) => lingering === true);
+  // `side` is a running action on individual resources.
   return !isStuck && service.side === null && leaving === 'no' && storageFault === null;
 }
 
@@ -80,8 +82,11 @@ function continueOperation(
 ): void {
   const {nodes, flex, orchestrate} = service.config;
   const peer = successor === null || flex !== undefined ? undefined : engine.peers.get(successor);
-  const isOpen = peer !== undefined && firstObstacle(engine, [service], peer) === null;
-  if (isOpen && nodes.includes(peer.name)) handOver(engine, service, nodes.indexOf(peer.name));
+  const canTakeService = peer !== undefined && firstObstacle(engine, [service], peer) === null;
+  if (canTakeService && nodes.includes(peer.name))
+    handOver(engine, service, nodes.indexOf(peer.name));
+  // Start the service here again if this was a restart, or if the switchover has become impossible
+  // and no node would start the service automatically.
   else if (isRestart || (peer !== undefined && orchestrate !== 'ha'))
     service.ordered.give('restart');
 }

@@ -17,18 +17,21 @@ export function isUnwell(service: ServiceRuntime): boolean {
   const isNeeded = (rid: string): boolean =>
     config.resources.some((one) => one.rid === rid && !one.optional && !one.disabled);
   if (state === 'STARTED' || state === 'FROZEN_START') {
+    // A required resource has a fault, is being restarted, or was stopped by an operator (`held`).
     const failed = faults.some(({rid, kind}) => kind !== 'impaired' && isNeeded(rid));
-    const isRepaired = plan?.repair === true && (progress === null || isNeeded(progress.rid));
-    return failed || isRepaired || (held.size > 0 && [...held].some(isNeeded));
+    const isBeingRepaired = plan?.repair === true && (progress === null || isNeeded(progress.rid));
+    return failed || isBeingRepaired || (held.size > 0 && [...held].some(isNeeded));
   }
   if (state !== 'UNKNOWN' && state !== 'STOP_FAILED') return false;
+  // In these two states, only a suspension or a resource that is certainly down counts.
   const down = probe?.resources.filter((one) => one.state === 'down' && one.verifiable) ?? [];
   return lease.suspension !== null || down.some((one) => countsAtAll(one) && isNeeded(one.rid));
 }
 
 /**
- * Returns for how many ms a required resource has been failing, as a field for a journal record. A
- * check that timed out counts as failing from the moment when it began.
+ * Returns for how many ms a required resource has been failing, as a field for a journal record.
+ * Returns an empty object if none is failing. A check that timed out counts as failing from the
+ * moment when it began.
  */
 export function failingOf(
   {nowMs}: Engine,

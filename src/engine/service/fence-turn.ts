@@ -7,6 +7,9 @@
  * once. Without leases, the node that runs more services fences at once. The other node waits for
  * one *turn*, which is the time that the first node needs to power it off. A node that was entitled
  * to go first but has missed its turn goes last, that is, after the longest possible delay.
+ *
+ * `biasMs(config, node)` is the length of the turn that `node` gets to fence first. It is shorter
+ * if the response time of the fence device has been measured.
  */
 
 import {activeStates, type ServiceState} from '../../base/common/words.ts';
@@ -32,11 +35,13 @@ const weights: Readonly<Record<ServiceClass, number>> = {
 };
 
 /**
- * Returns the fencing delay in ms, based on what this node knows now. As a side effect, it may
- * request a takeover claim (a `mark`) in the witness, whose acceptance ends the delay early.
+ * Returns the fencing delay in ms for a wait of `turns`, based on what this node knows now. As a
+ * side effect, it may write a takeover claim to the etcd witness. The witness accepts that claim
+ * once the peer's lease has expired, which ends the delay early.
  */
 export function turnMs(engine: Engine, peer: PeerRuntime, turns: Turns): number {
   const {config, node} = engine;
+  // These are the measured response times of this node's fence device and of the peer's.
   const {ownMs, peerMs} = callsSince(engine, peer);
   if (turns === 'last') {
     return turnSpan(config, node, peer.name).untilMs + biasMs(config, peer.name, ownMs);
@@ -47,6 +52,8 @@ export function turnMs(engine: Engine, peer: PeerRuntime, turns: Turns): number 
   // peer 0.4: Such a peer derives its delay only from the services and the configured timeouts, so
   // this node must do the same.
   if (isAlive(peer) || !peer.storesClaims) return delayMs();
+  // Without leases, the measured times can shorten the delay. With leases, the delay ends as soon
+  // as the peer's lease has expired, unless the operator has set a `delay` on the peer's device.
   if (leasesOf(config).length === 0) return delayMs(ownMs, Math.max(ownMs, peerMs));
   if (turns > 0 && fencesOf(engine, peer.name)[0]?.delayMs != null) return delayMs();
   // At most one of the two nodes has `turns === 0`, so that node can fence without waiting for the
@@ -104,10 +111,14 @@ export function turnsOf(engine: Engine, peer: PeerRuntime): 0 | 1 | 2 {
   const {config, node} = engine;
   const shared = sharedWith(engine, peer);
   const ranThere = (service: ServiceRuntime): boolean => isActive(claimOf(service, peer)?.state);
-  const own = totalWeight(shared, (service) => holds(service) && hasAcknowledged(service, peer));
-  const theirs = totalWeight(shared, ranThere);
+  const ownWeight = totalWeight(
+    shared,
+    (service) => holds(service) && hasAcknowledged(service, peer),
+  );
+  const peerWeight = totalWeight(shared, ranThere);
   const isEarlier = config.nodes.indexOf(node) < config.nodes.indexOf(peer.name);
-  if (own > theirs || (own === theirs && isEarlier)) return 0;
+  if (ownWeight > peerWeight || (ownWeight === peerWeight && isEarlier)) return 0;
+  // `isIdle` is true if the peer knows of no service on this node.
   const isIdle = shared.every(
     (service) =>
       (!isActive(service.state) && hasAcknowledged(service, peer)) ||

@@ -3,6 +3,10 @@
  * It happens after clients have been unable to reach this node for some time, while they could
  * reach another node of the service. This waiting time doubles after each such move. The service
  * moves back only with `failback = auto`.
+ *
+ * `service.reach` describes the clients' access to this node. `isOut` is true while the access is
+ * down, and `sinceMs` is since when this node has reported it as down. The report outlasts a short
+ * recovery.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -20,7 +24,7 @@ import {whyNoAutomaticMove, isBusy} from './held.ts';
 import {trackFault} from '../../state/tracking.ts';
 
 /** The longest wait before a move, in ms. */
-const patienceMsMax = 3_600_000;
+const moveDelayMsMax = 3_600_000;
 
 /** Moves a service that runs on this node if its clients cannot reach it here. */
 export function followClients(engine: Engine, service: ServiceRuntime): void {
@@ -29,8 +33,9 @@ export function followClients(engine: Engine, service: ServiceRuntime): void {
   noteLeaving(service, false);
   if (reach.sinceMs === null) return;
   const busy = isBusy(engine, service) ? 'another action is running' : null;
-  const held = whyNoAutomaticMove(engine, service) ?? busy;
-  const target = held === null ? betterNode(engine, service) : held;
+  const whyStay = whyNoAutomaticMove(engine, service) ?? busy;
+  // `target` is the index of the node to move to, or the reason to stay as text.
+  const target = whyStay === null ? betterNode(engine, service) : whyStay;
   if (typeof target === 'string') {
     const detail = `${reach.detail}; the service stays on this node: ${target}`;
     return awaitClients(service, cause('clients-cut-off', detail));
@@ -44,7 +49,7 @@ export function followClients(engine: Engine, service: ServiceRuntime): void {
   // `service.sinceMs` matters if an operator starts the service here on purpose, while clients
   // cannot reach this node. The service then stays for the full delay, instead of moving at once.
   const outMs = Math.max(reach.sinceMs, service.sinceMs);
-  const dueMs = Math.max(outMs, servedMs) + patienceMs(engine, service);
+  const dueMs = Math.max(outMs, servedMs) + moveDelayMs(engine, service);
   if (engine.nowMs < dueMs) {
     const plan = `the service will move to ${next}, where clients can reach it`;
     const detail = `${reach.detail}; if this lasts, ${plan}`;
@@ -62,11 +67,11 @@ export function followClients(engine: Engine, service: ServiceRuntime): void {
  * the cause is a failed `[track#N]` check, the wait grows only up to `hold_down`, because such a
  * check already has its own failure threshold against flapping.
  */
-function patienceMs({nowMs, config}: Engine, service: ServiceRuntime): number {
+function moveDelayMs({nowMs, config}: Engine, service: ServiceRuntime): number {
   const {reach} = service;
   const {deadMs, holdDownMsMax} = config.timing;
   const leastMs = Math.max(service.config.track?.delayMs ?? 0, deadMs);
-  const mostMs = trackFault(service, 'any') === null ? patienceMsMax : holdDownMsMax;
+  const mostMs = trackFault(service, 'any') === null ? moveDelayMsMax : holdDownMsMax;
   return Math.max(leastMs, backoff(leastMs, movesKept(nowMs, reach), mostMs));
 }
 
@@ -121,6 +126,7 @@ function betterNode(engine: Engine, service: ServiceRuntime): number | string {
   return reasons.length === 0 ? 'no other node is configured for it' : reasons.join('; ');
 }
 
+/** Returns the message that says why clients are not known to reach `node`. */
 function reachText(node: NodeName, word: 'unknown' | 'unreachable' | 'left'): string {
   return word === 'unknown'
     ? `${node} has not reported whether clients can reach it`

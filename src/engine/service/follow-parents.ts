@@ -2,6 +2,8 @@
  * Stops a service when a service that it depends on goes down, and starts it again afterwards. A
  * service lists the services that it depends on in `parents`, and is then their *child*. This file
  * implements the child's side of that ordering, and children-first.ts implements the parent's side.
+ *
+ * In this file, `service` is always the child, and a `tie` is its dependency on one parent.
  */
 
 import {tiesToParents} from '../../config/service/order.ts';
@@ -31,14 +33,16 @@ export function followParents(engine: Engine, service: ServiceRuntime, reading: 
     if (!stopsChild(engine, tie)) continue;
     const parent = parentState(engine, tie, {on: engine.node, reading});
     if (parent === 'up') continue;
-    const isFree =
+    const mayStopNow =
       freeze === null && obeysStopOrdering(engine, engine.node) && !awaitsItsMove(engine, config);
-    if (parent === 'unknown' || !isFree) {
+    if (parent === 'unknown' || !mayStopNow) {
       // Check again after one heartbeat interval. A timer is needed because the parent can become
       // known to be down without any state change, for example when its node's lease expires.
       service.relativesDueMs = engine.nowMs + engine.config.timing.beatMs;
       continue;
     }
+    // A tie of the kind `beside` needs the parent's instance on this node. `resumes` makes
+    // `resumeChild` start the service again later.
     const node = tie.kind === 'beside' ? engine.node : tie.node;
     const where = node === null ? '' : ` on ${node}`;
     const why = cause('parent-down', `it needs ${tie.parent.name}${where}, which stops or is down`);
@@ -65,6 +69,7 @@ export function resumeChild(engine: Engine, service: ServiceRuntime, reading: Re
     return;
   }
   if ((unmetHere(engine, service) ?? forbidden(engine, service)) !== null) return;
+  // Request the start if the other nodes' states allow it. Otherwise check again soon.
   if (passOthers({engine, service, reading}).ok)
     service.ordered.give(service.ordered.kind ?? 'restart');
   else service.relativesDueMs = engine.nowMs + engine.config.timing.beatMs;

@@ -13,14 +13,16 @@ import {claimOf, type Engine} from '../../state/state.ts';
 import {activeStates} from '../../base/common/words.ts';
 
 /**
- * Recomputes `config.nodes` of a service: the configured nodes, followed by removed nodes that may
- * still run the service. Called before each decision about the service.
+ * Recomputes `config.nodes` of a service: the nodes in the configuration file (`listed`), followed
+ * by removed nodes that may still run the service. Called before each decision about the service.
  */
 export function keepHolders(engine: Engine, service: ServiceRuntime): void {
   const {config, listed} = service;
   const {nodes} = engine.config;
   if (config.nodes === listed && nodes.every((node) => listed.includes(node))) return;
-  const holders = nodes.filter((node) => !listed.includes(node) && mayHold(engine, service, node));
+  const holders = nodes.filter(
+    (node) => !listed.includes(node) && mayStillRunOn(engine, service, node),
+  );
   const wanted = holders.length === 0 ? listed : [...listed, ...holders];
   if (wanted.join() !== config.nodes.join()) service.config = {...config, nodes: wanted};
 }
@@ -28,7 +30,7 @@ export function keepHolders(engine: Engine, service: ServiceRuntime): void {
 /**
  * Returns true if `node`, which the service no longer lists, may still run or start the service.
  */
-function mayHold(engine: Engine, service: ServiceRuntime, node: NodeName): boolean {
+function mayStillRunOn(engine: Engine, service: ServiceRuntime, node: NodeName): boolean {
   if (node === engine.node) {
     const {state} = service;
     return activeStates.includes(state) || (state === 'UNKNOWN' && ranHere(engine, service));
@@ -36,15 +38,17 @@ function mayHold(engine: Engine, service: ServiceRuntime, node: NodeName): boole
   const peer = engine.peers.get(node);
   if (peer === undefined) return false;
   if (service.config.nodes.includes(node) && mayStartByOldConfig(engine, peer)) return true;
+  // `claim` is the peer's last report about this service.
   const claim = claimOf(service, peer);
-  // The removed node has not reported this service to this daemon. If our saved state says that the
-  // service last ran there (`holder`), keep the node in the list. Drop the node once it is alive
-  // and has reported all its services, or once another node runs the service.
+  // The removed node has not reported this service to this daemon. Keep the node if the service
+  // last ran there (`holders.last`, which is saved across restarts and changes when another node
+  // runs the service). Drop it once it is reachable and has reported all its services (`complete`).
   if (claim === undefined)
     return service.holders.last === node && !(isAlive(peer) && peer.complete);
   // A removed node stays in the service's node list while it hands the service over, because only
   // its heartbeats say which node is to receive the service.
   if (claim.handTo !== 0 && isAlive(peer)) return true;
+  // A peer that does not know the state may still run the service if it started it last (`owner`).
   return activeStates.includes(claim.state) || (claim.state === 'UNKNOWN' && claim.owner);
 }
 

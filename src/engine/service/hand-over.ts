@@ -3,6 +3,8 @@
  * confirms the stop with a probe, and announces the target node in its heartbeats (`handTo`). The
  * target starts the service as if an operator had requested the start, so this also works for a
  * service that does not start automatically.
+ *
+ * `handTo` is the target's position in `nodes`, counted from 1, and is 0 if there is no switchover.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -67,9 +69,10 @@ export function endHandOver(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Chooses the target of a switchover, and returns its index in `nodes`. If no node can take the
- * service, returns a refusal that gives the reason for each node. `to` is the requested target, if
- * any, and `worst` is the lowest readiness level that is acceptable for the target.
+ * Chooses the target of a switchover, and returns its index in `nodes`. If the service does not
+ * move, returns the reply for the operator instead, which gives the reason for each node. `to` is
+ * the requested target, if any, and `worst` is the lowest readiness level that is acceptable for
+ * the target.
  */
 export function chooseTarget(
   engine: Engine,
@@ -96,24 +99,29 @@ export function chooseTarget(
     const what = `no other node has all of the data of ${name}. To see the replicas: ${status}`;
     return answer(exitCodes.unsafe, `${what}. ${way}`);
   }
+  // Take the first peer that can run the service and those that must move with it. `--force` can
+  // override a failed readiness check (`unready`), but not an `obstacle`.
   const group = [service, ...companionsOf(engine, service)];
   const reasons: string[] = [];
-  let forced = '';
+  let forceHint = '';
   for (const peer of targetsOf(engine, service, to)) {
     const unready = firstUnready(engine, group, {node: peer.name, worst});
     const obstacle = firstObstacle(engine, group, peer);
     if (obstacle === null && unready === null) return nodes.indexOf(peer.name);
     if (obstacle === null)
-      forced ||= `. To move it anyway: ha switch ${name} --to ${peer.name} --force`;
+      forceHint ||= `. To move it anyway: ha switch ${name} --to ${peer.name} --force`;
     reasons.push(obstacle ?? unready!);
   }
   const site = siteNodes(service.config, engine.node);
   const why = reasons.length === 0 ? aloneText(service, site) : reasons.join('; ');
-  const led = service.config.placement.hardAffinity.find((other) =>
+  const requiredService = service.config.placement.hardAffinity.find((other) =>
     isUpState(stateOn(engine, other, engine.node)),
   );
-  const way = led === undefined ? '' : `; to move it together with ${led}: ha switch ${led}`;
-  return answer(exitCodes.failed, `no node can take ${name}: ${why}${way}${forced}`);
+  const way =
+    requiredService === undefined
+      ? ''
+      : `; to move it together with ${requiredService}: ha switch ${requiredService}`;
+  return answer(exitCodes.failed, `no node can take ${name}: ${why}${way}${forceHint}`);
 }
 
 /**
@@ -176,7 +184,8 @@ export function firstObstacle(
       if (lacksCopy(service, peer.name)) return `${beside} has data here that ${peer.name} lacks`;
     }
     const why =
-      unfitFor(engine, service.config, peer.name, coming) ?? barrierFor(engine, service, peer.name);
+      unfitFor(engine, service.config, peer.name, coming) ??
+      whyStartRefused(engine, service, peer.name);
     if (why !== null) return why;
     if (!isAble(engine, service, peer)) return whyNoCandidate(service, peer);
   }
@@ -188,7 +197,11 @@ export function firstObstacle(
  * `target` would refuse to start the service, and a move would leave the service down. Returns the
  * message for that case, or null.
  */
-function skewBarrier(engine: Engine, service: ServiceRuntime, target: NodeName): string | null {
+function whyConfigDiffers(
+  engine: Engine,
+  service: ServiceRuntime,
+  target: NodeName,
+): string | null {
   const digests = new Map([[engine.node, engine.config.digest]]);
   for (const peer of engine.peers.values()) {
     if (isAlive(peer)) digests.set(peer.name, peer.configDigest);
@@ -208,9 +221,11 @@ function skewBarrier(engine: Engine, service: ServiceRuntime, target: NodeName):
  * unreachable, and there is no proof that it does not run the service. Returns null if nothing
  * prevents the start.
  */
-function barrierFor(engine: Engine, service: ServiceRuntime, target: NodeName): string | null {
-  const why = skewBarrier(engine, service, target) ?? rivalFor(engine, service.config.name, target);
+function whyStartRefused(engine: Engine, service: ServiceRuntime, target: NodeName): string | null {
+  const why =
+    whyConfigDiffers(engine, service, target) ?? rivalFor(engine, service.config.name, target);
   if (why !== null) return why;
+  // Another service may still hold one of this service's resources.
   const held = refuseIfResourceHeld({
     engine,
     service,
@@ -222,14 +237,18 @@ function barrierFor(engine: Engine, service: ServiceRuntime, target: NodeName): 
     const passed = passOthers({engine, service, reading: new Reading(engine)});
     return passed.ok ? null : `${target} would refuse to start it: ${passed.cause.detail}`;
   }
-  const thirds = service.config.nodes.filter((node) => node !== target);
-  const keeping = thirds.find((node) => (engine.peers.get(node)?.keepingUntilMs ?? null) !== null);
-  if (keeping !== undefined) {
+  // A node that was shut down with `--keep` may have left the service running.
+  const otherNodes = service.config.nodes.filter((node) => node !== target);
+  const inMaintenance = otherNodes.find(
+    (node) => (engine.peers.get(node)?.keepingUntilMs ?? null) !== null,
+  );
+  if (inMaintenance !== undefined) {
     return (
-      `${target} would refuse to start it, because ${keeping} is in maintenance and ` +
+      `${target} would refuse to start it, because ${inMaintenance} is in maintenance and ` +
       'might be running the service'
     );
   }
+  // Every unreachable third node needs a proof that it does not run the service.
   const reading = new Reading(engine);
   const silent = unprovenPeers(engine, service, {reading, target});
   const third = silent.find(({peer}) => peer.name !== target);

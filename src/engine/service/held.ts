@@ -26,6 +26,7 @@ export function whyNoAutomaticMove(engine: Engine, service: ServiceRuntime): str
   if (nowMs < stall.graceEndsMs) return 'this daemon has just resumed after a stall';
   if (service.freeze !== null) return `${name} is frozen`;
   if (service.held.size > 0) return `an operator has stopped ${[...service.held].join(', ')}`;
+  // Finally, a dependent service or a `stop_requires` condition may forbid the stop.
   return neededBy(engine, service, {moves: true}) ?? stopRefusal(service, false)?.text ?? null;
 }
 
@@ -34,12 +35,17 @@ export function whyNoAutomaticMove(engine: Engine, service: ServiceRuntime): str
  */
 export function isBusy({orders, moves}: Engine, service: ServiceRuntime): boolean {
   const {plan, side, ordered, handTo, leftover, freezeAfterStart, dual} = service;
-  const isAsked = [...orders.values()].some((order) => order.service === service.config.name);
-  const isPlanned = plan !== null && !plan.repair;
-  // The re-adding of an IP address does not count, because it may wait indefinitely for an
-  // interface that stays down.
-  const isBeside = side !== null && side.purpose !== 'address';
-  const isActive = isPlanned || isBeside || ordered.kind !== null || leftover !== null;
+  const hasOpenCommand = [...orders.values()].some(
+    (order) => order.service === service.config.name,
+  );
+  const isStartingOrStopping = plan !== null && !plan.repair;
+  // `side` is an action on individual resources. The re-adding of an IP address does not count,
+  // because it may wait indefinitely for an interface that stays down.
+  const hasSideAction = side !== null && side.purpose !== 'address';
+  // `ordered` is an operator's pending start, and `leftover` is an action of the previous daemon.
+  const isActive =
+    isStartingOrStopping || hasSideAction || ordered.kind !== null || leftover !== null;
+  // A freeze is pending, there is a split brain (`dual`), or a switchover has begun (`handTo`).
   const isChanging = freezeAfterStart !== null || dual || handTo !== 0;
-  return isAsked || isActive || isChanging || moves.length > 0;
+  return hasOpenCommand || isActive || isChanging || moves.length > 0;
 }

@@ -3,6 +3,10 @@
  * not probed until such an action has ended, because its script could still change the result. If
  * the probe then finds only some resources up, the service is stopped. This rolls back an
  * interrupted start, or completes an interrupted stop.
+ *
+ * `service.leftover` is such an action while its processes may still exist. `service.interrupted`
+ * is the saved record that an action was under way, and its `isCut` is true if this daemon has
+ * killed the action's scripts.
  */
 
 import type {ServiceConfig} from '../../config/types.ts';
@@ -97,6 +101,7 @@ function noteLingering(engine: Engine, service: ServiceRuntime, now: LeftoverRun
   }
 }
 
+/** Returns the operator's message about a leftover action that cannot be terminated. */
 function lingeringText(service: ServiceRuntime, {kind, detail}: LeftoverRuntime): string {
   const command = `ha clear ${service.config.name} --confirm-stopped`;
   return (
@@ -105,6 +110,7 @@ function lingeringText(service: ServiceRuntime, {kind, detail}: LeftoverRuntime)
   );
 }
 
+/** Logs a message about a leftover action and writes it to the journal. Returns it as a cause. */
 function warn(
   engine: Engine,
   service: ServiceRuntime,

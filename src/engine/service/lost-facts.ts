@@ -58,6 +58,7 @@ export function frozenFacts(
   const facts = new Map<ServiceName, ServiceFacts>();
   for (const name of names) {
     const trace = lost.traces.get(name);
+    // A service cannot still be running if the machine has rebooted since its last state change.
     const thisBoot = trace === undefined || trace.bootId === lost.bootId;
     const running = thisBoot && (trace === undefined || mayRun.has(trace.state));
     facts.set(name, {

@@ -30,6 +30,7 @@ import {propose} from './permits.ts';
 import {followMachine} from '../../ownership/epoch.ts';
 import {noteState} from '../inventory/items.ts';
 
+/** Creates and starts the state machine of one service. Its intents are collected in `intents`. */
 export function createServiceActor(input: ServiceInput, intents: ServiceIntent[]): ServiceActor {
   return startActor(createActor(serviceMachine, {input}), intents);
 }
@@ -122,8 +123,9 @@ function applyTransition(
   // Stop waiting for `leftover`, a script of the previous daemon that may still run, once an
   // operator has declared the service's state. No probe runs while `leftover` is set, so only a
   // declaration or a stop can take the service out of UNKNOWN or STOP_FAILED.
-  const isDoubt = (state: ServiceState): boolean => state === 'UNKNOWN' || state === 'STOP_FAILED';
-  if (isDoubt(from) && to !== 'STOPPING' && !isDoubt(to)) service.leftover = null;
+  const isUncertain = (state: ServiceState): boolean =>
+    state === 'UNKNOWN' || state === 'STOP_FAILED';
+  if (isUncertain(from) && to !== 'STOPPING' && !isUncertain(to)) service.leftover = null;
   // The service has left STOP_FAILED, for example because an operator declared its state, so cancel
   // any repeated stop that is still running.
   if (from === 'STOP_FAILED' && to !== 'STOPPING') {
@@ -134,6 +136,7 @@ function applyTransition(
   if (to === 'STARTED') noteFound(engine, service, from);
   if (to === 'STARTED') service.autostarted = true;
   if (to === 'STARTED') service.reprobe.noteUp();
+  // Save, record and announce the new state, and wake the services that depend on it.
   rememberOutcome(engine, service, change);
   noteState(engine, service, activeStates.includes(from));
   recordTransition(engine, service, change);
@@ -143,13 +146,14 @@ function applyTransition(
   // is not needed for the change from STARTING to STARTED, because the peers already treat a
   // STARTING service as running.
   if (from !== 'STARTING' || to !== 'STARTED') service.announcement.begin();
+  // Reset the fields that belonged to the previous state.
   if (to === 'STARTING') service.deferredMs = null;
   if (to === 'STARTING') service.ailing.clear();
   if (to === 'STOPPING') service.freezeAfterStart = null;
   else if (to !== 'STOP_FAILED') service.fallback = null;
   if (to === 'START_FAILED' || to === 'STOP_FAILED') withdrawStart(service);
   if (from === 'STOPPING' && to !== 'STOP_FAILED') service.stopAll = false;
-  if (isDown(to) && from !== 'UNKNOWN') forgetHeld(service);
+  if (isDown(to) && from !== 'UNKNOWN') forgetOperatorStops(service);
   // The service is up, so any pending request to start it is fulfilled.
   if (to === 'STARTED') service.ordered.end();
   if (to === 'STARTED' && from === 'STARTING') {
@@ -189,7 +193,7 @@ function noteFound(engine: Engine, service: ServiceRuntime, from: ServiceState):
  * starts them again. Standby resources stay in the list, because they are not started with the
  * service.
  */
-function forgetHeld({held, config}: ServiceRuntime): void {
+function forgetOperatorStops({held, config}: ServiceRuntime): void {
   const standby = new Set(config.resources.filter((one) => one.standby).map(({rid}) => rid));
   for (const rid of held) if (!standby.has(rid)) held.delete(rid);
 }
@@ -205,18 +209,19 @@ function rememberOutcome(
   service.failed = to === 'START_FAILED' ? 'start' : to === 'STOP_FAILED' ? 'stop' : null;
   noteRetry(engine, service, {from, to});
   const runs = to === 'STARTED' || to === 'FROZEN_START';
-  const rests = isDown(to);
-  // If the service runs here, forget that another node ran it.
-  //
-  // Then update `lastAction`, if the service runs or is stopped. The exception is a change from
-  // UNKNOWN to a stopped state, because a probe only found the service down and no stop has run.
+  const isStopped = isDown(to);
+  // If the service runs here, forget that another node ran it last, and that this node has never
+  // seen it run (`isUnseen`).
   if (runs) service.holders.forgetLast();
   service.isUnseen &&= !runs;
   // A start that failed and could not be rolled back counts as `started`, so that the resources it
   // left behind get a real stop.
-  const isLeft = to === 'STOP_FAILED' && from === 'STARTING';
-  if (!runs && !isLeft && (!rests || from === 'UNKNOWN')) return;
-  service.lastAction = rests ? 'stopped' : 'started';
+  const isHalfStarted = to === 'STOP_FAILED' && from === 'STARTING';
+  // Update `lastAction` only for such a start, or if the service now runs or is stopped. A change
+  // from UNKNOWN to a stopped state does not count, because a probe only found the service down and
+  // no stop has run.
+  if (!runs && !isHalfStarted && (!isStopped || from === 'UNKNOWN')) return;
+  service.lastAction = isStopped ? 'stopped' : 'started';
   service.bootId = engine.bootId;
 }
 

@@ -49,6 +49,7 @@ export function onFoundRunning(engine: Engine, service: ServiceRuntime): void {
   const why = cause('adopted', detail);
   notice(engine, 'warning', service, why);
   if (service.state === 'START_READY') sendEvent(engine, service, {type: 'yield', cause: why});
+  // If no peer runs the service, this node becomes its owner. Otherwise all nodes must probe it.
   if (other === undefined) takeOwnership(service);
   else ask(engine, service);
   sendEvent(engine, service, {type: 'probe.done', probed: 'up', cause: why});
@@ -56,8 +57,9 @@ export function onFoundRunning(engine: Engine, service: ServiceRuntime): void {
 
 /**
  * Marks the service as stopped here if it was moved to another node by hand. That is assumed if the
- * service should be running here according to its state, but our probe finds it down, and a
- * reachable peer reports that it runs the service.
+ * service's state says that it runs here, but our probe finds it down, and a reachable peer reports
+ * that it runs the service. Both results must come from probes that began after the last probe
+ * request (probe-freshness.ts).
  */
 export function leaveMoved(engine: Engine, service: ServiceRuntime): void {
   const {state, plan, probe, reprobe} = service;
@@ -86,6 +88,7 @@ export function isFoundStopped(
   service: ServiceRuntime,
   probe: ServiceProbe,
 ): boolean {
+  // `isThawed` is true from the end of a freeze until the probe that follows it.
   if (!service.reprobe.isThawed || isUnderFreeze(engine, service) || !isDownForSure(probe))
     return false;
   const why = cause('found-stopped', 'the service was found stopped here after the freeze ended');
@@ -168,6 +171,7 @@ function markStopped(
   return sendEvent(engine, service, {type: 'probe.done', probed: 'down', cause: why});
 }
 
+/** Returns true if the probe found the service down, and the service can really be probed. */
 function isDownForSure({state, verifiable}: ServiceProbe): boolean {
   return state === 'down' && verifiable;
 }

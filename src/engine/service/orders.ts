@@ -5,6 +5,10 @@
  *
  * An `Order` in this file is such a command in progress. The stored cluster-wide directives, which
  * are also called orders, are handled in engine/orders.
+ *
+ * `service.ordered` is something else: the pending request to start the service on this node, which
+ * such a command may have made. A `claim` is a peer's report about the service, and `flex` is set
+ * for a clone.
  */
 
 import {isDisasterNode} from '../../config/times/sites.ts';
@@ -55,7 +59,9 @@ const waitingVerbs: ReadonlySet<Command['verb']> = new Set([
  * anything.
  */
 export function isOneTooMany({orders, standing, preparing}: Engine, command: Command): boolean {
+  // A command with the field `on` or `ifReady` keeps its client waiting too.
   const waits = waitingVerbs.has(command.verb) || 'on' in command || 'ifReady' in command;
+  // Clients that wait for a directive to spread, or for a switchover's readiness check, count too.
   const others = standing.awaited.length + standing.early.length + (preparing?.length ?? 0);
   return waits && orders.size + others >= ordersMax;
 }
@@ -162,15 +168,21 @@ function outcomeOf(engine: Engine, service: ServiceRuntime, order: Order): Answe
   }
 }
 
+/**
+ * Returns the reply to a command that starts the service, or null while the start is still in
+ * progress. If the start is blocked for a lasting reason, this function also cancels it.
+ */
 function startOutcome(engine: Engine, service: ServiceRuntime, order: Order): Answer | null {
   const {state, cause} = service;
   const name = order.service;
   if (state === 'STARTED' || state === 'FROZEN_START') {
+    // A restart has not stopped the service yet, or `ha freeze-start` has not frozen it yet.
     if (service.ordered.kind === 'restart' || service.freezeAfterStart !== null) return null;
     const left = order.verb === 'restart' ? leftByRestart(engine, service) : '';
     return answer(exitCodes.done, `${name} is ${state} on ${engine.node}${left}`);
   }
   if (state === 'START_FAILED' || state === 'STOP_FAILED') {
+    // A failure from before the command is not its result.
     if (service.sinceMs < order.startedMs) return null;
     return answer(exitCodes.failed, `${name} is ${state} on ${engine.node}: ${cause.detail}`);
   }
@@ -202,6 +214,7 @@ function startOutcome(engine: Engine, service: ServiceRuntime, order: Order): An
   return answer(exit, `${name} is not started: ${service.waiting.detail}${way}`);
 }
 
+/** Returns the exit code for a start that was refused for `reason`. */
 function refusalExit(reason: ReasonCode): number {
   // `journal-refused` means that the state directory cannot be written. Report a plain failure. The
   // default, `noProof`, would wrongly suggest that fencing a node could help.
@@ -234,6 +247,7 @@ function switchOutcome(engine: Engine, service: ServiceRuntime, order: Order): A
     return answer(exitCodes.failed, `${name} could not be stopped here: ${service.cause.detail}`);
   }
   if (service.config.flex !== undefined) return instanceOutcome(engine, service, order.target!);
+  // A peer that reports a higher epoch than the command began with has started the service since.
   for (const peer of engine.peers.values()) {
     const claim = claimOf(service, peer);
     if (claim?.state === 'STARTED' && claim.epoch > order.epoch) {
@@ -253,6 +267,7 @@ function switchOutcome(engine: Engine, service: ServiceRuntime, order: Order): A
       );
     }
   }
+  // No peer has taken the service. Find out whether the move is still under way, or how it failed.
   if (service.state === 'STARTED' && service.epoch > order.epoch) {
     return answer(
       exitCodes.failed,
@@ -260,10 +275,10 @@ function switchOutcome(engine: Engine, service: ServiceRuntime, order: Order): A
     );
   }
   if (isOnItsWay(engine, service)) return null;
-  const older = service.state === 'STARTED' ? null : runnerOf(engine, service);
-  if (older !== null) {
+  const runningPeer = service.state === 'STARTED' ? null : runnerOf(engine, service);
+  if (runningPeer !== null) {
     const target = order.target ?? 'another node';
-    const text = `${name} did not move to ${target}, and is running on ${older} again`;
+    const text = `${name} did not move to ${target}, and is running on ${runningPeer} again`;
     return answer(exitCodes.failed, text);
   }
   if (service.state === 'START_FAILED') {
@@ -291,26 +306,28 @@ function instanceOutcome(
 }
 
 /**
- * Called when the service runs on the new node. Returns the answer for the client, or null while
- * services that must run on the same node are still moving.
+ * Returns the reply to `ha switch` once the service runs on `node`. Returns null while the services
+ * that must run on the same node (`along`) are still moving.
  */
 function withCompanions(engine: Engine, {service, along}: Order, node: NodeName): Answer | null {
   const others = along.flatMap((name) => engine.byName.get(name) ?? []);
-  const left = others.filter((one) => runnerOf(engine, one) !== node);
-  if (left.some((one) => isOnItsWay(engine, one))) return null;
+  const notMoved = others.filter((one) => runnerOf(engine, one) !== node);
+  if (notMoved.some((one) => isOnItsWay(engine, one))) return null;
   const lines = [service, ...along].map((name) => {
-    const isLeft = left.some(({config}) => config.name === name);
-    return isLeft
+    const hasStayed = notMoved.some(({config}) => config.name === name);
+    return hasStayed
       ? `${name} did not move together with ${service}. To see why: ha explain ${name}`
       : `${name} is STARTED on ${node}`;
   });
-  return answer(left.length === 0 ? exitCodes.done : exitCodes.failed, lines.join('\n'));
+  return answer(notMoved.length === 0 ? exitCodes.done : exitCodes.failed, lines.join('\n'));
 }
 
 /**
- * Called if the target node of `ha switch` has not started the service. The service must then start
- * on this node again. Usually that happens automatically. This function requests the start in the
- * two cases where it does not:
+ * Makes sure that the service starts on this node again after the target of `ha switch` has not
+ * started it. Returns a failure reply if that start is blocked, and otherwise null.
+ *
+ * Usually the start happens automatically. This function requests it in the two cases where it does
+ * not:
  * - The service does not have `orchestrate = ha`.
  * - This node is at the disaster recovery site, and was the last one to run the service.
  */
@@ -320,8 +337,8 @@ function restartAfterFailedSwitch(
   order: Order,
 ): Answer | null {
   const {config, ordered, waiting} = service;
-  const isBack = service.owner && isDisasterNode(config, engine.node);
-  if (config.orchestrate === 'ha' && !isBack) return null;
+  const ranLastAtRecoverySite = service.owner && isDisasterNode(config, engine.node);
+  if (config.orchestrate === 'ha' && !ranLastAtRecoverySite) return null;
   if (ordered.kind === null) {
     service.ordered.give('start');
     markDirty(engine, service);

@@ -23,6 +23,7 @@ export function propose(type: Proposal['type'], request: StartRequest): Permit |
   // XState catches an exception in a transition guard. Rethrow it, because a bug in a start rule
   // must terminate the daemon like any other bug in the engine.
   if (status === 'error') throw error;
+  // The rule `entitled` refuses a start if this node lacks its lease.
   if (request.refusal?.rule === 'entitled') service.lease.noteMissing(engine.nowMs);
   const [intent] = engine.intents.splice(0);
   return intent?.type === 'start' ? issuePermit(request, intent.scope) : null;
@@ -42,8 +43,9 @@ export function askPermit(
 }
 
 /**
- * Returns `mayRecover` for an action that may demote a primary, if this node is allowed to start
- * that primary. Some promotable agents can stop a crashed primary only by starting it first.
+ * Returns `{mayRecover: true}` if a stop or repair may start a crashed primary, and otherwise an
+ * empty object. Some promotable agents can stop a crashed primary only by starting it first, and
+ * that needs a permit like any other start.
  */
 export function recoveryGrounds(
   engine: Engine,

@@ -2,6 +2,9 @@
  * Starts the actions that the state machine requests, and the probes of a service. An action is
  * described by a *plan*, which lists the start or stop steps of the resources in order. Each plan
  * is recorded in the journal BEFORE it begins.
+ *
+ * A *repair* restarts the failed resources of a service that stays STARTED. Every start or repair
+ * needs a *permit* from the state machine (permits.ts).
  */
 
 import {failingOf} from './failing.ts';
@@ -29,6 +32,10 @@ type Action =
       readonly type: 'start';
       readonly cause: Cause;
       readonly permit: Permit;
+      /**
+       * True if a repair should wait rather than fail, for example because no other node could take
+       * over.
+       */
       readonly patient?: boolean;
       /**
        * For a repair, `followers` are the resources that are stopped first, and `spared` are those
@@ -43,21 +50,32 @@ type Action =
     }
   | {readonly type: 'stop'; readonly cause: Cause; readonly permit?: undefined};
 
-/** Starts or stops the service. With a permit for a repair, it restarts the failed resources. */
+/**
+ * Builds the plan that starts, stops or repairs the service, and begins to run it. A start whose
+ * permit has the scope `repair` is a repair. If no plan can run, the state machine gets the event
+ * `plan.failed` instead.
+ */
 export function startPlan(engine: Engine, service: ServiceRuntime, intent: Action): void {
   const {permit} = intent;
   const repair = permit?.scope === 'repair';
   service.planCount += 1;
   const isStart = intent.type === 'start' && !repair;
+  // The `grounds` tell the drivers on which proof the start relies.
   const grounds = isStart ? service.startGrounds : {};
-  const unguarded = isStart ? lacksWatchdog(engine, service) : null;
-  if (unguarded !== null) {
+  const watchdogFault = isStart ? lacksWatchdog(engine, service) : null;
+  if (watchdogFault !== null) {
     persistChanged(engine, service);
-    engine.internal.push({service, event: {type: 'plan.failed', clean: true, cause: unguarded}});
+    engine.internal.push({
+      service,
+      event: {type: 'plan.failed', clean: true, cause: watchdogFault},
+    });
     return;
   }
   abortSide(engine, service);
   prepareItems(engine, service);
+  // In the plan, `whole` means that it covers the whole service. `endures` leaves a program running
+  // although it fails its health check (ailing.ts). `ranHere` makes the stop commands run even for
+  // a program that appears to be down (owed-stop.ts).
   const built = buildPlan(service.config, {
     kind: intent.type,
     epoch: service.epoch,
@@ -76,11 +94,14 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
   });
   if (!built.ok) {
     const why = cause('plan-impossible', built.error.message);
+    // A start that never began has left nothing running, whereas a stop that never began has
+    // failed.
     const clean = intent.type === 'start';
     persistChanged(engine, service);
     engine.internal.push({service, event: {type: 'plan.failed', clean, cause: why}});
     return;
   }
+  // Leave out the stops of resources that another service still uses.
   const plan = spareShared(engine, service, built.value);
   service.plan = {
     id: plan.id,
@@ -181,6 +202,7 @@ export function runPlan(
 ): void {
   assert(plan.kind === 'stop' || permit !== undefined, 'a start without a permit');
   permit?.spend(plan);
+  // Forget the check results of the resources that the plan stops, and of those that hang.
   const ends = plan.kind === 'stop' ? plan.steps : (plan.stopsFirst ?? []);
   for (const {rid} of [...ends, ...plan.steps.filter(({hangs}) => hangs)])
     service.checks.delete(rid);
@@ -229,6 +251,7 @@ export function abortPlan(engine: Engine, service: ServiceRuntime): void {
  * resources are checked.
  */
 export function requestProbe(engine: Engine, service: ServiceRuntime, round?: Round): void {
+  // If a probe is running, only make sure that a complete probe follows a partial one.
   if (service.probes.follow('whole')) return;
   // No probe is useful while an action of the previous daemon may still run.
   if (service.leftover !== null) return;

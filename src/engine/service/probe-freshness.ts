@@ -7,6 +7,8 @@
  * request. Each node that learns of the end of the freeze sends such a request too. A request stays
  * open until all of the service's nodes have answered, even across a restart of the daemon.
  * Requests and answers travel in the heartbeats, in the field `looks`.
+ *
+ * `service.reprobe.owed` is set while this node still has to run a probe for some request.
  */
 
 import type {Frame, ProbeNumber} from '../../heartbeat/types.ts';
@@ -37,7 +39,7 @@ export function ask(
 ): void {
   service.reprobe.ask(engine.nowMs, {isLift});
   discardProbe(engine, service);
-  send(engine, service);
+  announceRequests(engine, service);
   noteAnswers(engine, service, excused);
   persistChanged(engine, service);
 }
@@ -74,7 +76,7 @@ export function reprobeDueMs({reprobe: {owed}, probes, plan, leftover}: ServiceR
 export function noteReprobed(engine: Engine, service: ServiceRuntime): void {
   if (service.reprobe.owed === null) return;
   service.reprobe.noteProbed();
-  send(engine, service);
+  announceRequests(engine, service);
   markDirty(engine, service);
 }
 
@@ -93,16 +95,21 @@ export function hearProbeRequests(
 ): void {
   const {peer, claim, heard} = word;
   const {reprobe} = service;
+  // First handle the peer's own request. `news` is `asked` for a new request, `lift` for a new one
+  // that follows the end of a freeze, `closed` if the request has ended, and null if nothing
+  // changed.
   const news = reprobe.hearRequest(peer.name, numberOf(claim.looks, peer.hash), engine.nowMs);
-  if (news !== null) send(engine, service);
+  if (news !== null) announceRequests(engine, service);
   if (news === 'lift') ask(engine, service);
   else if (news === 'asked') discardProbe(engine, service);
+  // Then check whether the peer has answered our request.
   if (reprobe.hasProbed(peer.name) || heard === 0) return;
   if (!reprobe.isAnswer(numberOf(claim.looks, engine.hash))) return;
   // The peer has now answered our probe request. If the restart of a failed resource was waiting
   // for that answer, probe again on this node, because only a probe result triggers a restart.
-  const isDead = service.state === 'STARTED' && service.waiting?.reason === 'waiting-for-probe';
-  if (isDead) service.probes.planAt(engine.nowMs);
+  const awaitsRestart =
+    service.state === 'STARTED' && service.waiting?.reason === 'waiting-for-probe';
+  if (awaitsRestart) service.probes.planAt(engine.nowMs);
   markDirty(engine, service);
   noteAnswers(engine, service, [peer.name]);
 }
@@ -120,7 +127,7 @@ export function confirmProbes(engine: Engine, service: ServiceRuntime): void {
 function noteAnswers(engine: Engine, service: ServiceRuntime, answered: readonly NodeName[]): void {
   const others = service.config.nodes.filter((node) => engine.peers.has(node));
   if (!service.reprobe.noteAnswers(answered, others)) return;
-  send(engine, service);
+  announceRequests(engine, service);
   persistChanged(engine, service);
 }
 
@@ -132,7 +139,7 @@ function numberOf(looks: readonly ProbeNumber[], node: number): number {
 }
 
 /** Updates the probe requests and answers in our heartbeats, and announces them at once. */
-function send(engine: Engine, service: ServiceRuntime): void {
+function announceRequests(engine: Engine, service: ServiceRuntime): void {
   service.reprobe.send();
   announceService(engine, service);
 }

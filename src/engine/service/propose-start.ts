@@ -3,6 +3,9 @@
  * src/ownership. This file adds the *preferences*: conditions such as placement, damping and start
  * ordering, which can delay a start but never permit one. If the machine agrees to the start, this
  * file also composes the reason for the journal.
+ *
+ * A function here returns a `Refusal` to delay the start, or null to let it proceed.
+ * `service.ordered` is an operator's pending start command, and `flex` is set for a clone.
  */
 
 import {isByOrder} from '../../config/options/placement.ts';
@@ -33,7 +36,14 @@ import {beginWaitMs, startsMs, tiesToParents, withAncestors} from '../../config/
 import type {ServiceConfig} from '../../config/types.ts';
 import {isAlive, acceptsNoServices} from '../../state/peer.ts';
 
-/** The start conditions that are not about safety, by their names in the state machine. */
+/**
+ * The start conditions that are not about safety, by their names in the state machine:
+ * - `wanted`: the service is meant to start now.
+ * - `fits`: this node meets the service's constraints and checks.
+ * - `undamped`: the rate limit on takeovers allows the start.
+ * - `first`: no other node should start the service instead.
+ * - `room`: no other service has to start or stop first.
+ */
 export const preferences: Preferences = {
   wanted: ({engine, service}) => notOrchestrated(engine, service) ?? awaitNewConfig(engine),
   fits: ({engine, service}) => {
@@ -60,16 +70,19 @@ export function proposeStart(
   preferred = preferences,
 ): Refusal | null {
   const request = new StartRequest(engine, service, reading, preferred);
-  const comes = service.config.failback !== undefined && !service.owner;
-  const from = comes ? lastOwner(engine, service) : null;
+  // For failback, remember the node from which the service comes, before the start changes the
+  // owner.
+  const tracksArrival = service.config.failback !== undefined && !service.owner;
+  const from = tracksArrival ? lastOwner(engine, service) : null;
   sendProposal(request, (to) => {
+    // `over` holds the verdicts on the unreachable peers that the start relies on.
     const {over} = request;
     const isAgreed = to === 'STARTING' && over.length === 0 && service.ordered.kind === null;
     return isAgreed
       ? reasonForAgreedStart(engine, service)
       : reasonToStart(engine, service, weakest(over));
   });
-  if (comes && service.state === 'STARTING') noteArrival(engine, service, from);
+  if (tracksArrival && service.state === 'STARTING') noteArrival(engine, service, from);
   return request.refusal;
 }
 
@@ -197,7 +210,9 @@ function electionRefusal(engine: Engine, service: ServiceRuntime): Refusal | nul
   if (election.bids.get(engine.node)?.isFinal !== true) {
     return no('waiting-for-probe', 'the instance on this node is being started or checked');
   }
+  // `bar` is the reason why the local instance must not be promoted.
   if (election.bar !== null) return ours(no('not-promotable', election.bar));
+  // Other nodes' scores do not matter if this node has already been chosen.
   const isChosen =
     ordered.kind !== null || state === 'START_READY' || handedBy(engine, service) !== null;
   return isChosen ? null : awaitOtherScores(engine, service, election);
@@ -229,10 +244,10 @@ function awaitOtherScores(
  * wait includes its whole start timeout. Before the first promotion, this applies to every node.
  */
 function scoreTimeoutMs(engine: Engine, service: ServiceRuntime, node: NodeName): number {
-  const mayLead = service.epoch === 0 || lastOwner(engine, service) === node;
+  const mayHaveNewestData = service.epoch === 0 || lastOwner(engine, service) === node;
   return service.config.resources
     .filter(({part}) => part === 'instance')
-    .reduce((sumMs, {startMs, probeMs}) => sumMs + probeMs + (mayLead ? startMs : 0), 0);
+    .reduce((sumMs, {startMs, probeMs}) => sumMs + probeMs + (mayHaveNewestData ? startMs : 0), 0);
 }
 
 /**
@@ -260,15 +275,17 @@ function expectedUntilMs(engine: Engine, parent: ServiceConfig, sinceMs: number)
   const mayStart = ({state}: Instance): boolean =>
     parent.orchestrate === 'ha' && (state === 'STOPPED' || state === 'UNKNOWN');
   if (!instancesOf(engine, parent).some((one) => isBusy(one) || mayStart(one))) return -Infinity;
-  const line = withAncestors(engine.config.services, parent);
-  const instances = line.flatMap((one) => instancesOf(engine, one));
+  const family = withAncestors(engine.config.services, parent);
+  const instances = family.flatMap((one) => instancesOf(engine, one));
   const changedMs = instances.reduce((latest, one) => Math.max(latest, one.sinceMs), sinceMs);
+  // If none of these services is starting or stopping, wait only briefly for one to begin.
   const idleMs = instances.some(isBusy) ? Infinity : changedMs + beginWaitMs;
-  return Math.min(idleMs, sinceMs + startsMs(line));
+  return Math.min(idleMs, sinceMs + startsMs(family));
 }
 
 type Instance = Pick<ServiceRuntime, 'state' | 'sinceMs' | 'handTo'>;
 
+/** Returns true if the instance is being started, stopped or moved. */
 function isBusy({state, handTo}: Instance): boolean {
   return handTo !== 0 || ['STOPPING', 'START_READY', 'STARTING'].includes(state);
 }

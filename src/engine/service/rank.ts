@@ -34,17 +34,19 @@ export function ranking(engine: Engine, service: ServiceRuntime): Refusal | null
       `this node is handing the service over to ${service.config.nodes[service.handTo - 1] ?? '?'}`,
     );
   }
-  const own = service.config.nodes.indexOf(engine.node) + 1;
+  // `handTo` is the target's position in `nodes`, counted from 1, or 0 if there is no switchover.
+  const ownPosition = service.config.nodes.indexOf(engine.node) + 1;
   for (const node of service.config.nodes) {
     const peer = engine.peers.get(node);
     const handTo = peer === undefined ? 0 : (claimOf(service, peer)?.handTo ?? 0);
     if (peer === undefined || handTo === 0 || !isAlive(peer)) continue;
-    if (handTo === own) return null;
+    if (handTo === ownPosition) return null;
     return no(
       'hand-over-pending',
       `${node} is handing the service over to ${service.config.nodes[handTo - 1] ?? '?'}`,
     );
   }
+  // `outrun` is an earlier node in `nodes` that has already announced its start.
   const outrun = firstByOrder(engine, service, (peer) => isReadyThere(service, peer));
   if (outrun !== null)
     return no(
@@ -99,10 +101,12 @@ export function orderNow(engine: Engine, service: ServiceRuntime): readonly Node
     if (peer === undefined) return node === engine.node;
     return isCandidate(engine, service, peer) && isFit(engine, service, node);
   });
-  const reached = withReady(engine, service, withClients(engine, service, able));
-  return placedAmong(engine, service, {able: reached, lastOwner: lastOwner(engine, service)});
+  // Prefer the nodes that clients can reach and that report themselves as ready.
+  const preferred = withReady(engine, service, withClients(engine, service, able));
+  return placedAmong(engine, service, {able: preferred, lastOwner: lastOwner(engine, service)});
 }
 
+/** Returns true if the service's hard constraints allow it to run on `node`. */
 function isFit(engine: Engine, service: ServiceRuntime, node: NodeName): boolean {
   return unfitFor(engine, service.config, node) === null;
 }

@@ -35,6 +35,8 @@ export function asRemoved(config: ServiceConfig): ServiceConfig {
 export function mayStillRun(engine: Engine, service: ServiceRuntime): boolean {
   const {state, probe, leftover, interrupted} = service;
   if (state !== 'UNKNOWN') return activeStates.includes(state);
+  // The state is UNKNOWN. `leftover` and `interrupted` are unfinished actions of the previous
+  // daemon.
   return probe === null || (leftover ?? interrupted) !== null || ranHere(engine, service);
 }
 

@@ -29,7 +29,9 @@ import {followName} from '../inventory/new-files.ts';
  */
 export function renameService(engine: Engine, service: ServiceRuntime, next: ServiceConfig): void {
   const [from, to] = [service.config.name, next.name];
-  const left = {...noFacts, epoch: service.epoch, renamedTo: to};
+  // The state that is saved under the old name only points to the new name.
+  const oldNameFacts = {...noFacts, epoch: service.epoch, renamedTo: to};
+  // Take out the peers' reports about the service. They are put back under the new name below.
   const claims = [...engine.peers.values()].map((peer) => [peer, peer.claims.get(from)] as const);
   for (const [peer] of claims) forgetClaim(peer, from, service.hash);
   service.startedAs = startedAs(hostConfigOf(service), next, from);
@@ -49,10 +51,11 @@ export function renameService(engine: Engine, service: ServiceRuntime, next: Ser
   const why = cause('service-renamed', `${from} is now called ${to}`);
   record(engine, {kind: 'config', service: null, cause: why, data: {services: [from, to]}});
   notice(engine, 'info', service, why);
+  // Force a save under the new name, and then replace what is saved under the old name.
   service.persisted = '';
   persistChanged(engine, service);
-  engine.storedFacts.set(from, left);
-  engine.out.push({type: 'persist-service', service: from, facts: left});
+  engine.storedFacts.set(from, oldNameFacts);
+  engine.out.push({type: 'persist-service', service: from, facts: oldNameFacts});
   announceService(engine, service);
 }
 
@@ -92,17 +95,21 @@ function renameInMaps({guard, peers, standing}: Engine, {from, to}: Names): void
  * that were deferred during a stall.
  */
 function renameInPendingWork(engine: Engine, {from, to}: Names): void {
-  const now = (name: ServiceName): ServiceName => (name === from ? to : name);
+  const newNameOf = (name: ServiceName): ServiceName => (name === from ? to : name);
   const {orders, moves, drains, deferred} = engine;
   for (const [id, order] of orders) {
-    orders.set(id, {...order, service: now(order.service), along: order.along.map(now)});
+    orders.set(id, {
+      ...order,
+      service: newNameOf(order.service),
+      along: order.along.map(newNameOf),
+    });
   }
   for (const [at, move] of moves.entries()) {
-    moves[at] = {...move, first: now(move.first), along: move.along.map(now)};
+    moves[at] = {...move, first: newNameOf(move.first), along: move.along.map(newNameOf)};
   }
-  engine.drains = drains.map((drain) => ({...drain, moving: drain.moving.map(now)}));
+  engine.drains = drains.map((drain) => ({...drain, moving: drain.moving.map(newNameOf)}));
   for (const [at, input] of deferred.entries()) {
-    if (input.type === 'plan-result') deferred[at] = {...input, service: now(input.service)};
+    if (input.type === 'plan-result') deferred[at] = {...input, service: newNameOf(input.service)};
   }
 }
 
@@ -133,11 +140,13 @@ export function settleName(engine: Engine, service: ServiceRuntime): void {
   const {state, config, probe} = service;
   if (!isDown(state) && state !== 'START_READY') return;
   if ((service.plan ?? service.side ?? service.leftover ?? service.interrupted) !== null) return;
+  // Standby resources run even while the service is down, and may still use the old name.
   const standby = config.resources.filter((one) => one.standby && foundByName.test(one.type));
   const stateOf = (rid: string) => probe?.resources.find((one) => one.rid === rid)?.state;
   if (standby.some(({rid, disabled}) => !disabled && stateOf(rid) !== 'down')) return;
-  if (holderOf(engine, service) !== undefined) return;
+  if (serviceUsingName(engine, service) !== undefined) return;
   service.startedAs = null;
+  // The guard, the process that enforces the lease, must be told the new name.
   engine.guard.isStale = true;
   persistChanged(engine, service);
 }
@@ -145,7 +154,7 @@ export function settleName(engine: Engine, service: ServiceRuntime): void {
 /**
  * Returns the renamed service, if any, that still runs on this host under the name of `service`.
  */
-function holderOf(engine: Engine, service: ServiceRuntime): ServiceRuntime | undefined {
+function serviceUsingName(engine: Engine, service: ServiceRuntime): ServiceRuntime | undefined {
   const {name} = service.config;
   const other = engine.byOldName.get(name);
   return other !== service && other?.startedAs?.name === name ? other : undefined;
@@ -157,7 +166,7 @@ function holderOf(engine: Engine, service: ServiceRuntime): ServiceRuntime | und
  * `takenName`, but a daemon can still start with such a configuration.
  */
 export function avoidTakenName(engine: Engine, service: ServiceRuntime): void {
-  if (service.startedAs !== null || holderOf(engine, service) === undefined) return;
+  if (service.startedAs !== null || serviceUsingName(engine, service) === undefined) return;
   let name = service.config.name;
   for (let count = 2; engine.byName.has(name) || engine.byOldName.has(name); count += 1) {
     name = serviceName(`${service.config.name.slice(0, 50)}-${count}`);

@@ -2,6 +2,10 @@
  * Decides when a failed start is retried on this node. The first retry is immediate. After that,
  * the pause doubles with each retry, and the number of retries has no limit. So the service is soon
  * up again after a temporary fault, and a permanent fault causes only a few retries per hour.
+ *
+ * A service without `retry` settings uses the older option `failure_memory` instead, which is one
+ * fixed pause. In `Failures`, `nextMs` is the time of the next retry, or null if an operator must
+ * act.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -10,6 +14,7 @@ import type {StartRetries} from '../../config/types.ts';
 import type {Pace} from '../../state/facts.ts';
 import type {Failures} from '../../state/service.ts';
 
+/** The facts about one failure that determine when the start is retried. */
 export interface Failure {
   readonly nowMs: number;
   /**
@@ -54,6 +59,7 @@ export function afterRestart(known: Failures | null, nowMs: number, pace: Pace):
   return {count, pauses, nextMs: nextAfter(Math.max(0, pauses - 1), nowMs, pace)};
 }
 
+/** Returns the time of the next retry, or null if the configuration allows no automatic retry. */
 function nextAfter(pauses: number, nowMs: number, {retry, failureMemoryMs}: Pace): number | null {
   if (retry !== undefined) return nowMs + pauseAfter(pauses, retry);
   return failureMemoryMs === 0 ? null : nowMs + failureMemoryMs;

@@ -4,6 +4,10 @@
  * If a known obstacle prevented the start, the retry waits until the obstacle is gone. The node
  * checks for the obstacle every few seconds, after each probe, and after another node has been
  * powered off. Such a check changes nothing and is not recorded.
+ *
+ * A retry only clears the state START_FAILED. The normal start rules then decide where the service
+ * starts. In this file, `hasNews` is true if another node has just been powered off, which may have
+ * freed a resource and so ends any pause.
  */
 
 import type {Check} from '../../base/common/readiness.ts';
@@ -23,9 +27,9 @@ import {forbidden} from '../../ownership/own-conditions.ts';
 const checkMs = 5_000;
 
 /**
- * Called for a service that is START_FAILED on this node. If a known obstacle prevented the start,
- * checks from time to time whether the obstacle is gone. Otherwise repeats the start once a retry
- * is due.
+ * Clears START_FAILED when the start should be retried, and otherwise records what the service is
+ * waiting for. If a known obstacle prevented the start, the retry waits until a check finds it
+ * gone. After a real failure, the retry waits for its pause.
  */
 export function tendRetry(engine: Engine, service: ServiceRuntime): void {
   const {retry} = service;
@@ -56,6 +60,7 @@ export function tendRetry(engine: Engine, service: ServiceRuntime): void {
 /** Updates the obstacle from new readiness checks of the resources that refused the last start. */
 export function onObstacle(service: ServiceRuntime, checks: readonly Check[]): void {
   const {obstacle} = service.retry;
+  // `isAsked` is true while the result of a check for the obstacle is awaited.
   if (obstacle?.isAsked !== true) return;
   // Ignore a check that only reports an outdated replica. Whether such a replica may be used
   // depends on the proof for the takeover, so only an actual start can tell.
@@ -92,6 +97,7 @@ function tendObstacle(
     } else wait(service, waits, sinceMs + pauseMs);
     return;
   }
+  // The obstacle is still there. Check again if the interval has passed or a probe has run since.
   const isDue = hasNews || nowMs >= obstacle.nextCheckMs || obstacle.probeAtMs !== probeAtMs;
   if (!isDue || isAsked) {
     // If a check for the obstacle is still running (`isAsked`), do not begin a second one. This
@@ -103,6 +109,7 @@ function tendObstacle(
   wait(service, waits, nextCheckMs);
 }
 
+/** Clears START_FAILED because the pause before the retry has ended. */
 function tryAgain(engine: Engine, service: ServiceRuntime): void {
   const count = service.retry.failures?.count ?? 1;
   const why =

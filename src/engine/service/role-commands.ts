@@ -20,7 +20,7 @@ import {asDaemon} from '../../base/common/run-as.ts';
 export function tendRole(engine: Engine, service: ServiceRuntime): void {
   const {tracking, state, config} = service;
   if (tracking.roleRun !== null && engine.nowMs >= tracking.roleRun.untilMs) {
-    endRole(engine, service, 'its result has not arrived');
+    endHook(engine, service, 'its result has not arrived');
   }
   if (state === 'STARTING' || state === 'STARTED') tracking.role = 'active';
   // A stop runs `on_passive` itself as its last trigger, so the hook must not run again.
@@ -48,9 +48,15 @@ function roleWithPendingHook(engine: Engine, service: ServiceRuntime): Role | nu
   return role === tracking.role ? null : role;
 }
 
+/**
+ * Returns the role of this node, on which the service is not running. Returns null if no hook
+ * should run, because a required check has no result yet or the daemon is exiting without stopping
+ * services.
+ */
 function roleOf({leaving}: Engine, service: ServiceRuntime): Role | null {
   if (leaving !== 'no') return leaving === 'stopping' ? 'shutdown' : null;
   const {state, reach} = service;
+  // `reach.isCut` means that a network interface that clients use has failed.
   const isFaulty = reach.isCut || trackFault(service, 'required') !== null;
   if (isFaulty || state === 'START_FAILED') return 'fault';
   return unansweredCheck(service, 'required') === null ? 'passive' : null;
@@ -73,11 +79,12 @@ export function onCommandResult(
 ): void {
   const service = engine.byName.get(input.service);
   if (service === undefined) return;
-  if (service.tracking.roleRun?.id === input.id) endRole(engine, service, input.fault);
+  if (service.tracking.roleRun?.id === input.id) endHook(engine, service, input.fault);
   else onCheckResult(engine, service, input);
 }
 
-function endRole(engine: Engine, service: ServiceRuntime, fault: string | null): void {
+/** Records that the running hook has ended. `fault` is why it failed, and is only logged. */
+function endHook(engine: Engine, service: ServiceRuntime, fault: string | null): void {
   const {name} = service.tracking.roleRun!;
   service.tracking.roleRun = null;
   markDirty(engine, service);

@@ -70,6 +70,7 @@ export function forgiveTakeover({nowMs, config}: Engine, service: ServiceRuntime
   [service.takenOverAtMs, service.forgivenMs] = [null, nowMs];
 }
 
+/** Returns true if the service's class allows a takeover without proof that the owner is down. */
 function toleratesSplitBrain({config}: ServiceRuntime): boolean {
   return proofRank(proofNeeded[config.serviceClass]) < proofRank('P2');
 }

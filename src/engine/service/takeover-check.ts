@@ -6,6 +6,9 @@
  * The check begins while the dead time is still running, so it normally adds no delay. It uses the
  * probe requests of probe-freshness.ts, so no node starts the service until each reachable node has
  * answered.
+ *
+ * `reprobe.takeoverCheck` is null before a check, `'open'` while answers are awaited, and
+ * afterwards the time at which the result expires.
  */
 
 import {hasRoles} from '../../base/common/roles.ts';
@@ -21,7 +24,7 @@ import {requestProbe} from './plans.ts';
 import {ask} from './probe-freshness.ts';
 
 /** For how many dead times a completed check is valid. */
-const validDeads = 2;
+const validDeadTimes = 2;
 /** The reason codes of a takeover that waits for a lease to expire, at a time known in advance. */
 const leaseWaits: readonly unknown[] = ['disk-wait', 'arbiter-wait', 'quorum-wait'];
 
@@ -40,7 +43,8 @@ export function tendTakeoverCheck(engine: Engine, service: ServiceRuntime): void
   const isAnswered = (peer: PeerRuntime): boolean => peer === owner || hasProbed(service, peer);
   if (reprobe.takeoverCheck === 'open') {
     const isDone = reprobe.owed === null && livingPeers(engine, service).every(isAnswered);
-    if (isDone) reprobe.noteTakeoverCheck(engine.nowMs + validDeads * engine.config.timing.deadMs);
+    if (isDone)
+      reprobe.noteTakeoverCheck(engine.nowMs + validDeadTimes * engine.config.timing.deadMs);
     return;
   }
   // A long lease outlasts the first check, so the check is repeated shortly before the lease ends.

@@ -4,7 +4,9 @@
  * service prefers another node. If the check has `required = yes`, the service is also stopped here
  * and cannot start.
  *
- * A check's *verdict* (`fault`) changes only after several consecutive results contradict it.
+ * A check's *verdict* is stored in `fault`: a text if the check counts as failed, null if it counts
+ * as passed, and undefined before the first verdict. The verdict changes only after several
+ * consecutive results contradict it, and `against` counts those results.
  */
 
 import type {TrackCheck} from '../../config/options/track-checks.ts';
@@ -84,8 +86,10 @@ export function onCheckResult(
     if (known?.run?.id !== id) continue;
     known.run = null;
     markDirty(engine, service);
+    // While a check keeps failing, show its latest error.
     if (typeof known.fault === 'string') known.fault = fault ?? known.fault;
     if (!changesVerdict(service, {check, known, fault})) return;
+    // A first verdict of "passed" is not worth a log message.
     const isNews = known.fault !== undefined || fault !== null;
     Object.assign(known, {fault, against: 0, sinceMs: engine.nowMs});
     announceService(engine, service);

@@ -33,7 +33,9 @@ export function stopUnclear(engine: Engine, service: ServiceRuntime, probe: Serv
   if (engine.nowMs - sinceMs < unclearMsMax || failed !== null) return false;
   // Do not stop a service that this node started, because it may still be serving clients.
   if (ranHere(engine, service) || isUnderFreeze(engine, service)) return false;
-  const open = probe.resources.filter(
+  // Stop the service only if every resource that is not down is a program whose check ran but gave
+  // no clear result. Standby resources are ignored, because they also run on passive nodes.
+  const notDown = probe.resources.filter(
     (one) =>
       countsAtAll(one) &&
       one.state !== 'down' &&
@@ -44,9 +46,9 @@ export function stopUnclear(engine: Engine, service: ServiceRuntime, probe: Serv
     verifiable &&
     missing !== true &&
     config.resources.some((one) => one.rid === rid && mayLiveUnseen(one));
-  if (open.length === 0 || !open.every(isUnclear) || !isPeerWaitingToStart(engine, service))
+  if (notDown.length === 0 || !notDown.every(isUnclear) || !isPeerWaitingToStart(engine, service))
     return false;
-  const details = open.map(({rid, detail}) => `${rid}: ${detail}`).join('; ');
+  const details = notDown.map(({rid, detail}) => `${rid}: ${detail}`).join('; ');
   const waited = `no other node could start the service for ${formatDuration(unclearMsMax)}`;
   const why = cause('resource-failed', `${details}; ${waited}, so it is stopped here`);
   notice(engine, 'warning', service, why);
