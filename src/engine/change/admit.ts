@@ -41,6 +41,10 @@ export type Admission =
   | {readonly way: 'use' | 'propose' | 'try'}
   | {readonly way: 'refuse'; readonly lines: readonly [string, string]};
 
+/**
+ * Decides how the configuration `files` may be applied. `known` is the running engine at a reload,
+ * or the saved state when the daemon starts.
+ */
 export function admit(files: ClusterConfig, known: Engine | Starting): Admission {
   const isSame = files.digest === known.config.digest;
   if ('saved' in known) {
@@ -100,6 +104,7 @@ function unprovenNode(files: ClusterConfig, engine: Engine): readonly [string, s
   for (const peer of engine.peers.values()) {
     const {name, state} = peer;
     if (files.nodes.includes(name) || mayBeDropped(engine, peer, files)) continue;
+    // A node that has never been seen, and is not known to have run any service, may be removed.
     if (isUnmet(engine, peer) && engine.services.every(({holders}) => holders.last !== name))
       continue;
     const line =

@@ -1,10 +1,17 @@
 /**
  * Decides when a proposed configuration may become active on this node (docs/reference/rules.md).
- * Every other node must either be off, or have passed through these steps:
- * 1. `loaded`: It has the same files.
- * 2. `proposed`: The new links work for it. Takeovers still use the old configuration.
- * 3. `decided`: It knows that all nodes have proposed. From now on, its old lease proves nothing.
- * 4. `ready`: It knows that all nodes have decided, so it no longer relies on their old leases.
+ *
+ * The nodes must switch together, because a takeover relies on leases: a node renews its lease on
+ * the heartbeat disks or the witness, and its peers conclude from an expired lease that it has
+ * stopped its services. A node that switches to other disks or times may let its old lease expire
+ * while its services keep running, so its peers must know of the switch beforehand.
+ *
+ * Every other node must either be known to run nothing, or have passed through these steps:
+ * - `loaded`: It has the same files.
+ * - `proposed`: The new links work for it. Takeovers still use the old configuration.
+ * - `decided`: It knows that all nodes have proposed. Its peers must now expect it to switch, so
+ *   they no longer take the expiry of its old lease as proof that it has stopped.
+ * - `ready`: It knows that all nodes have decided, so it no longer relies on their old leases.
  */
 
 import {overlaps, ownLinks} from '../../config/cluster/own-link.ts';
@@ -24,14 +31,21 @@ import {claimOf, type Engine} from '../../state/state.ts';
 import type {Awaited} from '../../state/view.ts';
 import {isUnmet} from '../../ownership/skew.ts';
 
+/** Returns the step that this node has reached. `isTried` means that the new links work. */
 export function stepOf({isTried, decidedMs, isReady}: Proposal): ProposalReport['step'] {
   if (decidedMs === null) return isTried ? 'proposed' : 'loaded';
   return isReady ? 'ready' : 'decided';
 }
 
 /**
- * Returns the nodes that this node is waiting for before its next step, each with the reason. The
- * step after `ready` is to activate the proposal.
+ * Returns the nodes that keep this node from leaving `step`. If the list is empty, it may advance,
+ * or after `ready` activate the proposal. The list can include this node itself. Each entry says
+ * why:
+ * - `silent`: The node is unreachable, but not known to be off.
+ * - `files`: It has not loaded the same files.
+ * - `links`: The new links do not work for it.
+ * - `storage`: It cannot save the change, locally or on the heartbeat disks or witness.
+ * - `answer`: Nothing is wrong, but its next heartbeat or a pending write has not arrived yet.
  */
 export function awaited(
   engine: Engine,
@@ -39,7 +53,9 @@ export function awaited(
   step = stepOf(proposal),
 ): readonly Awaited[] {
   const nodes = [...engine.peers.values()].flatMap((peer): readonly Awaited[] => {
-    const why = hasEnded(engine, peer, proposal) ? null : lackOf(engine, peer, {proposal, step});
+    const why = needNotAgree(engine, peer, proposal)
+      ? null
+      : whyPeerIsBehind(engine, peer, {proposal, step});
     return why === null ? [] : [{node: peer.name, why}];
   });
   const own = engine.storageFault === null ? null : 'storage';
@@ -49,25 +65,33 @@ export function awaited(
 }
 
 /** Returns why the peer has not reached `step` of the proposal yet, or null if it has. */
-function lackOf(
+function whyPeerIsBehind(
   engine: Engine,
   peer: PeerRuntime,
   {proposal, step}: {readonly proposal: Proposal; readonly step: ProposalReport['step']},
 ): Awaited['why'] | null {
   const {configReport: report} = peer;
   const {config, sinceMs, newsMs} = proposal;
-  const isBeside = report !== null && engine.nowMs - report.besideMs < engine.config.timing.deadMs;
+  // `besideMs` is when the peer was last heard on a link outside the active configuration, such as
+  // one of the proposed links.
+  const isHeardOnExtraLink =
+    report !== null && engine.nowMs - report.besideMs < engine.config.timing.deadMs;
+  // A peer that has never been seen may not be installed yet, so wait only for its first chance to
+  // join.
   if (isUnmet(engine, peer)) return peer.state === 'joining' ? 'answer' : null;
-  if (report === null || !(isAlive(peer) || isBeside)) return 'silent';
-  const isInForce = report.digest === config.digest && report.proposal === null;
-  if (!isInForce && report.proposal?.digest !== config.digest) return 'files';
+  if (report === null || !(isAlive(peer) || isHeardOnExtraLink)) return 'silent';
+  const hasActivated = report.digest === config.digest && report.proposal === null;
+  if (!hasActivated && report.proposal?.digest !== config.digest) return 'files';
   // Require a report that is newer than the proposal. Otherwise the change could be decided with a
   // node that has just died, and would then block the takeover of its services.
   if (report.atMs < newsMs) return 'answer';
+  // The peer has already activated the new configuration.
   if (report.proposal === null) return null;
-  const isReached =
-    report.besideMs >= sinceMs || keepsLink(engine.config, config, engine.node, peer);
-  if (!isReached && proposal.decidedMs === null) return 'links';
+  const areLinksTested =
+    report.besideMs >= sinceMs || needsNoLinkTest(engine.config, config, engine.node, peer);
+  if (!areLinksTested && proposal.decidedMs === null) return 'links';
+  // The peer has not left the first step. Either it cannot write its state (`unfit`), or, if this
+  // lasts longer than a heartbeat interval, the new links do not work for it.
   if (report.proposal.step === 'loaded' && step !== 'loaded') {
     if (peer.unfit) return 'storage';
     return engine.nowMs - newsMs > engine.config.timing.beatMs ? 'links' : 'answer';
@@ -78,10 +102,10 @@ function lackOf(
 }
 
 /**
- * Returns true if at least one existing link to the peer survives the change. If all links are new,
- * they must be tested before the change is decided.
+ * Returns true if the links to the peer need no test before the change is decided. That is so if
+ * this node or the peer keeps one of its current links, or if the new configuration has no links.
  */
-function keepsLink(
+function needsNoLinkTest(
   before: ClusterConfig,
   after: ClusterConfig,
   node: NodeName,
@@ -92,8 +116,10 @@ function keepsLink(
   return after.links.length === 0 || isKept(node) || isKept(peer.name);
 }
 
-/** Returns true if the change need not wait for the peer, because the peer runs nothing. */
-function hasEnded(engine: Engine, peer: PeerRuntime, {config}: Proposal): boolean {
+/**
+ * Returns true if the change need not wait for the peer, because the peer is down and runs nothing.
+ */
+function needNotAgree(engine: Engine, peer: PeerRuntime, {config}: Proposal): boolean {
   return config.nodes.includes(peer.name)
     ? runsNothing(engine, peer)
     : mayBeDropped(engine, peer, config);
@@ -106,18 +132,24 @@ function hasEnded(engine: Engine, peer: PeerRuntime, {config}: Proposal): boolea
 function runsNothing(engine: Engine, peer: PeerRuntime): boolean {
   const isDownThere = (service: ServiceRuntime): boolean =>
     !service.config.nodes.includes(peer.name) || isDown(claimOf(service, peer)?.state);
-  const isEnded = isOff(peer) || (peer.left && engine.services.every(isDownThere));
-  return isEnded && !isOutdated(engine, peer, 'exclusive');
+  const isShutDown = isOff(peer) || (peer.left && engine.services.every(isDownThere));
+  // That knowledge is outdated if the peer could have returned unnoticed since.
+  return isShutDown && !isOutdated(engine, peer, 'exclusive');
 }
 
 /**
- * Returns true if `files` may remove the peer from the cluster. If this node was off during that
- * change, it has no proof of its own, and relies on a reachable node that has already applied the
- * files.
+ * Returns true if the configuration `files` may remove the peer from the cluster. Normally this
+ * node must know that the peer runs nothing.
+ *
+ * There is one exception. Suppose that node3 was removed while this node was off. This node then
+ * knows nothing about node3, but it may rely on a reachable node that already uses `files`, because
+ * that node has made the same check.
  */
 export function mayBeDropped(engine: Engine, peer: PeerRuntime, files: ClusterConfig): boolean {
   if (runsNothing(engine, peer)) return true;
   if (peer.heardThisLife || isAlive(peer)) return false;
+  // `inStep` lists the nodes that had our configuration when our previous daemon exited. If one of
+  // them now uses `files`, then `files` is newer than our configuration.
   return engine.change.inStep.some((name) => {
     const other = engine.peers.get(name);
     return other !== undefined && isAlive(other) && other.configReport?.digest === files.digest;
@@ -125,26 +157,33 @@ export function mayBeDropped(engine: Engine, peer: PeerRuntime, files: ClusterCo
 }
 
 /**
- * Returns why the decision has not yet been stored on the old heartbeat disks or witness, or null
- * if it is stored or need not be. A node that returns with the old files looks for our lease there.
- * So the decision must be stored first if a node is off, or if this node will stop writing there.
+ * Checks that this node's step `decided` is stored on the old heartbeat disks or witness. A node
+ * that returns with the old files reads our lease there, and must learn that its expiry means
+ * nothing. Returns:
+ * - null if the decision is stored or need not be,
+ * - `answer` if the disks or the witness work, so that the write is only pending,
+ * - `storage` if the decision is needed there but cannot be written.
  */
 function whyDecisionUnstored(engine: Engine, proposal: Proposal): Awaited['why'] | null {
   const {config, peers} = engine;
-  const ended = [...peers.values()].filter((peer) => hasEnded(engine, peer, proposal));
-  if (ended.length === 0 && leasesKey(config) === leasesKey(proposal.config)) return null;
-  const isMarked =
+  const downPeers = [...peers.values()].filter((peer) => needNotAgree(engine, peer, proposal));
+  // Nothing need be stored if all nodes take part, and the leases stay where they are.
+  if (downPeers.length === 0 && leasesKey(config) === leasesKey(proposal.config)) return null;
+  const isStored =
     isWritten(engine, proposal.decidedMs ?? Infinity) ||
     (config.arbiter !== null && isMemberWritten(engine));
-  if (isMarked) return null;
+  if (isStored) return null;
   if (hasMedium(engine)) return 'answer';
-  const mayReturn = ended.some(
+  // The write is impossible. That blocks the change only if a member that is down may return, and
+  // could then take over on an expired lease or because this node lacks the quorum.
+  const mayReturn = downPeers.some(
     (peer) => !isExcludedAsDead(engine, peer) && proposal.config.nodes.includes(peer.name),
   );
   const hasLease = config.disks.length > 0 || config.arbiter !== null;
   return mayReturn && (hasLease || hasQuorum(engine) === false) ? 'storage' : null;
 }
 
+/** Returns a string that is equal for configurations that store the leases in the same places. */
 function leasesKey({disks, arbiter}: ClusterConfig): string {
   const slots = disks.map(({id, device, slotBlock}) => [id, [...device], [...slotBlock]]);
   return JSON.stringify([slots, arbiter?.endpoints, arbiter?.prefix]);

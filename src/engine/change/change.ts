@@ -3,6 +3,10 @@
  * keeps extra links open "beside" the active ones: those of the proposed configuration, and those
  * of the former one while a peer still uses it. Nodes with different files can thus still
  * communicate.
+ *
+ * The steps are `loaded`, `proposed`, `decided` and `ready`, after which the configuration is
+ * activated. A configuration is identified by its digest. A peer is "skewed" if it may be using a
+ * different configuration than this node.
  */
 
 import {overlaps, ownLinks, type OwnLink} from '../../config/cluster/own-link.ts';
@@ -29,6 +33,10 @@ import {activeStates} from '../../base/common/words.ts';
 /** How long to wait before asking the daemon again to activate a configuration, in ms. */
 const askAgainMs = 2_000;
 
+/**
+ * Handles an input about configurations: new files to propose, a heartbeat on one of the extra
+ * links, or a peer's refusal of our connection.
+ */
 export function onChangeNews(
   engine: Engine,
   input: Input & {readonly type: 'propose' | 'packet-beside' | 'turned-away'},
@@ -52,7 +60,7 @@ function onPropose(engine: Engine, config: ClusterConfig, {isFromStart = false} 
   change.proposal = {config, sinceMs: nowMs, newsMs: nowMs, isFromStart, ...steps};
   change.askedMs = -Infinity;
   engine.announce = true;
-  keepDigest(engine);
+  resetSavedDigest(engine);
   const why = cause('config-proposed', `configuration proposed, checksum ${config.digest}`);
   const data = {digest: config.digest, before: engine.config.digest};
   record(engine, {kind: 'config', service: null, cause: why, data});
@@ -73,8 +81,9 @@ export function noteInForce(engine: Engine, before: ClusterConfig): void {
   if (isOther) change.former = null;
   if (isOther) change.inStep = [];
   if (isOther) forgetSuperseded(engine);
-  keepDigest(engine);
+  resetSavedDigest(engine);
   refreshSkew(engine, isOther ? before.nodes : []);
+  // Keep the previous links open for peers that still use the previous configuration.
   const earlier = [...(isOther ? ownLinks(before, node) : []), ...(facts.formerLinks ?? [])];
   saveFormerLinks(engine, withoutConflicts(earlier, ownLinks(config, node)));
   refreshBeside(engine);
@@ -82,7 +91,8 @@ export function noteInForce(engine: Engine, before: ClusterConfig): void {
 
 /**
  * Initialises the state of a change that the daemon found at its start. Call this when the engine
- * is created.
+ * is created. With `proposed`, the daemon runs with the old files and proposes the new ones. With
+ * `former`, it already runs with the new files, but may still revert to the former ones.
  */
 export function beginChange(engine: Engine, {former, proposed}: EngineOptions): void {
   if (proposed !== undefined) return onPropose(engine, proposed, {isFromStart: true});
@@ -102,6 +112,8 @@ export function tendChange(engine: Engine): void {
   if (proposal === null || engine.leaving !== 'no') return;
   const before = stepOf(proposal);
   const haveAll = (step: typeof before): boolean => awaited(engine, proposal, step).length === 0;
+  // This node takes each step once all peers have reached the previous one. `isTried` stands for
+  // the step `proposed`. Only the decision is never taken back.
   proposal.isTried = haveAll('loaded') && refusalOf(engine, proposal) === null;
   if (proposal.isTried && haveAll('proposed')) proposal.decidedMs ??= engine.nowMs;
   proposal.isReady = proposal.decidedMs !== null && haveAll('decided');
@@ -131,7 +143,7 @@ function considerGoingBack(engine: Engine, former: ClusterConfig): void {
     services.some(({state}) => activeStates.includes(state));
   if (isUsed || engine.peers.size === 0) {
     change.former = null;
-    return keepDigest(engine);
+    return resetSavedDigest(engine);
   }
   // Only a live report counts. A disk slot may be of any age, and the disks of the former
   // configuration may hold other data by now.
@@ -158,7 +170,7 @@ function activate(engine: Engine, {digest}: ClusterConfig): void {
  * Resets the saved digest to that of the active configuration, in case a digest was saved but never
  * activated.
  */
-function keepDigest(engine: Engine): void {
+function resetSavedDigest(engine: Engine): void {
   const {digest} = engine.config;
   if ((engine.facts.configDigest ?? digest) !== digest) remember(engine, {configDigest: digest});
 }
@@ -194,12 +206,16 @@ export function hearConfig(engine: Engine, peer: PeerRuntime, frame: Frame): voi
   const isNews = isConfigNews(peer, frame);
   const isSameProposal = old?.proposal?.digest === proposal?.digest;
   const isDecided = proposal?.step === 'decided' || proposal?.step === 'ready';
+  // A decision counts as long as the proposal stays the same, even if the peer's daemon restarts
+  // and reports an earlier step.
   const hasDecided = isDecided || (proposal !== null && isSameProposal && old!.hasDecided);
   const sinceMs = isSameProposal ? (old?.sinceMs ?? atMs) : atMs;
   const times = {atMs, sinceMs, besideMs: old?.besideMs ?? -Infinity};
   peer.configReport = {incarnation, sequence, ...times, digest, proposal, hasDecided};
   if (!isNews) return;
   if (!isSameProposal && proposal !== null) {
+    // The peer has loaded other files, so our undecided proposal needs fresh reports from all
+    // peers.
     if (change.proposal?.decidedMs === null) change.proposal.newsMs = atMs;
     engine.announce = true;
   }
@@ -209,7 +225,8 @@ export function hearConfig(engine: Engine, peer: PeerRuntime, frame: Frame): voi
 }
 
 /**
- * Records whether a reachable peer has shown the same configuration as this node or another one.
+ * Records in `greeting` whether a reachable peer has the same configuration as this node. The value
+ * `same` is final, because this node takes part in every later change.
  */
 export function noteGreeting(engine: Engine, peer: PeerRuntime): void {
   const greeting = peer.isSkewed ? 'other' : peer.heardThisLife ? 'same' : null;
@@ -247,6 +264,7 @@ function onPacketBeside(engine: Engine, bytes: Uint8Array): void {
   const peer = decoded.ok ? engine.peersByHash.get(decoded.value.sender) : undefined;
   if (!decoded.ok || peer === undefined) return;
   const frame = decoded.value;
+  // Ignore old heartbeats. The incarnation grows with each start of the peer's daemon.
   const known = peer.configReport ?? engine.facts.peers.find(({node}) => node === peer.name);
   const {incarnation = 0, sequence = 0} = known ?? {};
   // The same heartbeat is sent on the active links with the following sequence numbers, and those
@@ -259,11 +277,13 @@ function onPacketBeside(engine: Engine, bytes: Uint8Array): void {
   peer.configReport = {...peer.configReport!, besideMs: engine.nowMs};
 }
 
+/** Saves the links of earlier configurations, or forgets them if no peer is skewed any more. */
 function saveFormerLinks(engine: Engine, links: readonly OwnLink[]): void {
   const formerLinks = (engine.facts.skewed ?? []).length === 0 ? [] : links;
   if (!isSame(formerLinks, engine.facts.formerLinks ?? [])) remember(engine, {formerLinks});
 }
 
+/** Tells the daemon which extra links to keep open, if that list has changed. */
 function refreshBeside(engine: Engine): void {
   const {change, config, facts, node} = engine;
   const proposed = change.proposal === null ? [] : ownLinks(change.proposal.config, node);

@@ -3,6 +3,10 @@
  * by deciding whether this node should start or stop one. Nodes with the same information reach the
  * same decision. Nodes with different information may start one instance too many, but
  * ownership/instance.ts keeps the total within `flex_max`.
+ *
+ * In a node's reported state, `handTo` is the node to which its instance is moving, as a position
+ * in `nodes` counted from 1, or 0 if it is not moving. `ordered.kind` is set while an operator's
+ * start or restart is pending on this node.
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
@@ -22,13 +26,18 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
 
 /** A node waits this many dead times for another node's probe or start. */
-const patienceDeads = 2;
+const patienceDeadTimes = 2;
 
-const ofInstance: Preferences = {
+/**
+ * Adapts the start rules of a failover service to a clone. An instance is wanted only if there are
+ * too few, the damping of repeated takeovers does not apply, and several nodes may be first in
+ * line.
+ */
+const clonePreferences: Preferences = {
   ...preferences,
-  wanted: (request) => preferences.wanted?.(request) ?? unneeded(request),
+  wanted: (request) => preferences.wanted?.(request) ?? refuseIfEnough(request),
   undamped: () => null,
-  first: outranked,
+  first: refuseIfOutranked,
 };
 
 /**
@@ -43,24 +52,25 @@ export function proposeHere(
   const {flex} = service.config;
   if (flex === undefined) return proposeStart(engine, service, reading);
   service.autostarted ||= countInstances(engine, service).up.length >= flex.target;
-  const refusal = proposeStart(engine, service, reading, ofInstance);
+  const refusal = proposeStart(engine, service, reading, clonePreferences);
   if (refusal?.cause.reason !== 'better-placed-peer') service.deferredMs = null;
   return refusal;
 }
 
 /** Refuses the start if the clone already has enough instances, or may have. */
-function unneeded({engine, service}: StartRequest): Refusal | null {
+function refuseIfEnough({engine, service}: StartRequest): Refusal | null {
   const {ordered, handTo, config} = service;
   const {target} = config.flex!;
   if (handTo !== 0)
     return no('hand-over-pending', `the instance moves to ${config.nodes[handTo - 1] ?? '?'}`);
+  // A restart or a handover to this node replaces an instance, and does not add one.
   if (ordered.kind === 'restart' || handedBy(engine, service) !== null) return null;
   const peers = peersOf(engine, service);
   // A peer that has not sent its first heartbeat yet may know of an operator's stop.
   const unheard = peers.find(({state}) => state === 'joining');
   if (unheard !== undefined) return no('peer-state-unknown', `${unheard.name} was not heard yet`);
   if (ordered.kind !== null && config.orchestrate !== 'ha') return null;
-  const taken = placesTaken(engine, service);
+  const taken = nodesWithInstance(engine, service);
   if (taken.length >= target) {
     const where = taken.length === 0 ? '' : ` on ${taken.join(', ')}`;
     const move = `ha switch ${config.name} --node ${taken.at(-1)} --to ${engine.node}`;
@@ -72,6 +82,7 @@ function unneeded({engine, service}: StartRequest): Refusal | null {
       : null;
     return {...no('enough-instances', `flex_target = ${target} is met${where}${way}`), waitMs};
   }
+  // Wait if the peers that have not reported a probe yet could make up the missing instances.
   const unsure = peers.filter(
     (peer) => !taken.includes(peer.name) && probeWaitMs(engine, service, peer) > 0,
   );
@@ -91,11 +102,11 @@ function probeWaitMs(engine: Engine, service: ServiceRuntime, peer: PeerRuntime)
     isKnown ? 0 : (sinceMs ?? peer.daemonSinceMs),
     service.reprobe.request.askedMs,
   );
-  return beganMs + patienceDeads * engine.config.timing.deadMs - engine.nowMs;
+  return beganMs + patienceDeadTimes * engine.config.timing.deadMs - engine.nowMs;
 }
 
 /** Returns the other nodes that run an instance or are about to. */
-function placesTaken(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
+function nodesWithInstance(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
   const {nodes} = service.config;
   const places = peersOf(engine, service).flatMap((peer) => {
     const {state = 'UNKNOWN', handTo = 0} = claimOf(service, peer) ?? {};
@@ -124,21 +135,23 @@ function isLeftAlone(engine: Engine, service: ServiceRuntime, peer: PeerRuntime)
  * Refuses the start while better placed nodes could fill the free places. If those nodes do not
  * start, the next ones in the placement order follow one at a time.
  */
-function outranked({engine, service}: StartRequest): Refusal | null {
+function refuseIfOutranked({engine, service}: StartRequest): Refusal | null {
   const {state, ordered, config} = service;
   if (state === 'START_READY' || ordered.kind !== null || handedBy(engine, service) !== null)
     return null;
-  const taken = placesTaken(engine, service);
+  const taken = nodesWithInstance(engine, service);
   const probing = peersOf(engine, service).filter((peer) => probeWaitMs(engine, service, peer) > 0);
   const order = [...probing.map(({name}) => name), ...orderNow(engine, service), engine.node];
   const better = [...new Set(order.slice(0, order.indexOf(engine.node)))].filter(
     (node) => !taken.includes(node),
   );
+  // `turn` is this node's position among the nodes for which no place is left. For example, with
+  // `flex_target = 2`, one running instance and one better placed node, it is 1.
   const turn = taken.length + better.length + 1 - config.flex!.target;
   if (turn <= 0) return null;
   service.deferredMs ??= engine.nowMs;
   const waitMs =
-    service.deferredMs + turn * patienceDeads * engine.config.timing.deadMs - engine.nowMs;
+    service.deferredMs + turn * patienceDeadTimes * engine.config.timing.deadMs - engine.nowMs;
   if (waitMs <= 0) return null;
   return {
     ...no('better-placed-peer', `the placement order begins with ${better.join(', ')}`),
@@ -171,6 +184,8 @@ export function isSurplus(engine: Engine, service: ServiceRuntime): boolean {
     return hasProbed(service, peer) && peer.configDigest === engine.config.digest;
   });
   if (config.orchestrate !== 'ha' || others.length < target) return false;
+  // Prefer to keep frozen instances, then those that other services depend on. An instance on a
+  // node that was removed from the service (not `listed`) goes first.
   const weight = (node: NodeName): number => {
     if (instanceOn(engine, service, node) === 'FROZEN_START' || engine.peers.get(node)?.frozen)
       return 3;

@@ -2,6 +2,11 @@
  * Removes a clone's instance from this node, because of a switchover, a drain or a surplus of
  * instances. The replacement instance starts first if `flex_max` leaves room for both. Services
  * that depend on the instance move away before it stops.
+ *
+ * A clone is a service that runs on several nodes, and the "successor" is the node that is to run
+ * the replacement instance. While the instance is moving, `service.handTo` is the successor's
+ * position in `nodes`, counted from 1. Otherwise it is 0. A `Cause` is a reason with a message for
+ * the status.
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
@@ -29,11 +34,11 @@ import {dependentsOn, isSurplus, stayingOthers} from './number.ts';
  */
 export function tendInstance(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   if (service.config.flex === undefined || service.state !== 'STARTED') return;
-  const own = ['hand-over-pending', 'too-few-instances', 'node-drained'];
-  if (own.includes(service.waiting?.reason ?? '')) service.waiting = null;
+  const ownReasons = ['hand-over-pending', 'too-few-instances', 'node-drained'];
+  if (ownReasons.includes(service.waiting?.reason ?? '')) service.waiting = null;
   const why = retire(engine, service, reading);
   if (why === null) return;
-  if (own.includes(why.reason)) service.waiting ??= why;
+  if (ownReasons.includes(why.reason)) service.waiting ??= why;
   // Poll once per beat, because not every awaited event changes the state of this service.
   const againMs = engine.nowMs + engine.config.timing.beatMs;
   service.waitUntilMs = Math.min(service.waitUntilMs ?? Infinity, againMs);
@@ -43,8 +48,9 @@ export function tendInstance(engine: Engine, service: ServiceRuntime, reading: R
 function retire(engine: Engine, service: ServiceRuntime, reading: Reading): Cause | null {
   if (engine.nowMs >= (service.handUntilMs ?? Infinity)) endHandOver(engine, service);
   if (engine.leaving !== 'no') return null;
+  // After a stall of this daemon, its knowledge of the other nodes may be out of date.
   if (reading.own.stalled) return cause('stalled', 'the other instances are not known');
-  if (service.handTo !== 0) return followSuccessor(engine, service, reading);
+  if (service.handTo !== 0) return continueMove(engine, service, reading);
   if (isUnderFreeze(engine, service)) return null;
   if (engine.facts.drained !== null) return leaveDrained(engine, service);
   if (service.plan !== null || !isSurplus(engine, service)) return null;
@@ -63,7 +69,11 @@ export function moveInstance(engine: Engine, service: ServiceRuntime, successor:
   markDirty(engine, service);
 }
 
-function followSuccessor(engine: Engine, service: ServiceRuntime, reading: Reading): Cause | null {
+/**
+ * Continues a move that has begun. The local instance stops once the successor runs, or earlier if
+ * `flex_max` has no room for both. Returns what the instance is waiting for, or null.
+ */
+function continueMove(engine: Engine, service: ServiceRuntime, reading: Reading): Cause | null {
   const successor = service.config.nodes[service.handTo - 1] ?? engine.node;
   const peer = engine.peers.get(successor);
   const state = peer === undefined ? 'UNKNOWN' : instanceOn(engine, service, successor);
@@ -75,15 +85,16 @@ function followSuccessor(engine: Engine, service: ServiceRuntime, reading: Readi
     endHandOver(engine, service);
     return retire(engine, service, reading);
   }
-  const thirds = [...censusOf({engine, service, reading}).holders.keys()].filter(
+  const otherInstances = [...censusOf({engine, service, reading}).holders.keys()].filter(
     (one) => one !== peer,
   );
-  const hasRoom = state !== 'STOPPED' || thirds.length + 2 <= service.config.flex!.max;
+  const hasRoom = state !== 'STOPPED' || otherInstances.length + 2 <= service.config.flex!.max;
   if (!isUp && hasRoom && !isDryRun(engine)) return pending(`it stops when ${successor} runs it`);
   const why = cause('operator-order', `the instance moves to ${successor}`);
   return stopAfterDependents(engine, service, {why, successor});
 }
 
+/** Stops or moves the instance on a drained node. Returns what it is waiting for, or null. */
 function leaveDrained(engine: Engine, service: ServiceRuntime): Cause | null {
   const next = nextInDrain(engine, service);
   if (next === 'stop') {
@@ -112,13 +123,15 @@ function nextInDrain(engine: Engine, service: ServiceRuntime): 'stop' | number |
   const {name, nodes, flex} = service.config;
   const peers = peersOf(engine, service).filter((peer) => isAlive(peer) && peer.proven);
   // Two nodes that are drained at once must know of each other's drain. Otherwise each would rely
-  // on the other's instance.
+  // on the other's instance. `lacking` returns the peers that have not stored all our directives.
   const unaware = lacking(engine, engine.standing.record.mark);
   const busy = peers.find(
     (peer) => unaware.includes(peer) || (claimOf(service, peer)?.handTo ?? 0) !== 0,
   );
   if (service.ready.asks) return pending('the other nodes check whether they are ready');
   if (busy !== undefined && !isDryRun(engine)) return pending(`it waits for ${busy.name}`);
+  // Look for a successor only if the other instances fall short of `flex_target`. If two drained
+  // nodes both need one, the node that comes first in `nodes` moves first.
   const count = stayingOthers(engine, service).length;
   const successor = count < flex!.target ? chooseTarget(engine, service, null, 'ready') : null;
   if (typeof successor === 'number') {
@@ -148,14 +161,17 @@ export function strandedBy(
   for (const one of dependentsOn(engine, service, engine.node)) {
     const {state, config} = one;
     if (state === 'STOPPING' || isMoving(engine, one)) continue;
-    const held = cause('node-drained', `${config.name} needs it on this node, and can not move`);
-    if (state !== 'STARTED') return held;
+    const mustStay = cause(
+      'node-drained',
+      `${config.name} needs it on this node, and can not move`,
+    );
+    if (state !== 'STARTED') return mustStay;
     if (config.flex !== undefined) {
       if (successor !== null) continue;
-      return whyStays(engine, one) === null ? pending(`${config.name} leaves first`) : held;
+      return whyStays(engine, one) === null ? pending(`${config.name} leaves first`) : mustStay;
     }
     if (typeof chooseTarget(engine, one, null, 'ready') === 'number') continue;
-    if (peer === undefined || firstObstacle(engine, [service, one], peer) !== null) return held;
+    if (peer === undefined || firstObstacle(engine, [service, one], peer) !== null) return mustStay;
   }
   return null;
 }
@@ -184,6 +200,7 @@ function stopAfterDependents(
   return null;
 }
 
+/** Returns true if the service is part of a switchover that is in progress. */
 function isMoving({moves}: Engine, {config: {name}}: ServiceRuntime): boolean {
   return moves.some(({first, along}) => first === name || along.includes(name));
 }

@@ -8,7 +8,10 @@ import {isDown} from '../../state/claims.ts';
 import {instanceOn} from '../../state/instances.ts';
 import type {Engine} from '../../state/state.ts';
 
-/** Returns an error and a hint, or null if the new configuration may be applied. */
+/**
+ * Returns an error and a hint if the new configuration removes `flex` from a clone that may run on
+ * several nodes. Otherwise returns null.
+ */
 export function topologyBarrier(
   engine: Engine,
   {services}: ClusterConfig,

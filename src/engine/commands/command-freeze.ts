@@ -2,6 +2,10 @@
  * Handles the commands that impose or lift a freeze, a stop or a drain. Each of them changes the
  * record of orders (the directives that all nodes store), which is saved BEFORE the operator
  * receives the reply. A freeze by itself neither starts nor stops a service.
+ *
+ * To "lift" an order is to cancel it. A command's field `on` names the node to which it applies, or
+ * is `*` for all nodes. Without `on`, it applies to this node, and the reply does not wait for the
+ * peers. `asked` identifies the request to reply to, and its sender.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -33,6 +37,7 @@ import {tooOldText} from '../../base/common/too-old.ts';
 
 type Of<Verb> = Command & {readonly verb: Verb};
 
+/** Carries out a freeze, stop or drain command or its reversal, or postpones it in `early`. */
 export function onFreezeCommand(engine: Engine, command: Command, asked: Asked): void {
   if (isPremature(engine, command)) {
     engine.standing.early.push({command, asked, untilMs: engine.nowMs + patienceMs(engine)});
@@ -59,11 +64,12 @@ function isPremature(engine: Engine, command: Command): boolean {
   if ((command.verb !== 'unfreeze' && command.verb !== 'undrain') || !('on' in command))
     return false;
   const {peers, nowMs, startedMs, config} = engine;
-  const isNew = nowMs < startedMs + 2 * config.timing.beatMs;
-  const isJoining = isNew && [...peers.values()].some(({state}) => state === 'joining');
+  const hasJustStarted = nowMs < startedMs + 2 * config.timing.beatMs;
+  const isJoining = hasJustStarted && [...peers.values()].some(({state}) => state === 'joining');
   return isJoining || unlearnedOrders(engine) !== null;
 }
 
+/** Validates the command, and passes it to its handler. */
 function carryOut(engine: Engine, command: Command, asked: Asked): void {
   const refused = refusalOf(engine, command);
   if (refused !== null) return reply(engine, asked.id, refused);
@@ -83,6 +89,10 @@ function carryOut(engine: Engine, command: Command, asked: Asked): void {
   }
 }
 
+/**
+ * Returns a refusal if the command names an unknown node or service, needs a node whose release is
+ * too old, or exceeds a limit. Otherwise returns null.
+ */
 function refusalOf(engine: Engine, command: Command): Answer | null {
   const on = 'on' in command ? command.on : undefined;
   const scope = 'scope' in command ? command.scope : undefined;
@@ -93,10 +103,10 @@ function refusalOf(engine: Engine, command: Command): Answer | null {
   if (scope?.kind === 'service' && !engine.byName.has(scope.service)) {
     return answer(exitCodes.noSuch, `no service is called ${scope.service}`);
   }
-  const deaf = [...engine.peers.values()].find(
+  const outdatedPeer = [...engine.peers.values()].find(
     (peer) => isTooOld(peer) && isAlive(peer) && (on === '*' || on === peer.name),
   );
-  if (deaf !== undefined) return answer(exitCodes.unsafe, tooOldText(deaf.name));
+  if (outdatedPeer !== undefined) return answer(exitCodes.unsafe, tooOldText(outdatedPeer.name));
   if ('freeze' in command && !makeRoom(engine)) {
     return answer(exitCodes.busy, `${standingOrdersMax} orders stand already: lift some first`);
   }
@@ -108,7 +118,15 @@ function nodeOf({node}: Engine, on: On | undefined): NodeName | undefined {
   return on === '*' ? undefined : (on ?? node);
 }
 
-function finish(engine: Engine, {on}: {readonly on?: On}, asked: Asked, text: string): void {
+/**
+ * Replies with success: at once without `on`, otherwise when the reachable nodes have the order.
+ */
+function replyWhenStored(
+  engine: Engine,
+  {on}: {readonly on?: On},
+  asked: Asked,
+  text: string,
+): void {
   if (on === undefined) reply(engine, asked.id, answer(exitCodes.done, text));
   else awaitNodes(engine, asked, answer(exitCodes.done, text));
 }
@@ -122,12 +140,14 @@ function writeOrder(engine: Engine, subject: Subject, command: Command): void {
   else liftOrders(engine, subject);
 }
 
+/** Handles `ha drain` and `ha undrain`, for this node or another one. */
 function onDrain(engine: Engine, command: Of<'drain' | 'undrain'>, asked: Asked): void {
   const node = nodeOf(engine, command.on)!;
   writeOrder(engine, {kind: 'drain', node}, command);
   obeyNodeOrders(engine);
 
-  if (command.verb === 'undrain') finish(engine, command, asked, `${node} accepts services again`);
+  if (command.verb === 'undrain')
+    replyWhenStored(engine, command, asked, `${node} accepts services again`);
   else if (node === engine.node) beginDrain(engine, asked, command);
   else awaitNodes(engine, asked, replyForOtherNode(engine, node, `${node} is drained`));
 }
@@ -142,6 +162,7 @@ function replyForOtherNode({peers}: Engine, node: NodeName, text: string): Answe
   return answer(exitCodes.running, `${text}, but services may still run there. See: ha status`);
 }
 
+/** Handles `ha freeze` and `ha unfreeze` for the cluster, a node or a service. */
 function onFreeze(engine: Engine, command: Of<'freeze' | 'unfreeze'>, asked: Asked): void {
   const {scope, verb} = command;
   const word = verb === 'freeze' ? 'frozen' : 'unfrozen';
@@ -151,7 +172,7 @@ function onFreeze(engine: Engine, command: Of<'freeze' | 'unfreeze'>, asked: Ask
     writeOrder(engine, {kind: 'freeze', ...where}, command);
     obeyNodeOrders(engine);
     markAllDirty(engine);
-    return finish(engine, command, asked, `${node ?? 'the cluster'} is ${word}`);
+    return replyWhenStored(engine, command, asked, `${node ?? 'the cluster'} is ${word}`);
   }
   const service = engine.byName.get(scope.service)!;
   // First add any local freeze to the record, so that this command replaces or lifts it too.
@@ -165,9 +186,10 @@ function onFreeze(engine: Engine, command: Of<'freeze' | 'unfreeze'>, asked: Ask
     persistChanged(engine, service);
     markDirty(engine, service);
   }
-  finish(engine, command, asked, `${scope.service} is ${word} on ${node ?? 'all nodes'}`);
+  replyWhenStored(engine, command, asked, `${scope.service} is ${word} on ${node ?? 'all nodes'}`);
 }
 
+/** Handles `freeze-stop`, which stops the service and keeps it stopped, on one node or on all. */
 function freezeStop(
   engine: Engine,
   command: Of<'freeze-stop' | 'freeze-start'>,
@@ -177,14 +199,16 @@ function freezeStop(
   const service = engine.byName.get(name)!;
   const node = nodeOf(engine, on);
   const isHere = (node ?? engine.node) === engine.node;
-  const unmet = isHere && service.state === 'STARTED' ? stopRefusal(service, force) : null;
-  if (unmet !== null) return reply(engine, asked.id, unmet);
+  const refusal = isHere && service.state === 'STARTED' ? stopRefusal(service, force) : null;
+  if (refusal !== null) return reply(engine, asked.id, refusal);
+  // A stop on this node alone begins at once, and `openOrder` replies when it has finished.
   if (node === engine.node) {
     enterFreeze(engine, service, info, 'stop');
     setFreeze(service, info);
     stopHere(engine, service, {by: asked.actor, force});
     return openOrder(engine, service, {...asked, verb: 'freeze-stop', target: null});
   }
+  // Otherwise issue an order that each affected node has yet to carry out (`isOwed`).
   const more = {...(node !== undefined && {node}), ...(force === true && {force})};
   giveOrder(engine, {kind: 'stop', service: name, info, isOwed: true, ...more});
   obeyOrders(engine, service);

@@ -2,6 +2,11 @@
  * Handles commands from operators and other nodes. Each command is validated, recorded in the
  * journal with its sender, and passed to the service's state machine. A command that takes time is
  * tracked until it finishes.
+ *
+ * `asked` identifies the request to reply to, and its sender. An "order" in this file is an
+ * operator's command for one service: `service.ordered` stores a requested start until it can be
+ * carried out, and `openOrder` delays the reply until the action has finished. A "part" is a
+ * selection of the service's resources.
  */
 
 import {killSuspended} from '../resources/suspension.ts';
@@ -48,12 +53,14 @@ import {activeStates} from '../../base/common/words.ts';
 import {refuseIfResourceHeld} from '../../ownership/things-free.ts';
 import {forgetRetired} from '../inventory/items.ts';
 
+/** Records a command in the journal, and passes it to its handler. */
 export function onCommand(engine: Engine, command: Command, asked: Asked): void {
   const service = 'service' in command ? engine.byName.get(command.service) : undefined;
   if ('service' in command && service === undefined) {
     reply(engine, asked.id, noSuchService(engine, command.service));
     return;
   }
+  // `vouch` comes from DRBD's fence-peer handler, and is recorded only if it is granted.
   if (command.verb === 'vouch') {
     if (service !== undefined) vouch(engine, service, command, asked);
     return;
@@ -85,6 +92,7 @@ function orderText(command: Command): string {
   return `${verb} of ${scope.kind === 'node' ? (command.on ?? 'this node') : 'the whole cluster'}`;
 }
 
+/** Dispatches a command that has no field `service`, such as one about a node or the cluster. */
 function onNodeCommand(engine: Engine, command: Command, asked: Asked): void {
   switch (command.verb) {
     case 'confirm-dead':
@@ -104,17 +112,18 @@ function onNodeCommand(engine: Engine, command: Command, asked: Asked): void {
   }
 }
 
+/** Dispatches a command about one service. */
 function onServiceCommand(
   engine: Engine,
   service: ServiceRuntime,
   command: Command,
   asked: Asked,
 ): void {
-  if (declaresSuspended(engine, service, command, asked)) return;
+  if (handleDeclareIfSuspended(engine, service, command, asked)) return;
   switch (command.verb) {
     case 'start':
     case 'takeover':
-      if (command.verb === 'start' && isOfPart(service, command)) {
+      if (command.verb === 'start' && startsOnlySomeResources(service, command)) {
         onPart(engine, service, command, asked);
       } else {
         const isForced = command.verb === 'start' && command.force === true;
@@ -126,6 +135,7 @@ function onServiceCommand(
       else onPart(engine, service, command, asked);
       return;
     case 'stop':
+      // `isNeeded` sends a refusal if other services depend on this one.
       if (isNeeded(engine, service, {asked, instance: true})) return;
       if (command.select === undefined) orderStop(engine, service, command, asked);
       else onPart(engine, service, command, asked);
@@ -163,7 +173,7 @@ function onServiceCommand(
  * such a command. Declaring it as running is refused, because only the ownership rules may resume
  * it. Declaring it as stopped kills its paused processes.
  */
-function declaresSuspended(
+function handleDeclareIfSuspended(
   engine: Engine,
   service: ServiceRuntime,
   command: Command,
@@ -190,16 +200,22 @@ function declaresSuspended(
  * the case if the command selects resources, or if the service already runs here and an operator
  * has stopped some of its resources.
  */
-function isOfPart({state, held}: ServiceRuntime, {select}: PartCommand): boolean {
+function startsOnlySomeResources({state, held}: ServiceRuntime, {select}: PartCommand): boolean {
   const runs = state === 'STARTED' || state === 'FROZEN_START';
   return select !== undefined || (runs && held.size > 0);
 }
 
+/**
+ * Starts, stops or restarts individual resources. If the service runs on another node, a start or
+ * restart is redirected there, unless it concerns standby resources, which run on every node.
+ */
 function onPart(engine: Engine, service: ServiceRuntime, command: PartCommand, asked: Asked): void {
   const elsewhere = command.verb !== 'stop' && service.state === 'STOPPED';
   if (elsewhere && !isOfStandby(service, command) && redirect(engine, service, asked)) return;
   const outcome = orderPart(engine, service, command, asked);
   if (outcome.kind === 'refused') reply(engine, asked.id, outcome.answer);
+  // `first` means that the service is not running yet, so this needs a regular start that is
+  // limited to the selected resources.
   if (outcome.kind !== 'first') return;
   orderStart(engine, service, {verb: 'start', isForced: false, part: outcome.rids}, asked);
 }
@@ -211,6 +227,10 @@ interface StartOrder {
   readonly part: ReadonlySet<ResourceId> | null;
 }
 
+/**
+ * Handles `ha start` and `ha takeover`. It only stores the request, and the service starts once the
+ * ownership rules allow it.
+ */
 function orderStart(
   engine: Engine,
   service: ServiceRuntime,
@@ -237,10 +257,11 @@ function orderStart(
   openOrder(engine, service, {...asked, verb, target: engine.node});
 }
 
+/** Returns a refusal if a local condition such as a freeze or drain forbids a start, or null. */
 function startRefusal(engine: Engine, service: ServiceRuntime): Answer | null {
   const refused = forbidden(engine, service);
   if (refused === null) return null;
-  const lift = refused.exit === exitCodes.frozen ? liftOf(engine, service) : null;
+  const lift = refused.exit === exitCodes.frozen ? commandToAllowStart(engine, service) : null;
   const hint = lift === null ? '' : `; to allow starts again: ${lift}`;
   return answer(refused.exit, `${service.config.name}: ${refused.cause.detail}${hint}`);
 }
@@ -252,6 +273,8 @@ function startRefusal(engine: Engine, service: ServiceRuntime): Answer | null {
 function restartRefusal(engine: Engine, service: ServiceRuntime): Answer | null {
   const refused = startRefusal(engine, service);
   if (refused !== null) return refused;
+  // Apply the rules of a start in advance: no other service may occupy this one's resources, the
+  // other nodes' states must allow it, and the services that it depends on must run.
   const question = {engine, service, reading: new Reading(engine)};
   const passed = refuseIfResourceHeld(question) ?? passOthers(question);
   const unmet = unmetHere(engine, service);
@@ -271,10 +294,11 @@ function restartRefusal(engine: Engine, service: ServiceRuntime): Answer | null 
  * Returns true if the probe found only part of the service running, and no earlier action can still
  * change that.
  */
-function isFoundInPart({state, probe, leftover, interrupted}: ServiceRuntime): boolean {
+function isPartlyRunning({state, probe, leftover, interrupted}: ServiceRuntime): boolean {
   return state === 'UNKNOWN' && probe?.partial === true && (leftover ?? interrupted) === null;
 }
 
+/** Handles `ha restart`, which stops the service and then starts it again on this node. */
 function orderRestart(
   engine: Engine,
   service: ServiceRuntime,
@@ -283,7 +307,7 @@ function orderRestart(
 ): void {
   if (service.state !== 'STARTED') {
     if (redirect(engine, service, asked)) return;
-    if (!isFoundInPart(service)) return reply(engine, asked.id, busy(engine, service));
+    if (!isPartlyRunning(service)) return reply(engine, asked.id, busy(engine, service));
   }
   const unmet = restartRefusal(engine, service) ?? stopRefusal(service, force);
   if (unmet !== null) {
@@ -316,15 +340,17 @@ function orderStop(
     return;
   }
   const why = cause('operator-order', `stop by ${asked.actor}`);
-  const isByOrder = isDisasterNode(service.config, engine.node);
-  const movesByItself = service.config.orchestrate === 'ha' && !isByOrder;
+  const isAtRecoverySite = isDisasterNode(service.config, engine.node);
+  const movesByItself = service.config.orchestrate === 'ha' && !isAtRecoverySite;
   // If the service does not run here, there is nothing to stop or hand over. `ha stop` then only
   // prevents this node from starting the service.
   const isHere = activeStates.includes(service.state);
-  const isOpen = service.freeze === null && movesByItself && isHere;
-  const target = isOpen ? chooseTarget(engine, service, null, 'not-ready') : null;
+  const mayHandOver = service.freeze === null && movesByItself && isHere;
+  const target = mayHandOver ? chooseTarget(engine, service, null, 'not-ready') : null;
   withdrawStart(service);
   service.autostarted = true;
+  // A numeric `target` is the index of the node that takes over. Companions are the services that
+  // must move together with this one.
   if (typeof target === 'number' && companionsOf(engine, service).length > 0) {
     moveAway(engine, service, {to: service.config.nodes[target]!, why, order: asked.id});
     openOrder(engine, service, {...asked, verb: 'stop', target: null});
@@ -344,12 +370,17 @@ function orderStop(
   openOrder(engine, service, {...asked, verb: 'stop', target: null});
 }
 
+/** Returns the freeze that `ha stop` imposes if no other node can take over. */
 function stopFreeze(engine: Engine, asked: Asked): FreezeInfo {
   const since = dateOf(engine, engine.nowMs);
   const why = 'an operator stopped the service, and no other node could take over';
   return {by: asked.actor, why, since, untilMs: null, until: null};
 }
 
+/**
+ * Handles `ha clear`, which forgets the service's failures on this node. STOP_FAILED is cleared
+ * only with `--confirm-stopped`, and only if the last probe did not find the service running.
+ */
 function clear(
   engine: Engine,
   service: ServiceRuntime,
@@ -381,6 +412,8 @@ function clear(
   setMark(service, null);
   forgetFailbacks(service);
   service.ready.dueMs = 0;
+  // The operator's confirmation also covers the unreachable nodes and the resources that were
+  // removed from the configuration. Without it, `noteLift` requires fresh probes before a start.
   if (confirmStopped) {
     forgetSilentPeers(engine, service);
     confirmProbes(engine, service);
@@ -422,13 +455,17 @@ function declare(engine: Engine, service: ServiceRuntime, running: boolean, aske
  * Returns the command that ends the freeze or drain that prevents a start here, or null if there is
  * none.
  */
-function liftOf({facts, node}: Engine, {config, freeze}: ServiceRuntime): string | null {
+function commandToAllowStart(
+  {facts, node}: Engine,
+  {config, freeze}: ServiceRuntime,
+): string | null {
   if (freeze !== null) return `ha unfreeze ${config.name}`;
   if (facts.clusterFrozen !== null) return 'ha unfreeze --all';
   if (facts.frozen !== null) return `ha unfreeze --node ${node}`;
   return facts.drained === null ? null : `ha undrain ${node}`;
 }
 
+/** Returns the reply to a command about an unknown service, which lists some known ones. */
 function noSuchService(engine: Engine, name: ServiceName): ReturnType<typeof answer> {
   const known = engine.services.map((service) => service.config.name).slice(0, 10);
   const list = known.length === 0 ? 'none is configured' : `known: ${known.join(', ')}`;

@@ -3,6 +3,10 @@
  * confirmation counts as the proof for a takeover (rule D23 in docs/reference/rules.md), and is
  * stored as an order that all nodes receive. The command is refused if the node shows a sign of
  * life.
+ *
+ * A confirmation applies to one incarnation of the node, that is, to one run of its daemon. It can
+ * also replace the lease that this node would normally need to run services, but only until this
+ * node reboots. To "lift" a confirmation is to cancel it for all nodes.
  */
 
 import type {Asked, Command} from '../../state/types.ts';
@@ -20,6 +24,7 @@ import {awaitNodes, patienceMs} from '../orders/awaited.ts';
 import {giveOrder, liftOf, saveObeyed, writeRows} from '../orders/write.ts';
 import {nodeOrders, ordersAbout} from '../../state/order-record.ts';
 
+/** Confirms a peer as dead and issues the order, or refuses if the peer may be alive. */
 export function confirmDead(
   engine: Engine,
   {node, on}: Command & {readonly verb: 'confirm-dead'},
@@ -41,7 +46,7 @@ export function confirmDead(
   const since = dateOf(engine, engine.nowMs);
   const info = {by: asked.actor, why: '', since, untilMs: null, until: null};
   giveOrder(engine, {kind: 'confirm-dead', node, incarnation, info});
-  countOut(engine, {node, by: asked.actor, incarnation, bootId: engine.bootId});
+  markAsDead(engine, {node, by: asked.actor, incarnation, bootId: engine.bootId});
   const caution = lacksLease
     ? `. This node has no lease, so do not start ${node} again before its heartbeat links work`
     : '';
@@ -51,7 +56,7 @@ export function confirmDead(
 }
 
 /** Records that the peer counts as dead from now on. */
-function countOut(engine: Engine, confirmation: Confirmation): void {
+function markAsDead(engine: Engine, confirmation: Confirmation): void {
   confirm(engine, engine.peers.get(confirmation.node)!, confirmation);
   // The operator has explained the loss of contact, so starts need not wait for a stable lease.
   for (const service of engine.services) service.lease.trust();
@@ -65,11 +70,13 @@ export function obeyConfirmations(engine: Engine): void {
   for (const order of ordersAbout(engine.standing.record, null)) {
     const peer = order.kind === 'confirm-dead' ? engine.peers.get(order.node!) : undefined;
     if (peer === undefined) continue;
-    const holds =
+    // `isOwed` marks a confirmation from another node that this node has not applied yet. One that
+    // was applied stays valid until a sign of life resets `confirmedDead`.
+    const isStillValid =
       order.isOwed === true
         ? applyForeignConfirmation(engine, peer, order)
         : peer.confirmedDead !== null;
-    if (holds) continue;
+    if (isStillValid) continue;
     engine.standing.learned.delete(order.id);
     writeRows(engine, [liftOf(engine, order)]);
   }
@@ -95,17 +102,18 @@ function applyForeignConfirmation(
   }
   // The confirmation does not cover a daemon that the peer has started since.
   if (incarnation < lastIncarnation(engine, peer)) return true;
-  // The confirmation replaces the lease only if it comes from a node that has not rebooted since,
-  // because only such a node would have noticed the peer's return.
-  const isWhole = learned.isVouched || isExcludedAsDead(engine, peer);
+  // The confirmation replaces the lease only if it comes from a node that has not rebooted since
+  // (`isVouched`), because only such a node would have noticed the peer's return. Otherwise it is
+  // stored with an empty boot id, which never matches.
+  const replacesLease = learned.isVouched || isExcludedAsDead(engine, peer);
   standing.learned.delete(id);
   saveObeyed(engine, order);
   noteIncarnation(engine, peer, incarnation);
-  countOut(engine, {
+  markAsDead(engine, {
     node: peer.name,
     by: info.by,
     incarnation,
-    bootId: isWhole ? engine.bootId : '',
+    bootId: replacesLease ? engine.bootId : '',
   });
   return true;
 }
@@ -123,6 +131,7 @@ export function onConfirmationLifted(engine: Engine, {id, node}: StandingOrder):
   engine.peerDueMs = engine.nowMs;
 }
 
+/** Returns the sign of life that forbids confirming the peer as dead, as a message, or null. */
 function refusalOf(engine: Engine, peer: PeerRuntime, by: string): string | null {
   if (isAlive(peer)) {
     return (

@@ -2,6 +2,10 @@
  * Handles `ha drain`, which makes a node move its services to other nodes and accept no new ones.
  * The operator usually wants to power the machine off next, so the reply is sent only when all
  * moves have finished, and lists where each service now runs.
+ *
+ * A service with `flex` is a clone, which runs on several nodes and leaves a drained node by itself
+ * (clones/retire.ts). The dead time is how long a peer must be unreachable before it counts as
+ * failed.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -26,7 +30,7 @@ import {isDown} from '../../state/claims.ts';
  * How many dead times the reply waits if all moves have ended but a moved service does not run on
  * any node yet.
  */
-const restDeads = 2;
+const arrivalDeadTimes = 2;
 
 /** Returns a refusal if too many drain commands are already in progress, otherwise null. */
 export function drainRefusal(engine: Engine): Answer | null {
@@ -35,20 +39,31 @@ export function drainRefusal(engine: Engine): Answer | null {
     : tooManyOrders();
 }
 
-type Order = Pick<Drain, 'id'> & Pick<Asked, 'actor'>;
+/** Who requested the drain. `id` is null if no command on this node is waiting for a reply. */
+type DrainRequest = Pick<Drain, 'id'> & Pick<Asked, 'actor'>;
 
-export function beginDrain(engine: Engine, asked: Order, {acceptsLoss}: Accepting = {}): void {
+/**
+ * Begins to drain this node. The services move once the peers have checked their readiness, or at
+ * once if there is nothing to wait for.
+ */
+export function beginDrain(
+  engine: Engine,
+  asked: DrainRequest,
+  {acceptsLoss}: Accepting = {},
+): void {
   const command = {verb: 'drain', ...(acceptsLoss && {acceptsLoss})} as const;
   if (!prepare(engine, {...asked, command})) drainServices(engine, asked, command);
 }
 
 /** Moves the services that another node can take over. The others continue to run here. */
-export function drainServices(engine: Engine, asked: Order, {acceptsLoss}: Accepting): void {
+export function drainServices(engine: Engine, asked: DrainRequest, {acceptsLoss}: Accepting): void {
   if (engine.facts.drained === null) {
     const text = `${engine.node} was undrained before its services moved`;
     if (asked.id !== null) reply(engine, asked.id, answer(exitCodes.failed, text));
     return;
   }
+  // Sort the services into those that move and those that stay. `staying` and `losses` collect
+  // messages for the reply.
   const why = cause('node-drained', `drained by ${asked.actor}`);
   const staying: string[] = [];
   const losses: string[] = [];
@@ -63,14 +78,16 @@ export function drainServices(engine: Engine, asked: Order, {acceptsLoss}: Accep
     if (state !== 'STARTED') continue;
     if (config.flex !== undefined) {
       // A clone's instance leaves a drained node by itself (clones/retire.ts).
-      const held = isDryRun(engine) ? whyStays(engine, service) : null;
-      if (held === null) moving.push(service);
-      else staying.push(`${config.name} stays: ${held}`);
+      const reasonToStay = isDryRun(engine) ? whyStays(engine, service) : null;
+      if (reasonToStay === null) moving.push(service);
+      else staying.push(`${config.name} stays: ${reasonToStay}`);
       continue;
     }
+    // `target` is the index of the chosen node, or a refusal. A move that would lose data needs the
+    // operator's consent.
     const target = chooseTarget(engine, service, null, 'ready');
-    const asks = typeof target === 'number' && acceptsLoss !== true;
-    const lost = asks ? lossesOf(engine, service, config.nodes[target]!) : [];
+    const needsConsent = typeof target === 'number' && acceptsLoss !== true;
+    const lost = needsConsent ? lossesOf(engine, service, config.nodes[target]!) : [];
     if (lost.length > 0) {
       losses.push(...lost);
       const way = `To accept that: ha switch ${config.name} --yes`;
@@ -78,12 +95,14 @@ export function drainServices(engine: Engine, asked: Order, {acceptsLoss}: Accep
     } else if (typeof target === 'number') {
       const along = moveAway(engine, service, {to: config.nodes[target]!, why, order: null});
       moving.push(service, ...along.flatMap((name) => engine.byName.get(name) ?? []));
-    } else if (followsInstance(engine, service)) moving.push(service);
+    } else if (followsLeavingClone(engine, service)) moving.push(service);
     else {
-      const stays = `${config.name} stays${unlessParent(service)}: ${target.text}`;
+      const stays = `${config.name} stays${parentWarning(service)}: ${target.text}`;
       staying.push(`${stays}. To stop it instead: ha stop ${config.name}`);
     }
   }
+  // The reply is sent by `deadlineMs` at the latest. `restMs` limits the wait for services that
+  // have stopped here but have not started elsewhere.
   const drain: Drain = {
     id: asked.id,
     moving: moving.map(({config}) => config.name),
@@ -92,7 +111,7 @@ export function drainServices(engine: Engine, asked: Order, {acceptsLoss}: Accep
     deadlineMs:
       engine.nowMs +
       2 * Math.max(0, ...moving.map((one) => orderBudgetMs(one) + orderingDelayMs(engine, one))),
-    restMs: engine.nowMs + restDeads * engine.config.timing.deadMs,
+    restMs: engine.nowMs + arrivalDeadTimes * engine.config.timing.deadMs,
   };
   engine.drains = [...engine.drains, drain];
   settleDrains(engine);
@@ -102,12 +121,13 @@ export function drainServices(engine: Engine, asked: Order, {acceptsLoss}: Accep
  * Returns true if the service depends on a clone that is leaving this node, so that a target for
  * the service may become available later.
  */
-function followsInstance(engine: Engine, {config}: ServiceRuntime): boolean {
+function followsLeavingClone(engine: Engine, {config}: ServiceRuntime): boolean {
   return config.placement.hardAffinity
     .flatMap((name) => engine.byName.get(name) ?? [])
     .some((one) => one.config.flex !== undefined && isLeaving(engine, one));
 }
 
+/** Returns true if the service, or the clone's local instance, is still moving off this node. */
 function isLeaving(engine: Engine, service: ServiceRuntime): boolean {
   const {state, config} = service;
   if (isOnItsWay(engine, service)) return true;
@@ -126,6 +146,7 @@ function newPlace(engine: Engine, service: ServiceRuntime): string | null {
   return isDown(service.state) && up.length >= flex.min ? up.join(', ') || 'no node' : null;
 }
 
+/** Returns the line of the reply for a service that should have moved but has not arrived. */
 function whyNotMoved(engine: Engine, service: ServiceRuntime): string {
   const {state, config} = service;
   const isClone = config.flex !== undefined;
@@ -161,10 +182,10 @@ function settle(engine: Engine, drain: Drain): boolean {
   const services = drain.moving.flatMap((name) => engine.byName.get(name) ?? []);
   const head = `${node} is drained`;
   const isMoving = services.some((service) => isLeaving(engine, service));
-  if (isMoving) drain.restMs = nowMs + restDeads * config.timing.deadMs;
+  if (isMoving) drain.restMs = nowMs + arrivalDeadTimes * config.timing.deadMs;
   const places = services.map((service) => ({service, runner: newPlace(engine, service)}));
-  const isOpen = places.some(({runner}) => runner === null) && nowMs < drain.restMs;
-  if (isMoving || isOpen) {
+  const awaitsArrival = places.some(({runner}) => runner === null) && nowMs < drain.restMs;
+  if (isMoving || awaitsArrival) {
     if (nowMs < drain.deadlineMs) return false;
     const text = `${head}, but some services are still moving. To see the progress: ha status`;
     reply(engine, drain.id, answer(exitCodes.running, text));
@@ -173,14 +194,16 @@ function settle(engine: Engine, drain: Drain): boolean {
   const moved = places.map(({service, runner}) =>
     runner === null ? whyNotMoved(engine, service) : `${service.config.name} runs on ${runner}`,
   );
-  const isWell = drain.staying.length === 0 && places.every(({runner}) => runner !== null);
+  const isComplete = drain.staying.length === 0 && places.every(({runner}) => runner !== null);
   const text = [head, ...moved, ...drain.staying].join('\n');
-  const end = lossRefusal(drain.losses) ?? answer(isWell ? exitCodes.done : exitCodes.failed, text);
+  const end =
+    lossRefusal(drain.losses) ?? answer(isComplete ? exitCodes.done : exitCodes.failed, text);
   reply(engine, drain.id, {...end, text});
   return true;
 }
 
-function unlessParent({config}: ServiceRuntime): string {
+/** Returns a warning for a staying service that has parents, or an empty string. */
+function parentWarning({config}: ServiceRuntime): string {
   return config.placement.parents.length === 0
     ? ''
     : ' (if a parent moves, it is down until ha undrain)';

@@ -14,17 +14,20 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import type {Command, Asked} from '../../state/types.ts';
 
+/** The handler's request. `node` is the lost peer, and `writes` is true if this node is primary. */
 export type Vouch = Command & {readonly verb: 'vouch'};
 
+/** Replies with success if DRBD may write on this node without the peer, and otherwise refuses. */
 export function vouch(engine: Engine, service: ServiceRuntime, command: Vouch, asked: Asked): void {
   const {name} = service.config;
-  if (command.writes) cutCopy(engine, service);
+  if (command.writes) noteReplicationCut(engine, service);
   const peer = engine.peers.get(command.node);
   if (peer === undefined) {
     const text = `${command.node} is not one of the other nodes`;
     reply(engine, asked.id, answer(exitCodes.noSuch, text));
     return;
   }
+  // Ask for the same verdict as before a takeover from this peer.
   const judged = new Reading(engine).judged(peer, name, 'data');
   noteJudged(engine, peer, judged);
   const {cause, decision, proof, clauses, evidence} = judged.verdict;
@@ -52,7 +55,7 @@ export function vouch(engine: Engine, service: ServiceRuntime, command: Vouch, a
  * not moved until a probe shows that the replicas are in sync again. A move in progress is
  * cancelled.
  */
-function cutCopy(engine: Engine, service: ServiceRuntime): void {
+function noteReplicationCut(engine: Engine, service: ServiceRuntime): void {
   if (service.state === 'STOPPING') withdrawHandOver(engine, service);
   if (service.copies.isCut) return;
   service.copies.isCut = true;

@@ -1,6 +1,9 @@
 /**
  * Moves a service back to its preferred node when an automatic failback is due. As with `ha
  * switch`, the target node first checks its readiness again, and only then is the service stopped.
+ *
+ * service/failback.ts decides when a failback is due, and `tendFailback` updates that decision. It
+ * is stored in `failback.word`, as the target node (`to`) and the time (`dueMs`).
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
@@ -54,6 +57,7 @@ export function failBack(engine: Engine, command: Command & {readonly verb: 'swi
     noteFailback(service, target.text);
     return notice(engine, 'warning', service, cause('move-refused', target.text));
   }
+  // `fit.sinceMs` is since when the target has been ready without interruption.
   const readyMs = Math.round(engine.nowMs - failback.fit!.sinceMs);
   noteFailback(service, null);
   persistChanged(engine, service);

@@ -3,6 +3,10 @@
  * informs the other nodes. They can take over at once, because a clean shutdown is itself a proof
  * (P4 in docs/reference/rules.md). With `keep`, the services keep running, and the other nodes are
  * asked to wait. The final heartbeat, which announces the shutdown, is called the goodbye.
+ *
+ * `engine.leaving` is `no` in normal operation, `stopping` while the services are being stopped,
+ * and `gone` once that has ended. With `keep`, it is `keeping` throughout. `engine.leaveOrder` is
+ * the shutdown command that is waiting for its reply.
  */
 
 import {longestChildrenWaitMs} from '../../config/service/order.ts';
@@ -29,6 +33,10 @@ import type {Command, Asked} from '../../state/types.ts';
 const goodbyeCount = 3;
 const slackMs = 10_000;
 
+/**
+ * Begins the shutdown: announces it, stops the services unless `keep` is set, and sets the time
+ * limits. `continueLeave` and `endLeave` complete it.
+ */
 export function beginLeave(
   engine: Engine,
   command: Command & {readonly verb: 'shutdown'},
@@ -85,36 +93,42 @@ function stopForLeave(engine: Engine, service: ServiceRuntime): void {
   if (service.freeze === null) stopStandby(engine, service);
 }
 
-/** Informs the other nodes when all services have stopped, then exits. */
+/**
+ * Checks whether the shutdown may finish. If so, it replies to the command and schedules the final
+ * heartbeats. Each of the waits below ends when the shutdown is overdue.
+ */
 export function continueLeave(engine: Engine): void {
   const order = engine.leaveOrder;
   if (engine.leaving === 'no' || engine.leaving === 'gone' || order === null) return;
+  // A service is busy during a start or stop (`plan`), an action on some of its resources (`side`),
+  // or a hook.
   const busy = engine.services.filter(
     (service) => service.plan !== null || service.side !== null || runsRoleCommand(engine, service),
   );
   order.idleSinceMs = busy.length > 0 ? null : (order.idleSinceMs ?? engine.nowMs);
   const idleMs = order.idleSinceMs === null ? 0 : engine.nowMs - order.idleSinceMs;
-  const late = engine.nowMs >= order.deadlineMs || idleMs >= order.idleMsMax;
+  const isOverdue = engine.nowMs >= order.deadlineMs || idleMs >= order.idleMsMax;
   // Delay the exit until the starts and stops in progress have ended. This applies even with
   // `keep`, which leaves the services running: if the exit interrupted a start, the next daemon
   // would roll that start back, and so stop the service.
-  if (busy.length > 0 && !late) return;
+  if (busy.length > 0 && !isOverdue) return;
   const failed = engine.services.filter(isStillActive);
   const kept = engine.leaving === 'keeping';
   // Delay the exit until the watchdog can be disarmed. A watchdog that is left armed would reset
   // this node after the exit. Disarming has to wait as long as a peer could take over a service
   // that keeps running here.
-  if ((watchdogDelaysExit(engine) || guardDelaysExit(engine)) && !late) return;
+  if ((watchdogDelaysExit(engine) || guardDelaysExit(engine)) && !isOverdue) return;
   // If the services are to keep running (`keep`), delay the exit until our entry in the witness
   // says so. Our last heartbeat says the same, but a peer that is restarting right now would miss
   // the heartbeat. That peer can still read the entry.
-  if (kept && !isMemberWritten(engine) && !late) return;
-  if (!kept && failed.length === 0 && !releaseWitnessLease(engine) && !late) return;
+  if (kept && !isMemberWritten(engine) && !isOverdue) return;
+  // After a clean stop, delay the exit until our lease on the witness has been released.
+  if (!kept && failed.length === 0 && !releaseWitnessLease(engine) && !isOverdue) return;
   if (!kept) engine.leaving = 'gone';
   engine.announce = true;
   const exit = !kept && failed.length > 0 ? exitCodes.failed : exitCodes.done;
   const names = failed.map((service) => `${service.config.name} is ${service.state}`).join(', ');
-  const informed = late
+  const informed = isOverdue
     ? 'the daemon exits, but the other nodes might not have been informed'
     : 'the other nodes were informed, and the daemon exits';
   const outcome = exit === exitCodes.done ? informed : `the daemon exits, but ${names}`;
@@ -152,6 +166,7 @@ export function endLeave(engine: Engine): void {
   engine.out.push({type: 'exit', code: failed ? exitCodes.failed : exitCodes.done});
 }
 
+/** Returns true if the service runs or may still run on this node. */
 function isStillActive(service: ServiceRuntime): boolean {
   const {state} = service;
   return (

@@ -1,6 +1,9 @@
 /**
  * Handles the planned moves `ha switch` and `ha daemon stop`. Each first waits until the other
  * nodes have checked their readiness (prepare-move.ts), and is carried out or refused afterwards.
+ *
+ * `prepare` begins that wait, and returns false if there is nothing to wait for. The waiting
+ * commands, which also include drains and failbacks, are listed in `engine.preparing`.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -33,6 +36,7 @@ import {moveInstance, strandedBy} from '../clones/retire.ts';
 type Switch = Command & {readonly verb: 'switch'};
 type Shutdown = Command & {readonly verb: 'shutdown'};
 
+/** Handles `ha switch`. With `--force`, it does not wait for a readiness check. */
 export function onSwitch(
   engine: Engine,
   service: ServiceRuntime,
@@ -40,6 +44,8 @@ export function onSwitch(
   asked: Asked,
 ): void {
   withdrawSwitches(engine, command);
+  // A switch to the current node means that the operator wants the service to stay here, so it must
+  // not fail back.
   if (command.to === engine.node && service.state === 'STARTED') {
     chooseHere(engine, service);
     markDirty(engine, service);
@@ -56,6 +62,7 @@ function isWorthWaiting(engine: Engine, service: ServiceRuntime, {to}: Switch): 
   if (neededBy(engine, service, {moves: true}) ?? stopRefusal(service, false)) return false;
   if (targetsOf(engine, service, to).some((peer) => isReconnecting(engine, peer))) return true;
   return (
+    // Wait for a replica that is catching up, or for a node that lacks only a passed check.
     lacksCopy(service, to) || typeof chooseTarget(engine, service, to, 'not-ready') === 'number'
   );
 }
@@ -86,20 +93,24 @@ function switchNow(engine: Engine, service: ServiceRuntime, command: Switch, ask
     if (!redirect(engine, service, asked)) reply(engine, asked.id, busy(engine, service));
     return;
   }
+  // `target` is the index of the chosen node, or a refusal. The last argument is the worst
+  // readiness that is accepted.
   const target = chooseTarget(engine, service, command.to, command.force ? 'not-ready' : 'ready');
   const refusal = typeof target === 'number' ? stopRefusal(service, false) : target;
   if (typeof target !== 'number' || refusal !== null) return reply(engine, asked.id, refusal!);
   const node = service.config.nodes[target]!;
   const losses = lossesOf(engine, service, node);
-  const unasked = command.force || command.acceptsLoss ? null : lossRefusal(losses);
-  if (unasked !== null) return reply(engine, asked.id, unasked);
+  const unacceptedLoss = command.force || command.acceptsLoss ? null : lossRefusal(losses);
+  if (unacceptedLoss !== null) return reply(engine, asked.id, unacceptedLoss);
   if (command.force)
     for (const text of losses) engine.out.push({type: 'progress', id: asked.id, text});
+  // A clone moves only its local instance, unless that is already moving (`handTo`) or a dependent
+  // service could not follow.
   if (service.config.flex !== undefined) {
-    const held =
+    const obstacle =
       service.handTo === 0 ? strandedBy(engine, service, node)?.detail : 'it moves already';
-    if (held !== undefined) {
-      return reply(engine, asked.id, answer(exitCodes.unsafe, `${command.service}: ${held}`));
+    if (obstacle !== undefined) {
+      return reply(engine, asked.id, answer(exitCodes.unsafe, `${command.service}: ${obstacle}`));
     }
     moveInstance(engine, service, target);
     return openOrder(engine, service, {...asked, verb: 'switch', target: node});
@@ -113,12 +124,17 @@ function switchNow(engine: Engine, service: ServiceRuntime, command: Switch, ask
   openOrder(engine, service, {...asked, verb: 'switch', target: node, along});
 }
 
+/**
+ * Handles `ha daemon stop`. With `ifReady`, it first makes sure that other nodes are ready to take
+ * over the services.
+ */
 export function onShutdown(engine: Engine, command: Shutdown, asked: Asked): void {
   const waits = command.ifReady === true && !command.keep;
   if (!waits) beginLeave(engine, command, asked);
   else if (!prepare(engine, {...asked, command})) shutDownNow(engine, command, asked);
 }
 
+/** Begins the shutdown, unless a service has no ready node to move to or would lose data. */
 function shutDownNow(engine: Engine, command: Shutdown, asked: Asked): void {
   const refusal = shutdownRefusal(engine, {...asked, command});
   if (refusal === null) beginLeave(engine, command, asked);
@@ -132,14 +148,16 @@ export function tendPlannedMoves(engine: Engine): void {
     const before = engine.out.length;
     if (command.verb === 'drain') drainServices(engine, {id, actor}, command);
     else if (command.verb === 'shutdown') shutDownNow(engine, command, {id: id!, actor});
-    else if (id !== null) switchAgain(engine, command, {id, actor});
+    // A switchover without a request id is an automatic failback.
+    else if (id !== null) resumeSwitch(engine, command, {id, actor});
     else failBack(engine, command);
     logRefusal(engine, before);
   }
   askOthers(engine);
 }
 
-function switchAgain(engine: Engine, command: Switch, asked: Asked): void {
+/** Carries out a switchover after its wait, unless the service was removed in the meantime. */
+function resumeSwitch(engine: Engine, command: Switch, asked: Asked): void {
   const service = engine.byName.get(command.service);
   if (service !== undefined) return switchNow(engine, service, command, asked);
   reply(engine, asked.id, answer(exitCodes.noSuch, `no service is called ${command.service} now`));

@@ -2,6 +2,10 @@
  * Makes a planned move (a switchover, drain or shutdown) wait before it stops anything. This node
  * asks the others for a fresh readiness check, and waits for their results and for any replica that
  * is catching up. The command is then carried out, or refused if no node is ready.
+ *
+ * The request is the flag `asks` in our heartbeats. Each peer's heartbeats answer with a `claim`,
+ * whose `word` is the result, such as `ready` or `behind`. Its flag `isFresh` shows that the check
+ * began after our request. The waiting moves are in `engine.preparing`, which is null in a dry run.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -36,9 +40,9 @@ type Move = Pick<Preparation, 'id' | 'actor' | 'command'>;
 export function prepare(engine: Engine, move: Move): boolean {
   const {nowMs, preparing} = engine;
   if (preparing === null) return false;
-  const isAsked = (service: ServiceRuntime): boolean =>
+  const hasCheckingCandidate = (service: ServiceRuntime): boolean =>
     candidates(engine, service, move).some(({name}) => service.ready.heard.has(name));
-  if (!servicesOf(engine, move).some(isAsked)) return false;
+  if (!servicesOf(engine, move).some(hasCheckingCandidate)) return false;
   engine.preparing = [
     ...preparing,
     {...move, sinceMs: nowMs, changedMs: nowMs, waiting: '', shown: ''},
@@ -63,6 +67,10 @@ function tryTransfers(engine: Engine, service: ServiceRuntime, move: Move): void
   engine.out.push({type: 'try-transfers', service: config.name, nodes});
 }
 
+/**
+ * Stores the progress or the result of the test transfer. A result is dropped if no move is waiting
+ * for it any more.
+ */
 export function onTransfers(engine: Engine, news: Input & {readonly type: 'transfers'}): void {
   const ready = engine.byName.get(news.service)?.ready;
   if (ready !== undefined) ready.transfers = ready.asks || 'progress' in news ? news : null;
@@ -93,6 +101,7 @@ export function askOthers(engine: Engine): void {
   }
 }
 
+/** Returns the running services that the command would move off this node. */
 function servicesOf(engine: Engine, {command}: Move): readonly ServiceRuntime[] {
   const runs = ({state}: ServiceRuntime): boolean => state === 'STARTED';
   if (engine.leaving !== 'no') return [];
@@ -113,6 +122,8 @@ function candidates(
   {command}: Move,
 ): readonly PeerRuntime[] {
   const {flex} = service.config;
+  // For a clone, nodes that already run an instance are no candidates. A shutdown needs none at all
+  // if those instances satisfy `flex_min`.
   const up = flex === undefined ? [] : stayingOthers(engine, service);
   if (flex !== undefined && command.verb === 'shutdown' && up.length >= flex.min) return [];
   return targetsOf(engine, service, command.verb === 'switch' ? command.to : null)
@@ -151,6 +162,10 @@ function keepsWaiting(engine: Engine, move: Preparation): boolean {
   return nowMs - move.changedMs < found.stillMsMax && nowMs - move.sinceMs < waitMsMax;
 }
 
+/**
+ * What a move is waiting for. The wait ends if `text` stays the same for `stillMsMax`. `isShown` is
+ * true if the operator should see the text.
+ */
 interface Wait {
   readonly text: string;
   readonly stillMsMax: number;
@@ -164,31 +179,40 @@ interface Wait {
 function waitOf(engine: Engine, service: ServiceRuntime, move: Preparation): Wait | null {
   const {name} = service.config;
   const {transfers} = service.ready;
-  const isLong = engine.nowMs - move.sinceMs >= reasonMsMax;
+  const hasWaitedLong = engine.nowMs - move.sinceMs >= reasonMsMax;
   if (transfers !== null && 'progress' in transfers) {
-    return {text: `${name} waits: ${transfers.progress}`, stillMsMax: waitMsMax, isShown: isLong};
+    return {
+      text: `${name} waits: ${transfers.progress}`,
+      stillMsMax: waitMsMax,
+      isShown: hasWaitedLong,
+    };
   }
   const forReason = {text: `${name} waits for the reason`, stillMsMax: reasonMsMax, isShown: false};
-  let later: Wait | null = null;
+  let fallbackWait: Wait | null = null;
   for (const peer of candidates(engine, service, move)) {
     const {claim, checks = []} = service.ready.heard.get(peer.name) ?? {};
+    // This peer reports no readiness at all, so waiting would not help.
     if (claim === undefined) return null;
     const isStopped = claimOf(service, peer)?.state === 'STOPPED';
+    // `found` is why the peer is not ready, or null if it is.
     const found = unreadyOn(engine, service, peer.name);
     if (isReconnecting(engine, peer) || (isStopped && !claim.isFresh)) {
       const text = `${name} waits until ${peer.name} has checked whether it is ready`;
-      return {text, stillMsMax, isShown: isLong};
+      return {text, stillMsMax, isShown: hasWaitedLong};
     }
+    // The peer says that a start there would lose something, but the details have not arrived yet.
     const isUnreported = claim.loses === true && checks.every(({loses}) => loses === undefined);
     if (found === null && !lacksCopy(service, peer.name)) return isUnreported ? forReason : null;
+    // Wait for a replica that is catching up, or for the reason of a refusal, unless a later
+    // candidate is ready.
     if (found === null || found.word === 'behind') {
       const detail = found?.detail ?? 'its copy is catching up';
-      later = {text: `${name} waits for ${peer.name}: ${detail}`, stillMsMax, isShown: true};
+      fallbackWait = {text: `${name} waits for ${peer.name}: ${detail}`, stillMsMax, isShown: true};
     } else if (found.detail === null && isStopped) {
-      later ??= forReason;
+      fallbackWait ??= forReason;
     }
   }
-  return later;
+  return fallbackWait;
 }
 
 /**

@@ -1,7 +1,12 @@
 /**
- * Maintains the record of orders, which are the operator directives that all nodes store, such as
- * freezes and drains. It merges the orders received from other nodes, lets temporary orders expire,
- * and applies the changes.
+ * Maintains the record of orders, which are the operator directives that all nodes store: freezes,
+ * stops, drains, `ha confirm-dead`, and the maintenance that `ha daemon stop --keep` announces. It
+ * merges the orders received from other nodes, lets temporary orders expire, and applies the
+ * changes.
+ *
+ * `engine.standing` holds the record and the state of its replication. Peers send changed rows of
+ * the record in "parcels" (orders/exchange.ts). To "lift" an order is to cancel it. A change is a
+ * pair `{before, now}`, where `before` is null for a new order and `now` is null for a lifted one.
  */
 
 import type {Cause} from '../../base/common/words.ts';
@@ -23,28 +28,38 @@ import {beginDrain} from './drain.ts';
 import {isAlive} from '../../state/peer.ts';
 
 /**
- * Called once per turn. After a stall of the daemon, it is called only once all services have been
- * checked.
+ * Does all pending work on the orders: it merges, expires and applies them, and replies to the
+ * commands that were waiting for them. Called once per turn. After a stall of the daemon, it is
+ * called only once all services have been checked.
  */
 export function tendOrders(engine: Engine): void {
   const {standing, nowMs} = engine;
+  // `dueMs` is reached when a parcel is complete, the record has changed, or an order expires.
   if (nowMs >= standing.dueMs) {
     mergeParcels(engine);
-    expire(engine);
+    liftExpiredOrders(engine);
+    // Update how much of our record each peer is known to have.
     for (const peer of standing.peers.values()) noteAgreed(engine, peer);
   }
+  // Run the postponed `unfreeze` and `undrain` commands, and apply the `--keep` and `confirm-dead`
+  // orders.
   resumeLifts(engine);
   obeyKeeps(engine);
   obeyConfirmations(engine);
+  // The services in `stopsMs` delay their stop until all reachable peers have the stop order, or
+  // until a time limit. Re-evaluate those whose wait is over. `lacking` returns the peers that do
+  // not have the current version (`mark`) of our record yet.
   for (const [name, untilMs] of standing.stopsMs) {
     const service = engine.byName.get(name);
     const isDue = nowMs >= untilMs || lacking(engine, standing.record.mark).length === 0;
     if (service === undefined) standing.stopsMs.delete(name);
     else if (isDue) markDirty(engine, service);
   }
+  // Reply to the commands whose order has reached all reachable nodes.
   settleAwaited(engine);
 }
 
+/** Merges each completely received parcel into the record, and applies the resulting changes. */
 function mergeParcels(engine: Engine): void {
   const {standing, nowMs} = engine;
   for (const [node, peer] of standing.peers) {
@@ -55,9 +70,16 @@ function mergeParcels(engine: Engine): void {
       recordLearned(engine, change, node);
       const {before, now} = change;
       if (before !== null || now?.kind !== 'confirm-dead') continue;
+      // Remember when a new confirmation arrived, for confirm-dead.ts. `isVouched` means that the
+      // sender has not rebooted since it applied the confirmation, so it would have noticed the
+      // node's return.
       standing.learned.set(now.id, {atMs: nowMs, isVouched: delivery.vouched.includes(now.id)});
     }
-    apply(engine, changes, cause('unfrozen', `unfrozen on another node, as ${node} reports`));
+    applyChanges(
+      engine,
+      changes,
+      cause('unfrozen', `unfrozen on another node, as ${node} reports`),
+    );
     markAllDirty(engine);
   }
 }
@@ -66,7 +88,7 @@ function mergeParcels(engine: Engine): void {
  * Lifts the temporary orders that have expired. The first node on whose clock an order expires
  * lifts it for all nodes. A `--keep` order never expires, and only becomes overdue.
  */
-function expire(engine: Engine): void {
+function liftExpiredOrders(engine: Engine): void {
   const {standing, nowMs} = engine;
   const endMs = ({kind, info}: StandingOrder): number =>
     kind === 'keep' ? Infinity : (info.untilMs ?? Infinity);
@@ -74,7 +96,7 @@ function expire(engine: Engine): void {
   const ended = all.filter((order) => endMs(order) <= nowMs);
   const lifts = ended.map((order) => liftOf(engine, order));
   const why = cause('unfrozen', `the freeze expired at ${dateOf(engine, nowMs)}`);
-  if (ended.length > 0) apply(engine, writeRows(engine, lifts), why);
+  if (ended.length > 0) applyChanges(engine, writeRows(engine, lifts), why);
   if (ended.some(({service}) => service === undefined)) {
     notice(engine, 'info', null, cause('unfrozen', 'a temporary freeze or drain has expired'));
   }
@@ -82,7 +104,12 @@ function expire(engine: Engine): void {
   standing.dueMs = laterMs.reduce((least, ms) => Math.min(least, ms), Infinity);
 }
 
-function apply(engine: Engine, changes: readonly OrderChange[], lifted: Cause): void {
+/**
+ * Makes changes of the record take effect on this node. It updates the node's own freeze and drain
+ * state, begins a new drain, and freezes, stops or unfreezes the affected services. `liftCause` is
+ * the reason that is logged if a service is unfrozen.
+ */
+function applyChanges(engine: Engine, changes: readonly OrderChange[], liftCause: Cause): void {
   const wasDrained = engine.facts.drained !== null;
   obeyNodeOrders(engine);
   for (const {before, now} of changes) {
@@ -93,27 +120,35 @@ function apply(engine: Engine, changes: readonly OrderChange[], lifted: Cause): 
     if (name === undefined) markAllDirty(engine);
     const service = name === undefined ? undefined : engine.byName.get(name);
     if (name === undefined || service === undefined) continue;
-    // The order may not be marked as applied yet, if the service has not been probed since this
-    // daemon started.
+    // `obeyOrders` unfreezes a service only if `applied` shows that an order froze it. That entry
+    // may be missing if the service has not been probed since this daemon started, so add it.
+    // `binds` returns true if an order applies to the given node.
     const {applied} = engine.standing;
     if (before !== null && binds(before, engine.node) && !applied.has(name))
       applied.set(name, before.id);
-    obeyOrders(engine, service, lifted);
-    if (before !== null) thawIfLifted(engine, service, before);
+    obeyOrders(engine, service, liftCause);
+    if (before !== null) unfreezeUnreachableNode(engine, service, before);
   }
 }
 
 /**
- * Updates the assumed state of an unreachable node whose freeze was lifted. This applies even if
- * the service was frozen only on that node.
+ * Handles the lifting of the order `before`, if it was the last one that froze the service on an
+ * unreachable node. That node cannot report its new state, so this node updates the state that it
+ * assumes for it. This applies even if the service was never frozen on this node.
  */
-function thawIfLifted(engine: Engine, service: ServiceRuntime, before: StandingOrder): void {
+function unfreezeUnreachableNode(
+  engine: Engine,
+  service: ServiceRuntime,
+  before: StandingOrder,
+): void {
+  // For a failover service, `latch` names the peer that has reported the service as frozen while
+  // running, or as failed to stop. For a clone (`flex`), the order itself names the node.
   const node = service.config.flex === undefined ? service.holders.latch?.node : before.node;
   if (node === undefined || !binds(before, node)) return;
   const peer = engine.peers.get(node);
   if (peer !== undefined && isAlive(peer)) return;
-  const left = ordersAbout(engine.standing.record, service.config.name);
-  if (left.some((order) => binds(order, node))) return;
+  const remaining = ordersAbout(engine.standing.record, service.config.name);
+  if (remaining.some((order) => binds(order, node))) return;
   thawSilentPeers(engine, service);
   persistChanged(engine, service);
   markDirty(engine, service);
@@ -134,6 +169,7 @@ function recordLearned(engine: Engine, {before, now}: OrderChange, from: string)
       ? ' was lifted'
       : ` was lifted on ${now.except?.join(', ')}`;
   const why = cause('operator-order', `${what} ordered by ${info.by}${fate}, as ${from} reports`);
+  // A new order is recorded like the command that issued it, and anything else as news from a peer.
   const command = isNew ? commandOf(order) : null;
   const data = {order: {kind, node: node ?? null, ...info, version}, from, isLifted: !isNew};
   if (command === null) record(engine, {kind: 'peer', service, cause: why, data});

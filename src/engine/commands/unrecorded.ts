@@ -13,6 +13,11 @@ import type {Answer, Effect} from '../../state/types.ts';
  */
 const mayHaveChanged: readonly number[] = [exitCodes.done, exitCodes.failed, exitCodes.running];
 
+/**
+ * Returns the reply to send after a failed save. By default this is the original `answer` with a
+ * warning. The effect's field `unrecorded` can ask for the unchanged answer instead (`same`), or
+ * for a refusal (`refuse`) if the answer must not be given without a record.
+ */
 export function unrecordedAnswer(
   {answer, unrecorded}: Extract<Effect, {readonly type: 'reply'}>,
   {message, hint = 'Check that the state directory is writable.'}: HaError,

@@ -1,6 +1,9 @@
 /**
  * Finds the running resources whose settings differ from the current configuration, and suggests
  * the commands that would restart them with the new settings.
+ *
+ * The inventory (items.ts) has one item for each resource in use on this node. An item's `older` is
+ * set if its definition is outdated, and `inventory.written` holds the current definitions.
  */
 
 import type {ResourceId} from '../../base/common/ids.ts';
@@ -35,6 +38,7 @@ export function olderUnder({byName}: Engine, next: ClusterConfig): readonly stri
   return next.services.flatMap(({name, resources}) => {
     const service = byName.get(name);
     if (service === undefined) return [];
+    // A resource whose start has failed is not running, and will pick up the new settings.
     const failed = failedStarts(service, service.probe);
     const differs = (item: Item): boolean => {
       const today = asStarted(item, resources, next);

@@ -3,6 +3,12 @@
  * mount point. A hold exists when a node still has a thing in use for one service (the holder),
  * although the current configuration gives it to another (the successor). Each node reports its
  * holds in its heartbeats, and `ownership/things-free.ts` keeps the successors from starting.
+ *
+ * For example, an operator moves an address from the service `web` to `api` while `web` runs on
+ * node1. Then node1 has a hold until it releases the address, and no other node may start `api`.
+ *
+ * `engine.holds` lists this node's holds, and `facts.holds` those that it knows or assumes on
+ * peers. A resource's field `older` is set if it runs with an outdated definition.
  */
 
 import {hashName} from '../../base/common/hash.ts';
@@ -29,20 +35,24 @@ export function refreshHolds(engine: Engine): void {
     ? engine.services.flatMap((one) => holdsOf(engine, one))
     : engine.holds;
   const successors = new Set([...engine.holds, ...found].map(({successor}) => successor));
+  // Keep the existing objects, because they count the attempts to stop the resource.
   engine.holds = found.map((hold) => known.get(keyOf(hold)) ?? hold);
   const isNews = found.length !== known.size || found.some((hold) => !known.has(keyOf(hold)));
   for (const name of successors) {
     const successor = engine.byName.get(name);
     if (successor === undefined) continue;
-    const hidden = hiddenOf(successor);
+    // An empty change makes `setInventory` recompute which of the successor's resources are
+    // blocked.
+    const blockedBefore = blockedRids(successor);
     if (isNews || engine.areHoldsStale) setInventory(engine, successor, {});
-    if (isNews || hidden !== hiddenOf(successor)) probeAnew(engine, successor);
+    if (isNews || blockedBefore !== blockedRids(successor)) probeAnew(engine, successor);
   }
   engine.announce ||= isNews;
   engine.areHoldsStale = false;
 }
 
-function hiddenOf({config}: ServiceRuntime): string {
+/** Returns the ids of the resources that wait for an occupied thing, as one comparable string. */
+function blockedRids({config}: ServiceRuntime): string {
   return config.resources.flatMap(({rid, older}) => (older === 'taken' ? rid : [])).join();
 }
 
@@ -50,41 +60,51 @@ function keyOf({holder, rid, thing, successor}: Hold): string {
   return `${holder} ${rid} ${successor} ${thing.id}`;
 }
 
+/** Returns the holds in which this service is the holder. */
 function holdsOf({config}: Engine, service: ServiceRuntime): readonly Hold[] {
   const {config: holder, inventory} = service;
   const isRemoved = holder.removed === true;
   const older = inventory.items.filter(({resource}) => isRemoved || resource.older !== undefined);
-  const without = (twins: readonly string[]): readonly Hold[] =>
+  // `sharers` are the services that already used the same thing before the change. They do not
+  // normally count as successors.
+  const holdsIgnoring = (duplicates: readonly string[]): readonly Hold[] =>
     older.flatMap(({resource, things, sharers: all = []}) => {
-      const sharers = () => all.filter((one) => !twins.includes(one.service));
+      const sharers = () => all.filter((one) => !duplicates.includes(one.service));
       const holding = {holder, isRetired: isRemoved || isRetired(resource), sharers};
       return things
         .flatMap((thing) => successorsOf(config, thing, holding))
         .map((one) => ({holder: holder.name, rid: resource.rid, ...one}));
     });
   // A successor with the same disk or address was a duplicate of the removed service, so equal
-  // scripts of the two ran the same programs.
-  const found = without([]);
-  const twins = found
+  // scripts of the two ran the same programs. Repeat the search without treating such duplicates as
+  // sharers.
+  const found = holdsIgnoring([]);
+  const duplicates = found
     .filter(({thing}) => thing.scope === 'cluster')
     .map(({successor}) => successor);
-  return isRemoved && twins.length > 0 ? without(twins) : found;
+  return isRemoved && duplicates.length > 0 ? holdsIgnoring(duplicates) : found;
 }
 
 /**
- * Returns the holds that our next heartbeat reports. If they do not all fit, each heartbeat carries
- * a different subset. The list is also marked as incomplete if a peer asks under a configuration
- * that assigns things differently, because our list then does not answer its question.
+ * Returns the field `held` of our next heartbeat, or `{}` if there is nothing to report. It has:
+ * - `words`: our holds, as hashes of the two service names. If they do not all fit, each heartbeat
+ *   carries a different subset.
+ * - `asks`: a digest of how our files assign things to services. It is sent if the configuration
+ *   digest does not show whether the peers have the same assignment.
+ * - `isWhole`: true if the list is complete. It is also false if a peer has sent an `asks` that
+ *   differs from our assignment, because our list then says nothing about that peer's files.
  */
 export function heldReport(engine: Engine): Pick<Frame, 'held'> {
   const {holds, sequence, config, facts, holdQuestions} = engine;
   if (holds.length + holdQuestions.heard.size + (facts.holds?.length ?? 0) === 0) return {};
   const sent = holds.filter(({thing}) => thing.scope !== 'node');
   const pairs = [...new Map(sent.map((one) => [`${one.successor} ${one.holder}`, one])).values()];
-  const differs = [...holdQuestions.heard.values()].some((one) => one !== claimsDigest(config));
+  const isAskedUnderOtherFiles = [...holdQuestions.heard.values()].some(
+    (one) => one !== claimsDigest(config),
+  );
   const asks = facts.holds?.some(({isAsked}) => isAsked) === true && {asks: claimsDigest(config)};
-  if (pairs.length === 0 && !differs && asks === false) return {};
-  const isWhole = pairs.length <= heldReportsMax && !differs;
+  if (pairs.length === 0 && !isAskedUnderOtherFiles && asks === false) return {};
+  const isWhole = pairs.length <= heldReportsMax && !isAskedUnderOtherFiles;
   const from = pairs.length <= heldReportsMax ? 0 : hashName(`${sequence}`) % pairs.length;
   const words = [...pairs.slice(from), ...pairs.slice(0, from)]
     .slice(0, heldReportsMax)
@@ -93,9 +113,9 @@ export function heldReport(engine: Engine): Pick<Frame, 'held'> {
 }
 
 /**
- * Updates the known holds of a peer from its heartbeat. Any heartbeat can add a hold. Only a
- * current heartbeat under our own configuration can remove one, and not while the holder is frozen
- * or UNKNOWN on that peer, because the peer may have lost its inventory.
+ * Updates the known holds of a peer from its heartbeat. Any heartbeat can add a hold, but only a
+ * complete report under our own configuration can remove one. `heard` is the sequence number of our
+ * latest heartbeat that the peer acknowledges, so a value above 0 shows that its report is recent.
  */
 export function hearHolds(
   engine: Engine,
@@ -115,14 +135,17 @@ export function hearHolds(
       ? []
       : [{node: peer.name, heir: successor, ...(holder && {holder})}];
   });
-  const isFinal = isWhole && heard > 0 && peer.configDigest === engine.config.digest;
+  const canRemoveHolds = isWhole && heard > 0 && peer.configDigest === engine.config.digest;
   const isOver = ({node, holder, isAsked}: HoldElsewhere): boolean => {
+    // If we have asked the peer about this hold, wait until it has received the question.
     if (isAsked === true && heard < sequence) return false;
+    // Keep the hold while the holder is frozen or UNKNOWN on the peer, because the peer may have
+    // lost its inventory.
     const state = holder === undefined ? undefined : peer.claims.get(holder)?.state;
     const isDoubtful = state === 'FROZEN_START' || state === 'UNKNOWN';
     return (
       node === peer.name &&
-      isFinal &&
+      canRemoveHolds &&
       !(isDoubtful && engine.config.services.some(({name}) => name === holder))
     );
   };

@@ -3,10 +3,20 @@
  * with the settings with which it was started. A resource enters the inventory before its start or
  * when it is adopted, and leaves it after its stop. In between, `config.resources` shows it as it
  * was started, so that start and stop plans, probes and the guard need not know about later edits.
+ * For example, if an operator edits an address from 10.0.0.1 to 10.0.0.2 while it is up, the next
+ * stop still removes 10.0.0.1.
  *
- * `written` holds the resources as the current configuration defines them. A resource is "retired"
- * if that configuration has removed or disabled it. A "thing" is an object that a resource
- * occupies, such as an IP address or a disk.
+ * Terms used in this file:
+ * - An item is one entry of the inventory. Its `rid` is the resource's id, such as `ip#1`.
+ * - `written` holds the resources as the current configuration files define them.
+ * - `older` is set on a resource that runs with an outdated definition, and says what has happened
+ *   to its configuration since: `changed`, `renamed`, `removed` or `disabled`. In the last two
+ *   cases the resource is "retired".
+ * - A thing is an object that a resource occupies, such as an IP address or a disk.
+ * - A hold (`engine.holds`) means that one service, the holder, still occupies a thing on this node
+ *   that the configuration now assigns to another service, the successor.
+ * - `service.held` is unrelated to holds. It lists the resources that an operator has stopped.
+ * - A standby resource runs on every node, including the passive ones.
  */
 
 import type {ResourceId} from '../../base/common/ids.ts';
@@ -30,10 +40,12 @@ import type {Hold, Inventory, Item} from '../../state/inventory.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 
+/** Returns the inventory of a service that has no resource in use on this node. */
 export function emptyInventory(written: readonly ResourceConfig[]): Inventory {
   return {written, items: [], ending: null, begun: [], tried: [], moving: null};
 }
 
+/** Returns the inventory's item for a resource, or undefined if the resource is not in it. */
 export function itemOf({inventory}: ServiceRuntime, rid: ResourceId): Item | undefined {
   return inventory.items.find(({resource}) => resource.rid === rid);
 }
@@ -49,11 +61,13 @@ export function setInventory(
 ): void {
   const before = service.inventory;
   Object.assign(service, {inventory: {...before, ...change}});
+  // Holds arise only from removed services and outdated resources, so other changes do not require
+  // the holds to be recomputed.
   const isOlder = ({resource}: Item): boolean => resource.older !== undefined;
-  const concernsOthers = service.config.removed === true || engine.holds.length > 0;
+  const mayAffectHolds = service.config.removed === true || engine.holds.length > 0;
   engine.areHoldsStale ||=
-    concernsOthers || [before, service.inventory].some(({items}) => items.some(isOlder));
-  const resources = resourcesOf(engine, service);
+    mayAffectHolds || [before, service.inventory].some(({items}) => items.some(isOlder));
+  const resources = effectiveResources(engine, service);
   // Forget that an operator stopped a resource once that resource is no longer part of the service.
   for (const rid of service.held) {
     if (!resources.some((one) => one.rid === rid && (!one.disabled || one.older))) {
@@ -70,23 +84,31 @@ export function setInventory(
  * Returns the effective resources of the service: the configured ones, with each running resource
  * in the form in which it was started.
  */
-function resourcesOf(engine: Engine, service: ServiceRuntime): readonly ResourceConfig[] {
+function effectiveResources(engine: Engine, service: ServiceRuntime): readonly ResourceConfig[] {
   const {written, items, tried, moving} = service.inventory;
+  // `tried` lists the outdated resources that the next probe checks under their current definition
+  // instead (see `tryMovedScripts`).
   const older = items.filter(({resource}) => resource.older && !tried.includes(resource.rid));
   const kept = engine.holds.filter((hold) => isKeptFrom(engine, service, hold));
   if (older.length === 0 && kept.length === 0 && moving === null) return written;
+  // A configured resource must wait while another service or an outdated resource still occupies
+  // one of its things. Until then it is disabled, and marked with `older: 'taken'`.
   const taken = {things: kept.map(({thing}) => thing)};
-  const waits = (one: ResourceConfig): boolean =>
+  const isBlocked = (one: ResourceConfig): boolean =>
     overlap(taken, one, engine.config) || older.some((item) => waitsFor(item, one, engine.config));
   const all = written.map((one) => {
     const own = itemOf(service, one.rid);
     if (own !== undefined) return older.includes(own) ? effectiveResource(own) : one;
-    return waits(one) && !one.disabled ? {...one, disabled: true, older: 'taken' as const} : one;
+    return isBlocked(one) && !one.disabled
+      ? {...one, disabled: true, older: 'taken' as const}
+      : one;
   });
+  // Put the resources that run but are no longer configured back at their place in the start order.
   for (const item of older.filter(({resource}) => all.every(({rid}) => rid !== resource.rid))) {
     const after = items[items.indexOf(item) - 1]?.resource.rid;
     all.splice(all.findIndex(({rid}) => rid === after) + 1, 0, effectiveResource(item));
   }
+  // `moving` is a proposed rename of the service, for which its directory has already been moved.
   if (moving === null) return all;
   return withFolderMoved(all, moving.next, {from: service.config.name, to: moving.to});
 }
@@ -100,17 +122,21 @@ function effectiveResource({resource}: Item): ResourceConfig {
 }
 
 /**
- * Returns true if the successor must neither see nor stop the held thing on this node. Returns
- * false if it may adopt the thing, because the holder no longer needs it and no other node runs the
- * successor.
+ * Returns true if the successor must treat the held thing as absent on this node, and so neither
+ * probe nor stop it. Returns false if the hold does not concern this successor, or if the successor
+ * may adopt the thing while it is up. For example, if an operator moves an address from the service
+ * `web` to `api`, then `api` may adopt it without an interruption.
  */
 export function isKeptFrom({byName}: Engine, successor: ServiceRuntime, hold: Hold): boolean {
   const holder = byName.get(hold.holder);
   const item = holder && itemOf(holder, hold.rid);
   if (hold.successor !== successor.config.name || item === undefined) return false;
-  const isSpare = holder!.config.removed === true || isRetired(item.resource);
-  const isSeen = traitsOf(item.resource).isKnownByService !== true;
-  return !isSpare || !isSeen || successor.holders.last !== null;
+  // Adoption has three conditions. The holder's configuration no longer has the resource. The
+  // successor's probe can find it, which is not so for a process that is tracked by service name.
+  // And no peer may be running the successor (`holders.last` names such a peer).
+  const isUnneededByHolder = holder!.config.removed === true || isRetired(item.resource);
+  const isVisibleToSuccessor = traitsOf(item.resource).isKnownByService !== true;
+  return !isUnneededByHolder || !isVisibleToSuccessor || successor.holders.last !== null;
 }
 
 /**
@@ -123,6 +149,8 @@ export function isAwaitingThing(
   {config, epoch}: ServiceRuntime,
   probe: ServiceProbe,
 ): boolean {
+  // Things of the scope `node`, such as ports, are ignored. Epoch 0 means that the service has
+  // never been started.
   const isHeld = holds.some(
     ({successor, thing}) => successor === config.name && thing.scope !== 'node',
   );
@@ -142,10 +170,10 @@ export function probeAnew(engine: Engine, service: ServiceRuntime): void {
 /** Adds the resources with these ids to the inventory, unless they are already in it. */
 export function take(engine: Engine, service: ServiceRuntime, rids: readonly ResourceId[]): void {
   const {written, items} = service.inventory;
-  const isOn = (rid: ResourceId): boolean =>
+  const isEnabled = (rid: ResourceId): boolean =>
     service.config.resources.some((one) => one.rid === rid && !one.disabled);
   const meant = written.filter(
-    ({rid}) => rids.includes(rid) && itemOf(service, rid) === undefined && isOn(rid),
+    ({rid}) => rids.includes(rid) && itemOf(service, rid) === undefined && isEnabled(rid),
   );
   const added = startedOf(meant, engine.config);
   if (added.length === 0) return;
@@ -168,13 +196,17 @@ export function release(
   const gone = items.filter(isOver);
   if (gone.length === 0) return;
   const left = items.filter((item) => !gone.includes(item));
-  const isLeft = ({rid}: ResourceConfig): boolean =>
+  const remains = ({rid}: ResourceConfig): boolean =>
     gone.every(({resource}) => resource.rid !== rid);
   for (const {resource} of gone) {
     if (isFormerStandby(service, resource)) service.held.delete(resource.rid);
   }
+  // A removed service that still runs must also lose the definitions of the released resources.
   const isRemoved = service.config.removed === true && activeStates.includes(service.state);
-  setInventory(engine, service, {items: left, ...(isRemoved && {written: written.filter(isLeft)})});
+  setInventory(engine, service, {
+    items: left,
+    ...(isRemoved && {written: written.filter(remains)}),
+  });
   if (gone.some(({resource}) => resource.older !== undefined)) probeAnew(engine, service);
 }
 
@@ -203,16 +235,23 @@ export function forgetRetired(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Updates the inventory for a start or stop plan. Call this before the plan leaves the engine, so
- * that resources are saved before they are started.
+ * Updates the inventory for a start or stop plan. A start adds its resources at once, so call this
+ * before the plan leaves the engine, and they are saved before they are started. A stop is only
+ * noted in `ending` until `notePlanEnd` learns its outcome.
  */
 export function notePlan(engine: Engine, service: ServiceRuntime, plan: ActionPlan): void {
   const rids = plan.steps.map(({rid}) => rid);
   if (plan.kind === 'stop') return setInventory(engine, service, {ending: {plan: plan.id, rids}});
   take(engine, service, rids);
-  const apart = plan.steps.flatMap(({rid, standby, optional}) => (standby || optional ? rid : []));
-  if (apart.length === 0) return;
-  setInventory(engine, service, {begun: [...new Set([...service.inventory.begun, ...apart])]});
+  // The failed start of a standby or optional resource is not rolled back. `begun` lists these
+  // resources until a probe finds them up, so that such a failure can be recognised.
+  const neverRolledBack = plan.steps.flatMap(({rid, standby, optional}) =>
+    standby || optional ? rid : [],
+  );
+  if (neverRolledBack.length === 0) return;
+  setInventory(engine, service, {
+    begun: [...new Set([...service.inventory.begun, ...neverRolledBack])],
+  });
 }
 
 /** Removes the resources of a stop plan from the inventory once the plan has succeeded. */
@@ -233,6 +272,7 @@ export function notePlanEnd(
 export function noteState(engine: Engine, service: ServiceRuntime, wasActive: boolean): void {
   const {state, inventory, held} = service;
   if (isDown(state)) return release(engine, service, ({resource}) => !resource.standby);
+  // A service that becomes active without passing through STARTING was found running.
   const isFound = !wasActive && state !== 'STARTING' && activeStates.includes(state);
   if (!isFound || inventory.items.some(({resource}) => !resource.standby)) return;
   const meant = inventory.written.filter(({rid, standby}) => !standby && !held.has(rid));
@@ -244,13 +284,17 @@ export function noteState(engine: Engine, service: ServiceRuntime, wasActive: bo
 }
 
 /**
- * Updates the inventory from a probe result. Returns false if the result must be ignored, because
- * the probe only tried out a script's new definition and did not find the resource.
+ * Updates the inventory from a probe result. Returns false if the caller must ignore the result,
+ * because the probe was an unsuccessful trial by `tryMovedScripts`.
  */
 export function noteProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
+  // Leave the inventory alone while an action runs on the service (`plan`) or on some of its
+  // resources (`side`).
   if (service.plan !== null || service.side !== null) return true;
   const before = service.inventory;
   const runs = activeStates.includes(service.state);
+  // Adopt the resources that are up but not in the inventory. A passive node adopts only standby
+  // resources. A resource that cannot be probed is assumed to be up if the service runs.
   const isOwn = (rid: ResourceId): boolean =>
     runs || before.written.some((one) => one.rid === rid && one.standby);
   const found = probe.resources.filter(
@@ -265,18 +309,22 @@ export function noteProbe(engine: Engine, service: ServiceRuntime, probe: Servic
       service,
       found.map(({rid}) => rid),
     );
-  followStarts(engine, service, probe);
-  const counts = followScripts(engine, service, probe);
+  dropEditedFailedStarts(engine, service, probe);
+  const counts = tryMovedScripts(engine, service, probe);
   if (service.inventory !== before) persistChanged(engine, service);
   return counts;
 }
 
 /**
- * Removes a standby or optional resource whose start has failed and whose configuration has changed
- * since, so that the next attempt uses the corrected settings. No rollback removes such a resource,
- * so this is done once a probe shows that it is certainly down.
+ * Removes a standby or optional resource from the inventory if its start has failed and the
+ * operator has edited it since. Otherwise each retry would use the faulty settings again. Resources
+ * that the probe finds up are removed from `begun`, because their start has succeeded.
  */
-function followStarts(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
+function dropEditedFailedStarts(
+  engine: Engine,
+  service: ServiceRuntime,
+  probe: ServiceProbe,
+): void {
   const {begun} = service.inventory;
   if (begun.length === 0) return;
   const isOlder = (rid: ResourceId): boolean => itemOf(service, rid)?.resource.older !== undefined;
@@ -290,7 +338,8 @@ function followStarts(engine: Engine, service: ServiceRuntime, probe: ServicePro
 }
 
 /**
- * Returns the resources whose start has begun, and which the probe has found to be certainly down.
+ * Returns the standby and optional resources whose start has failed: they were started and never
+ * seen up (`begun`), and the probe has found them to be certainly down.
  */
 export function failedStarts(
   {inventory}: ServiceRuntime,
@@ -303,19 +352,25 @@ export function failedStarts(
 }
 
 /**
- * Handles a running resource whose script no longer exists, because the script may only have been
- * moved. The next probe tries the current definition. If that finds the resource running, it
- * replaces the old one. Returns false if such a trial has failed.
+ * Handles a running resource whose script was moved, for example from /opt/v1/app to /opt/v2/app,
+ * with the configuration edited to match. The inventory still has the old path, so probes fail.
+ * This takes two probes:
+ * - The first finds the old script missing, and the resource is listed in `tried`.
+ * - The second uses the current definition as a trial. If it finds the resource up, the inventory
+ *   adopts that definition.
+ *
+ * Returns false if this probe was a trial and did not find all tried resources up.
  */
-function followScripts(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
+function tryMovedScripts(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   const {items, written, tried} = service.inventory;
   const seen = (rid: ResourceId) => probe.resources.find((one) => one.rid === rid);
-  const todayOf = ({resource: {rid, type}}: Item) =>
+  const currentDefinition = ({resource: {rid, type}}: Item) =>
     written.find((one) => one.rid === rid && one.type === type && !one.disabled);
   if (tried.length > 0) {
+    // This probe was the trial.
     const moved = tried.filter((rid) => seen(rid)?.state === 'up');
     const next = items.map((item) => {
-      const resource = moved.includes(item.resource.rid) ? todayOf(item) : undefined;
+      const resource = moved.includes(item.resource.rid) ? currentDefinition(item) : undefined;
       return resource === undefined ? item : {resource, things: thingsOf(resource, engine.config)};
     });
     setInventory(engine, service, {items: next, tried: []});
@@ -325,10 +380,12 @@ function followScripts(engine: Engine, service: ServiceRuntime, probe: ServicePr
     }
     return moved.length === tried.length;
   }
+  // This was an ordinary probe, so look for missing scripts. No trial begins while another service
+  // is waiting for one of this service's things.
   const isGone = (item: Item): boolean =>
     item.resource.older !== undefined &&
     seen(item.resource.rid)?.missing === true &&
-    todayOf(item) !== undefined &&
+    currentDefinition(item) !== undefined &&
     engine.holds.every(({holder}) => holder !== service.config.name);
   const gone = items.filter(isGone).map(({resource}) => resource.rid);
   if (gone.length > 0) setInventory(engine, service, {tried: gone});
@@ -336,9 +393,12 @@ function followScripts(engine: Engine, service: ServiceRuntime, probe: ServicePr
 }
 
 /**
- * Prepares the inventory before a plan is built. It cancels any trial of a new definition, because
- * no plan may use one. After a failed stop, it also takes over a stop command that was corrected in
- * the configuration.
+ * Prepares the inventory before a start or stop plan is built. It cancels any trial by
+ * `tryMovedScripts`, because a plan must not use an unconfirmed definition.
+ *
+ * In the state STOP_FAILED, it also copies the `stop` command from the current configuration into
+ * the items, provided that they still run the same program (`isKin`). An operator can thus fix a
+ * broken stop command and retry the stop.
  */
 export function prepareItems(engine: Engine, service: ServiceRuntime): void {
   const {items, written, tried} = service.inventory;

@@ -1,6 +1,11 @@
 /**
  * Carries the inventories (the resources in use on this node, see items.ts) over to a new
  * configuration, at a reload and when the daemon starts.
+ *
+ * An item is one resource of an inventory. Its field `older` is set if it runs with an outdated
+ * definition, and its "things" are the objects that it occupies, such as addresses and disks. A
+ * "hold" means that a node still uses a thing for one service (the holder), although the
+ * configuration now assigns it to another (the successor, saved as `heir`).
  */
 
 import type {ServiceName} from '../../base/common/ids.ts';
@@ -29,9 +34,12 @@ export function openInventory(
   service: ServiceRuntime,
   {facts, was}: {readonly facts: ServiceFacts; readonly was: ServiceConfig | undefined},
 ): void {
+  // An inventory that was saved before the last reboot is void.
   const saved = facts.inventoryBoot === engine.bootId ? readItems(facts.inventory) : null;
   const {startedAs, config, held} = service;
   const hasRun = facts.bootId === engine.bootId && facts.lastAction === 'started';
+  // `held` lists the resources that an operator has stopped. `startedAs` has the definitions of a
+  // service that was started under a former name.
   const resources = (hasRun && saved === null ? (was ?? config).resources : [])
     .filter(({rid}) => !held.has(rid))
     .map((one): ResourceConfig => {
@@ -56,8 +64,9 @@ export function followFile(
   const isPassive = onlyStandsBy(service);
   const items = old.map((item) => {
     const today = isRemoved ? item.resource : asStarted(item, written, engine.config);
-    // The service will not be stopped on this passive node, so mark the resource as changed. The
-    // operator is then told to stop it.
+    // A standby resource, which runs on every node, has been changed to run only on the active
+    // node. No stop of the service will remove it from this passive node, so mark it as changed.
+    // The operator is then told to stop it.
     const isStranded = isPassive && item.resource.standby && !today.standby;
     const resource = isStranded ? {...item.resource, older: 'changed' as const} : today;
     if (resource.older === undefined && !isRemoved) return {resource, things: item.things};
@@ -116,6 +125,8 @@ export function presumeHolds(engine: Engine, before: ClusterConfig): void {
   if (before === engine.config) return;
   const now = (name: ServiceName): ServiceName => engine.byOldName.get(name)?.config.name ?? name;
   const next = new Map(engine.config.services.map((one) => [one.name, one]));
+  // If the change has left the digest as it was, a peer's digest does not show whether it has the
+  // new files. Our heartbeats then ask the peers explicitly, beginning with the next one.
   const asked = before.digest === engine.config.digest && ({isAsked: true} as const);
   engine.holdQuestions.sequence = engine.sequence + 1;
   const holds = before.services.flatMap((old) => {
@@ -128,6 +139,7 @@ export function presumeHolds(engine: Engine, before: ClusterConfig): void {
       old.nodes.flatMap((node): readonly HoldElsewhere[] => {
         const peer = engine.peers.get(node);
         if (peer === undefined || isOff(peer)) return [];
+        // A peer that has shut down cleanly with the holder stopped cannot hold anything.
         const isIdle = isDown(peer.claims.get(holder)?.state);
         return peer.left && isIdle ? [] : [{node, heir: successor, holder, ...asked}];
       }),

@@ -5,6 +5,9 @@
  *
  * Start and stop plans, probes and the guard all use `sharedOf`. A service that stops leaves such a
  * resource to the other holder, and from then on sees it as down.
+ *
+ * In this file, the "holder" is the other service that uses the thing. An item is a resource in a
+ * service's inventory (items.ts), which lists what the service has in use on this node.
  */
 
 import {resourceId, type ResourceId} from '../../base/common/ids.ts';
@@ -39,6 +42,7 @@ function sharedOf(engine: Engine, service: ServiceRuntime): readonly Shared[] {
       const things = itemOf(service, resource.rid)?.things ?? thingsOf(resource, engine.config);
       return things.filter(isRemovable).map((thing) => ({rid: resource.rid, thing}));
     });
+  // For each resource, find the first other service whose inventory has the same thing.
   const found = new Map<ResourceId, Shared>();
   for (const holder of engine.services) {
     if (holder === service) continue;
@@ -83,11 +87,14 @@ function isRemovable(thing: Thing): boolean {
  * duplicates the other, with the same address or disk, and the daemon has not started both.
  */
 function isSameObject(service: ServiceRuntime, one: Shared, common: readonly Shared[]): boolean {
+  // Only things of the scope `service`, such as scripts, are ambiguous.
   if (one.thing.scope !== 'service') return true;
-  const isCopy = common.some(
+  const isDuplicate = common.some(
     ({thing}) => thing.scope === 'cluster' && thing.sharedAs === undefined,
   );
-  return isCopy && !(itemOf(service, one.rid) !== undefined && service.owner && one.holder.owner);
+  return (
+    isDuplicate && !(itemOf(service, one.rid) !== undefined && service.owner && one.holder.owner)
+  );
 }
 
 /**
@@ -105,6 +112,7 @@ export function spareShared(engine: Engine, service: ServiceRuntime, plan: Actio
     }
     return {...plan, steps: plan.steps.filter(isFree)};
   }
+  // A start plan can stop resources too, before it begins (`stopsFirst`) and in a rollback.
   const marked = (step: PlanStep): PlanStep => (isFree(step) ? step : {...step, isShared: true});
   return {
     ...plan,
@@ -176,24 +184,26 @@ export function withoutShared(
         hold.rid === item.resource.rid &&
         hold.successor === config.name,
     );
-  const foreign = sharedOf(engine, service).filter(
+  const onlyHeldByOthers = sharedOf(engine, service).filter(
     (one) => itemOf(service, one.rid) === undefined && !isHandedOn(one),
   );
-  if (foreign.length === 0) return probe;
+  if (onlyHeldByOthers.length === 0) return probe;
+  // A shared resource keeps its real state if this service is itself running or partly running,
+  // unless an operator has stopped that resource (`held`).
   const isStandby = (rid: ResourceId): boolean =>
     config.resources.some((one) => one.rid === rid && one.standby);
   const isOwnUp = ({rid, state: seen}: ResourceProbe): boolean =>
-    seen === 'up' && !isStandby(rid) && foreign.every((one) => one.rid !== rid);
+    seen === 'up' && !isStandby(rid) && onlyHeldByOthers.every((one) => one.rid !== rid);
   // A service that is fully up at its first probe is adopted, as the other holder was.
   const isFound = state === 'UNKNOWN' && service.bootId !== engine.bootId && probe.state === 'up';
-  const isUsed =
+  const isInUseByThisService =
     isFound ||
     ['STARTING', 'STARTED', 'FROZEN_START'].includes(state) ||
     (state !== 'STOPPING' && state !== 'STOP_FAILED' && probe.resources.some(isOwnUp));
   const resources = probe.resources.map((seen): ResourceProbe => {
     const {rid, neutral} = seen;
-    const holder = foreign.find((one) => one.rid === rid)?.holder.config.name;
-    if (holder === undefined || (isUsed && !held.has(rid))) return seen;
+    const holder = onlyHeldByOthers.find((one) => one.rid === rid)?.holder.config.name;
+    if (holder === undefined || (isInUseByThisService && !held.has(rid))) return seen;
     const detail = `it is in use by ${holder}`;
     return {rid, state: 'down', verifiable: true, detail, ...(neutral && {neutral})};
   });
@@ -201,7 +211,7 @@ export function withoutShared(
 }
 
 /** Caches the results of `guardConfigOf`, because the guard treats a new object as a change. */
-const made = new WeakMap<ServiceConfig, Map<string, ServiceConfig>>();
+const guardConfigs = new WeakMap<ServiceConfig, Map<string, ServiceConfig>>();
 
 /**
  * Returns the service's configuration as the guard must use it to stop the service. A shared
@@ -210,13 +220,15 @@ const made = new WeakMap<ServiceConfig, Map<string, ServiceConfig>>();
  */
 export function guardConfigOf(engine: Engine, service: ServiceRuntime): ServiceConfig {
   const config = hostConfigOf(service);
-  const endsToo = ({rid, holder}: Shared): boolean =>
+  // The guard is the process that stops services when this node's lease expires or the daemon
+  // hangs. `deadlines` lists the services that it would stop.
+  const stopsHolderToo = ({rid, holder}: Shared): boolean =>
     itemOf(service, rid) !== undefined &&
     engine.guard.deadlines.has(holder.config.name) &&
     (isLeased(engine, holder) || !isLeased(engine, service));
-  const spared = sharedOf(engine, service).flatMap((one) => (endsToo(one) ? [] : one.rid));
+  const spared = sharedOf(engine, service).flatMap((one) => (stopsHolderToo(one) ? [] : one.rid));
   if (spared.length === 0) return config;
-  const known = made.get(config) ?? made.set(config, new Map()).get(config)!;
+  const known = guardConfigs.get(config) ?? guardConfigs.set(config, new Map()).get(config)!;
   const key = spared.join();
   if (!known.has(key)) {
     const resources = config.resources.map((one) =>

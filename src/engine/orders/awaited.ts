@@ -3,6 +3,9 @@
  * reachable node has stored the resulting order (the directive that all nodes obey). The reply
  * names the nodes that will learn of the order later. The reply to a stop also waits until the
  * service has stopped on all reachable nodes.
+ *
+ * A `mark` is a version number of the local record of orders, and `lacking` returns the reachable
+ * peers that do not have that version yet.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -19,7 +22,11 @@ import type {Answer, Asked} from '../../state/types.ts';
 import {lacking} from './exchange.ts';
 import {keepOffMs} from './obey-service.ts';
 
-/** Registers a command whose reply `done` is sent once the reachable nodes have its order. */
+/**
+ * Registers a command whose reply `done` is sent once the reachable nodes have its order. `stops`
+ * names a service that must also have stopped by then. `dead` names a node that the command
+ * confirms as dead, so that the reply does not mention it as unreachable.
+ */
 export function awaitNodes(
   {standing, nowMs}: Engine,
   {id}: Asked,
@@ -34,7 +41,7 @@ export function awaitNodes(
 export function settleAwaited(engine: Engine): void {
   if (engine.standing.awaited.length === 0) return;
   engine.standing.awaited = engine.standing.awaited.filter((awaited) => {
-    const ended = outcomeOf(engine, awaited);
+    const ended = replyIfDue(engine, awaited);
     if (ended !== null) reply(engine, awaited.id, ended);
     return ended === null;
   });
@@ -48,13 +55,15 @@ export function patienceMs({config}: Engine): number {
   return 2 * Math.max(config.timing.deadMs, ...config.disks.map(({deadMs}) => deadMs));
 }
 
-function outcomeOf(engine: Engine, awaited: Awaited): Answer | null {
+/** Returns the reply to a waiting command, or null if it must keep waiting. */
+function replyIfDue(engine: Engine, awaited: Awaited): Answer | null {
+  // `late` lists the reachable peers that have not stored the order yet.
   const late = lacking(engine, awaited.mark);
   if (late.length > 0 && engine.nowMs < awaited.startedMs + patienceMs(engine)) return null;
   const service = awaited.stops === null ? undefined : engine.byName.get(awaited.stops);
 
   const ended =
-    service === undefined ? awaited.answer : stopEnded(engine, service, {awaited, late});
+    service === undefined ? awaited.answer : stopReply(engine, service, {awaited, late});
   if (ended === null) return null;
   const absent = [...engine.peers.values()].filter(
     (peer) => !isAlive(peer) && peer.name !== awaited.dead,
@@ -64,12 +73,12 @@ function outcomeOf(engine: Engine, awaited: Awaited): Answer | null {
     ...late.map(({name}) => `${name} is alive, but has not confirmed the order yet`),
     ...absent.map(({name}) => `${name} is not heard now, and learns the order when it is back`),
   ].join('\n');
-  const isOpen = ended.exit === exitCodes.done && late.length > 0;
-  return answer(isOpen ? exitCodes.running : ended.exit, text);
+  const isUnconfirmed = ended.exit === exitCodes.done && late.length > 0;
+  return answer(isUnconfirmed ? exitCodes.running : ended.exit, text);
 }
 
 /** Returns the reply to a stop command, or null while the service is still stopping somewhere. */
-function stopEnded(
+function stopReply(
   engine: Engine,
   service: ServiceRuntime,
   {awaited, late}: {readonly awaited: Awaited; readonly late: readonly PeerRuntime[]},
@@ -80,20 +89,25 @@ function stopEnded(
     return answer(exitCodes.running, `stop ${name} is still in progress`);
   }
   const orders = ordersAbout(engine.standing.record, name);
+  // `here` is the outcome of the stop on this node, or null if there is none yet.
   const here = stopOutcome(service, {service: name, startedMs: awaited.startedMs});
   if (here === null && orders.length === 0) {
     return answer(exitCodes.failed, `the order to stop ${name} was lifted meanwhile`);
   }
   if (here !== null && here.exit !== exitCodes.done) return here;
+  // Look for a node on which the service is not down yet, among those that have the order.
   const states = [...engine.peers.values()]
     .filter((peer) => isAlive(peer) && nodes.includes(peer.name) && !late.includes(peer))
     .map((peer) => ({node: peer.name, state: claimOf(service, peer)?.state}));
-  const open = [{node: engine.node, state: service.state}, ...states].find(
+  const notDown = [{node: engine.node, state: service.state}, ...states].find(
     ({state}) => state !== undefined && !isDown(state),
   );
-  if (open === undefined) return service.config.flex === undefined ? here : here && awaited.answer;
-  const isStuck = open.state === 'FROZEN_START' && ageMs > keepOffMs + patienceMs(engine);
-  if (open.state !== 'STOP_FAILED' && !isStuck && orders.length > 0) return null;
-  const text = `${name} is ${open.state} on ${open.node}. To see why: ha explain ${name}`;
+  if (notDown === undefined)
+    return service.config.flex === undefined ? here : here && awaited.answer;
+  // A node that still reports FROZEN_START after this long has frozen the service but refused to
+  // stop it. Keep waiting unless that has happened, the stop has failed, or the order was lifted.
+  const isStuck = notDown.state === 'FROZEN_START' && ageMs > keepOffMs + patienceMs(engine);
+  if (notDown.state !== 'STOP_FAILED' && !isStuck && orders.length > 0) return null;
+  const text = `${name} is ${notDown.state} on ${notDown.node}. To see why: ha explain ${name}`;
   return answer(isStuck ? exitCodes.unsafe : exitCodes.failed, text);
 }

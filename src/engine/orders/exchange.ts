@@ -6,6 +6,10 @@
  * one that replaces it.
  *
  * A `mark` is a local version number of the record, which increases with every change.
+ *
+ * For each peer, `agreed` is the latest version of our record that the peer is known to contain,
+ * and `merged` is the latest digest of the peer's record whose rows we all have. Its `inbox`
+ * collects the pieces of its parcel.
  */
 
 import type {Frame, OrdersPiece} from '../../heartbeat/types.ts';
@@ -22,9 +26,12 @@ import {withOwnName} from './follow-renames.ts';
 const nothing = {mark: 0, digest: 0} as const;
 
 /** If a peer's record still differs from ours after this many dead times, it is sent all rows. */
-const differsDeads = 2;
+const resendAfterDeadTimes = 2;
 
-/** Processes the digest and the parcel piece that a peer's heartbeat carries. */
+/**
+ * Processes the digest and the parcel piece that a peer's heartbeat carries. `isCurrent` is true if
+ * the heartbeat is known to be recent, unlike an old one that was read from a disk.
+ */
 export function hearOrders(
   engine: Engine,
   peer: PeerRuntime,
@@ -34,19 +41,24 @@ export function hearOrders(
   if (frame.orders === undefined) return void standing.peers.delete(peer.name);
   const {digest, piece} = frame.orders;
   const wasMerged = hasOrdersOf(standing, peer.name);
-  const known = recordOf(engine, peer);
+  const known = peerRecordOf(engine, peer);
   if (digest !== known.digest || digest === standing.record.digest) known.digestMs = nowMs;
   known.digest = digest;
-  if (nowMs - known.digestMs > differsDeads * engine.config.timing.deadMs) known.agreed = nothing;
+  if (nowMs - known.digestMs > resendAfterDeadTimes * engine.config.timing.deadMs)
+    known.agreed = nothing;
   noteAgreed(engine, known);
+  // The records differ, so send our state again, as if the peer had asked for it.
   if (digest !== standing.record.digest && isAlive(peer)) engine.wanted = true;
+  // If we have all of the peer's rows, services that were waiting for them may proceed. Otherwise
+  // collect the parcel, and have it merged as soon as it is complete.
   if (hasOrdersOf(standing, peer.name)) {
     known.inbox = null;
     if (!wasMerged) markAllDirty(engine);
-  } else if (piece !== undefined && collect(known, piece, isCurrent)) standing.dueMs = nowMs;
+  } else if (piece !== undefined && addPiece(known, piece, isCurrent)) standing.dueMs = nowMs;
 }
 
-function recordOf({standing, nowMs}: Engine, {name, incarnation}: PeerRuntime): PeerRecord {
+/** Returns what is known about the peer's record. This is reset when the peer's daemon restarts. */
+function peerRecordOf({standing, nowMs}: Engine, {name, incarnation}: PeerRuntime): PeerRecord {
   const known = standing.peers.get(name);
   if (known?.incarnation === incarnation) return known;
   const fresh = {incarnation, digest: 0, digestMs: nowMs, agreed: nothing, merged: 0, inbox: null};
@@ -69,7 +81,7 @@ export function noteAgreed({standing}: Engine, peer: PeerRecord): void {
  * Adds a piece to the parcel that is being received from a peer. Returns true if the parcel is now
  * complete.
  */
-function collect(peer: PeerRecord, piece: OrdersPiece, isCurrent: boolean): boolean {
+function addPiece(peer: PeerRecord, piece: OrdersPiece, isCurrent: boolean): boolean {
   const {id, total, from, bytes} = piece;
   if (total > orderParcelBytesMax || from + bytes.length > total) return false;
   const {digest} = peer;
@@ -87,6 +99,7 @@ function collect(peer: PeerRecord, piece: OrdersPiece, isCurrent: boolean): bool
   return inbox.missing === 0;
 }
 
+/** The contents of a completely received parcel. */
 export interface Delivery {
   readonly rows: readonly OrderRow[];
   /**
@@ -107,8 +120,8 @@ export function takeParcel(engine: Engine, peer: PeerRecord): Delivery | null {
   const {base, rows, vouched} = contentOf(inbox);
   if (typeof base !== 'number' || !Array.isArray(rows)) return null;
   const read = rows.flatMap((row) => rowFromWire(engine, row) ?? []);
-  // The parcel may have been made for a third node. It then omits rows that this node may still
-  // lack.
+  // `base` is the digest of the record that the parcel builds on. The parcel may have been made for
+  // a third node, and then omits rows that this node may still lack.
   const hasBase = base === peer.merged || markOfDigest(engine.standing.record, base) !== undefined;
   if (hasBase && read.length === rows.length) peer.merged = inbox.digest;
   return {rows: read, vouched: inbox.isCurrent && Array.isArray(vouched) ? vouched : []};
@@ -131,8 +144,10 @@ function rowFromWire(engine: Engine, value: unknown): OrderRow | null {
   const row = readRow(value, (_, {untilMs}) =>
     typeof untilMs === 'number' && Math.abs(untilMs) < 2 ** 42 ? engine.nowMs + untilMs : null,
   );
+  // A row that does not "stand" only marks a lifted order, and needs no conversion.
   if (row === null || !stands(row)) return row;
   const {untilMs} = row.info;
+  // `isOwed` means that this node has yet to carry the order out.
   const isOwed = row.kind === 'stop' || row.kind === 'confirm-dead';
   return {
     ...withOwnName(engine, row),
@@ -159,6 +174,8 @@ function rowToWire({nowMs}: Engine, row: OrderRow): OrderRow {
 export function parcelDue(engine: Engine): {parcel: Parcel; isUrgent: boolean} | null {
   const {record, peers} = engine.standing;
   if (record.mark === 0) return null;
+  // Rank the peers that lack rows: 2 if heartbeats pass both ways (`proven`), 1 if the peer is only
+  // reachable, and 0 if it is not. Within a rank, the peer that is furthest behind wins.
   const needs = [...engine.peers.values()].flatMap((peer) => {
     // An unreachable node may return with an empty state directory, so it is offered all rows.
     if (!isAlive(peer)) return [{rank: 0, agreed: nothing}];
@@ -176,6 +193,7 @@ export function parcelDue(engine: Engine): {parcel: Parcel; isUrgent: boolean} |
   return {parcel: engine.standing.parcel, isUrgent: best.rank > 0};
 }
 
+/** Builds a parcel of the rows that have changed since `agreed`. `key` identifies it for reuse. */
 function pack(engine: Engine, agreed: PeerRecord['agreed'], key: string): Parcel {
   const rows = rowsSince(engine.standing.record, agreed.mark);
   const vouched = rows.filter((row) => stands(row) && isVouched(engine, row)).map(({id}) => id);

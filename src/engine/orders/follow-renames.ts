@@ -15,6 +15,7 @@ import type {StandingOrder} from '../../state/saved-state.ts';
 import type {Engine} from '../../state/state.ts';
 import {writeRows} from './write.ts';
 
+/** Transfers the orders and waiting stop commands of a renamed service to its new name. */
 export function renameOrders(engine: Engine, from: ServiceName, to: ServiceName): void {
   const {standing} = engine;
   const orders = ordersAbout(standing.record, from).map((order) => withName(order, to));
@@ -25,6 +26,7 @@ export function renameOrders(engine: Engine, from: ServiceName, to: ServiceName)
   );
 }
 
+/** Returns the order with `service` as its current name, and that name added to its history. */
 function withName(order: StandingOrder, service: ServiceName): StandingOrder {
   const names = order.names ?? [order.service!];
   return {...order, service, names: names.at(-1) === service ? names : [...names, service]};

@@ -1,6 +1,9 @@
 /**
  * Applies the orders (stored operator directives) that concern whole nodes: a freeze, a drain, and
  * the maintenance that `ha daemon stop --keep` announces.
+ *
+ * The effective state of this node is saved in three fields of `engine.facts`: `frozen`, `drained`
+ * and `clusterFrozen`. To "lift" an order is to cancel it for all nodes.
  */
 
 import {setNodeFreezes, type NodeFreezes} from '../../ownership/epoch.ts';
@@ -12,11 +15,13 @@ import {giveOrder, liftOf, writeRows, type Subject} from './write.ts';
 
 const fields = ['frozen', 'drained', 'clusterFrozen'] as const;
 
+/** Returns the kind and node of the orders that set this field. */
 function subjectOf({node}: Engine, field: keyof NodeFreezes): Subject {
   if (field === 'clusterFrozen') return {kind: 'freeze'};
   return {kind: field === 'frozen' ? 'freeze' : 'drain', node};
 }
 
+/** Returns the longest-lasting order that sets this field, or null if there is none. */
 function orderFor(engine: Engine, field: keyof NodeFreezes): StandingOrder | null {
   const {kind, node} = subjectOf(engine, field);
   return longestOf(nodeOrders(engine.standing.record, kind, node));
@@ -49,6 +54,8 @@ export function obeyNodeOrders(engine: Engine): void {
     clusterFrozen: infoOf('clusterFrozen'),
   };
   if (fields.every((field) => facts[field] === next[field])) return;
+  // A freeze may have exempted the services from being stopped when the lease expires. End that
+  // exemption, and have the guard process, which enforces the lease, informed again.
   if (next.frozen === null && next.clusterFrozen === null) {
     for (const service of engine.services) service.lease.spare(false);
     if (engine.guard.sent?.isKeep === false) engine.guard.sent = null;
@@ -70,6 +77,8 @@ export function obeyKeeps(engine: Engine): void {
     if (node === undefined || (kind !== 'keep' && kind !== 'confirm-dead')) continue;
     const isOurKeep = kind === 'keep' && engine.leaving === 'keeping';
     if (node === engine.node && !isOurKeep) writeRows(engine, [liftOf(engine, order)]);
+    // Ignore the order if the maintenance is already known, or if the peer has started a newer
+    // daemon (a higher incarnation) since.
     const peer = kind === 'keep' ? engine.peers.get(node) : undefined;
     if (peer === undefined || peer.keepingUntilMs !== null || incarnation < peer.latestIncarnation)
       continue;

@@ -2,6 +2,10 @@
  * Keeps the local freeze of a service in line with the record of orders, that is, with the operator
  * directives that all nodes store. A freeze that has no order yet is added to the record. This
  * applies to a freeze that the daemon imposed itself, and to one that release 0.2 saved.
+ *
+ * A stop order is a freeze that also stops the service. It is "owed" (`isOwed`) until this node has
+ * carried out the stop. `applied` maps each frozen service to the id of the order that froze it,
+ * and `stopsMs` lists the services whose stop is waiting for the peers to store the order.
  */
 
 import {proofNeeded, proofRank} from '../../judge/types.ts';
@@ -30,28 +34,32 @@ export const keepOffMs = 2_000;
 
 /**
  * Freezes, unfreezes or stops the service as its orders require. Called before each decision about
- * the service, and whenever its orders have changed.
+ * the service, and whenever its orders have changed. `lifted` is the reason to log for an unfreeze.
  */
 export function obeyOrders(engine: Engine, service: ServiceRuntime, lifted?: Cause): void {
   const {record, applied, stopsMs} = engine.standing;
   const {name} = service.config;
   if (service.freeze === null) applied.delete(name);
   if (service.freeze === null && !record.bySubject.has(name)) return;
+  // Of the orders that apply to this node, the one that lasts longest determines the freeze.
   const orders = ordersAbout(record, name).filter((order) => binds(order, engine.node));
   const order = longestOf(orders);
   const owed = orders.filter(({isOwed}) => isOwed);
   const wasStopping = owed.length === 0 && stopsMs.delete(name);
+  // Without an order, a freeze either came from an order that has been lifted, or is not in the
+  // record yet.
   if (order === null) {
     if (applied.has(name)) unfreezeHere(engine, service, lifted ?? unfrozenElsewhere);
     else if (service.freeze !== null) enterFreeze(engine, service, service.freeze);
     return;
   }
   const isNew = applied.get(name) !== order.id;
-  const isSaved = !applied.has(name) && service.freeze?.since === order.info.since;
+  // After a restart of the daemon, the same freeze is already in effect from the saved state.
+  const isRestoredFreeze = !applied.has(name) && service.freeze?.since === order.info.since;
   applied.set(name, order.id);
   if (isNew) setFreeze(service, order.info);
   if (owed.length > 0) obeyStop(engine, service, owed);
-  else if (wasStopping || (isNew && !isSaved)) freezeHere(engine, service, order.info);
+  else if (wasStopping || (isNew && !isRestoredFreeze)) freezeHere(engine, service, order.info);
 }
 
 const unfrozenElsewhere = cause('unfrozen', 'unfrozen on another node');
@@ -68,6 +76,7 @@ export function enterFreeze(
   applied.set(service, ordersAbout(record, service).at(-1)!.id);
 }
 
+/** Freezes the service on this node, and cancels any start that is pending here. */
 export function freezeHere(engine: Engine, service: ServiceRuntime, freeze: FreezeInfo): void {
   setFreeze(service, freeze);
   withdrawStart(service);
@@ -100,6 +109,7 @@ function obeyStop(engine: Engine, service: ServiceRuntime, owed: readonly Standi
   const {stopsMs, record} = engine.standing;
   const {name} = service.config;
   const {state, freeze} = service;
+  // Until the first probe shows whether the service runs, only freeze it. The stop stays owed.
   if (state === 'UNKNOWN' && service.probe === null) {
     if (frozenOf(service) === null) freezeHere(engine, service, freeze!);
     return;
@@ -111,9 +121,10 @@ function obeyStop(engine: Engine, service: ServiceRuntime, owed: readonly Standi
   stopsMs.delete(name);
   for (const order of owed) saveObeyed(engine, order);
   const force = owed.some((order) => order.force);
-  const unmet = state === 'STARTED' ? stopRefusal(service, force) : null;
-  if (unmet === null) return stopHere(engine, service, {by: owed.at(-1)!.info.by, force});
-  notice(engine, 'alarm', service, cause('operator-order', `not stopped: ${unmet.text}`));
+  // If a condition for the stop is not met, the service keeps running, but is frozen.
+  const refusal = state === 'STARTED' ? stopRefusal(service, force) : null;
+  if (refusal === null) return stopHere(engine, service, {by: owed.at(-1)!.info.by, force});
+  notice(engine, 'alarm', service, cause('operator-order', `not stopped: ${refusal.text}`));
   freezeHere(engine, service, freeze!);
 }
 
@@ -136,7 +147,7 @@ export function unfreezeHere(engine: Engine, service: ServiceRuntime, why: Cause
 /** Records an operator's confirmation that the service does not run on the unreachable nodes. */
 export function forgetSilentPeers(engine: Engine, service: ServiceRuntime): void {
   service.holders.confirmStopped();
-  reportSilent(engine, service, ['FROZEN_START', 'STOP_FAILED'], 'STOPPED');
+  setAssumedState(engine, service, ['FROZEN_START', 'STOP_FAILED'], 'STOPPED');
 }
 
 /**
@@ -150,10 +161,14 @@ export function thawSilentPeers(engine: Engine, service: ServiceRuntime): void {
   const {serviceClass} = service.config;
   const mayRunTwice = proofRank(proofNeeded[serviceClass]) < proofRank('P2');
   service.holders.thaw({mayRunTwice});
-  reportSilent(engine, service, ['FROZEN_START'], mayRunTwice ? 'STOPPED' : 'STOP_FAILED');
+  setAssumedState(engine, service, ['FROZEN_START'], mayRunTwice ? 'STOPPED' : 'STOP_FAILED');
 }
 
-function reportSilent(
+/**
+ * Sets the assumed state of the service to `state` on each unreachable peer whose last reported
+ * state is among `from`.
+ */
+function setAssumedState(
   engine: Engine,
   service: ServiceRuntime,
   from: readonly ServiceState[],

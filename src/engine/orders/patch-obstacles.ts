@@ -1,7 +1,12 @@
 /**
  * Answers the questions that the rolling update (`ha patch`) asks about the cluster status: in
- * which order to patch the nodes, and what currently prevents a step. Each `why...` function
- * returns the reason as text, or null if nothing is in the way.
+ * which order to patch the nodes, and what currently prevents a step. One node at a time is
+ * drained, runs the operator's patch command, and is undrained again.
+ *
+ * Each `why...` function returns a reason to wait as text, or null if nothing is in the way. In the
+ * status, an "instance" is the state of one service on one node. A service with `flex` is a clone,
+ * which runs on several nodes at once. `orchestrate = ha` means that the cluster restarts and moves
+ * the service automatically.
  */
 
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
@@ -10,18 +15,21 @@ import type {EngineView, InstanceView, NodeView, ServiceView} from '../../state/
 import {tooOldText} from '../../base/common/too-old.ts';
 import {plainStates} from '../../base/common/words.ts';
 
+/** The part of the cluster status that the patch needs. `node` is the local node. */
 export type PatchScene = Pick<EngineView, 'node' | 'nodes' | 'services' | 'clusterFrozen'>;
+/** A reason to stop or refuse the patch: a category (`reason`) and a message (`text`). */
 export type Surprise = Omit<PatchStop, 'lines'>;
 
 const downStates = new Set(['STOPPED', 'START_FAILED', 'FROZEN_STOP']);
 
-function runnersOf({instances, flex}: ServiceView): readonly NodeName[] {
+/** Returns the nodes that run the service. Only a clone can have more than one. */
+function nodesRunning({instances, flex}: ServiceView): readonly NodeName[] {
   const up = instances.filter(({state}) => state === 'STARTED' || state === 'FROZEN_START');
   return up.slice(0, flex === undefined ? 1 : undefined).map(({node}) => node);
 }
 
-function runnerOf(service: ServiceView): NodeName | undefined {
-  return runnersOf(service)[0];
+function firstNodeRunning(service: ServiceView): NodeName | undefined {
+  return nodesRunning(service)[0];
 }
 
 /**
@@ -30,7 +38,7 @@ function runnerOf(service: ServiceView): NodeName | undefined {
  */
 function hasOneToSpare(service: ServiceView): boolean {
   return (
-    service.orchestrate === 'ha' && runnersOf(service).length > (service.flex?.min ?? Infinity)
+    service.orchestrate === 'ha' && nodesRunning(service).length > (service.flex?.min ?? Infinity)
   );
 }
 
@@ -38,18 +46,21 @@ function hasOneToSpare(service: ServiceView): boolean {
  * Returns the instances that could take the service over from `from`. A drain never moves a service
  * between the primary site and the disaster recovery site.
  */
-function successorsOf(service: ServiceView, from: NodeName): InstanceView[] {
+function targetsFor(service: ServiceView, from: NodeName): InstanceView[] {
   const {instances, drpnodes = [], flex} = service;
   if (flex !== undefined)
     return instances.filter(
-      ({node, state}) => state !== 'FROZEN_STOP' && !runnersOf(service).includes(node),
+      ({node, state}) => state !== 'FROZEN_STOP' && !nodesRunning(service).includes(node),
     );
-  const isAway = (node: NodeName): boolean => drpnodes.includes(node);
-  return instances.filter(({node}) => node !== from && isAway(node) === isAway(from));
+  const isAtRecoverySite = (node: NodeName): boolean => drpnodes.includes(node);
+  return instances.filter(
+    ({node}) => node !== from && isAtRecoverySite(node) === isAtRecoverySite(from),
+  );
 }
 
+/** Returns the services that run on the node. */
 export function servicesOn({services}: PatchScene, node: NodeName): readonly ServiceView[] {
-  return services.filter((service) => runnersOf(service).includes(node));
+  return services.filter((service) => nodesRunning(service).includes(node));
 }
 
 /**
@@ -58,6 +69,7 @@ export function servicesOn({services}: PatchScene, node: NodeName): readonly Ser
  * services, and the node on which the operator works comes last.
  */
 export function patchOrder(scene: PatchScene): readonly NodeName[] {
+  // The factor 2 makes the number of services count for more than being the local node.
   const weight = ({name, local}: NodeView): number =>
     2 * servicesOn(scene, name).length + Number(local);
   const primaries = ({name}: NodeView): number =>
@@ -67,22 +79,31 @@ export function patchOrder(scene: PatchScene): readonly NodeName[] {
     .map(({name}) => name);
 }
 
+/**
+ * Returns true if the node is reachable and its daemon is not shutting down, whether with its
+ * services (`leaving`) or without them (`keeping`).
+ */
 export function isHeard({state, local, keeping, leaving}: NodeView): boolean {
   return (local || state === 'alive' || state === 'degraded') && !keeping && !leaving;
 }
 
+/**
+ * Returns true if the node is reachable, but runs a release that is too old for cluster-wide
+ * directives such as a drain.
+ */
 export function isOlder(node: NodeView): boolean {
   return node.takesNoOrders === true && isHeard(node);
 }
 
+/** Returns a message that says why a node fails `isHeard`. */
 export function absence({name, state, keeping, leaving}: NodeView): string {
   if (keeping || leaving || state === 'left') return `the daemon of ${name} was stopped`;
   return state === 'joining' ? `${name} was not heard yet` : `${name} is ${state}`;
 }
 
 /**
- * Returns a condition that stops the patch because waiting would not resolve it, such as a freeze
- * or a change of the membership. Returns null if there is none.
+ * Returns a condition that stops the patch because waiting would not resolve it, such as a freeze.
+ * Returns null if there is none. `members` are the nodes that the cluster had when the patch began.
  */
 export function surpriseIn(scene: PatchScene, members: readonly NodeName[]): Surprise | null {
   const {nodes, clusterFrozen} = scene;
@@ -110,9 +131,11 @@ export function patchRefusal(scene: PatchScene): Surprise | null {
     const {name} = drained;
     return {reason: 'drain', text: `${name} is drained. Type first: ha undrain ${name}`};
   }
+  // Each running service must survive a drain: it needs another node to move to, or must be a clone
+  // that can spare an instance.
   for (const service of scene.services) {
-    const runner = runnerOf(service);
-    if (runner === undefined || successorsOf(service, runner).length > 0) continue;
+    const runner = firstNodeRunning(service);
+    if (runner === undefined || targetsFor(service, runner).length > 0) continue;
     if (hasOneToSpare(service)) continue;
     const {name, flex} = service;
     const text =
@@ -128,25 +151,30 @@ export function patchRefusal(scene: PatchScene): Surprise | null {
  * Returns why the service is neither running nor deliberately stopped, or null if it is one of
  * these.
  */
-function whyUnsettled(service: ServiceView): string | null {
+function whyServiceInFlux(service: ServiceView): string | null {
   const {name, instances, orchestrate} = service;
   const busy = instances.find(
     ({state}) => state !== 'STARTED' && state !== 'FROZEN_START' && !downStates.has(state),
   );
   if (busy !== undefined) return `${name} is ${busy.state} on ${busy.node}`;
-  const isResting =
+  const mayStayDown =
     orchestrate !== 'ha' ||
     service.flex?.min === 0 ||
     instances.every(({state}) => state === 'FROZEN_STOP');
-  return isResting || runnerOf(service) !== undefined ? null : `${name} runs nowhere`;
+  return mayStayDown || firstNodeRunning(service) !== undefined ? null : `${name} runs nowhere`;
 }
 
-function whyUnready({name}: ServiceView, {node, state, readiness}: InstanceView): string | null {
+/** Returns why the instance's node could not start the service now, or null if it is ready. */
+function whyInstanceUnready(
+  {name}: ServiceView,
+  {node, state, readiness}: InstanceView,
+): string | null {
   if (state === 'STOPPED' && readiness?.word === 'ready') return null;
   const why = readiness?.why?.detail ?? (state === 'STOPPED' ? 'it has not said so' : state);
   return `${node} is not ready for ${name}: ${why}`;
 }
 
+/** Returns the first reason that `find` gives for an element of the list, or null. */
 function firstOf<One>(list: readonly One[], find: (one: One) => string | null): string | null {
   for (const one of list) {
     const found = find(one);
@@ -155,21 +183,28 @@ function firstOf<One>(list: readonly One[], find: (one: One) => string | null): 
   return null;
 }
 
-function drainedNode({nodes}: PatchScene): string | null {
+/** Returns a message that names a drained node, or null if no node is drained. */
+function whyStillDrained({nodes}: PatchScene): string | null {
   return firstOf(nodes, ({name, drained}) => (drained ? `${name} is drained` : null));
 }
 
+/** Returns why some service is neither running nor deliberately stopped, or null. */
 export function whyNotSettled({services}: PatchScene): string | null {
-  return firstOf(services, whyUnsettled);
+  return firstOf(services, whyServiceInFlux);
 }
 
-/** Returns why this node cannot be drained yet. */
+/**
+ * Returns why this node cannot be drained yet, or null. No node may be drained, all services must
+ * have settled, and every node that could receive one of this node's services must be ready for it.
+ */
 export function whyNotLeave(scene: PatchScene): string | null {
   return (
-    drainedNode(scene) ??
+    whyStillDrained(scene) ??
     whyNotSettled(scene) ??
     firstOf(servicesOn(scene, scene.node), (service) =>
-      firstOf(successorsOf(service, scene.node), (successor) => whyUnready(service, successor)),
+      firstOf(targetsFor(service, scene.node), (successor) =>
+        whyInstanceUnready(service, successor),
+      ),
     )
   );
 }
@@ -195,15 +230,17 @@ export function whyNotBack(
   isChecked: (service: ServiceName) => boolean,
 ): string | null {
   const {node, services} = scene;
-  const lack = (service: ServiceView): string | null => {
-    const runner = runnerOf(service);
-    const own = runner && successorsOf(service, runner).find((one) => one.node === node);
+  const whyServiceNotBack = (service: ServiceView): string | null => {
+    const runner = firstNodeRunning(service);
+    // Only the services that could move to this node matter. This node must be ready for each of
+    // them, and a clone must have regained its target number of instances.
+    const own = runner && targetsFor(service, runner).find((one) => one.node === node);
     if (own === undefined) return null;
-    const isShort =
-      service.orchestrate === 'ha' && runnersOf(service).length < (service.flex?.target ?? 0);
-    if (isShort) return `${service.name} has not started on ${node} again`;
+    const lacksInstances =
+      service.orchestrate === 'ha' && nodesRunning(service).length < (service.flex?.target ?? 0);
+    if (lacksInstances) return `${service.name} has not started on ${node} again`;
     const stale = isChecked(service.name) ? null : `${service.name} was not checked again yet`;
-    return whyUnready(service, own) ?? stale;
+    return whyInstanceUnready(service, own) ?? stale;
   };
-  return drainedNode(scene) ?? whyNotSettled(scene) ?? firstOf(services, lack);
+  return whyStillDrained(scene) ?? whyNotSettled(scene) ?? firstOf(services, whyServiceNotBack);
 }

@@ -7,6 +7,11 @@
  * is not running the patch command. Only the daemon process that wrote a step starts its command. A
  * daemon that finds the step after a restart may therefore wait for the outcome, but never runs the
  * command a second time.
+ *
+ * Each node in turn passes through the steps `wait`, `drain`, `run` (the operator's command),
+ * optionally `reboot`, `undrain` and `ready`. The node whose turn it is is called the holder.
+ * `patch.order` holds the options of `ha patch`, and `life` identifies one daemon process. A patch
+ * that is "stopped" has halted with an error, and waits for the operator.
  */
 
 import {formatDuration} from '../../base/common/duration.ts';
@@ -22,6 +27,7 @@ export type Job =
   | {readonly state: 'none' | 'running' | 'done'}
   | {readonly state: 'failed'; readonly text: string; readonly lines: readonly string[]};
 
+/** Everything that a decision is based on, apart from the record. `scene` is the cluster status. */
 export interface PatchSight {
   readonly scene: PatchScene;
   /** Identifies this daemon process. */
@@ -35,9 +41,11 @@ export interface PatchSight {
    * The work of the current step. The command of the step `run` survives a restart of the daemon.
    */
   readonly job: Job;
+  /** Returns true if the service's readiness has been checked since this node was patched. */
   readonly isChecked: (service: ServiceName) => boolean;
 }
 
+/** The decision: wait for the reason `why`, save a new record, or start the step's work. */
 export type PatchMove =
   | {readonly type: 'wait'; readonly why: string}
   | {readonly type: 'write'; readonly patch: Patch}
@@ -58,10 +66,12 @@ const endingMs = 60_000;
 /** Returns what this node should do next: wait, save a new record, or start the step's work. */
 export function nextMove(patch: Patch, sight: PatchSight): PatchMove {
   if (stateOf(patch) !== 'running') return wait('');
-  // A daemon that is shutting down has no reliable view, so its successor or another node decides.
+  // A daemon that is shutting down has no reliable view, so the next daemon or another node
+  // decides.
   if (sight.scene.nodes.some((node) => node.local && !isHeard(node))) return wait('');
   if (holderOf(patch) !== sight.scene.node) return watchHolder(patch, sight);
   const move = ownMove(patch, sight);
+  // Stop the patch if this node has been waiting for longer than the step may take.
   const limitMs =
     patch.step === 'run' && sight.job.state !== 'none' ? runMs(patch) : readyMs(patch);
   if (move.type !== 'wait' || sight.ageMs <= limitMs) return move;
@@ -69,7 +79,9 @@ export function nextMove(patch: Patch, sight: PatchSight): PatchMove {
   return stop(patch, {reason: 'late', text});
 }
 
+/** Returns the time limit of any step other than the running command. */
 const readyMs = ({order}: Patch): number => order.readyMs;
+/** Returns the time limit of the step `run` once its command has started. */
 const runMs = ({order}: Patch): number => order.commandMs + endingMs + order.readyMs;
 
 /**
@@ -79,25 +91,30 @@ const runMs = ({order}: Patch): number => order.commandMs + endingMs + order.rea
 function watchHolder(patch: Patch, {scene, ageMs}: PatchSight): PatchMove {
   const name = holderOf(patch);
   const holder = scene.nodes.find((node) => node.name === name);
-  const mark = (found: Surprise): PatchMove => ({
+  const stopWithoutNewVersion = (found: Surprise): PatchMove => ({
     type: 'write',
     patch: {...patch, stop: stopOf(found)},
   });
   if (holder === undefined || isOlder(holder)) {
-    return mark(surpriseIn(scene, patch.nodes)!);
+    return stopWithoutNewVersion(surpriseIn(scene, patch.nodes)!);
   }
   const limit = formatDuration(readyMs(patch));
   if (!isHeard(holder)) {
+    // The holder may be away during the command and the reboot, but only for a limited time.
     const goneMs = patch.step === 'run' ? Math.min(ageMs, holder.stateAgeMs) : ageMs;
     if (goneMs > readyMs(patch)) {
-      return mark({reason: 'late', text: `${name} has not come back within ${limit}`});
+      return stopWithoutNewVersion({
+        reason: 'late',
+        text: `${name} has not come back within ${limit}`,
+      });
     }
     const isExpected = ['run', 'reboot'].includes(patch.step) || holder.state === 'joining';
-    if (!isExpected && ageMs > absentMsMin) return mark({reason: 'node', text: absence(holder)});
+    if (!isExpected && ageMs > absentMsMin)
+      return stopWithoutNewVersion({reason: 'node', text: absence(holder)});
   }
   const ownMs = patch.step === 'run' ? runMs(patch) : readyMs(patch);
   if (ageMs <= ownMs + endingMs) return wait('');
-  return mark({reason: 'late', text: `${name} does not tell how far it is`});
+  return stopWithoutNewVersion({reason: 'late', text: `${name} does not tell how far it is`});
 }
 
 /** Returns the next move of the node whose turn it is. */
@@ -108,18 +125,20 @@ function ownMove(patch: Patch, sight: PatchSight): PatchMove {
     const reason = step === 'run' ? 'command' : step === 'reboot' ? 'reboot' : 'drain';
     return stop(patch, {reason, text: job.text}, job.lines);
   }
+  // The command and the reboot may be begun only by the daemon process that wrote the step.
   const isRebooted = step === 'reboot' && sight.bootId !== patch.bootId;
-  const isUnbegun = (step === 'run' || step === 'reboot') && job.state === 'none' && !isRebooted;
-  if (isUnbegun && sight.life !== patch.life) return stop(patch, interrupted[step]);
+  const hasNotBegun = (step === 'run' || step === 'reboot') && job.state === 'none' && !isRebooted;
+  if (hasNotBegun && sight.life !== patch.life) return stop(patch, interrupted[step]);
   if (job.state === 'running') return wait('');
   if (step === 'reboot' && job.state === 'done') return wait('the node has not gone down');
+  // Stop for a condition that waiting would not resolve, such as a freeze.
   const surprise = surpriseIn(scene, patch.nodes);
   if (surprise !== null) return stop(patch, surprise);
   const absent = scene.nodes.find((node) => !isHeard(node));
   if (absent !== undefined) {
     // After its own restart, this node may simply not be receiving heartbeats yet.
-    const isOwnFault = isRebooted || (step === 'run' && job.state === 'done');
-    const isGone = !isOwnFault && absent.state !== 'joining' && ageMs > absentMsMin;
+    const mayBeOwnRestart = isRebooted || (step === 'run' && job.state === 'done');
+    const isGone = !mayBeOwnRestart && absent.state !== 'joining' && ageMs > absentMsMin;
     return isGone ? stop(patch, {reason: 'node', text: absence(absent)}) : wait(absence(absent));
   }
   if (sight.discord !== null) return wait(sight.discord);
@@ -142,16 +161,16 @@ function agreedMove(patch: Patch, sight: PatchSight): PatchMove {
   const {scene, job, life} = sight;
   const isDone = job.state === 'done';
   const toRun = {step: 'run', life, attempt: patch.attempt + 1} as const;
-  const unless = (why: string | null, change: Partial<Patch>): PatchMove =>
+  const advanceUnless = (why: string | null, change: Partial<Patch>): PatchMove =>
     why === null ? advance(patch, change) : wait(why);
   switch (patch.step) {
     case 'wait':
-      return unless(whyNotLeave(scene), {step: 'drain'});
+      return advanceUnless(whyNotLeave(scene), {step: 'drain'});
     case 'drain':
       if (!isDone) return {type: 'begin'};
       // A drain that is repeated after a restart does not wait for the moves of the first attempt,
       // so wait for them here.
-      return ifEmpty(patch, sight, unless(whyNotSettled(scene), toRun));
+      return ifEmpty(patch, sight, advanceUnless(whyNotSettled(scene), toRun));
     case 'run':
       if (isDone) return advance(patch, afterCommand(patch, sight));
       return ifEmpty(patch, sight, {type: 'begin'});
@@ -160,7 +179,10 @@ function agreedMove(patch: Patch, sight: PatchSight): PatchMove {
     case 'undrain':
       return isDone ? advance(patch, {step: 'ready'}) : {type: 'begin'};
     case 'ready':
-      return unless(whyNotBack(scene, sight.isChecked), {step: 'wait', turn: patch.turn + 1});
+      return advanceUnless(whyNotBack(scene, sight.isChecked), {
+        step: 'wait',
+        turn: patch.turn + 1,
+      });
   }
 }
 
@@ -179,6 +201,7 @@ function ifEmpty(patch: Patch, {scene}: PatchSight, move: PatchMove): PatchMove 
 
 type Own = Pick<PatchSight, 'life' | 'bootId'>;
 
+/** Returns the change of the record that leads to the step after the patch command. */
 function afterCommand({order}: Patch, {life, bootId}: Own): Partial<Patch> {
   return order.reboot ? {step: 'reboot', life, bootId} : {step: 'undrain'};
 }
@@ -210,10 +233,12 @@ function wait(why: string): PatchMove {
   return {type: 'wait', why};
 }
 
+/** Returns the decision to save the next version of the record, with this change. */
 function advance(patch: Patch, change: Partial<Patch>): PatchMove {
   return {type: 'write', patch: {...patch, ...change, version: patch.version + 1}};
 }
 
+/** Returns the decision to halt the patch for this reason, with the command's last output lines. */
 function stop(patch: Patch, found: Surprise, lines: readonly string[] = []): PatchMove {
   return advance(patch, {stop: stopOf(found, lines)});
 }

@@ -1,6 +1,10 @@
 /**
  * Issues and lifts orders, which are the operator directives that all nodes store: freezes, stops,
  * drains and confirmations. Every change of the record is saved BEFORE anything acts on it.
+ *
+ * To "lift" an order is to cancel it. Its row is then replaced by one with only an id and a
+ * version, so that the cancellation is replicated too. The record's `mark` increases with every
+ * change.
  */
 
 import {hex32, mix32} from '../../base/common/hash.ts';
@@ -30,6 +34,7 @@ export function giveOrder(engine: Engine, order: Omit<StandingOrder, 'id' | 'ver
   const id = `${hex32(mix32(hash, nonce))}.${incarnation.toString(36)}.${standing.count}`;
   const version = standing.record.version + 1;
   const {name, removed} = (order.service && engine.byName.get(order.service)?.config) ?? {};
+  // An order about a removed service is tied to that one name (see follow-renames.ts).
   const names = removed === true && {names: [name!]};
   writeRows(engine, [...liftsOf(engine, order), {id, version, ...order, ...names}]);
 }
@@ -39,10 +44,15 @@ export function liftOrders(engine: Engine, subject: Subject): void {
   writeRows(engine, liftsOf(engine, subject));
 }
 
+/** Returns the row that lifts the order when it is written to the record. */
 export function liftOf({standing}: Engine, {id}: StandingOrder): OrderRow {
   return {id, version: standing.record.version + 1};
 }
 
+/**
+ * Returns the rows that lift all orders about a subject. If the subject is a service on one node,
+ * an order for all nodes is not lifted, but exempts that node.
+ */
 function liftsOf(engine: Engine, {kind, service, node}: Subject): readonly OrderRow[] {
   const {record} = engine.standing;
   const lift = (order: StandingOrder): OrderRow => liftOf(engine, order);

@@ -4,6 +4,10 @@
  *
  * This file also maintains the failure mark (`retry.mark`), which records that the service has
  * failed on this node.
+ *
+ * The state is in `service.ready`. There, `asked` is the check that is running, `dueMs` is when the
+ * next one is due, and `wantedMs` is since when a peer has been requesting a fresh check, usually
+ * for a switchover. A check's result is its `word`, such as `ready` or `not-ready`.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -32,6 +36,7 @@ const unmonitoredMs = 60_000;
 /** The pause between checks during a planned move, and the first pause after a failed check. */
 const soonMs = 2_000;
 
+/** Returns the regular interval between the service's readiness checks. */
 function intervalMs({config}: ServiceRuntime): number {
   return config.readyMs ?? (monitorFactor * config.monitorMs || unmonitoredMs);
 }
@@ -41,18 +46,22 @@ function intervalMs({config}: ServiceRuntime): number {
  * node. A service with only one node needs no check, because it has no takeover.
  */
 function mayAsk({state, plan, side, probes, config, retry, ready}: ServiceRuntime): boolean {
+  // `plan` is a running start or stop, and `side` is a running action on only some resources.
   if (!isDown(state) || plan !== null || side !== null || config.removed === true) return false;
-  // Do not wait for a running probe during an election. The promotion needs the answer, and the
-  // probe may hang on the failed primary.
+  // Do not wait for a running probe while a database has no primary. The promotion needs the
+  // answer, and the probe may hang on the failed primary.
   if (ready.election !== undefined && isVacant(ready.election.roles)) return true;
+  // A check for the obstacle of a refused start (see `askResources`) may always begin.
   return retry.obstacle?.isAsked === true || (!probes.isRunning && config.nodes.length > 1);
 }
 
 /** Starts a readiness check of the service if one is due. */
 export function askResources(engine: Engine, service: ServiceRuntime): void {
   const {ready, retry, config, planCount} = service;
-  followEvents(engine, service);
+  scheduleAfterEvents(engine, service);
   if (ready.asked !== null || !mayAsk(service)) return;
+  // If a resource has refused a start because of an obstacle, the retry logic asks whether the
+  // obstacle is gone. That check covers `only` the refusing resources, and ignores the schedule.
   const only = retry.obstacle?.isAsked === true ? retry.obstacle.refusedBy : null;
   if (only === null && engine.nowMs < ready.dueMs) return;
   const sent = ready.election && {roles: ready.election.roles};
@@ -74,8 +83,9 @@ export function askResources(engine: Engine, service: ServiceRuntime): void {
  * Makes a check due after a local start or stop, after a start on another node, after a reload, and
  * when another node requests one.
  */
-function followEvents(engine: Engine, service: ServiceRuntime): void {
+function scheduleAfterEvents(engine: Engine, service: ServiceRuntime): void {
   const {ready, planCount, config} = service;
+  // `about` is the situation of the last check. `planCount` grows with each local start or stop.
   const {about} = ready;
   const runner = runnerOf(engine, service, ['STARTED', 'FROZEN_START']) ?? about.runner;
   if (about.planCount !== planCount) {
@@ -86,12 +96,13 @@ function followEvents(engine: Engine, service: ServiceRuntime): void {
     ready.about = {planCount, runner, config};
     ready.dueMs = ready.faultCount = 0;
   }
-  // Check again after a freeze or drain ends, because the node may have been changed during it. A
-  // check that is already running began too early to count.
+  // Check again after a freeze or drain ends (`lifts` counts these), because the node may have been
+  // changed during it. A check that is already running began too early to count.
   if (ready.lifts !== service.reprobe.request.lifts && ready.asked === null) {
     ready.lifts = service.reprobe.request.lifts;
     ready.dueMs = 0;
   }
+  // A peer requests a fresh check by setting `asks` in its heartbeats.
   const isWanted = [...engine.peers.values()].some(
     (peer) => isAlive(peer) && ready.heard.get(peer.name)?.claim.asks === true,
   );
@@ -125,16 +136,20 @@ export function onReadyResult(
   }
   ready.beganMs = asked.sinceMs;
   if (ready.election !== undefined) ready.election.measured = asked;
-  followMark(engine, service, input.checks);
+  clearMarkIfRecovered(engine, service, input.checks);
   ready.faultCount = weakestOf(input.checks) === null ? 0 : ready.faultCount + 1;
   ready.dueMs = Math.min(ready.dueMs, engine.nowMs + pauseMs(service, asked));
 }
 
 /**
- * Clears the failure mark when the checks pass again after having failed. A check that has always
- * passed cannot show that the cause of the failure is gone.
+ * Clears the failure mark when the checks pass again after having failed, which `isSeen` records. A
+ * check that has always passed cannot show that the cause of the failure is gone.
  */
-function followMark(engine: Engine, service: ServiceRuntime, checks: readonly Check[]): void {
+function clearMarkIfRecovered(
+  engine: Engine,
+  service: ServiceRuntime,
+  checks: readonly Check[],
+): void {
   const {retry} = service;
   if (retry.mark === null || checks.length === 0) return;
   const word = weakestOf(checks)?.word;
@@ -149,11 +164,13 @@ function followMark(engine: Engine, service: ServiceRuntime, checks: readonly Ch
  */
 export const markMs = 300_000;
 
+/** Returns when the failure mark expires, or Infinity if there is none or it must be cleared. */
 function markEndsMs({retry: {mark}, config}: ServiceRuntime): number {
   if (mark === null || isUntilCleared(config)) return Infinity;
   return mark.sinceMs + (config.retry === undefined ? config.failureMemoryMs : markMs);
 }
 
+/** Clears the failure mark if it has expired, or if the service's recovery elsewhere refutes it. */
 export function expireMark(engine: Engine, service: ServiceRuntime): void {
   if (engine.nowMs < markEndsMs(service) && !hasRecoveredElsewhere(engine, service)) return;
   setMark(service, null);
@@ -166,9 +183,11 @@ export function expireMark(engine: Engine, service: ServiceRuntime): void {
  */
 function hasRecoveredElsewhere(engine: Engine, service: ServiceRuntime): boolean {
   const {mark} = service.retry;
+  // `hasEnded` means that more than a health check has failed, so the cause may well be local.
   if (mark === null || mark.hasEnded === true) return false;
   const runner = runnerOf(engine, service, ['STARTED', 'FROZEN_START']);
   if (runner === null) return false;
+  // `sharedWith` remembers the owner on which the check has failed too, until that owner recovers.
   if (service.ready.heard.get(runner)?.claim.hasFailed !== true) return mark.sharedWith === runner;
   setMark(service, {...mark, sharedWith: runner});
   return false;
@@ -186,8 +205,9 @@ function pauseMs(service: ServiceRuntime, {sinceMs}: Question): number {
   const {wantedMs, faultCount} = service.ready;
   if (wantedMs !== null) return sinceMs < wantedMs ? 0 : soonMs;
   const {election} = service.ready;
-  const isOpen = election !== undefined && isVacant(election.roles) && service.state === 'STOPPED';
-  if (isOpen && faultCount > 0) return Math.min(soonMs, intervalMs(service));
+  const needsPrimary =
+    election !== undefined && isVacant(election.roles) && service.state === 'STOPPED';
+  if (needsPrimary && faultCount > 0) return Math.min(soonMs, intervalMs(service));
   const isRegular = faultCount === 0 || service.config.readyMs !== undefined;
   if (isRegular) return intervalMs(service);
   return backoff(soonMs, Math.min(faultCount - 1, 20), intervalMs(service));
@@ -210,6 +230,10 @@ export function readyDueMs(service: ServiceRuntime): number {
   return Math.min(checkDueMs(service), markEndsMs(service));
 }
 
+/**
+ * Returns when the next check may begin, or when the running one becomes overdue and so invalidates
+ * a reported `ready`. Returns Infinity if neither applies.
+ */
 function checkDueMs(service: ServiceRuntime): number {
   const {asked, dueMs, sent} = service.ready;
   if (asked === null) return mayAsk(service) ? dueMs : Infinity;

@@ -3,6 +3,10 @@
  * such as a database. The bid says whether the local instance may be promoted, and its score ranks
  * it against the other nodes. Whenever the roles (primary and standbys) change, the local instance
  * is checked again, and the bid is built from the results.
+ *
+ * The "instance" is the database server on one node, which runs on standbys too. The replication
+ * record (`replica.record`) names the node that last wrote the data (the `writer`) and the replicas
+ * that are up to date. The roles are "vacant" when a new primary must be chosen.
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
@@ -31,7 +35,7 @@ export function tendBid(engine: Engine, service: ServiceRuntime): void {
     return;
   }
   const election = electionOf(engine, service);
-  followRoles(engine, service, election);
+  recheckIfRolesChanged(engine, service, election);
   // An operator's start of the service also starts the instances that an operator had stopped.
   if (service.ordered.kind !== null) {
     for (const {rid} of probesOfPart(service, 'instance')) service.held.delete(rid);
@@ -39,7 +43,7 @@ export function tendBid(engine: Engine, service: ServiceRuntime): void {
   const {bid, bar} = ownBid(engine, service, election);
   election.bar = bar;
   noteFollowing(engine, service, election);
-  noteContinuity(engine, service, election.roles);
+  notePossibleDataLoss(engine, service, election.roles);
   const isStandby = tendStandby(engine, service, election);
   if (!noteBid(engine, service, engine.node, isStandby ? {...bid, isStandby} : bid)) return;
   if (!bid.isFinal) election.waitsSinceMs = null;
@@ -53,14 +57,16 @@ export function tendBid(engine: Engine, service: ServiceRuntime): void {
  */
 function noteFollowing(engine: Engine, service: ServiceRuntime, {roles, measured}: Election): void {
   const {replica, copies, ready, config} = service;
-  const isBeside = (one?: Roles): boolean =>
+  const matchesRecord = (one?: Roles): boolean =>
     one?.primary === replica.record?.writer && one?.record?.epoch === replica.record?.epoch;
   const answers = probesOfPart(service, 'instance').map(({rid}) => ready.answers.get(rid)?.check);
+  // Both the current roles and those under which the last check ran (`measured`) must match the
+  // record.
   const follows =
     replica.copyingOf(config)?.kind === 'agent' &&
     roles.primary !== engine.node &&
-    isBeside(roles) &&
-    isBeside(measured?.roles) &&
+    matchesRecord(roles) &&
+    matchesRecord(measured?.roles) &&
     !probesOfPart(service, 'instance').some(isDead) &&
     answers.every((check) => check?.word === 'ready');
   if (follows === copies.follows) return;
@@ -72,23 +78,28 @@ function noteFollowing(engine: Engine, service: ServiceRuntime, {roles, measured
  * Records whether the local instance may have lost data since the replication record listed it as
  * up to date, for example because an in-memory database has crashed.
  */
-function noteContinuity(engine: Engine, service: ServiceRuntime, {primary}: Roles): void {
+function notePossibleDataLoss(engine: Engine, service: ServiceRuntime, {primary}: Roles): void {
   const {replica, copies, config, freeze} = service;
-  const hasEnded = probesOfPart(service, 'instance').some(isDead);
-  if (hasEnded || (primary === null && freeze !== null)) copies.isWatched = false;
+  const isInstanceDown = probesOfPart(service, 'instance').some(isDead);
+  // `isWatched` means that the instance has run alongside the primary, and has since neither
+  // stopped nor been open to manual changes during a freeze.
+  if (isInstanceDown || (primary === null && freeze !== null)) copies.isWatched = false;
   else copies.isWatched ||= primary === replica.record?.writer;
   const isPrimary = primary === engine.node;
   // The last primary's instance saves its data when it is stopped, so that stop loses nothing.
-  const isLost = hasEnded && (isPrimary || replica.record?.writer !== engine.node);
-  const isWhole = copies.follows || isPrimary;
+  const isLost = isInstanceDown && (isPrimary || replica.record?.writer !== engine.node);
+  // `isReloaded` means that the instance may have lost writes. It stays set until the instance
+  // replicates from the primary again, or is the primary.
+  const hasAllWrites = copies.follows || isPrimary;
   const isReloaded =
-    losesInCrash(replica.copyingOf(config)) && (isLost || (copies.isReloaded && !isWhole));
+    losesInCrash(replica.copyingOf(config)) && (isLost || (copies.isReloaded && !hasAllWrites));
   if (isReloaded === copies.isReloaded) return;
   copies.isReloaded = isReloaded;
   persistChanged(engine, service);
   markDirty(engine, service);
 }
 
+/** Stores the bid from a peer's heartbeat, and re-evaluates the service if it has changed. */
 export function hearBid(engine: Engine, service: ServiceRuntime, node: NodeName, bid: Bid): void {
   if (hasRoles(service.config) && noteBid(engine, service, node, bid)) markDirty(engine, service);
 }
@@ -103,6 +114,7 @@ function noteBid(engine: Engine, service: ServiceRuntime, node: NodeName, bid: B
   return true;
 }
 
+/** Returns the service's election state, and creates it at the first use. */
 function electionOf(engine: Engine, service: ServiceRuntime): Election {
   return (service.ready.election ??= {
     roles: rolesOf(engine, service),
@@ -114,7 +126,8 @@ function electionOf(engine: Engine, service: ServiceRuntime): Election {
   });
 }
 
-function followRoles(engine: Engine, service: ServiceRuntime, election: Election): void {
+/** Updates the election's roles, and schedules a new check and probe if they have changed. */
+function recheckIfRolesChanged(engine: Engine, service: ServiceRuntime, election: Election): void {
   const roles = rolesOf(engine, service);
   if (JSON.stringify(roles) === JSON.stringify(election.roles)) return;
   election.roles = roles;
@@ -137,6 +150,8 @@ function ownBid(
   const {ready, side, held, planCount} = service;
   const checks = [...ready.answers.values()].map(({check}) => check);
   const sum = checks.reduce((all, {score = 0}) => all + (score > 0 ? Math.floor(score) : 0), 0);
+  // A promotion is barred if the instance is down, if it is still a primary (`stray`), or if a
+  // check forbids it.
   const dead = probesOfPart(service, 'instance').find(isDead);
   const stray = probesOfPart(service, 'primary').find(({state}) => state === 'up');
   const barring = checks.find(({bars}) => bars);

@@ -2,6 +2,9 @@
  * Collects the readiness checks of a passive node, that is, everything that determines whether this
  * node could start a service that it does not run. The result of each check is a `word`, such as
  * `ready`, `not-ready` or `unknown`.
+ *
+ * A standby resource is one that must run on passive nodes too, such as DRBD. A check with
+ * `isMendedByMove` hinders only a takeover, and does not block a switchover.
  */
 
 import {notChecked, type AgedCheck, type Check} from '../../base/common/readiness.ts';
@@ -19,6 +22,10 @@ import {overdueMs} from './ask.ts';
 /** A check is flapping if its result has changed this often among its remembered answers. */
 const flapsMin = 4;
 
+/**
+ * Returns the current results of all checks on whether this node could start the service. It only
+ * reads stored results, and runs nothing.
+ */
 export function startChecks(engine: Engine, service: ServiceRuntime): readonly AgedCheck[] {
   return [
     ...stateChecks(engine, service),
@@ -31,6 +38,7 @@ export function startChecks(engine: Engine, service: ServiceRuntime): readonly A
   ];
 }
 
+/** Reports a local state that prevents a start: UNKNOWN, START_FAILED or STOP_FAILED. */
 function stateChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly AgedCheck[] {
   const {state, cause, waiting, retry, config} = service;
   const found = {about: 'state', ageMs: nowMs - service.sinceMs};
@@ -57,6 +65,8 @@ function standbyChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly
     .map(({rid, detail, ailing}) => {
       const found = {about: rid, ageMs: nowMs - (probeAtMs ?? nowMs)};
       const tries = restarts.get(rid)?.count ?? 0;
+      // The first attempt to start it is still running (`side`), so this is no fault yet. `held`
+      // lists the resources that an operator has stopped.
       if (!held.has(rid) && tries === 1 && side !== null) {
         return {...found, word: 'unknown', detail: 'its standby is being started'};
       }
@@ -83,6 +93,7 @@ function requiredChecks({nowMs}: Engine, {config, tracking}: ServiceRuntime): re
   });
 }
 
+/** Reports the last answer of each enabled resource's driver, or `unknown` if there is none. */
 function resourceChecks({nowMs}: Engine, service: ServiceRuntime): readonly AgedCheck[] {
   const {answers} = service.ready;
   const isOverdue = nowMs >= overdueMs(service);
@@ -114,8 +125,10 @@ export function believed({check, faults}: Answered, isOverdue: boolean): Check {
  * it knows best whether its writes arrive here.
  */
 function copyChecks({node}: Engine, service: ServiceRuntime): readonly AgedCheck[] {
+  // A replica at the other site, for which the primary never waits, is not expected to be current.
   if (isUnawaited(service, node)) return [];
   const {replica, config} = service;
+  // `ahead` names the node that has writes which the local replica lacks.
   const {ahead} = replica;
   // Scheduled replication is always behind, and a planned move brings it up to date.
   if (ahead === null || (replica.copyingOf(config)?.kind ?? 'scheduled') === 'scheduled') return [];
@@ -142,6 +155,7 @@ function failureChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly
   ];
 }
 
+/** Reports a placement rule that would keep the service from starting here in a takeover. */
 function placementChecks(engine: Engine, {config}: ServiceRuntime): readonly AgedCheck[] {
   const {placement} = config;
   if (isPlain(placement)) return [];

@@ -1,8 +1,11 @@
 /**
  * Tells the address drivers that a service is likely to start on this node soon. Before a driver
  * adds an IP address, it probes the network for another host that uses it (the "search"). The early
- * notice lets that search overlap with the dead time, which must pass anyway. It neither permits
- * nor delays a start.
+ * notice, called an expectation, lets that search overlap with the dead time, which is how long a
+ * peer must be unreachable before a takeover. An expectation neither permits nor delays a start.
+ *
+ * A start is expected when the owner prepares a switchover, when the owner's heartbeats are
+ * overdue, and when this daemon has just started and no node runs the service.
  */
 
 import {hasAddress, probeCount, searchTimes} from '../../config/times/address-search.ts';
@@ -19,29 +22,34 @@ import type {Engine} from '../../state/state.ts';
  * A start is no longer expected this long after the owner's heartbeats stopped or this daemon
  * started.
  */
-const patienceMs = 60_000;
+const expectsForMsMax = 60_000;
 
 /**
- * Returns for how long a notice is valid. Notices are repeated at each beat, and this time covers
- * one late repetition.
+ * Returns for how long a driver may rely on one expectation, in ms. Expectations are repeated at
+ * each heartbeat interval, and this time covers one late repetition.
  */
 export function expectedMs(config: ClusterConfig): number {
   return 2 * config.timing.beatMs + leadMs(config);
 }
 
-const leads = new WeakMap<ClusterConfig, number>();
+const leadCache = new WeakMap<ClusterConfig, number>();
 
-/** Returns how long before the end of the dead time the search begins. */
+/** Returns how long the search takes, with a margin. It begins this long before a takeover. */
 function leadMs(config: ClusterConfig): number {
-  if (!leads.has(config))
-    leads.set(config, Math.ceil((probeCount + 0.5) * searchTimes(config).gapMs));
-  return leads.get(config)!;
+  if (!leadCache.has(config))
+    leadCache.set(config, Math.ceil((probeCount + 0.5) * searchTimes(config).gapMs));
+  return leadCache.get(config)!;
 }
 
+/**
+ * Sends an expectation to the service's drivers if a start here is likely, and repeats it while
+ * that remains so. An expectation is never withdrawn, but expires after `expectedMs`.
+ */
 export function tendExpectation(engine: Engine, service: ServiceRuntime): void {
   const {ready, config} = service;
   const found = hasAddress(config) ? expectationOf(engine, service) : null;
   const last = ready.expected;
+  // Skip the message if the same expectation was sent recently. `againMs` is when it is due again.
   const isSent = last !== null && last.holder === found?.holder && engine.nowMs < last.againMs;
   if (found === null) ready.expected = null;
   if (found === null || isSent) return;
@@ -51,43 +59,55 @@ export function tendExpectation(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Returns when a peer's heartbeat will next be overdue, or Infinity if no service has an address.
+ * Returns the next time at which a peer's missing heartbeats would cause an expectation, so that
+ * the engine can wake up then. Returns Infinity if there is none, or if no service has an address.
  */
 export function expectDueMs(engine: Engine): number {
   if (!hasAddresses(engine.config)) return Infinity;
   let dueMs = Infinity;
   for (const peer of engine.peers.values()) {
-    const atMs = overdueMs(engine, peer);
+    const atMs = searchBeginsMs(engine, peer);
     if (atMs > engine.nowMs) dueMs = Math.min(dueMs, atMs);
   }
   return dueMs;
 }
 
+/**
+ * Returns whether a start of the service on this node is likely:
+ * - null: No start is expected.
+ * - `{holder}`: The reachable node `holder` has the service, and is about to hand it over.
+ * - `{}`: A start is expected without a handover, as in a takeover.
+ */
 function expectationOf(engine: Engine, service: ServiceRuntime): Omit<Expectation, 'forMs'> | null {
   const {state, ready, config} = service;
   const {nowMs, startedMs} = engine;
   // Keep the expectation during the start, because other resources may start before the address.
   if (state === 'STARTING') return ready.expected === null ? null : {};
   if (state !== 'UNKNOWN' && state !== 'STOPPED' && state !== 'START_READY') return null;
-  const runner = [...engine.peers.values()].find((peer) => claimsToRun(service, peer));
-  const asks = runner !== undefined && ready.heard.get(runner.name)?.claim.asks === true;
-  const holder = asks && isAlive(runner) ? runner : handedBy(engine, service);
+  const ownerPeer = [...engine.peers.values()].find((peer) => claimsToRun(service, peer));
+  // An owner that prepares a switchover `asks` the other nodes for a fresh readiness check. Once it
+  // has named this node as the target, `handedBy` returns it.
+  const asks = ownerPeer !== undefined && ready.heard.get(ownerPeer.name)?.claim.asks === true;
+  const holder = asks && isAlive(ownerPeer) ? ownerPeer : handedBy(engine, service);
   if (holder !== null) return {holder: holder.name};
+  // Without a switchover, only an automatic start or takeover can be expected.
   if (config.orchestrate === 'no') return null;
-  const sinceMs = runner === undefined ? startedMs : overdueMs(engine, runner);
-  return nowMs >= sinceMs && nowMs < sinceMs + patienceMs ? {} : null;
+  const sinceMs = ownerPeer === undefined ? startedMs : searchBeginsMs(engine, ownerPeer);
+  return nowMs >= sinceMs && nowMs < sinceMs + expectsForMsMax ? {} : null;
 }
 
 /**
- * Returns when the search should begin if the peer sends no further heartbeat. That is shortly
- * before the dead time ends, or at the first missed heartbeat if a fence device could end the dead
- * time early.
+ * Returns when the search should begin if the peer sends no further heartbeat. Normally that is
+ * shortly before the dead time ends. If a fence device can report the peer as powered off, the
+ * takeover may come sooner, so the search begins as soon as the heartbeats are late.
  */
-function overdueMs({peerView, config}: Engine, {name, fence, lease}: PeerRuntime): number {
+function searchBeginsMs({peerView, config}: Engine, {name, fence, lease}: PeerRuntime): number {
   const mayEndEarly = fence.power.known !== null && config.links.length > 0;
   let atMs = -Infinity;
+  // There is one track for each network link or disk that carries the peer's heartbeats. The latest
+  // time counts, because all of them must have gone quiet.
   for (const track of peerView.tracksOf(name)) {
-    // With the short lease, a takeover does not wait for the disks' dead time.
+    // If the peer has the short lease, a takeover from it does not wait for the disks' dead time.
     if (lease === 'short' && track.medium.kind === 'disk') continue;
     if (!mayEndEarly) atMs = Math.max(atMs, track.lastMs + track.medium.deadMs - leadMs(config));
     atMs = Math.max(atMs, track.freshUntilMs(lateBeats));
@@ -95,9 +115,11 @@ function overdueMs({peerView, config}: Engine, {name, fence, lease}: PeerRuntime
   return atMs;
 }
 
-const known = new WeakMap<ClusterConfig, boolean>();
+const hasAddressesCache = new WeakMap<ClusterConfig, boolean>();
 
+/** Returns true if any service has an address that needs a search. */
 function hasAddresses(config: ClusterConfig): boolean {
-  if (!known.has(config)) known.set(config, config.services.some(hasAddress));
-  return known.get(config)!;
+  if (!hasAddressesCache.has(config))
+    hasAddressesCache.set(config, config.services.some(hasAddress));
+  return hasAddressesCache.get(config)!;
 }

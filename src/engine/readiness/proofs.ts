@@ -3,6 +3,11 @@
  * proof (fence devices, heartbeat disks, the witness and ping targets) currently pass their tests.
  * The readiness report and the status's "takeover possible" come from here. Real takeover decisions
  * never do.
+ *
+ * A proof is evidence that a failed node no longer runs a service. Each service class needs a
+ * certain level (docs/reference/rules.md): P0 is no proof, P1 is that this node is itself still
+ * connected, and P2 and above rest on an expired lease or on fencing. The guard is the process that
+ * stops a node's services when its lease expires. The witness is called `arbiter` in the code.
  */
 
 import {hasAddress} from '../../config/times/address-search.ts';
@@ -73,6 +78,7 @@ export function takeoverWith(
   {means, unguarded, unwatched = false, fencing = {}, isShort = false}: Circumstances,
 ): Takeover | null {
   const {serviceClass, nodes} = service;
+  // Before an address is added, the network is searched for duplicates, which takes time.
   const searches = hasAddress(service);
   // A lease could justify taking over an address too, but a disconnected node could not serve it.
   if (proofNeeded[serviceClass] === 'P1' && !means.isConnected) return null;
@@ -103,15 +109,17 @@ export function takeoverWith(
  * Returns the peer that runs the service, if the configuration provides for an automatic takeover
  * by this node. Otherwise returns null.
  */
-function promisedFrom(engine: Engine, service: ServiceRuntime): PeerRuntime | null {
+function ownerToTakeOverFrom(engine: Engine, service: ServiceRuntime): PeerRuntime | null {
   const {config} = service;
   if (config.orchestrate !== 'ha' || proofNeeded[config.serviceClass] === 'P0') return null;
   const peer = [...engine.peers.values()].find((one) => claimsToRun(service, one));
+  // There is no automatic takeover between the primary site and the disaster recovery site.
   if (peer === undefined || isAcross(config, engine.node, peer.name)) return null;
   const unguarded = isUnguarded(peer, service) && resetBarrier(engine.config, peer.name) !== null;
   return takeoverWith(engine, config, {means: allMeans, unguarded}) === null ? null : peer;
 }
 
+/** Returns true if the peer reports that its guard cannot stop this service. */
 export function isUnguarded(peer: PeerRuntime, {config}: ServiceRuntime): boolean {
   return unguardedOn(peer, config.name) === 'service';
 }
@@ -126,7 +134,7 @@ export function lacksProof(
   service: ServiceRuntime,
   meansOf = (peer: PeerRuntime): Means => peer.lastMeans?.means ?? meansAgainst(engine, peer),
 ): boolean {
-  const peer = promisedFrom(engine, service);
+  const peer = ownerToTakeOverFrom(engine, service);
   if (peer === null) return false;
   const now = {
     means: meansOf(peer),
@@ -140,14 +148,25 @@ export function lacksProof(
  * Returns the test results of all means of proof that this node could use to take over the service.
  */
 export function proofChecks(engine: Engine, service: ServiceRuntime): readonly AgedCheck[] {
-  const peer = promisedFrom(engine, service);
+  const peer = ownerToTakeOverFrom(engine, service);
   if (peer === null) return [];
-  const isWeak = proofRank(proofNeeded[service.config.serviceClass]) < proofRank('P2');
-  const checks = [...(isWeak ? [] : strongChecks(engine, service, peer)), ...pingChecks(engine)];
+  const needsNoLeaseOrFence = proofRank(proofNeeded[service.config.serviceClass]) < proofRank('P2');
+  const checks = [
+    ...(needsNoLeaseOrFence ? [] : leaseAndFenceChecks(engine, service, peer)),
+    ...pingChecks(engine),
+  ];
   return checks.map((check) => ({...check, isProof: true}));
 }
 
-function strongChecks(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): AgedCheck[] {
+/**
+ * Returns the test results of the disks, the witness and the fence devices, and of the owner's
+ * guard and watchdog.
+ */
+function leaseAndFenceChecks(
+  engine: Engine,
+  service: ServiceRuntime,
+  peer: PeerRuntime,
+): AgedCheck[] {
   const [arbiter, member] = [arbiterChecks(engine), memberChecks(engine, peer)];
   return [
     ...diskChecks(engine, peer),
@@ -163,6 +182,7 @@ function strongChecks(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
  * reports that in its heartbeats.
  */
 function guardChecks(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): AgedCheck[] {
+  // The guard matters only if an expired lease, without fencing, would allow a takeover.
   const byLease = {means: {...allMeans, hasFence: false}, unguarded: false};
   if (peer.guard === null || takeoverWith(engine, service.config, byLease) === null) return [];
   const found = {about: 'guard', ageMs: heardAgeMs(engine, peer) ?? 0};
@@ -216,6 +236,7 @@ function fenceChecks(engine: Engine, peer: PeerRuntime): readonly AgedCheck[] {
   return fencesOf(engine, peer.name).map((device) => fenceCheck(engine, peer, device));
 }
 
+/** Returns the last test result of one of the peer's fence devices. */
 function fenceCheck({nowMs}: Engine, {name, fence}: PeerRuntime, device: FenceConfig): AgedCheck {
   const found = {about: sectionOf(device), ageMs: 0};
   const own = `the fence device of ${name}`;
@@ -275,6 +296,10 @@ function diskChecks(engine: Engine, peer: PeerRuntime): readonly AgedCheck[] {
   return engine.config.disks.map((disk) => diskCheck(engine, peer, disk));
 }
 
+/**
+ * Reports whether a heartbeat disk or bucket could prove that the peer's lease has expired. The
+ * peer writes its heartbeats to its own area there, called its slot.
+ */
 function diskCheck(engine: Engine, peer: PeerRuntime, disk: DiskConfig): AgedCheck {
   const {id, deadMs} = disk;
   const it = disk.bucket === undefined ? 'the shared disk' : 'the bucket';
@@ -284,6 +309,8 @@ function diskCheck(engine: Engine, peer: PeerRuntime, disk: DiskConfig): AgedChe
   const slot = engine.peerView.health(peer.name, id, nowMs);
   const trust = peer.slots.get(id);
   const doubt = slotDoubt(engine, peer, id);
+  // `doubt` says why the slot cannot be trusted. It is a definite fault only if the slot has
+  // stopped changing although the peer is alive (`isStill`), or if the disk is disqualified.
   const isFound = trust?.isStill === true || disqualifiedFor(engine, id, peer) !== null;
   const why = fault ?? slot.fault ?? (isFound ? doubt : null);
   if (why !== null) {
@@ -293,6 +320,7 @@ function diskCheck(engine: Engine, peer: PeerRuntime, disk: DiskConfig): AgedChe
   if (readMs === null || writeMs === null || found.ageMs >= deadMs) {
     return {...found, word: 'unknown', detail: `${it} has not answered yet`};
   }
+  // `isCarried` means that a heartbeat of the peer has arrived through this disk.
   if (trust?.isCarried !== true && (doubt !== null || slot.watchedMs === 0)) {
     return {...found, word: 'unknown', detail: `no heartbeat of ${peer.name} has come by it yet`};
   }

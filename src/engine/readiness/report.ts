@@ -1,7 +1,12 @@
 /**
- * Exchanges readiness between the nodes. It reduces this node's checks of a service to one result
- * (the `word`, such as `ready` or `not-ready`), announces that in the heartbeats, and stores the
- * results that the other nodes announce.
+ * Exchanges readiness between the nodes, that is, whether each node could start a service. It
+ * reduces this node's checks of a service to one result (the `word`, such as `ready` or
+ * `not-ready`), announces that in the heartbeats together with some flags (the `claim`), and stores
+ * the claims of the other nodes.
+ *
+ * Some faults hinder only a takeover. For example, a switchover needs no fence device, and it
+ * brings an outdated rsync replica up to date. Such faults do not affect the `word`, and set the
+ * flag `isUnproved` instead.
  */
 
 import {isPlain} from '../../config/options/placement.ts';
@@ -26,36 +31,51 @@ export function isActiveHere({state}: Pick<ServiceRuntime, 'state'>): boolean {
 }
 
 /**
- * Returns true if something hinders a takeover but not a planned move, such as a replica that is
- * behind.
+ * Returns true if a check has found a fault that hinders a takeover by this node but not a
+ * switchover to it, such as an outdated rsync replica. Such a check has `isMendedByMove` set.
  */
 export function needsMove(engine: Engine, service: ServiceRuntime): boolean {
-  const isMended = ({isMendedByMove}: Check): boolean => isMendedByMove === true;
+  const hindersOnlyTakeover = ({isMendedByMove}: Check): boolean => isMendedByMove === true;
   const {retry, ready, config} = service;
-  const mayBe =
+  // Avoid collecting all checks in the common case. Such a fault can only come from an earlier
+  // failure on this node (`retry.mark`), a placement rule, or a resource's own answer.
+  const mayHaveSuchCheck =
     retry.mark !== null ||
     !isPlain(config.placement) ||
-    [...ready.answers.values()].some(({check}) => isMended(check));
-  return mayBe && startChecks(engine, service).some(isMended);
+    [...ready.answers.values()].some(({check}) => hindersOnlyTakeover(check));
+  return mayHaveSuchCheck && startChecks(engine, service).some(hindersOnlyTakeover);
 }
 
 /** Runs the due checks, and announces this node's readiness for the service if it has changed. */
 export function tendReadiness(engine: Engine, service: ServiceRuntime): void {
   const {ready, config} = service;
+  // Forget an expired failure, notify the address drivers of a likely start, update this node's bid
+  // in the election of a database primary, and start a check of the resources if one is due.
   expireMark(engine, service);
   tendExpectation(engine, service);
   tendBid(engine, service);
   askResources(engine, service);
-  const isAsked = !isActiveHere(service) && config.nodes.length > 1;
-  const checks = isAsked ? startChecks(engine, service) : [];
+  // Only a passive node has checks. The active node always reports `ready`.
+  const isCandidate = !isActiveHere(service) && config.nodes.length > 1;
+  const checks = isCandidate ? startChecks(engine, service) : [];
+  // The `word` is the worst result among the checks that would also block a switchover.
   const word = weakestOf(checks.filter(holdsMove))?.word ?? 'ready';
-  const isUnproved = isAsked && (needsMove(engine, service) || lacksProof(engine, service));
+  // `isUnproved`: a fault hinders only a takeover, or the proof for one could not be obtained now,
+  // for example because a fence device fails its test.
+  const isUnproved = isCandidate && (needsMove(engine, service) || lacksProof(engine, service));
+  // `isFresh`: a peer has requested a new check (at `wantedMs`), and ours began after that request.
   const isFresh = ready.wantedMs !== null && ready.beganMs >= ready.wantedMs;
-  const hasFailed = isAsked ? service.retry.mark !== null : failsSinceStart(service);
+  // `hasFailed`: the service has failed here earlier, or has been failing here since its start.
+  const hasFailed = isCandidate ? service.retry.mark !== null : failsSinceStart(service);
+  // `loses`: a start here would lose something, which an operator must accept before a switchover.
   const loses = checks.some((one) => one.loses !== undefined);
-  const hasEnded = isAsked && service.retry.mark?.hasEnded === true;
+  // `hasEnded`: the earlier failure was more than a failed health check of a running program.
+  const hasEnded = isCandidate && service.retry.mark?.hasEnded === true;
+  // `asks`: this node requests a new check from the others, for example before a switchover.
   const asks = ready.asks || asksOthers(engine, service);
   const claim = {word, isUnproved, asks, isFresh, hasFailed, loses, hasEnded};
+  // `isUnwell`: the service is active here, but is suspended or lacks a required resource. Equal
+  // claims decode to the same object, so they can be compared by identity.
   const sent = readyClaimOf(readyBitsOf({...claim, isUnwell: isUnwell(service)}));
   if (sent === ready.sent) return;
   // The result affects placement, which was already decided in this turn, so evaluate the service
@@ -76,6 +96,8 @@ export function hearReady(
   if (known?.claim === claim) return;
   const keys = ['word', 'isUnproved', 'loses'] as const;
   const isSameWord = keys.every((key) => known?.claim[key] === claim?.[key]);
+  // The detailed checks that were fetched from the peer stay valid only while its result is the
+  // same.
   if (claim === undefined) heard.delete(node);
   else heard.set(node, {checks: [], atMs: engine.nowMs, ...(isSameWord && known), claim});
   if (!isSameWord) engine.readyNewsCount += 1;

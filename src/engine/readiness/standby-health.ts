@@ -28,31 +28,37 @@ const deadTimes = 2;
  */
 export function tendStandby(engine: Engine, service: ServiceRuntime, election: Election): boolean {
   const {config, ready, state} = service;
-  const isNamed = engine.services.some((one) =>
+  const hasDependents = engine.services.some((one) =>
     standbysOf(one.config.placement).includes(config.name),
   );
-  if (!isNamed) return false;
+  if (!hasDependents) return false;
   const probesOf = (part: Part) => probesOfPart(service, part).filter(countsAtAll);
   const instances = probesOf('instance');
   const checks = instances.flatMap(({rid}) => ready.answers.get(rid)?.check ?? []);
-  // Without a primary, the standby cannot replicate, so its checks are ignored.
+  // Faults that only hinder a takeover (`isMendedByMove`) and replication lag (`behind`) do not
+  // drive readers away. Without a primary, the standby cannot replicate, so all its checks are
+  // ignored.
   const forReaders = checks.filter(({isMendedByMove}) => isMendedByMove !== true);
   const weakest = election.roles.primary === null ? null : weakestOf(forReaders);
   const fault = weakest?.word === 'behind' ? null : weakest;
+  // A fault counts once a check that began after the grace period still finds it.
   const before = election.standby;
   const faultSinceMs = fault === null ? null : (before.faultSinceMs ?? engine.nowMs);
   const countsMs = (faultSinceMs ?? Infinity) + deadTimes * engine.config.timing.deadMs;
-  const lasting = ready.beganMs >= countsMs ? fault : null;
-  if (lasting === null && ready.asked === null) ready.dueMs = Math.min(ready.dueMs, countsMs);
+  const lastingFault = ready.beganMs >= countsMs ? fault : null;
+  if (lastingFault === null && ready.asked === null) ready.dueMs = Math.min(ready.dueMs, countsMs);
   const dead = instances.find(isDead);
+  // `end` is the reason why services that already read from this standby must leave, or null.
   const end =
     (isDown(state) || state === 'UNKNOWN' || state === 'START_READY'
       ? null
       : `it is ${plainStates(state)}`) ??
     (dead && `${dead.rid} does not run`) ??
-    (lasting && `${lasting.about}: ${lasting.detail}`);
+    (lastingFault && `${lastingFault.about}: ${lastingFault.detail}`);
   election.standby = {faultSinceMs, end};
   if ((end === null) !== (before.end === null)) wakeRelated(engine, config.name);
+  // New readers need more: the instance must be up, not promoted, and pass all its checks. The
+  // service itself is down on a standby's node, because it counts as running only on the primary's.
   const isUp =
     instances.every((one) => one.state === 'up') &&
     probesOf('primary').every((one) => one.state === 'down');
