@@ -10,6 +10,7 @@ import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 import {startActor} from './service/machine.ts';
 
+/** Returns a copy of the engine that can be changed without affecting the original. */
 export function copyEngine(engine: Engine): Engine {
   const copy = copyOf(engine, new Map()) as Engine;
   copy.services.forEach((service, index) => {

@@ -18,6 +18,11 @@ import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 import {eachAlone} from './proof/copy-reports.ts';
 
+/**
+ * The kinds of replication: commits wait for a standby (`awaited`, as in PostgreSQL), writes are
+ * mirrored (`mirror`, as in DRBD), a resource agent replicates asynchronously (`agent`), or data is
+ * transferred periodically (`scheduled`).
+ */
 const strictestFirst = ['awaited', 'mirror', 'agent', 'scheduled'] as const;
 const copyingCache = new WeakMap<ServiceConfig, Copying | null>();
 
@@ -32,6 +37,7 @@ function copyingOf(config: ServiceConfig): Copying | null {
       one.disabled ? [] : (feedOf(config, one) ?? []),
     );
     const kind = strictestFirst.find((one) => feeds.some((feed) => feed.kind === one));
+    // `isWhole` means synchronous: an up-to-date replica has every confirmed write.
     const isWhole = kind === 'awaited' || kind === 'mirror';
     copying = kind === undefined || config.flex !== undefined ? null : {kind, isWhole, feeds};
     copyingCache.set(config, copying);
@@ -41,10 +47,14 @@ function copyingOf(config: ServiceConfig): Copying | null {
 
 /** Describes a resource as a feed, or returns null if the resource replicates nothing. */
 function feedOf(config: ServiceConfig, resource: ResourceConfig): Feed | null {
+  // The driver's `traits` say how it replicates. A feed's `reaches(from, to)` says whether data
+  // written on one node arrives on the other.
   const traits = traitsOf(resource);
   const toAll = {rid: resource.rid, reaches: () => true};
   if (traits.mirrors === true) return {...toAll, kind: 'mirror'};
   if (traits.keepsCopy?.(resource) === true) {
+    // `isDoubted` makes the replicas of a resource without roles, such as a script, count as
+    // outdated until it reports otherwise.
     const site = traits.staysOnSite?.(resource) === true && {staysOnSite: true as const};
     return {
       ...toAll,
@@ -91,10 +101,15 @@ export function savedCopies(
       sent: null,
       isAhead: false,
       follows: false,
+      // True if the local instance may have lost writes in a crash.
       isReloaded: saved?.reloaded === true || (hasCrashed && losesInCrash(copyingOf(config))),
       isWatched: false,
+      // True if the previous daemon may have told its peers that it would read the record on the
+      // shared disk or witness before a takeover.
       hasPromised: leavesByStore(cluster, config),
       reports: new Map(),
+      // The replica sets of earlier records on which another node may still base a promotion. Only
+      // the fact that there were some is saved, so assume one for each other node.
       open: saved?.open === true ? eachAlone(config.nodes.filter((name) => name !== node)) : [],
       start: null,
       isCut: false,

@@ -57,6 +57,7 @@ import {refreshHolds} from './inventory/holds.ts';
 import {emptyInventory} from './inventory/items.ts';
 import {followFile, openInventory, presumeHolds} from './inventory/new-files.ts';
 
+/** Returns a new engine with all configured peers and services, each marked for evaluation. */
 export function buildEngine(options: EngineOptions): Engine {
   const engine = emptyEngine(options);
   for (const name of options.config.nodes) if (name !== options.node) addPeer(engine, name);
@@ -67,6 +68,7 @@ export function buildEngine(options: EngineOptions): Engine {
   return engine;
 }
 
+/** Returns an engine that has no peers or services yet. state/state.ts explains the fields. */
 function emptyEngine(options: EngineOptions): Engine {
   const {config, node, nowMs} = options;
   return {
@@ -151,6 +153,7 @@ function addFirstServices(engine: Engine, options: EngineOptions): void {
     if (facts !== undefined) openInventory(engine, added, {facts, was: former.get(service.name)});
     return added;
   };
+  // `before` is the previous daemon's configuration. Skip the renames that it has already applied.
   const renames = renamesBetween(before, config).filter(
     ({from, to}) => engine.storedFacts.get(from)?.renamedTo !== to,
   );
@@ -161,15 +164,20 @@ function addFirstServices(engine: Engine, options: EngineOptions): void {
     else renameService(engine, add(old), service);
   }
   for (const service of savedRemoved(engine, before)) persistChanged(engine, add(service));
+  // Compare what may still be running with the new configuration. A *hold* is a resource that is
+  // still up for one service although the configuration now gives it to another.
   for (const service of engine.services) {
     avoidTakenName(engine, service);
     followFile(engine, service, {written: service.inventory.written, before});
   }
   presumeHolds(engine, before);
   refreshHolds(engine);
+  // Make the stored directives, such as freezes, refer to the new names.
   for (const {from, to} of renames) renameOrders(engine, from, to);
   chooseNames(engine);
   if (proposed !== undefined) followFolders(engine, proposed);
+  // Take over the actions that the previous daemon left running (`leftovers`) and the reports of
+  // the guard process. Both may still use a service's old name.
   const names = (name: ServiceName): ServiceName => engineName(engine, name);
   enterLeftovers(
     engine,
@@ -201,6 +209,7 @@ const nothingReported = {
   readyNewsCount: 0,
 } as const;
 
+/** Initial values for the fields that record a fault of this node or its recovery. */
 const noTrouble = {
   fenced: null,
   storageFault: null,
@@ -209,6 +218,7 @@ const noTrouble = {
   judgedAny: false,
 } as const;
 
+/** Initial values for the fields that track this daemon's shutdown. */
 const notLeaving = {
   leaving: 'no',
   keepMs: 0,
@@ -222,6 +232,7 @@ const notLeaving = {
  * Returns the initial state of the protocol for configuration changes, with no change in progress.
  */
 function noChange({config, node, facts, bootId}: EngineOptions): Engine['change'] {
+  // `inStep` lists the peers that had our configuration when the previous daemon exited.
   const inStep = config.nodes.filter((one) => one !== node && !facts.node.skewed?.includes(one));
   const hasBooted = [...facts.services.values()].every((one) => one.bootId !== bootId);
   const none = {proposal: null, former: null, doubtsUnheard: false, askedMs: -Infinity};
@@ -353,6 +364,7 @@ const nothingPending = {
   fallback: null,
 } as const;
 
+/** Initial values for a service that has not been probed yet. */
 const nothingSeen = {
   probe: null,
   probeAtMs: null,
@@ -360,6 +372,10 @@ const nothingSeen = {
   activePeer: null,
 } as const;
 
+/**
+ * Initial values for the fields that mark an exceptional condition of a service, such as a split
+ * brain.
+ */
 const nothingAdrift = {
   stopAll: false,
   rest: null,
@@ -487,6 +503,7 @@ function frozenSecondary(
   };
 }
 
+/** Writes the daemon's start to the journal. */
 function recordStart(engine: Engine): void {
   const {config} = engine;
   record(engine, {

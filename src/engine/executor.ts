@@ -34,6 +34,7 @@ export interface CommitOutcome {
   readonly persist: HaError | null;
 }
 
+/** A decision that is carried out rather than stored, such as a start, a reply or a heartbeat. */
 export type OutwardEffect = Exclude<Effect, DurableEffect>;
 
 /** The interface to the state directory. Each write calls its `done` callback exactly once. */
@@ -45,6 +46,7 @@ export interface ExecutorStorage {
   recover(lostCount: number, done: (error: HaError | null) => void): void;
 }
 
+/** The functions through which the executor acts on the rest of the daemon. */
 export interface ExecutorPorts {
   readonly timers: Timers;
   readonly storage: ExecutorStorage;
@@ -55,9 +57,11 @@ export interface ExecutorPorts {
    * to disk.
    */
   dropped(effect: OutwardEffect, error: HaError): void;
+  /** Reports that the state directory has failed, or is writable again. */
   storageState(failed: boolean, detail: string): void;
 }
 
+/** The limits beyond which the disk counts as failed, and the retry interval. */
 export interface ExecutorLimits {
   /** A disk write counts as failed if it takes longer than this many ms. Default 5,000. */
   readonly commitMsMax: number;
@@ -74,8 +78,13 @@ const defaultLimits: ExecutorLimits = {commitMsMax: 5_000, retryMs: 2_000, waiti
 /** Maximum number of records in one write, about 400 KB of journal. */
 const commitEffectsMax = 1_024;
 
+/** The effects that never overtake an earlier batch. A *plan* is a start or stop of a service. */
 const keptInOrder: ReadonlySet<Effect['type']> = new Set(['run-plan', 'reply', 'progress', 'exit']);
 
+/**
+ * The effects of one engine step. `next` is the index of the first one that has not been handled.
+ * `outcome` is `none` until their write has begun, and `pending` while it runs.
+ */
 interface Batch {
   readonly effects: readonly Effect[];
   next: number;
@@ -83,6 +92,7 @@ interface Batch {
   readonly done: (() => void) | undefined;
 }
 
+/** Queues the engine's effects, and carries each one out once the preceding records are on disk. */
 export class WriteAheadExecutor {
   readonly #ports: ExecutorPorts;
   readonly #limits: ExecutorLimits;
@@ -145,13 +155,13 @@ export class WriteAheadExecutor {
       return [];
     }
     const left: Effect[] = [];
-    let barred = false;
+    let isBlocked = false;
     for (const effect of effects) {
-      if (!barred && this.#mayPass(effect)) {
+      if (!isBlocked && this.#mayPass(effect)) {
         this.#perform(effect);
       } else {
         left.push(effect);
-        barred ||= effect.type === 'run-plan' || effect.type === 'exit';
+        isBlocked ||= effect.type === 'run-plan' || effect.type === 'exit';
       }
     }
     return left;
@@ -183,9 +193,12 @@ export class WriteAheadExecutor {
       return !this.#waiting.some((batch) => batch.effects.some(saves));
     }
     if (effect.type !== 'abort-plan') return true;
-    return !this.#waiting.some((batch) => batch.effects.some((one) => runs(one, effect.plan)));
+    return !this.#waiting.some((batch) =>
+      batch.effects.some((one) => startsPlan(one, effect.plan)),
+    );
   }
 
+  /** Works through the queue, until it is empty or the first batch has to wait for the disk. */
   #pump(): void {
     while (this.#waiting[0] !== undefined && this.#advance(this.#waiting[0])) {
       this.#waiting.shift()?.done?.();
@@ -214,6 +227,7 @@ export class WriteAheadExecutor {
     return true;
   }
 
+  /** Returns the result of writing the effect: null if it is on disk, an error, or `pending`. */
   #errorOf(batch: Batch, effect: DurableEffect): HaError | null | 'pending' {
     const {outcome} = batch;
     if (outcome === 'none' && this.#failure !== null) return this.#failure;
@@ -221,6 +235,10 @@ export class WriteAheadExecutor {
     return effect.type === 'record' ? outcome.record : outcome.persist;
   }
 
+  /**
+   * Abandons the rest of a batch after a failed write. Changes of the saved state are kept for the
+   * next write.
+   */
   #drop(batch: Batch, error: HaError): void {
     for (const effect of batch.effects.slice(batch.next)) {
       if (isDurable(effect)) {
@@ -292,6 +310,7 @@ export class WriteAheadExecutor {
     this.#retryLater();
   }
 
+  /** Schedules the next attempt to write to the failed state directory. */
   #retryLater(): void {
     if (this.#closed) return;
     this.#cancelRetry = this.#ports.timers.later(this.#limits.retryMs, () => {
@@ -301,6 +320,7 @@ export class WriteAheadExecutor {
     });
   }
 
+  /** Tries to write again. On success it ends the failure and resumes the queue. */
   #recover(): void {
     this.#committing = true;
     const lostCount = this.#lostCount;
@@ -317,11 +337,13 @@ export class WriteAheadExecutor {
     });
   }
 
+  /** Carries out one effect now. */
   #perform(effect: Effect): void {
     assert(
       !isDurable(effect),
       'internal error: a record that must be saved was passed to code that does not save records',
     );
+    // Skip a write to a heartbeat disk that a newer one has overtaken.
     if (effect.type === 'write-slot' && !this.#slots.take(effect)) return;
     // If the state directory is not writable at the moment, the command that this reply answers
     // might not have been carried out or saved. So pass the reply to `dropped` instead of
@@ -356,12 +378,14 @@ function isUrgent({type}: Effect): boolean {
   return type === 'guard' || type === 'fence-word';
 }
 
+/** Returns true for an effect that is a write to the journal or to the saved state. */
 function isDurable(effect: Effect): effect is DurableEffect {
   return (
     effect.type === 'record' || effect.type === 'persist-service' || effect.type === 'persist-node'
   );
 }
 
-function runs(effect: Effect, plan: string): boolean {
+/** Returns true if the effect begins the start or stop with the id `plan`. */
+function startsPlan(effect: Effect, plan: string): boolean {
   return effect.type === 'run-plan' && effect.plan.id === plan;
 }

@@ -121,6 +121,8 @@ export function lastPrimaryOf(engine: Engine, name: ServiceName): LastRun | null
   const service = engine.byName.get(name);
   if (service === undefined) return null;
   const {replica, copies, state} = service;
+  // A start that is in progress here may already have rewritten the record, so use the one from
+  // before it.
   const record =
     state === 'STARTING' && copies.start !== null ? copies.start.before : replica.record;
   if (record === null || record.isBlank === true) return null;
@@ -128,6 +130,8 @@ export function lastPrimaryOf(engine: Engine, name: ServiceName): LastRun | null
   const isHere = runningEpoch(engine, name) !== null;
   const runner = isHere ? engine.node : runnerOf(engine, service, ['STARTED', 'FROZEN_START']);
   const sinceMs = engine.peers.get(node)?.claims.get(name)?.sinceMs ?? service.sinceMs;
+  // `upMs` is how long that primary has been running, or null if it no longer runs. `isAhead` means
+  // that it runs on another node, and no replica could take over without losing data.
   const upMs = runner === node ? engine.nowMs - sinceMs : null;
   return {node, epoch, upMs, isAhead: upMs !== null && !isHere && lacksCopy(service)};
 }
@@ -158,7 +162,10 @@ export function mayHaveReturned(engine: Engine, node: NodeName, name: ServiceNam
   return isOutdated(engine, peer, service.config.serviceClass);
 }
 
-/** The result of the last probe of a service on this node. Null if there is none yet. */
+/**
+ * Returns the result of the last probe of a service on this node, or null if there is none yet.
+ * While the guard process has suspended the service, its resources are reported as unknown.
+ */
 export function lastProbe(engine: Engine, name: ServiceName): ServiceProbe | null {
   const {probe = null, lease} = engine.byName.get(name) ?? {};
   if (probe === null || lease?.suspension === null) return probe;

@@ -24,6 +24,7 @@ import {markDirty, type Engine} from '../state/state.ts';
 import type {Answer, Command, Effect} from '../state/types.ts';
 import {activeStates, type ServiceState} from '../base/common/words.ts';
 
+/** The result of a dry run. */
 export interface Rehearsal {
   /** The response that the command would get. Null if this depends on other nodes. */
   readonly answer: Answer | null;
@@ -42,6 +43,10 @@ export interface Rehearsal {
   readonly staying: readonly string[];
 }
 
+/**
+ * The command to simulate. `handedBy` is the node that would hand the services `handed` over, if
+ * any.
+ */
 export interface RehearsedOrder {
   readonly command: Command;
   /**
@@ -57,7 +62,7 @@ export interface RehearsedOrder {
  * negative, so they cannot collide with a real command.
  */
 const id = -1;
-const others = -2;
+const auxiliaryId = -2;
 const actor = 'a dry run';
 /** The maximum number of simulation rounds. No command needs that many. */
 const roundsMax = 3_000;
@@ -73,17 +78,21 @@ export function rehearse(engine: Engine, order: RehearsedOrder): Rehearsal {
     if (probes.isRunning) simulateSuccess(copy, {type: 'probe', service: config.name}, seen);
   }
   runUntilIdle(copy, seen);
-  takeFrom(copy, order);
+  // If services would be handed over to this node, start all but the last, which the command itself
+  // starts.
+  simulateHandOver(copy, order);
   for (const service of order.handed.slice(0, -1)) {
-    onCommand(copy, {verb: 'start', service}, {id: others, actor});
+    onCommand(copy, {verb: 'start', service}, {id: auxiliaryId, actor});
     runUntilIdle(copy, seen);
   }
-  const lifted = liftFreeze(copy, order.command) ? runUntilIdle(copy, seen) : [];
+  const unfreezeEffects = liftFreeze(copy, order.command) ? runUntilIdle(copy, seen) : [];
   onCommand(copy, forThisNode(order.command), {id, actor});
-  const effects = [...lifted, ...runUntilIdle(copy, seen)];
+  const effects = [...unfreezeEffects, ...runUntilIdle(copy, seen)];
   const plans = effects.flatMap((effect) => (effect.type === 'run-plan' ? [effect.plan] : []));
   const isLeaving = order.command.verb === 'shutdown';
   const reply = effects.find((effect) => effect.type === 'reply' && effect.id === id);
+  // `handTo` is the position of the switchover's target in `nodes`, counted from 1, or 0 if there
+  // is none.
   const moves = copy.services
     .filter(({handTo}) => handTo !== 0)
     .map(({config, handTo}) => [config.name, config.nodes[handTo - 1]!] as const);
@@ -102,6 +111,7 @@ export function rehearse(engine: Engine, order: RehearsedOrder): Rehearsal {
   };
 }
 
+/** Returns the node that could take the service over from this one, or the reason why none can. */
 function successorOf(engine: Engine, name: ServiceName): NodeName | {readonly refusal: string} {
   const service = engine.byName.get(name)!;
   const target = chooseTarget(engine, service, null, 'not-ready');
@@ -118,17 +128,19 @@ function forThisNode(command: Command): Command {
   return here;
 }
 
-/** The real `ha start` unfreezes the service first, so the dry run does too. */
+/**
+ * Unfreezes the service before a start, as the real `ha start` does. Returns true if it was frozen.
+ */
 function liftFreeze(copy: Engine, command: Command): boolean {
   if (command.verb !== 'start') return false;
   const {service} = command;
   if ((copy.byName.get(service)?.freeze ?? null) === null) return false;
-  onCommand(copy, {verb: 'unfreeze', scope: {kind: 'service', service}}, {id: others, actor});
+  onCommand(copy, {verb: 'unfreeze', scope: {kind: 'service', service}}, {id: auxiliaryId, actor});
   return true;
 }
 
 /** Simulates that the other node has stopped the services and handed them over to this node. */
-function takeFrom(copy: Engine, {handed, handedBy}: RehearsedOrder): void {
+function simulateHandOver(copy: Engine, {handed, handedBy}: RehearsedOrder): void {
   const peer = handedBy === null ? undefined : copy.peers.get(handedBy);
   if (peer === undefined) return;
   for (const name of handed) {

@@ -34,8 +34,14 @@ import {activeStates, plainStates} from '../base/common/words.ts';
 import {refreshHolds} from './inventory/holds.ts';
 import {followFile, presumeHolds} from './inventory/new-files.ts';
 
+/**
+ * Makes `config` the active configuration, and updates the links, the witness, the peers and the
+ * services to match it.
+ */
 export function onReload(engine: Engine, config: ClusterConfig): void {
   const before = engine.config;
+  // End the extended lease of a last surviving node. Then remember when the current leases expire,
+  // before the new timings replace the old ones.
   if (config.digest !== before.digest) endLastLease(engine);
   engine.leasesLeft = {...leasesLeft(engine), proven: leasesLeft(engine, 'proven')};
   engine.config = config;
@@ -49,7 +55,7 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
       incarnation: engine.incarnation,
       nonce: engine.nonce,
       auth: engine.auth,
-      known: knownOfAbsent(engine),
+      known: savedHeartbeatNumbers(engine),
       nowMs: engine.nowMs,
     });
   }
@@ -64,6 +70,8 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
   for (const peer of engine.peers.values()) planTests(engine, peer);
   renameServices(engine, before);
   reloadServices(engine, before);
+  // Recompute the *holds*: resources that are still up for one service although the new
+  // configuration gives them to another.
   presumeHolds(engine, before);
   noteInForce(engine, before);
   engine.areHoldsStale = true;
@@ -86,7 +94,7 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
  * The sequence number of a reachable peer is left out, because its slot may briefly lag behind its
  * last network heartbeat without being outdated.
  */
-function knownOfAbsent({facts, peers}: Engine): ReturnType<typeof knownIncarnations> {
+function savedHeartbeatNumbers({facts, peers}: Engine): ReturnType<typeof knownIncarnations> {
   const known = facts.peers.map((one) => {
     const peer = peers.get(one.node);
     return peer !== undefined && isAlive(peer) ? {...one, sequence: 0} : one;
@@ -108,6 +116,10 @@ function mediaKey(config: ClusterConfig): string {
   return [...config.nodes, ...links, ...disks, config.timing.beatMs].join('|');
 }
 
+/**
+ * Adds the new nodes and forgets the removed ones. A command that is waiting for the fencing of a
+ * removed node gets an error.
+ */
 function reloadPeers(engine: Engine, config: ClusterConfig): void {
   for (const name of config.nodes) {
     if (name === engine.node || engine.peers.has(name)) continue;
@@ -129,6 +141,7 @@ function reloadPeers(engine: Engine, config: ClusterConfig): void {
   }
 }
 
+/** Gives each renamed service, and the stored directives about it, its new name. */
 function renameServices(engine: Engine, before: ClusterConfig): void {
   for (const {from, to} of renamesBetween(before, engine.config)) {
     const next = engine.config.services.find(({name}) => name === to)!;
@@ -138,6 +151,9 @@ function renameServices(engine: Engine, before: ClusterConfig): void {
   }
 }
 
+/**
+ * Gives each existing service its new settings or marks it as removed, and adds the new services.
+ */
 function reloadServices(engine: Engine, old: ClusterConfig): void {
   const {config} = engine;
   const wanted = new Map(config.services.map((entry) => [entry.name, entry]));
@@ -186,7 +202,7 @@ function reloadServices(engine: Engine, old: ClusterConfig): void {
     const facts = savedFacts(engine, entry.name);
     const service = addService(engine, {service: entry, index: engine.services.length, facts});
     avoidTakenName(engine, service);
-    if (facts === undefined) noteNewToLeft(engine, service);
+    if (facts === undefined) markStoppedOnDepartedPeers(engine, service);
     announceService(engine, service);
   }
   dropRemovedServices(engine);
@@ -208,7 +224,7 @@ function hasConfigChanged(before: ServiceConfig, now: ServiceConfig): boolean {
  * Records a newly added service as STOPPED on each peer that has shut down. Such a peer cannot be
  * running the service, because the service did not exist when the peer shut down.
  */
-function noteNewToLeft(engine: Engine, service: ServiceRuntime): void {
+function markStoppedOnDepartedPeers(engine: Engine, service: ServiceRuntime): void {
   const nothing = {epoch: 0, owner: false, handTo: 0, unable: false, sinceMs: engine.nowMs};
   for (const peer of engine.peers.values()) {
     if (peer.left && !peer.isSkewed) keepClaim(peer, service, {...nothing, state: 'STOPPED'});
@@ -275,6 +291,8 @@ function forgetSettings(engine: Engine, service: ServiceName): void {
 
 /** Returns true if nothing of the service runs here, and no action or command for it is pending. */
 function isAtRest(engine: Engine, one: ServiceRuntime): boolean {
+  // `ordered` is a start that was requested but has not begun, and `side` is a running action on
+  // individual resources.
   const {config, ordered, side} = one;
   const isAwaited = [...engine.orders.values()].some(({service}) => service === config.name);
   if (mayStillRun(engine, one) || hasStandbyResourceUp(one)) return false;

@@ -46,18 +46,23 @@ export function servingNow(
   before: readonly Serving[],
   nowMs: number,
 ): readonly Serving[] {
-  const open = before.filter(({untilMs}) => untilMs > nowMs);
-  const words = new Map(open.map(({service, word}) => [service, word]));
+  const unexpired = before.filter(({untilMs}) => untilMs > nowMs);
+  const previousStates = new Map(unexpired.map(({service, word}) => [service, word]));
   const isStalled = hasStalled(engine, nowMs);
   const nodeLease = {presumed: new NodeLease(engine), proven: new NodeLease(engine, 'proven')};
   const {config, nextBeatMs} = engine;
-  const unheldMs = keepEndMs(engine) ?? nextBeatMs - config.timing.beatMs + shortestDeadMs(config);
+  // Without a deadline from the guard, a report lasts until the announced maintenance ends, or else
+  // until a peer could consider this node unreachable.
+  const defaultExpiryMs =
+    keepEndMs(engine) ?? nextBeatMs - config.timing.beatMs + shortestDeadMs(config);
   return engine.services.flatMap((service) => {
     if (!seemsWell(engine, service)) return [];
     const {name} = service.config;
-    const word = isStalled || service.state === 'UNKNOWN' ? words.get(name) : service.state;
+    // `word` is the service state that the endpoint reports.
+    const word =
+      isStalled || service.state === 'UNKNOWN' ? previousStates.get(name) : service.state;
     if (word === undefined) return [];
-    const untilMs = guardActsMs(engine, service, nodeLease) ?? unheldMs;
+    const untilMs = guardActsMs(engine, service, nodeLease) ?? defaultExpiryMs;
     const {isShort, shortMs} = engine.ownLease;
     return [
       {service: name, word, untilMs, ...(isShort && willSuspend(engine, service) && {shortMs})},
@@ -68,11 +73,15 @@ export function servingNow(
 /** Returns true if the service appears to be running here without a serious fault. */
 function seemsWell(engine: Engine, service: ServiceRuntime): boolean {
   const {state, probe, faults, config} = service;
+  // In the state UNKNOWN, as after a daemon restart, the service counts as well unless something
+  // speaks against it.
   if (state === 'UNKNOWN') {
     if (probe?.state === 'unknown' || (service.interrupted ?? service.lease.suspension) !== null)
       return false;
     if (runnerOf(engine, service, ['STARTING', 'STARTED', 'FROZEN_START']) !== null) return false;
   } else if (state !== 'STARTED' && state !== 'FROZEN_START') return false;
+  // The guard process has begun to stop the service (`doomed`), or has already acted on its
+  // deadline (`spent`).
   if (engine.guard.doomed.has(config.name) || engine.guard.spent.has(config.name)) return false;
   const isDown = probe?.partial === true || probe?.state === 'down';
   return !isDown && faults.every(({severity}) => severity !== 'critical');

@@ -6,6 +6,11 @@
  *
  * By convention, a function named `tendX` does the periodic work of the subsystem X. The flag
  * `beat` is true in a step in which a regular heartbeat is due.
+ *
+ * A *stall* is a pause of the daemon, after which its knowledge may be outdated. It recovers in two
+ * phases: it reads all queued packets (`isDraining`), and then re-evaluates every service
+ * (`isReviewing`). Commands and action results wait in `deferred` until then. `engine.fenced` is
+ * set once this node has decided to reset itself.
  */
 
 import {exitCodes} from '../base/common/exit-codes.ts';
@@ -68,6 +73,7 @@ import {checkInvariants} from '../ownership/invariants.ts';
 import {lapseCopies} from './proof/copy-reports.ts';
 import {onCopied} from './service/copy-record.ts';
 
+/** Runs one step for the input, and returns its effects. */
 export function takeStep(engine: Engine, input: Input, nowMs: number): readonly Effect[] {
   engine.out = [];
   engine.nowMs = Math.max(engine.nowMs, nowMs);
@@ -77,6 +83,7 @@ export function takeStep(engine: Engine, input: Input, nowMs: number): readonly 
   }
   handle(engine, input);
   refreshHolds(engine);
+  // If more inputs are queued (`hasMore`), act only after the last of them.
   const isLast = input.hasMore !== true || engine.stall.isDraining;
   const mayAct = isLast && !engine.stall.isDraining && !stalled && engine.fenced === null;
   const touched = mayAct ? act(engine) : [];
@@ -110,7 +117,7 @@ function handle(engine: Engine, input: Input): void {
     case 'plan-progress':
       return onPlanProgress(engine, input.progress);
     case 'plan-result':
-      return takeResult(engine, input);
+      return handleOrDeferResult(engine, input);
     case 'probe-result':
       return onProbeResult(engine, input);
     case 'process-ended':
@@ -165,7 +172,7 @@ function handle(engine: Engine, input: Input): void {
  * Handles the result of an action, or queues it during the recovery from a stall. The queue needs
  * no limit here, because each running action has only one result.
  */
-function takeResult(engine: Engine, input: Input & {readonly type: 'plan-result'}): void {
+function handleOrDeferResult(engine: Engine, input: Input & {readonly type: 'plan-result'}): void {
   if (isReviewing(engine)) engine.deferred.push(input);
   else onPlanResult(engine, input);
 }
@@ -179,6 +186,7 @@ function onTooOld({peers}: Engine, {node, life}: Input & {readonly type: 'too-ol
   if (peer !== undefined) peer.tooOldLife = life;
 }
 
+/** Stores a report about the host: its load, whether it is being patched, or its local time. */
 function onHostNews(
   engine: Engine,
   input: Input & {readonly type: 'load' | 'local-time' | 'patching'},
@@ -212,6 +220,8 @@ function deferCommand(engine: Engine, input: Input & {readonly type: 'command'})
 function act(engine: Engine): readonly ServiceRuntime[] {
   const {nowMs} = engine;
   const beat = nowMs >= engine.nextBeatMs;
+  // First update what is known about the peers, and about this node's ability to take services
+  // over.
   if (beat || nowMs >= engine.peerDueMs) {
     for (const peer of engine.peers.values()) refreshPeer(engine, peer);
     refreshDuplicate(engine);
@@ -225,6 +235,8 @@ function act(engine: Engine): readonly ServiceRuntime[] {
   if (beat || nowMs >= engine.expectDueMs) {
     for (const service of engine.services) tendExpectation(engine, service);
   }
+  // Update everything that the leases depend on, because `Reading` caches the evidence for the rest
+  // of the step.
   endGraceEarly(engine);
   noteSent(engine);
   noteAware(engine);
@@ -232,6 +244,7 @@ function act(engine: Engine): readonly ServiceRuntime[] {
   checkForRequests(engine);
   const reading = new Reading(engine);
   if (beat) lapseCopies(engine, reading.nodeLease);
+  // Decide about the services, and advance the commands, moves and fencing that are in progress.
   if (beat || nowMs >= engine.serviceDueMs) {
     markDueServices(engine, reading.nodeLease, {all: beat});
   }
@@ -251,11 +264,14 @@ function act(engine: Engine): readonly ServiceRuntime[] {
     wakeOverdue(engine);
     refreshAlarms(engine);
   }
+  // Pass the outcome on to the lease, the guard process that enforces it, and the watchdog.
   tendOwnLease(engine, beat);
   tendGuard(engine, reading, beat);
   if (!isReviewing(engine)) continueLeave(engine);
   tendWatchdog(engine, reading, beat);
   if (engine.fenced !== null) return [];
+  // Finally advance a configuration change, talk to the witness (`arbiter`), and send the
+  // heartbeats.
   tendChange(engine);
   refreshHolds(engine);
   tendArbiter(engine, beat);
@@ -335,6 +351,7 @@ function reviewUntilStable(engine: Engine, service: ServiceRuntime, reading: Rea
   }
 }
 
+/** Records that this node's end of a network link has failed or works again. */
 function onLinkState(engine: Engine, input: Input & {readonly type: 'link-state'}): void {
   const medium = engine.media.find((entry) => entry.id === input.link);
   if (medium === undefined || medium.fault === input.fault) return;
@@ -353,6 +370,7 @@ function onLinkState(engine: Engine, input: Input & {readonly type: 'link-state'
   markAllDirty(engine);
 }
 
+/** Records that the state directory has become unwritable or writable, and tells the peers. */
 function onStorageState(engine: Engine, input: Input & {readonly type: 'storage-state'}): void {
   const fault = input.failed ? input.detail : null;
   if (engine.storageFault === fault) return;

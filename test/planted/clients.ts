@@ -29,8 +29,8 @@ export const clients: readonly Defect[] = [
   {
     name: 'a cable that comes and goes is one that is in order',
     file: 'engine/placement/reach.ts',
-    find: "const isHeld = seen.word === 'reachable' && restMs > 0;",
-    replace: "const isHeld = seen.word === 'unknown' && restMs > 0;",
+    find: "const isHeldDown = seen.word === 'reachable' && holdDownLeftMs > 0;",
+    replace: "const isHeldDown = seen.word === 'unknown' && holdDownLeftMs > 0;",
     by: reach,
   },
   {

@@ -37,6 +37,7 @@ export function noteSlotVersion(
  */
 function versionOf(record: Uint8Array, got: ReceivedSlot): Version | null {
   if (record.length === recordBytes && isZero(record, 0)) return noVersion;
+  // A record that was dropped only for being old still has a valid signature.
   if (got.kind === 'dropped' && got.reason !== 'replayed' && got.reason !== 'older-life')
     return null;
   const header = peekHeader(record, true);
@@ -54,12 +55,15 @@ export function checkDiskAccess(engine: Engine, access: DiskAccess): string | nu
   if (identity !== undefined) noteIdentity(engine, trust, identity);
   if (access.isRolledBack === true)
     noteReplaced(engine, trust, 'it has lost a write of this node that it had confirmed');
+  // After a write, update the `position` that our heartbeats report as confirmed. 0 means none.
   if (action === 'write') {
     const isConfirmed = access.fault === null && trust.disqualified === null;
     if (isConfirmed) noteConfirmed(engine, trust, access.sequence ?? 0);
     else trust.position = 0;
     return access.fault ?? whyNoLease(engine, disk);
   }
+  // After a read, check the version that each peer's slot has shown (see `noteSlotVersion`) against
+  // the last write that the peer has reported as confirmed, its *receipt*.
   for (const peer of engine.peers.values()) {
     const onMedium = onMediumOf(trust, peer.name);
     const {shown} = onMedium;

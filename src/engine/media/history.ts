@@ -6,6 +6,10 @@
  * history is then *broken*, which means that it proves nothing about the time before this node
  * noticed the change (ownership/medium-trust.ts). The other nodes may also still be using the
  * original, so the medium grants no lease until they are known to use it too.
+ *
+ * `MediumTrust` holds what this node knows about one medium: `seen` has the newest version read
+ * from each writer, `verified` the peers that are known to share it, and `replaced` the reason why
+ * it grants no lease.
  */
 
 import {cause, notice, record} from '../../state/emit.ts';
@@ -39,6 +43,8 @@ export function noteVersion(
 ): void {
   const seen = trust.seen.get(writer);
   if (seen !== undefined && isOlder(version, seen)) {
+    // The witness's versions have the incarnation 0. A disk slot's incarnation is the start number
+    // of the daemon that wrote it.
     const why =
       seen.incarnation === 0
         ? `an etcd revision has gone back from ${seen.sequence} to ${version.sequence}`
@@ -67,10 +73,11 @@ export function noteReplaced(engine: Engine, trust: MediumTrust, why: string): v
 export function acceptIfShared(engine: Engine, trust: MediumTrust): void {
   if (trust.replaced === null) return;
   const peers = [...engine.peers.values()];
-  const others = peers.filter((peer) => !isSharedWith(engine, trust, peer));
+  const unverifiedPeers = peers.filter((peer) => !isSharedWith(engine, trust, peer));
   const isExcused = (peer: PeerRuntime): boolean =>
-    peer.confirmedDead !== null || (others.length < peers.length && (peer.left || isOff(peer)));
-  if (others.every(isExcused)) acceptReplacedMedium(engine, trust);
+    peer.confirmedDead !== null ||
+    (unverifiedPeers.length < peers.length && (peer.left || isOff(peer)));
+  if (unverifiedPeers.every(isExcused)) acceptReplacedMedium(engine, trust);
 }
 
 /**
@@ -96,7 +103,7 @@ export function acceptReplacedMedium(engine: Engine, trust: MediumTrust): void {
  * peer again, and supports no conclusion about earlier times.
  */
 export function breakHistory(engine: Engine, trust: MediumTrust, why: string): void {
-  const isNews = trust.verified.size > 0 || trust.seen.size > 0;
+  const hadHistory = trust.verified.size > 0 || trust.seen.size > 0;
   trust.brokenMs = engine.nowMs;
   trust.isFirstUse = false;
   trust.seen.clear();
@@ -104,7 +111,7 @@ export function breakHistory(engine: Engine, trust: MediumTrust, why: string): v
   for (const onMedium of trust.peers.values())
     onMedium.awaited = onMedium.missedAt = onMedium.leaseless = null;
   markAllDirty(engine);
-  if (isNews) {
+  if (hadHistory) {
     const detail = `${trust.id} is treated as new, because ${why}`;
     const broken = cause('medium-replaced', detail);
     record(engine, {kind: 'link', service: null, cause: broken, data: {medium: trust.id}});

@@ -7,6 +7,12 @@
  * arrived must return that write or a newer one. To catch even a short replication lag, a node
  * regularly runs a *test*: it sends the receipt as soon as the write is confirmed, and its peers
  * read at once. A medium that fails can be *disqualified*, and then grants no leases.
+ *
+ * For example, node1 writes heartbeat 57 to the disk and sends the receipt 57. If node2 then reads
+ * 56 from node1's slot, the two nodes do not see the same disk.
+ *
+ * For each peer, `onMediumOf` holds its latest receipt (`reported`) and the receipt that the next
+ * read must confirm (`awaited`).
  */
 
 import type {DiskId} from '../../base/common/ids.ts';
@@ -34,6 +40,7 @@ export function noteConfirmed(engine: Engine, trust: MediumTrust, position: numb
   if (trust.isTestDue || !(isDue || isWanted)) return;
   trust.isTestDue = true;
   trust.nextTestMs = nowMs + testEveryMs;
+  // Send an extra heartbeat now, which carries the receipt.
   engine.burst.unshift(nowMs);
 }
 
@@ -113,11 +120,15 @@ function accessNow(engine: Engine, trust: MediumTrust): void {
   else disk.nextWriteMs = engine.nowMs;
 }
 
+/**
+ * Reads the disk, or queries the witness (`arbiter`), without waiting for the next regular access.
+ */
 function readNow({config, arbiter, out, nowMs}: Engine, {id}: MediumTrust): void {
   if (id !== config.arbiter?.id) out.push({type: 'read-slots', disk: id as DiskId});
   else if (arbiter.fault === null && arbiter.lease.id !== null) arbiter.nextMs = nowMs;
 }
 
+/** One read of a peer's entry. `issuedMs` is when the read began. */
 interface Read {
   readonly peer: PeerRuntime;
   readonly issuedMs: number;
@@ -138,6 +149,8 @@ export function checkReceipt(engine: Engine, trust: MediumTrust, read: Read): vo
   // which is not the medium's fault.
   if (engine.peerView.twinMs(peer.name, engine.nowMs) > 0) return;
   const {receipt, incarnation} = awaited;
+  // Positions are comparable only within one run of the peer's daemon (an incarnation). An entry
+  // from a later run says nothing, and one from an earlier run counts as position 0.
   if (shown.incarnation > incarnation) return;
   const position = shown.incarnation === incarnation ? shown.sequence : 0;
   if (position < receipt.position) return noteMiss(engine, trust, {peer, receipt, position});
@@ -164,6 +177,7 @@ function noteMiss(
   const onMedium = onMediumOf(trust, peer.name);
   const hadPassed = onMedium.hasPassed && trust.verified.has(peer.name);
   const wasVerified = hadPassed && !receipt.wantsTest && position > 0;
+  // `missedAt` is the position that the medium showed when it last failed a test.
   const isLagging = receipt.isTest && position > (onMedium.missedAt ?? Infinity);
   if (wasVerified || isLagging) {
     const write = `a write that ${peer.name} had already confirmed`;
@@ -173,6 +187,7 @@ function noteMiss(
   setVerified(engine, trust, {peer, isVerified: false});
 }
 
+/** Records and saves whether the medium is known to be shared with the peer. */
 function setVerified(
   engine: Engine,
   trust: MediumTrust,

@@ -57,6 +57,7 @@ function forgetRemovedNodes({config}: Engine, {peers, verified, seen}: MediumTru
   }
 }
 
+/** Builds the trust data for one medium from its saved form. */
 function trustFrom(facts: MediumFacts, isFirstUse: boolean, nowMs: number): MediumTrust {
   const {id, location, identity = null, disqualified = null, replaced = null} = facts;
   return {
@@ -90,6 +91,7 @@ export function onMediumOf({peers}: MediumTrust, node: NodeName): PeerOnMedium {
   return created;
 }
 
+/** Saves the trust data of all media with this node's state. */
 export function saveTrust(engine: Engine): void {
   const media = [...engine.trust.values()].map((trust): MediumFacts => {
     const {id, location, identity, disqualified, replaced} = trust;
@@ -125,10 +127,10 @@ function isSaveDue(engine: Engine, trust: MediumTrust): boolean {
   if (saved === undefined) return trust.seen.size > 0;
   if (saved.isBroken === true && !doesBreakMatter(engine, trust)) return true;
   const {fault} = media.find(({id}) => id === trust.id) ?? arbiter;
-  const isAll = nowMs >= trust.nextSaveMs || fault !== null;
+  const coversAllWriters = nowMs >= trust.nextSaveMs || fault !== null;
   for (const [writer, version] of trust.seen) {
     const peer = peers.get(writer as NodeName);
-    if (!isAll && (peer === undefined || isAlive(peer))) continue;
+    if (!coversAllWriters && (peer === undefined || isAlive(peer))) continue;
     if (isOlder(saved.seen.find((one) => one.writer === writer) ?? noVersion, version)) return true;
   }
   return false;
@@ -141,6 +143,7 @@ function isSaveDue(engine: Engine, trust: MediumTrust): boolean {
  */
 function doesBreakMatter({peers, peerView, services}: Engine, {brokenMs}: MediumTrust): boolean {
   if (brokenMs === -Infinity) return false;
+  // `echoSentMs` is when we sent the newest heartbeat that the peer has acknowledged.
   const isUnheard = (node: NodeName): boolean =>
     (peerView.echoSentMs(node) ?? -Infinity) < brokenMs;
   return (

@@ -3,6 +3,10 @@
  * decide whether it can be trusted to store leases: history.ts detects that it was replaced or
  * restored, and receipts.ts detects that the nodes do not see the same data in it. A *receipt* is a
  * peer's report, sent in its heartbeats, of the etcd revision that it has last seen.
+ *
+ * A response has one `row` for each node. In it, `present` is the entry that exists while the node
+ * holds a lease, and `member` is the permanent entry that the node wrote when it joined. `awaited`
+ * is the peer's receipt that the next read must confirm.
  */
 
 import type {ArbiterOutcome, ArbiterRow} from '../../arbitration/arbiter.ts';
@@ -22,6 +26,7 @@ import {onMediumOf} from './saved-trust.ts';
 /** The key under which the revision of the whole etcd is tracked. No node can have this name. */
 const wholeStore = '*';
 
+/** Returns what this node has verified about the witness. */
 function trustOf({trust, config}: Engine): MediumTrust {
   return trust.get(config.arbiter!.id)!;
 }
@@ -78,11 +83,14 @@ function checkLease(engine: Engine, {node, present, member}: ArbiterRow, issuedM
   const trust = trustOf(engine);
   const onMedium = onMediumOf(trust, node);
   const memberRevision = member?.revision ?? 0;
+  // Track since when the witness has shown the peer as a member without a lease (`leaseless`).
   if (present !== null || member === null) onMedium.leaseless = null;
   else if (onMedium.leaseless?.memberRevision !== memberRevision)
     onMedium.leaseless = {sinceMs: nowMs, memberRevision};
   const {leaseless, awaited} = onMedium;
   if (leaseless === null || awaited === null || peerView.twinMs(node, nowMs) > 0) return;
+  // The witness is wrong if the peer sent a receipt more than one TTL after that, and before this
+  // read.
   const isLater = awaited.sentAfterMs > leaseless.sinceMs + config.arbiter!.ttlMs;
   if (isLater && awaited.heardMs <= issuedMs)
     disqualify(engine, trust, `it does not show ${engine.node} the lease that ${node} holds`);

@@ -26,6 +26,7 @@ export function isCandidate(engine: Engine, service: ServiceRuntime, peer: PeerR
  * automatically. The peer must be alive, and must not be frozen, drained, shutting down or busy.
  */
 export function isAble(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
+  // `proven` means that heartbeats pass in both directions.
   if (!isAlive(peer) || !peer.proven) return false;
   if (acceptsNoServices(peer) || peer.unfit) return false;
   const claim = claimOf(service, peer);
@@ -33,6 +34,7 @@ export function isAble(engine: Engine, service: ServiceRuntime, peer: PeerRuntim
   // It also can if it reports START_READY. In that state the flag is ignored, because the peer has
   // just verified that it can start the service.
   const able = claim?.state === 'START_READY' || (claim?.state === 'STOPPED' && !claim.unable);
+  // A `handTo` other than 0 means that the peer is handing the service over to another node.
   return able && claim.handTo === 0;
 }
 
@@ -65,6 +67,7 @@ export function betterPlaced(engine: Engine, service: ServiceRuntime): PeerRunti
     const peer = engine.peers.get(node);
     return peer === undefined ? node === engine.node : isCandidate(engine, service, peer);
   });
+  // Prefer the nodes that clients can reach, and among them those that are best prepared.
   const [first] = withReady(engine, service, withClients(engine, service, able));
   return first === undefined ? null : (engine.peers.get(first) ?? null);
 }

@@ -26,6 +26,8 @@ export function parentState(
   const {name, flex} = tie.parent;
   const parent = engine.byName.get(name);
   if (parent === undefined) return 'unknown';
+  // Find the nodes on which the parent counts: the dependent's own node for a `hard_affinity` to a
+  // clone (`beside`), the node in `NAME@NODE`, or else all of the parent's nodes.
   const only = tie.kind === 'beside' ? on : tie.node;
   const nodes = only === null ? parent.config.nodes : [only];
   if (nodes.some((node) => isUpState(presentState(engine, name, node)))) return 'up';
@@ -48,5 +50,7 @@ function mayBeUp(
   const state = stateOn(engine, parent.config.name, node);
   const peer = engine.peers.get(node);
   if (peer === undefined || isAlive(peer)) return state === 'UNKNOWN' || state === 'STOP_FAILED';
+  // On an unreachable peer the parent may be up, unless the evidence (`reading`) passes the same
+  // test that a takeover from that peer would require.
   return !passPeer({engine, service: parent, peer, reading}).ok;
 }

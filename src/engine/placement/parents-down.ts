@@ -18,12 +18,15 @@ import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 
+/** Returns the service's `parents_down` setting, or the default that applies to it. */
 export function parentsDownOf({config, isOf03}: ServiceRuntime): ParentsDown {
   return config.parentsDown ?? unwrittenParentsDown(isOf03);
 }
 
 /** Returns true if the dependent service (`child`) must stop when this parent does. */
 export function stopsChild({byName}: Engine, {kind, child}: Tie): boolean {
+  // Only a `hard` tie, an entry in `parents`, obeys `parents_down`. A `hard_affinity` to a clone
+  // (`beside`) always stops the child, and a `soft` tie never does.
   if (kind !== 'hard') return kind === 'beside';
   const service = byName.get(child.name);
   return service !== undefined && parentsDownOf(service) === 'stop';

@@ -11,6 +11,7 @@ import {hashName, mix32} from '../../base/common/hash.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {NodeLoad} from '../../base/common/node-load.ts';
 
+/** The input for ranking the nodes of one service. */
 export interface PlacementQuestion {
   readonly policy: PlacementPolicy;
   readonly service: ServiceName;
@@ -41,6 +42,7 @@ export function placementOrder(question: PlacementQuestion): readonly NodeName[]
     );
 }
 
+/** Returns all of the service's nodes in the order that its placement policy prefers. */
 function byPolicy(question: PlacementQuestion): readonly NodeName[] {
   const {policy, service, nodes, lastOwner, loads} = question;
   switch (policy) {

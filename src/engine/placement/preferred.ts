@@ -23,6 +23,8 @@ import {unfulfilledOn} from './relations.ts';
 export function preferredTo({config, listed}: ServiceRuntime, node: NodeName): readonly NodeName[] {
   const {failback, removed} = config;
   if (failback === undefined || removed === true || isDisasterNode(config, node)) return [];
+  // Rank the configured nodes (`listed`) by the policy alone, without anything that changes at run
+  // time.
   const order = placementOrder({
     policy: config.placement.policy,
     service: config.name,
@@ -32,6 +34,7 @@ export function preferredTo({config, listed}: ServiceRuntime, node: NodeName): r
     loads: new Map(),
   });
   const before = order.slice(0, Math.max(0, order.indexOf(node)));
+  // A failback never crosses to another site.
   return before.filter((one) => !isAcross(config, node, one));
 }
 
@@ -58,6 +61,7 @@ export function whyUnfit(
   if (!isAble(engine, service, peer)) return `${node} could not start it now`;
   const reach = reachOn(engine, service, node);
   if (reach === 'unreachable') return `clients can not reach ${node}`;
+  // Do not leave a node that clients are known to reach for one of which that is unknown.
   if (reach !== 'reachable' && service.reach.word === 'reachable') {
     return `${node} has not reported whether clients can reach it`;
   }
@@ -74,6 +78,8 @@ export function whyUnfit(
 export function whyUnready(engine: Engine, service: ServiceRuntime, node: NodeName): string | null {
   const claim = service.ready.heard.get(node)?.claim;
   if (claim === undefined) return `${node} has not reported whether it is ready`;
+  // `word` is the result of the node's readiness checks. Even a ready node is refused if the
+  // service has failed there, or if the move would lose something (`lossOn`).
   if (claim.word === 'ready' && !claim.hasFailed) return lossOn(service, node)[0] ?? null;
   return unreadyText(engine, service, {node, worst: 'ready', isLeaving: true});
 }

@@ -3,6 +3,12 @@
  * is based on the network interfaces, the ping targets and the service's `[track#N]` checks. Each
  * node reports its result, called its `word`, to the others in its heartbeats. The result `unknown`
  * never causes a move.
+ *
+ * The `word` is `reachable`, `unreachable`, `unknown`, or `left` (unreachable, and handing the
+ * service over for that reason). Two flags hold the raw observation behind it: `isOut` is true
+ * while clients are cut off for any reason, and `isCut` while the reason is a failed interface.
+ * After an interface recovers, both flags are cleared at once, but the `word` stays `unreachable`
+ * for a hold-down time.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -20,6 +26,7 @@ import {pingReachable} from '../../state/ping.ts';
 import {pingIntervalsKept} from '../../config/times/inequalities.ts';
 import type {Cause} from '../../base/common/words.ts';
 
+/** Returns the initial state for one service, in which nothing is known yet. */
 export function createReach(): ReachRuntime {
   return {
     word: 'unknown',
@@ -72,7 +79,7 @@ export function tendReachOf(engine: Engine, service: ServiceRuntime): void {
   const {reach, config} = service;
   if ((config.track ?? config.trackChecks) === undefined && reach.word === 'unknown') return;
   const {word, isOut, isCut} = reach;
-  checkReach(engine, writable(reach), withChecks(service, seenNow(engine, config.track)));
+  applyObservation(engine, writable(reach), withChecks(service, seenNow(engine, config.track)));
   if (reach.word !== word) announceService(engine, service);
   const isSame = reach.word === word && reach.isOut === isOut && reach.isCut === isCut;
   if (!isSame) markDirty(engine, service);
@@ -90,6 +97,7 @@ function withChecks(service: ServiceRuntime, network: Seen): Seen {
   return track === undefined ? {word: 'reachable', detail: ''} : network;
 }
 
+/** One observation, before the hold-down is applied. `isCut` is set if an interface has failed. */
 interface Seen {
   readonly word: Reach;
   readonly detail: string;
@@ -99,6 +107,8 @@ interface Seen {
 /** Returns whether clients can reach this node now, judged by its interfaces and ping targets. */
 function seenNow(engine: Engine, track: TrackConfig | undefined): Seen {
   if (track === undefined) return {word: 'unknown', detail: ''};
+  // Each entry is a fault's text, null for a working interface, or undefined if it has not been
+  // reported yet.
   const faults = track.devices.map((device) => engine.interfaces.get(device));
   const fault = faults.find((one) => typeof one === 'string');
   if (typeof fault === 'string') return {word: 'unreachable', detail: fault, isCut: true};
@@ -127,7 +137,7 @@ function seenByPing(engine: Engine): Seen | null {
  * for a while before it is trusted, and longer after each failure. Ping targets are trusted as soon
  * as they reply again, because a busy gateway may simply have dropped some pings.
  */
-function checkReach(engine: Engine, reach: ReachRuntime, seen: Seen): void {
+function applyObservation(engine: Engine, reach: ReachRuntime, seen: Seen): void {
   const {nowMs} = engine;
   const isOut = seen.word === 'unreachable';
   const isCut = seen.isCut === true;
@@ -135,11 +145,11 @@ function checkReach(engine: Engine, reach: ReachRuntime, seen: Seen): void {
   if (!isCut && reach.isCut) reach.backMs = nowMs;
   reach.isCut = isCut;
   reach.isOut = isOut;
-  const restMs = reach.backMs + holdMs(engine, reach) - nowMs;
-  const isHeld = seen.word === 'reachable' && restMs > 0;
-  reach.word = isHeld ? 'unreachable' : seen.word;
+  const holdDownLeftMs = reach.backMs + holdMs(engine, reach) - nowMs;
+  const isHeldDown = seen.word === 'reachable' && holdDownLeftMs > 0;
+  reach.word = isHeldDown ? 'unreachable' : seen.word;
   if (isOut) reach.detail = seen.detail;
-  else if (!isHeld) reach.detail = '';
+  else if (!isHeldDown) reach.detail = '';
   if (reach.word === 'unreachable') reach.sinceMs ??= nowMs;
   else reach.sinceMs = null;
 }

@@ -3,6 +3,12 @@
  * regularly checks whether it could start a service, and announces the result (its `word`) in its
  * heartbeats: `ready`, `unknown`, `behind` or `not-ready`. For a promotable resource it also
  * announces a `bid`, which holds its promotion score.
+ *
+ * A report (`claim`) has further flags:
+ * - `isUnproved`: the node could accept a switchover, but could not take over after a failure.
+ * - `isFresh`: the checks began after another node asked for new ones, as it does before a
+ *   switchover.
+ * - `hasFailed`: the service has failed on that node, and nothing shows that the cause is gone.
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
@@ -60,6 +66,8 @@ export function withReady(
 ): readonly NodeName[] {
   const bids = service.ready.election?.bids;
   if (bids === undefined) return readiest(engine, service, able);
+  // A node takes part only if it may be promoted, and has measured its score after the last primary
+  // was gone (`isFinal`).
   const bidding = able.filter((node) => bids.get(node)?.isFinal && !isBarredOn(service, node));
   const ranked = byScore(service, readiest(engine, service, bidding));
   return ranked.filter((node) => scoreOn(service, node) === scoreOn(service, ranked[0]!));
@@ -101,6 +109,9 @@ export function unreadyOn(
   {ready}: ServiceRuntime,
   node: NodeName,
 ): Unready | null {
+  // `asks` is true while a switchover from this node is waiting for fresh checks. With scheduled
+  // replication it also waits for `transfers`, which are either still in progress or have ended
+  // with a list of faults.
   const {transfers, asks} = ready;
   if (asks && transfers !== null) {
     if ('progress' in transfers) return {word: 'behind', detail: transfers.progress};
@@ -113,14 +124,19 @@ export function unreadyOn(
   if (word === 'ready') {
     return asks && !isFresh ? {word: 'unknown', detail: 'its check has not ended'} : null;
   }
+  // Give the worst of the checks that matter for a switchover as the reason.
   const why = weakestOf(heardChecks(heard, nowMs).filter(holdsMove));
   return {word, detail: why === null ? null : `${why.about}: ${why.detail}`};
 }
 
 /**
- * Returns a sentence that says why the peer's readiness is worse than `worst`, or null if it is
- * not. A peer on which the service has failed before is acceptable only if this node would take the
- * service back after another failure, that is, unless `isLeaving` is true.
+ * Returns a sentence that says why the peer is not an acceptable target, or null if it is. `worst`
+ * is the worst readiness that the caller accepts, in the order `ready`, `unknown`, `behind`,
+ * `not-ready`.
+ *
+ * `isLeaving` means that this node would not take the service back if the start failed there, as
+ * during a drain. A peer on which the service has failed before is then refused too, unless the
+ * caller accepts `not-ready`.
  */
 export function unreadyText(
   engine: Engine,

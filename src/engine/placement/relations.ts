@@ -2,6 +2,16 @@
  * Evaluates the constraints between services. A service's *parents* must be up before it starts,
  * like an order constraint in Pacemaker. Hard and soft affinity and anti-affinity correspond to
  * colocation constraints. A condition about a service whose state is unknown counts as not met.
+ *
+ * The file has four groups of functions:
+ * - reading a service's state on a node (`stateOn`, `presentState`, `upNode`);
+ * - checking whether a constraint forbids a start, move or stop, which yields a message or null;
+ * - ranking the nodes by the placement policy, and describing that order for the status;
+ * - scheduling the re-evaluation of related services after a state change (`wakeRelated`).
+ *
+ * A *clone* (`config.flex`) is a service that may run on several nodes at once. A peer's `claim` is
+ * what its heartbeats report about one service. `isPlain` is true for a service that has the
+ * default placement and no constraints.
  */
 
 import {tiesToChildren, tiesToParents} from '../../config/service/order.ts';
@@ -28,6 +38,7 @@ import {averageOf, type NodeLoad} from '../../base/common/node-load.ts';
 
 const downStates: readonly ServiceState[] = ['STOPPED', 'START_FAILED', 'FROZEN_STOP'];
 
+/** Returns true if a service in this state is running, whether or not it is frozen. */
 export function isUpState(state: ServiceState): boolean {
   return state === 'STARTED' || state === 'FROZEN_START';
 }
@@ -49,6 +60,7 @@ export function upNode(engine: Engine, name: ServiceName): NodeName | null {
   return upNodes(engine, name)[0] ?? null;
 }
 
+/** Returns all reachable nodes on which the service is up. */
 function upNodes(engine: Engine, name: ServiceName): readonly NodeName[] {
   const nodes = engine.byName.get(name)?.config.nodes ?? [];
   return nodes.filter((node) => isUpState(presentState(engine, name, node)));
@@ -113,16 +125,19 @@ export function unfitFor(
   coming: readonly ServiceName[] = [],
 ): string | null {
   const {placement} = config;
+  // Look for a violation of each hard constraint in turn: a required service that is not up on the
+  // node, a required standby (`NAME:standby`) that is missing, and a forbidden service that may be
+  // running there.
   const alone = placement.hardAffinity.find(
     (name) => !coming.includes(name) && !isUpState(stateOn(engine, name, node)),
   );
   if (alone !== undefined)
     return `hard_affinity requires ${alone} on the same node, but ${alone} is not up on ${node}`;
-  const unread = placement.hardStandby?.find(
+  const absent = placement.hardStandby?.find(
     (name) => !coming.includes(name) && !hasStandby(engine, name, node),
   );
-  if (unread !== undefined)
-    return `hard_affinity requires a standby of ${unread} that has caught up, but ${node} has none`;
+  if (absent !== undefined)
+    return `hard_affinity requires a standby of ${absent} that has caught up, but ${node} has none`;
   const beside = placement.hardAntiAffinity.find(
     (name) => !downStates.includes(stateOn(engine, name, node)),
   );
@@ -139,6 +154,9 @@ export function unfitFor(
  */
 export function rivalFor(engine: Engine, name: ServiceName, node: NodeName): string | null {
   for (const rivalry of rivalriesOf(engine.contests, name)) {
+    // `own` and `theirs` are the two services' uses of the resource (`thing`). If it must be unique
+    // in the cluster, the rival blocks the start from any node. Otherwise it does so only from
+    // `node`.
     const {own, theirs} = rivalry;
     const meets = own.nodes.includes(node) && theirs.nodes.includes(node);
     const nodes = isClusterWide(rivalry) ? theirs.service.nodes : meets ? [node] : [];
@@ -159,6 +177,7 @@ export function rivalFor(engine: Engine, name: ServiceName, node: NodeName): str
  * returns null.
  */
 function evictionCycle(engine: Engine, config: ServiceConfig, node: NodeName): string | null {
+  // The loop also visits the services that it adds to the set, so it follows all chains.
   const reached = new Set([config]);
   for (const {name, placement} of reached) {
     const {hardAffinity, hardAntiAffinity} = placement;
@@ -192,7 +211,11 @@ export function companionsOf(engine: Engine, service: ServiceRuntime): readonly 
   return group.slice(1);
 }
 
-/** Returns how many `soft_affinity` and `soft_anti_affinity` conditions `node` violates. */
+/**
+ * Returns a penalty for running the service on `node`, where lower is better. Each violated
+ * `soft_affinity` or `soft_anti_affinity` adds 1, and a wish for a standby adds up to 2
+ * (`readerRank`).
+ */
 export function unfulfilledOn(engine: Engine, placement: Placement, node: NodeName): number {
   const missing = placement.softAffinity.filter((name) => !isUpState(stateOn(engine, name, node)));
   const beside = placement.softAntiAffinity.filter(
@@ -203,11 +226,16 @@ export function unfulfilledOn(engine: Engine, placement: Placement, node: NodeNa
 }
 
 /**
- * Returns an error message if `service` must not be stopped yet, because a running service lists it
- * in `parents`. Otherwise returns null.
- * If the stop is part of a move (`moves`), `service` will soon be up on another node. A dependent
- * service then blocks the stop only if it requires `service` on this very node (`NAME@NODE`). The
- * same holds if only this `instance` of a clone stops, and another one is up.
+ * Returns an error message if stopping `service` would take a parent away from a running service.
+ * Returns null if the stop may proceed.
+ *
+ * A dependent service names its parent either as `db` (up on any node) or as `db@node1` (up on that
+ * node). Which entries a stop of db on node1 violates depends on the kind of stop:
+ * - A plain stop violates both. For a clone it stops all instances, so it also violates `db@node2`.
+ * - A stop that is part of a move (`moves`) violates only `db@node1`, because db will soon be up
+ *   elsewhere.
+ * - A stop of only this node's instance of a clone (`instance`) violates `db@node1`. It violates
+ *   `db` only if no other instance is up.
  */
 export function neededBy(
   engine: Engine,
@@ -216,11 +244,15 @@ export function neededBy(
 ): string | null {
   const {name} = service.config;
   const isClone = service.config.flex !== undefined;
-  const stays = isClone && instance && upNodes(engine, name).some((node) => node !== engine.node);
+  const isUpElsewhere =
+    isClone && instance && upNodes(engine, name).some((node) => node !== engine.node);
   const nodes = isClone && !instance && !moves ? service.config.nodes : [engine.node];
-  const wanted = [...(moves || stays ? [] : [name]), ...nodes.map((node) => `${name}@${node}`)];
+  const violatedEntries = [
+    ...(moves || isUpElsewhere ? [] : [name]),
+    ...nodes.map((node) => `${name}@${node}`),
+  ];
   for (const {config} of engine.services) {
-    if (!config.placement.parents.some((parent) => wanted.includes(parent))) continue;
+    if (!config.placement.parents.some((parent) => violatedEntries.includes(parent))) continue;
     const node = upNode(engine, config.name);
     if (node === null) continue;
     const first = `stop ${config.name} first: ha stop ${config.name}`;
@@ -260,14 +292,21 @@ export function placementSummary(engine: Engine, service: ServiceRuntime): strin
   const {placement} = service.config;
   if (isPlain(placement)) return null;
   const {policy: _policy, ...relations} = placement;
-  const wishes = Object.entries(relations).flatMap(([name, services]) => {
+  // Turn each field back into its configuration syntax. For example, `softStandby: ['db']` becomes
+  // "soft_affinity db:standby".
+  const constraints = Object.entries(relations).flatMap(([name, services]) => {
     const key = name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
     const words = key.endsWith('_standby') ? services.map((one) => one + standbySuffix) : services;
     return words.length === 0 ? [] : [`${key.replace('standby', 'affinity')} ${words.join(' ')}`];
   });
-  const isOpen = placement.parents.length > 0 && service.config.parentsDown === undefined;
+  const usesDefaultParentsDown =
+    placement.parents.length > 0 && service.config.parentsDown === undefined;
   const order = placementText(engine, placement, placedNodes(engine, service));
-  return [order, ...wishes, ...(isOpen ? [unwrittenText(service.isOf03)] : [])].join('; ');
+  return [
+    order,
+    ...constraints,
+    ...(usesDefaultParentsDown ? [unwrittenText(service.isOf03)] : []),
+  ].join('; ');
 }
 
 /**
@@ -276,6 +315,7 @@ export function placementSummary(engine: Engine, service: ServiceRuntime): strin
  */
 export function wakeRelated(engine: Engine, name: ServiceName): void {
   const {services} = engine.config;
+  // First mark its parents and its dependents (a *tie* is one such pair), then its rivals.
   for (const {parent, child} of [
     ...tiesToParents(services, name),
     ...tiesToChildren(services, name),
@@ -287,10 +327,12 @@ export function wakeRelated(engine: Engine, name: ServiceName): void {
     const rival = engine.byName.get(theirs.service.name);
     if (rival !== undefined) markDirty(engine, rival);
   }
+  // Mark the services that it forbids on its node and that are about to start.
   const forbids = engine.byName.get(name)?.config.placement.hardAntiAffinity ?? [];
   for (const service of forbids.flatMap((other) => engine.byName.get(other) ?? [])) {
     if (service.state === 'START_READY') markDirty(engine, service);
   }
+  // Mark the stopped or running services that name it in a constraint, or that it forbids.
   for (const {name: other, placement} of withRelations(services)) {
     const service = engine.byName.get(other);
     if (service === undefined || !['STOPPED', 'STARTED'].includes(service.state)) continue;

@@ -2,6 +2,9 @@
  * Finds the nodes on which a promotable service, such as a database, has a standby. This is needed
  * for constraints such as `soft_affinity = db:standby`, which keep a read-only service (a *reader*)
  * on the same node as a standby.
+ *
+ * Each node's heartbeats carry a `bid` for such a service, which describes its local instance for
+ * the election of the next primary.
  */
 
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';

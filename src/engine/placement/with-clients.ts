@@ -7,8 +7,9 @@ import {parentElsewhere, unfitFor} from './relations.ts';
 import type {Engine} from '../../state/state.ts';
 
 /**
- * Filters the nodes that could start the service. If at least one of them is known to be reachable
- * by clients, the unreachable ones are dropped.
+ * Narrows `able`, the nodes that could start the service, to those that clients may be able to
+ * reach. The list is left unchanged unless it has a node that clients are known to reach and that
+ * the hard constraints allow.
  */
 export function withClients(
   engine: Engine,
@@ -16,13 +17,15 @@ export function withClients(
   able: readonly NodeName[],
 ): readonly NodeName[] {
   const {placement} = service.config;
-  const words = new Map(able.map((node) => [node, reachOn(engine, service, node)]));
+  const reachByNode = new Map(able.map((node) => [node, reachOn(engine, service, node)]));
   const isReached = (node: NodeName): boolean =>
-    words.get(node) === 'reachable' &&
+    reachByNode.get(node) === 'reachable' &&
     parentElsewhere(placement, node) === null &&
     unfitFor(engine, service.config, node) === null;
   if (!able.some(isReached)) return able;
-  return able.filter((node) => words.get(node) === 'reachable' || words.get(node) === 'unknown');
+  return able.filter(
+    (node) => reachByNode.get(node) === 'reachable' || reachByNode.get(node) === 'unknown',
+  );
 }
 
 /**
@@ -33,7 +36,7 @@ export function clientsFirst(
   service: ServiceRuntime,
   nodes: readonly NodeName[],
 ): readonly NodeName[] {
-  const isOut = (node: NodeName): number =>
+  const unreachableRank = (node: NodeName): number =>
     Number(reachOn(engine, service, node) === 'unreachable');
-  return nodes.toSorted((one, other) => isOut(one) - isOut(other));
+  return nodes.toSorted((one, other) => unreachableRank(one) - unreachableRank(other));
 }

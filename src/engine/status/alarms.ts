@@ -1,6 +1,11 @@
 /**
  * Raises and clears alarms. An alarm lasts as long as its cause, and lists commands that an
  * operator can run. The journal records when each alarm begins and ends.
+ *
+ * `currentAlarms` collects the alarms that apply now in a map called `standing`, and
+ * `refreshAlarms` compares that map with the previous one. A key, such as `silent/node2`,
+ * identifies an alarm from one heartbeat to the next. An *absence* is one of the two alarms for a
+ * service that should run but is not seen running: DOWN or NOT_KNOWN.
  */
 
 import {whyStaysOff} from '../proof/switch-on.ts';
@@ -33,7 +38,7 @@ import {unheardRunners} from './unheard.ts';
 import {hasStandbyResourceUp} from '../service/removed.ts';
 import {successorsOf, restartAlarm} from './inventory-view.ts';
 
-const ofResources = [healthAlarms, roleAlarms, removalAlarms];
+const resourceAlarmSources = [healthAlarms, roleAlarms, removalAlarms];
 
 /** Recomputes all alarms, and records those that have begun or ended. */
 export function refreshAlarms(engine: Engine): void {
@@ -45,6 +50,7 @@ export function refreshAlarms(engine: Engine): void {
     const known = engine.alarms.get(key);
     const sinceMs = known?.sinceMs ?? engine.nowMs;
     engine.alarms.set(key, {...alarm, sinceMs});
+    // An existing alarm is recorded again if it has begun or ceased to mean an outage.
     if (known === undefined || isOutage(known) !== isOutage(alarm)) raise(engine, alarm);
   }
 }
@@ -64,19 +70,21 @@ export function standingViews(engine: Engine): readonly AlarmView[] {
 function isOver(engine: Engine, key: string, {code, service}: Alarm): boolean {
   if (isOfAbsence(code)) {
     const about = service === undefined ? undefined : engine.byName.get(service);
-    return about !== undefined && (!isMissed(engine, about) || absenceOf(engine, about) !== code);
+    return about !== undefined && (!isMissing(engine, about) || absenceOf(engine, about) !== code);
   }
   if (code !== 'CONFIG_SKEW' && code !== 'FENCE_FAILED' && code !== 'PEER_SILENT') return false;
   const standing = new Map<string, Alarm>();
-  for (const peer of engine.peers.values()) addOfPeer(standing, engine, peer);
+  for (const peer of engine.peers.values()) addPeerAlarms(standing, engine, peer);
   return !standing.has(key);
 }
 
+/** Records and logs that an alarm has begun. */
 function raise(engine: Engine, alarm: Alarm): void {
   const why = cause(alarms[alarm.code].reason, `${alarm.code}: ${alarm.text}`);
   notify(engine, alarm, {why, raised: true});
 }
 
+/** Removes an alarm, and records and logs that it has ended. */
 function lower(engine: Engine, key: string): void {
   const alarm = engine.alarms.get(key);
   engine.alarms.delete(key);
@@ -85,6 +93,10 @@ function lower(engine: Engine, key: string): void {
   notify(engine, alarm, {why, raised: false});
 }
 
+/**
+ * Writes the beginning (`raised`) or end of an alarm to the journal and the log. The record of an
+ * outage or a resource fault also gets details about its cause.
+ */
 function notify(
   engine: Engine,
   {code, severity, service: name}: Alarm,
@@ -139,9 +151,9 @@ function currentAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
   for (const service of engine.services) {
     const down = downAlarm(engine, service);
     if (down !== null) standing.set(downKey(service, down.code), down);
-    addOfService(standing, engine, service);
-    addOfRivals(standing, engine, service);
-    for (const alarmsOf of ofResources) {
+    addServiceAlarms(standing, engine, service);
+    addRivalAlarm(standing, engine, service);
+    for (const alarmsOf of resourceAlarmSources) {
       for (const alarm of alarmsOf(engine, service)) {
         standing.set(`${alarm.code}/${service.config.name}`, alarm);
       }
@@ -151,10 +163,10 @@ function currentAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
     const cutOff = reachAlarm(engine, service);
     if (cutOff !== null) standing.set(`clients/${service.config.name}`, cutOff);
   }
-  for (const peer of engine.peers.values()) addOfPeer(standing, engine, peer);
+  for (const peer of engine.peers.values()) addPeerAlarms(standing, engine, peer);
   const arbiter = arbiterAlarm(engine);
   if (arbiter !== null) standing.set('arbiter', arbiter);
-  if (engine.config.arbiter !== null) addOfWitness(standing, engine);
+  if (engine.config.arbiter !== null) addWitnessWarnings(standing, engine);
   if (
     hasQuorum(engine) === false &&
     engine.nowMs - engine.startedMs > engine.config.timing.deadMs
@@ -176,16 +188,20 @@ function arbiterAlarm(engine: Engine): Alarm | null {
   const {arbiter, config, nowMs} = engine;
   if (config.arbiter === null) return null;
   const {ttlMs} = config.arbiter;
+  // `bornMs` is when this daemon began to use the witness, and `isHeld` is true while this node has
+  // a lease there.
   const {fault, answeredMs, bornMs} = arbiter;
   const isLasting = nowMs - (answeredMs ?? bornMs) > ttlMs / 2;
-  const isNews = fault === null ? !isHeld(engine) && nowMs - bornMs > ttlMs : isLasting;
+  const isLeaseAlarmDue = fault === null ? !isHeld(engine) && nowMs - bornMs > ttlMs : isLasting;
   const failed = (text: string) =>
     alarmOf('ARBITER_FAILED', text, ['ha witness check', 'ha check']);
-  if (!isNews && (fault === null || fault.kind === 'unreachable')) {
+  // The lease gives no reason for an alarm yet, but the witness may be refusing writes.
+  if (!isLeaseAlarmDue && (fault === null || fault.kind === 'unreachable')) {
     if (arbiter.write.fault === null) return null;
     const text = 'the witness takes no writes, so it permits no takeover';
     return failed(`${text}: ${arbiter.write.fault.detail}`);
   }
+  // `markedUs` is set if another node has written a takeover claim against this node.
   const dead =
     arbiter.markedUs === null
       ? 'the lease of this node on the witness has ended, and it has no new one yet'
@@ -196,11 +212,12 @@ function arbiterAlarm(engine: Engine): Alarm | null {
       ? dead
       : `the witness can not be used for leases or takeovers (${fault.kind}): ${fault.detail}`;
   const alarm = failed(text);
-  const isMendable = fault === null || fault.kind === 'unreachable';
-  return isMendable ? alarm : {...alarm, severity: 'critical'};
+  const mayRecover = fault === null || fault.kind === 'unreachable';
+  return mayRecover ? alarm : {...alarm, severity: 'critical'};
 }
 
-function addOfWitness(standing: Map<string, Alarm>, {arbiter}: Engine): void {
+/** Adds the witness's warnings about its disk space, its certificate and its version. */
+function addWitnessWarnings(standing: Map<string, Alarm>, {arbiter}: Engine): void {
   const {space, certificate, version} = arbiter.warnings;
   const remedies = ['ha witness check'];
   const add = (alarm: Alarm): void => {
@@ -215,7 +232,15 @@ function duplicateAlarm(text: string): Alarm {
   return alarmOf('DUP_NODE', text, ['uname -n', 'ha check']);
 }
 
-function addOfService(standing: Map<string, Alarm>, engine: Engine, service: ServiceRuntime): void {
+/**
+ * Adds the alarms for a removed service that still runs, for a split brain (`dual`), and for a
+ * failed stop.
+ */
+function addServiceAlarms(
+  standing: Map<string, Alarm>,
+  engine: Engine,
+  service: ServiceRuntime,
+): void {
   const {node} = engine;
   const {name, removed} = service.config;
   const isPartlyUp = service.state === 'UNKNOWN' && service.probe?.partial === true;
@@ -252,7 +277,11 @@ function addOfService(standing: Map<string, Alarm>, engine: Engine, service: Ser
  * Adds the alarm for two services that are configured with the same resource. Only the service
  * whose name sorts later gets it, so that it appears once.
  */
-function addOfRivals(standing: Map<string, Alarm>, engine: Engine, {config}: ServiceRuntime): void {
+function addRivalAlarm(
+  standing: Map<string, Alarm>,
+  engine: Engine,
+  {config}: ServiceRuntime,
+): void {
   const {name} = config;
   if (!engine.contests.has(name)) return;
   for (const rivalry of rivalriesOf(engine.contests, name)) {
@@ -263,7 +292,11 @@ function addOfRivals(standing: Map<string, Alarm>, engine: Engine, {config}: Ser
   }
 }
 
-function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRuntime): void {
+/**
+ * Adds the alarms about one peer: its configuration, a duplicate of its name, its slots on the
+ * heartbeat disks, its fencing, and the links to it.
+ */
+function addPeerAlarms(standing: Map<string, Alarm>, engine: Engine, peer: PeerRuntime): void {
   const alive = peer.state === 'alive' || peer.state === 'degraded';
   if (peer.greeting === 'turned-away' && !isExcludedAsDead(engine, peer)) {
     const text = `${turnedAwayText(peer)}; nothing is started here`;
@@ -273,6 +306,8 @@ function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRunti
     // operator must not be advised to confirm it dead.
     return;
   }
+  // A reachable peer reports its configuration. For an unreachable one, `isSkewed` says that it may
+  // have a different one.
   if (alive ? !agreesOnFiles(engine, peer) : peer.state === 'silent' && peer.isSkewed) {
     const how =
       peer.configReport === null
@@ -290,6 +325,8 @@ function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRunti
     standing.set(`dup/${peer.name}`, {...duplicateAlarm(text), node: peer.name});
   }
   for (const {id} of engine.config.disks) {
+    // A disk is evidently not shared if the peer's slot stayed unchanged (`isStill`) while its
+    // network heartbeats arrived.
     const isDisqualified = disqualifiedFor(engine, id, peer) !== null;
     if (!isDisqualified && peer.slots.get(id)?.isStill !== true) continue;
     const text = `${id} proves nothing: ${slotDoubt(engine, peer, id) ?? ''}`;
@@ -299,13 +336,13 @@ function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRunti
   // A node that has announced maintenance causes no alarm for being unreachable until the announced
   // time has passed.
   if (peer.keepingUntilMs !== null && engine.nowMs < peer.keepingUntilMs) return;
-  addOfFence(standing, peer);
+  addFenceAlarm(standing, peer);
   const staysOff = whyStaysOff(engine, peer);
   if (staysOff !== null) {
     const alarm = alarmOf('STAYS_OFF', staysOff, ['ha events']);
     standing.set(`off/${peer.name}`, {...alarm, node: peer.name});
   }
-  if (alive && !peer.fence.lied) addOfTests(standing, peer);
+  if (alive && !peer.fence.lied) addFenceTestAlarms(standing, peer);
   if (peer.state === 'silent') {
     const text = `${peer.name} is silent`;
     standing.set(
@@ -333,7 +370,11 @@ function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRunti
   }
 }
 
-function addOfFence(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): void {
+/**
+ * Adds an alarm if fencing the peer has failed, or if the peer sent heartbeats after its fence
+ * device had reported it off (`lied`).
+ */
+function addFenceAlarm(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): void {
   if (fence.lied) {
     const text =
       `${name} kept sending heartbeats after its fence device reported "off": ` +
@@ -351,7 +392,7 @@ function addOfFence(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): v
  * Adds an alarm for each fence device that fails its test, even if a takeover could use another
  * proof, such as a lease.
  */
-function addOfTests(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): void {
+function addFenceTestAlarms(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): void {
   for (const {last} of fence.power.tests) {
     if (last === null || last.check.word === 'ready') continue;
     const {about, detail} = last.check;
@@ -385,7 +426,7 @@ const patienceDeads = 6;
  * because it also keeps track of how long the service has been down.
  */
 function downAlarm(engine: Engine, service: ServiceRuntime): Alarm | null {
-  if (!isMissed(engine, service)) {
+  if (!isMissing(engine, service)) {
     service.downSinceMs = null;
     return null;
   }
@@ -427,11 +468,11 @@ function dependenciesOf({byName}: Engine, service: ServiceRuntime): readonly Ser
 }
 
 /** Returns true if the service should be running, but no reachable node may be running it. */
-function isMissed(engine: Engine, service: ServiceRuntime): boolean {
+function isMissing(engine: Engine, service: ServiceRuntime): boolean {
   if (
-    runs(service.state) ||
+    mayBeRunning(service.state) ||
     !isExpectedToRun(engine, service) ||
-    isElsewhere(engine, service, runs)
+    isElsewhere(engine, service, mayBeRunning)
   )
     return false;
   // A service is not missing during its node's announced maintenance, because it keeps running
@@ -468,12 +509,13 @@ function isExpectedToRun({standing}: Engine, {freeze, config, epoch}: ServiceRun
  * there. That includes uncertain states such as UNKNOWN, which have their own alarms. It does not
  * include STARTING.
  */
-function runs(state: ServiceState): boolean {
+function mayBeRunning(state: ServiceState): boolean {
   return state !== 'STARTING' && (activeStates.includes(state) || state === 'UNKNOWN');
 }
 
 const isStarting = (state: ServiceState): boolean => state === 'STARTING';
 
+/** Returns true if some reachable peer reports a state of the service that satisfies `isSo`. */
 function isElsewhere(
   {peers}: Engine,
   service: ServiceRuntime,

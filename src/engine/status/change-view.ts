@@ -10,6 +10,10 @@ import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
 import type {AlarmView, Awaited, EngineView} from '../../state/view.ts';
 
+/**
+ * Returns the proposed configuration's digest and the nodes that it waits for, or `{}` if there is
+ * no proposal.
+ */
 export function proposalView(engine: Engine): Pick<EngineView, 'proposal'> {
   const {proposal} = engine.change;
   if (proposal === null) return {};
@@ -24,6 +28,7 @@ export function pendingAlarms(engine: Engine): readonly AlarmView[] {
   const {change, peers, node, nowMs, config} = engine;
   const {proposal} = change;
   if (proposal === null) {
+    // This node has no proposal, but a peer may have one that is waiting for this node.
     const first = [...peers.values()].find(
       (peer) => isAlive(peer) && !peer.isSkewed && peer.configReport?.proposal != null,
     );
@@ -38,6 +43,7 @@ export function pendingAlarms(engine: Engine): readonly AlarmView[] {
     const text = `${refusal[0]}; the old one stays in force. ${refusal[1]}`;
     return [{...alarmOf('CONFIG_PENDING', text, ['ha config diff']), ageMs}];
   }
+  // A node that merely has not answered yet (`answer`) is reported only after the dead time.
   const nodes = awaited(engine, proposal).filter(
     ({why}) => why !== 'answer' || ageMs > config.timing.deadMs,
   );
@@ -60,6 +66,7 @@ export function waitText(nodes: readonly Awaited[]): string {
   return `the new configuration waits for ${list}; the old one stays in force`;
 }
 
+/** Returns the command to suggest for a node that holds the change up. */
 function remedyOf({node, why}: Awaited): string {
   if (why === 'silent') return `ha confirm-dead ${node} --i-have-checked`;
   return why === 'files' ? 'ha apply' : 'ha hb';

@@ -5,6 +5,9 @@
  * The main input is the replication `record`, which names the last primary (the `writer`) and the
  * replicas that have its writes (base/common/copy-record.ts). A replica's `reach` is its position
  * in the replication stream, such as a WAL position.
+ *
+ * The rating (`word`) is `complete`, `incomplete`, `unknown`, `asynchronous` (may lack the last
+ * writes), or `in-quorum` (one of a group that together has every write).
  */
 
 import {lackText} from '../../base/common/copy-readiness.ts';
@@ -14,6 +17,7 @@ import type {AgedCheck, Reach} from '../../base/common/readiness.ts';
 import type {CopyKind} from '../../state/copies.ts';
 import type {CopyState} from '../../state/view.ts';
 
+/** Everything that the rating is based on. copy-view.ts collects it. */
 export interface CopyFacts {
   readonly record: CopyRecord | null;
   readonly kind: CopyKind;
@@ -47,6 +51,10 @@ interface Measured {
   readonly ms: number;
 }
 
+/**
+ * One replica with its rating. `isNamed` is true if the record lists it as the primary or as up to
+ * date, `isUnsure` if its node has lost its saved state, and `score` is its entry in `positions`.
+ */
 interface Copy extends Measured, Pick<CopyState, 'word' | 'why'> {
   readonly node: NodeName;
   readonly isNamed: boolean;
@@ -77,13 +85,17 @@ export function compareCopies(facts: CopyFacts): ReadonlyMap<NodeName, CopyState
       ...rateReplica(facts, node, measured),
     };
   });
-  const living = active === null ? copies.filter(({node}) => checks.has(node)) : [];
+  // Replicas are compared with each other only while the service runs nowhere, and only on
+  // reachable nodes.
+  const comparable = active === null ? copies.filter(({node}) => checks.has(node)) : [];
   const lead = facts.isDisputed ? () => null : compareFreshness;
   const viewOf = (own: Copy): CopyState => {
     const {word, why} = own;
     if (word === 'complete') return {word, why, lacks: {}, newer: [], uncompared: []};
-    const others = living.includes(own) ? living.filter((other) => other !== own) : [];
+    const others = comparable.includes(own) ? comparable.filter((other) => other !== own) : [];
     const newer = others.filter((other) => (lead(other, own) ?? 0) > 0);
+    // The missing amount is the larger of what the replica reports and its distance from a newer
+    // replica.
     const gaps = newer.map(({reach}) => (reach && own.reach ? reach.bytes - own.reach.bytes : 0));
     const [bytes, ms] = [Math.max(own.bytes, ...gaps), Math.round(own.ms)];
     return {
@@ -103,6 +115,8 @@ export function compareCopies(facts: CopyFacts): ReadonlyMap<NodeName, CopyState
  * exactly one resource reports one, because positions of different resources cannot be combined.
  */
 function measure(checks: readonly AgedCheck[]): Measured {
+  // A replica is flawed if it has diverged, or does not hold a consistent state of the data
+  // (`isWhole`).
   const flawed = checks.find(({copy}) => copy?.isDiverged === true || copy?.isWhole === false);
   const reaches = checks.flatMap(({reach}) => reach ?? []);
   const lacks = checks.flatMap(({copy}) => (copy === undefined ? [] : [copy.lacks]));
@@ -134,6 +148,7 @@ function rateReplica(
   if (record === null) return {word: 'unknown', why: 'there is no record of who wrote last'};
   const {writer, copies} = record;
   const isNamed = node === writer || copies.includes(node);
+  // With continuous replication, a replica that the record does not list has missed writes.
   if (!isNamed && kind !== 'scheduled' && !facts.isDisputed) {
     const verb = active === null ? 'has gone on' : 'goes on';
     return {word: 'incomplete', why: `${writer} ${verb} without it`};
@@ -148,10 +163,13 @@ function rateReplica(
     return {word: 'unknown', why: `${writer} wrote last, and has lost its saved state`};
   }
   if (node === writer) {
-    const further = copies.find((other) => (byReach(measured.get(other)?.reach, reach) ?? 0) > 0);
+    const further = copies.find(
+      (other) => (comparePositions(measured.get(other)?.reach, reach) ?? 0) > 0,
+    );
     if (further === undefined) return {word: 'complete', why: 'it wrote last'};
     return {word: 'unknown', why: `it wrote last, but ${further} has more, as after a restore`};
   }
+  // These two kinds are synchronous: `awaited` as in PostgreSQL, and `mirror` as in DRBD.
   if (kind === 'awaited' || kind === 'mirror') return byQuorum(facts, record, node);
   // A storage array's last check counts only while the primary is reachable, because it may be
   // older than the last writes of a node that is gone.
@@ -162,7 +180,10 @@ function rateReplica(
   return {word: 'asynchronous', why: `it may lack the last writes of ${writer}`};
 }
 
-/** Rates a synchronous replica by the quorum in the record. */
+/**
+ * Rates a synchronous replica by the quorum in the record: each confirmed write is on at least
+ * `acks` of the replicas `copies`.
+ */
 function byQuorum({active, positions}: CopyFacts, record: CopyRecord, node: NodeName): Judged {
   const {writer, copies, acks} = record;
   if (isComplete(record, node, positions)) {
@@ -183,7 +204,7 @@ function compareFreshness(one: Copy, other: Copy): number | null {
   const by = (holds: (copy: Copy) => boolean): number => Number(holds(one)) - Number(holds(other));
   const sure = by(({word}) => word === 'complete') || by(({flaw}) => flaw === null);
   if (sure !== 0) return sure;
-  const far = byReach(one.reach, other.reach);
+  const far = comparePositions(one.reach, other.reach);
   if (far !== null) return far;
   // Compare ages only if neither replica has a position. The age of a position says when the last
   // write happened, and not how much data the replica has.
@@ -197,6 +218,10 @@ function compareFreshness(one: Copy, other: Copy): number | null {
   return by(({isNamed}) => isNamed) || scored;
 }
 
-function byReach(one: Reach | undefined, other: Reach | undefined): number | null {
+/**
+ * Compares two positions by timeline (`era`), then by offset. The result is positive if `one` is
+ * further, and null if either is unknown.
+ */
+function comparePositions(one: Reach | undefined, other: Reach | undefined): number | null {
   return one && other ? one.era - other.era || one.bytes - other.bytes : null;
 }

@@ -30,14 +30,19 @@ export function copyStates(
   const copying = replica.copyingOf(config);
   if (copying === null || (record === null && service.epoch === 0)) return none;
   const peers = config.nodes.flatMap((node) => engine.peers.get(node) ?? []);
-  const gone = peers.filter((peer) => !isAlive(peer));
-  const living = config.nodes.filter((node) => !gone.some(({name}) => name === node));
-  const checks = new Map(living.map((node) => [node, checksOn(engine, service, node)]));
+  const unreachable = peers.filter((peer) => !isAlive(peer));
+  const reachable = config.nodes.filter((node) => !unreachable.some(({name}) => name === node));
+  const checks = new Map(reachable.map((node) => [node, checksOn(engine, service, node)]));
+  // Look for two reasons to doubt our record: a peer (`rival`) whose record contradicts it, and an
+  // unreachable node that may have a newer one.
   const [rival] = [...copies.heard].find(([, one]) => record && isRival(record, one.record)) ?? [];
-  const unheard = active === null ? newerRecord({engine, service, copying}, gone) : null;
+  const newerRecordReason =
+    active === null ? newerRecord({engine, service, copying}, unreachable) : null;
+  // A node's `bid` in the election of a primary has its replication position as the `score`.
   const bids = [...(ready.election?.bids ?? [])].filter(
     ([node, {isFinal, score}]) => checks.has(node) && isFinal && score > 0,
   );
+  // Find the nodes to which a replicating resource (a `feed`) sends the last primary's data.
   const receivers = config.nodes.filter(
     (node) => record === null || copying.feeds.some((feed) => feed.reaches(record.writer, node)),
   );
@@ -50,10 +55,10 @@ export function copyStates(
     kind: copying.kind,
     doubt:
       rival === undefined
-        ? unheard
+        ? newerRecordReason
         : `the records of ${engine.node} and ${rival} disagree on who wrote last`,
     isDisputed: rival !== undefined,
-    unsure: living.filter(
+    unsure: reachable.filter(
       (node) => (node === engine.node ? replica : copies.heard.get(node))?.isUnsure,
     ),
     owner: lastOwner(engine, service),
@@ -66,19 +71,22 @@ export function copyStates(
 }
 
 /**
- * Returns why one of the unreachable nodes `gone` may have created a newer record, or may yet
- * create one. Returns null if none can.
+ * Returns why one of the `unreachable` nodes may have created a newer record, or may yet create
+ * one. Returns null if none can.
  */
-function newerRecord(question: Question, gone: readonly PeerRuntime[]): string | null {
+function newerRecord(question: Question, unreachable: readonly PeerRuntime[]): string | null {
   const {replica, verdicts} = question.service;
-  const writer = gone.find(({name}) => name === replica.record?.writer);
+  const writer = unreachable.find(({name}) => name === replica.record?.writer);
+  // The last primary may still write, unless it is known to be off or a takeover from it is
+  // permitted.
   if (writer && !isOff(writer) && verdicts.get(writer.name)?.verdict.decision !== 'take') {
     return `${writer.name} is silent, and may still write`;
   }
   // Keep only the reason, and cut off the advice that follows the colon.
-  return refuseIfNewerDataMayExist(question, gone)?.cause.detail.split(': ')[0] ?? null;
+  return refuseIfNewerDataMayExist(question, unreachable)?.cause.detail.split(': ')[0] ?? null;
 }
 
+/** Returns the latest readiness check results of a node, which may be this one. */
 function checksOn(engine: Engine, {ready}: ServiceRuntime, node: NodeName): readonly AgedCheck[] {
   const {nowMs} = engine;
   if (node === engine.node) {

@@ -7,6 +7,7 @@ import type {Engine} from '../../state/state.ts';
 import {commandsToRenew} from '../inventory/differences.ts';
 import {isUpState} from '../placement/relations.ts';
 
+/** Describes the alarm for one type of fault. `commands` returns the commands to suggest. */
 interface KindOfAlarm {
   readonly kind: FaultKind;
   readonly code: RecordedCode;
@@ -60,12 +61,15 @@ export function healthAlarms(engine: Engine, service: ServiceRuntime): readonly 
     if (faults.length === 0) return [];
     const severity = faults.some((one) => one.severity === 'critical') ? 'critical' : 'warning';
     const {name} = service.config;
-    const isVain = ['thing-held', 'check-fails'].includes(service.waiting?.reason ?? '');
-    const held = kind === 'broken' && isVain && service.waiting!;
-    const what = held === false ? faults.map(faultText).join('; ') : held.detail;
+    // A restart does not help if something else occupies what the resource needs (`thing-held`), or
+    // if the program runs but keeps failing its check. The alarm then shows that reason instead of
+    // the faults.
+    const isRestartUseless = ['thing-held', 'check-fails'].includes(service.waiting?.reason ?? '');
+    const waitCause = kind === 'broken' && isRestartUseless && service.waiting!;
+    const what = waitCause === false ? faults.map(faultText).join('; ') : waitCause.detail;
     const text = `${name} ${says} on ${engine.node}: ${what}`;
     const rids = faults.map(({rid}) => rid);
-    const helps = kind === 'broken' && !frozen && held === false;
+    const helps = kind === 'broken' && !frozen && waitCause === false;
     const restart = helps ? commandsToRenew(engine, service, rids) : [];
     const remedies = commands({service: name, node: engine.node, rids: rids.join(','), restart});
     return [{code, severity, text, remedies, service: name}];
@@ -110,6 +114,7 @@ function isRelevant({state}: ServiceRuntime, {kind}: ResourceFault): boolean {
     : state === 'STARTED' || state === 'FROZEN_START';
 }
 
+/** Formats one fault, with the command that removes the resource if there is one. */
 function faultText({rid, detail, removal}: ResourceFault): string {
   const text = detail === '' ? rid : `${rid}: ${detail}`;
   return removal === undefined ? text : `${text}; to remove it, type on that node: ${removal}`;

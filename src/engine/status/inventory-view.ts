@@ -5,6 +5,11 @@
  * Each node keeps an *inventory* of the resources that it has started, with the settings that it
  * used. A *hold* is a resource that is still up for one service (the `holder`) although the
  * configuration now gives it to another (the `successor` or `heir`).
+ *
+ * For example, an address is moved from web's file to api's while web is running. web is then the
+ * holder, and api cannot start until web's resource has stopped. `engine.holds` lists the holds on
+ * this node, and `facts.holds` those on other nodes. A resource's `older` field, if set, says how
+ * it differs from the current configuration (see `details`).
  */
 
 import {alarmOf, type Alarm} from '../../base/common/problem-codes.ts';
@@ -24,11 +29,13 @@ export function olderViews(engine: Engine, service: ServiceRuntime): readonly Ol
     const successors = successorsOf(engine, service, rid);
     const waits =
       successors.length === 0 ? '' : `; ${successors.join(', ')} can not start until it stops`;
-    const isTried = engine.holds.some(
+    const wasStopAttempted = engine.holds.some(
       (one) => one.holder === service.config.name && one.rid === rid && one.stops !== undefined,
     );
+    // `side` is a running action on individual resources. If there is none, the attempted stop has
+    // ended without releasing the resource.
     const failed =
-      isTried && service.side === null ? '; that stop has failed, and is repeated' : '';
+      wasStopAttempted && service.side === null ? '; that stop has failed, and is repeated' : '';
     return [{rid, why: older, detail: `${details[older]}${failed}${waits}`}];
   });
 }
@@ -75,6 +82,7 @@ export function heldByView(
  * while a stop is running, because that stop may be part of the restart.
  */
 export function restartAlarm(engine: Engine, service: ServiceRuntime): Alarm | null {
+  // `plan` is a running start or stop of the whole service, and `side` one of individual resources.
   const {config, probe, plan, side} = service;
   const rids = differingRids(service);
   if (rids.length === 0 || config.removed === true || (plan ?? side)?.kind === 'stop') return null;
@@ -91,6 +99,7 @@ export function restartAlarm(engine: Engine, service: ServiceRuntime): Alarm | n
   const remedies = commandsToRenew(engine, service, rids);
   const text = `${name} needs a restart on ${engine.node}: ${what}`;
   const alarm = {...alarmOf('RESTART_PENDING', text, remedies), service: name};
+  // The alarm becomes critical if another service cannot start until this restart.
   if (successorsOf(engine, service).length === 0) return alarm;
   // If this service is also waiting for a resource, suggest a stop instead. Two services that wait
   // for each other cannot be restarted one after the other.

@@ -22,7 +22,7 @@ export function isToBlame({lostMs}: LinkHealth, all: readonly LinkHealth[]): boo
 
 /**
  * Returns true if a link has timed out, and only the next heartbeat will show whether the peer is
- * still alive.
+ * still alive. A `degraded` peer is one that counts as reachable although not all links work.
  */
 export function isInDoubt(engine: Engine, peer: PeerRuntime): boolean {
   if (peer.state !== 'degraded') return false;

@@ -20,8 +20,9 @@ import type {InstanceView} from '../../state/view.ts';
 import {isRoleCheck} from './role-view.ts';
 
 /**
- * Returns the readiness of `node`. If all its checks have passed, they are listed only with
- * `inFull`, to keep the status of a large cluster small.
+ * Returns the readiness of `node`, or `{}` if the node is not a reachable passive node that has
+ * reported one. If all its checks have passed, they are listed only with `inFull`, to keep the
+ * status of a large cluster small.
  */
 export function readinessView(
   engine: Engine,
@@ -35,17 +36,21 @@ export function readinessView(
   if (service.config.nodes.length < 2 || (peer !== undefined && !isAlive(peer))) return {};
   // The other nodes have forgotten a removed service, so their last reports on it are stale.
   if (service.config.removed === true) return {};
+  // Find out whether something would hinder a takeover but not a switchover: a missing proof, or a
+  // replica that is behind. This node computes that for itself, while a peer reports either cause
+  // with the one flag `isUnproved`.
   const startWord = claim.word;
-  const isUnproven =
+  const lacksProofHere =
     peer === undefined && lacksProof(engine, service, (one) => meansAgainst(engine, one));
-  const isHindered =
-    peer === undefined ? isUnproven || needsMove(engine, service) : claim.isUnproved;
+  const isTakeoverHindered =
+    peer === undefined ? lacksProofHere || needsMove(engine, service) : claim.isUnproved;
   const {beganMs} = service.ready;
   const age = peer === undefined && beganMs > -Infinity && {ageMs: engine.nowMs - beganMs};
-  if (startWord === 'ready' && !isHindered && !inFull) {
+  if (startWord === 'ready' && !isTakeoverHindered && !inFull) {
     const checks = peer === undefined ? ownCopies(engine, service) : [];
     return {readiness: {word: startWord, startWord, ...age, why: null, checks}};
   }
+  // There is no received report for this node itself, so its checks are computed.
   const heard = service.ready.heard.get(node);
   const checks =
     heard === undefined
@@ -53,13 +58,15 @@ export function readinessView(
       : heardChecks(heard, engine.nowMs).filter((one) => !isRoleCheck(one));
   // A failed check of one proof does not count if another proof can replace it. Only the node
   // itself knows that for sure, so for a peer it is inferred from the peer's report.
-  const isCopy = checks.some(({isMendedByMove}) => isMendedByMove === true);
-  const proofsCount = peer === undefined ? isUnproven : isHindered && !isCopy;
+  const isReplicaAtFault = checks.some(({isMendedByMove}) => isMendedByMove === true);
+  const proofsCount = peer === undefined ? lacksProofHere : isTakeoverHindered && !isReplicaAtFault;
   const counted = checks.filter(({isProof}) => proofsCount || isProof !== true);
   const why = weakestOf(counted);
+  // The overall result is the worse of `startWord` and the checks on which only a takeover depends.
   const hindrance = weakestOf(counted.filter((one) => !holdsMove(one)))?.word ?? 'not-ready';
   const word =
-    weakestOf([{word: startWord}, {word: isHindered ? hindrance : 'ready'}])?.word ?? 'ready';
+    weakestOf([{word: startWord}, {word: isTakeoverHindered ? hindrance : 'ready'}])?.word ??
+    'ready';
   return {readiness: {word, startWord, ...age, why, checks}};
 }
 

@@ -9,18 +9,24 @@ import {isRunning} from '../service/check-times.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 
+/**
+ * Returns one entry for each resource that has failed recently and that the daemon would repair.
+ */
 export function repairViews(engine: Engine, service: ServiceRuntime): readonly RepairView[] {
   const runs = isRunning(service);
   return service.config.resources.flatMap(({rid, standby}): readonly RepairView[] => {
     const {failures = 0, wasUp = false} = service.checks.get(rid) ?? {};
     const known = service.restarts.get(rid);
     const hasFailed = known?.hasFailed === true || (failures > 0 && (runs || wasUp));
+    // Skip a resource that is not meant to run now, or that an operator has stopped (`held`). A
+    // `standby` resource is meant to run on passive nodes too.
     if (!hasFailed || !(runs || standby) || service.held.has(rid)) return [];
     const {policy, count, left} = restartsOf(engine, service, rid);
     // Two cases are restarted without limit: a program that runs but fails its check and has no
     // better node, and a standby resource on a passive node.
-    const stays = service.waiting?.reason === 'check-fails' && service.ailing.has(rid);
-    const isRetried = stays || (!runs && policy.idleBy !== 'on_fail');
+    const hasNoBetterNode = service.waiting?.reason === 'check-fails' && service.ailing.has(rid);
+    const isRetried = hasNoBetterNode || (!runs && policy.idleBy !== 'on_fail');
+    // The restart count is forgotten once the resource has been healthy for `forgetMs`.
     const wellMs = engine.nowMs - (known?.wellSinceMs ?? engine.nowMs);
     const isFading = known?.wellSinceMs !== undefined && policy.forgetMs > 0;
     return [

@@ -5,6 +5,9 @@
  *
  * A passive node knows this from its own tests of its `Means`, that is, of its disks, witness and
  * fence devices. The active node relies on what the passive nodes report.
+ *
+ * *Damping* is a minimum pause after a previous takeover or fencing, which adds to the forecast
+ * time. The `owner` is the node that last started the service.
  */
 
 import {proofRank} from '../../judge/types.ts';
@@ -48,28 +51,32 @@ export function takeoverView(engine: Engine): TakeoverView {
     [...engine.peers.values()].map((peer) => [peer, meansAgainst(engine, peer)]),
   );
   const forecasts = wanted.map((service) =>
-    lacksSuccessor(engine, service) || needsOrder(service) || isHeldBack(engine, service, reading)
+    lacksSuccessor(engine, service) ||
+    needsOrder(service) ||
+    isBlockedByThirdNode(engine, service, reading)
       ? null
       : forecastOf(engine, service, {means, fencing}),
   );
   const able = forecasts.filter((one) => one !== null);
   if (able.length === 0) return impossible;
   // If the services have different classes, show the proof for the most demanding one.
-  const {source, proof} = most(able, ({takeover}) => proofRank(takeover.proofNeeded)).takeover;
-  const {damping} = most(able, (one) => one.damping?.leftMs ?? 0);
+  const {source, proof} = maxBy(able, ({takeover}) => proofRank(takeover.proofNeeded)).takeover;
+  const {damping} = maxBy(able, (one) => one.damping?.leftMs ?? 0);
   return {
     possible: true,
     source,
     proof,
-    worstMs: worstMs(most(able, worstMs)),
-    usualMs: usualMs(most(able, usualMs)),
+    worstMs: worstMs(maxBy(able, worstMs)),
+    usualMs: usualMs(maxBy(able, usualMs)),
     except: wanted.filter((_, at) => forecasts[at] === null).map(({config}) => config.name),
     ...(damping !== null && {damping}),
   };
 }
 
 /**
- * Returns why a service that normally fails over would not do so now, if there is such a reason.
+ * Returns why a service that normally fails over would not do so now, or `{}` if it would. The
+ * reason is `manual` if the configuration says so, `old-copy` if a takeover would lose the latest
+ * writes, and `no-copy` if no replica is up to date.
  */
 export function noTakeoverView(
   engine: Engine,
@@ -89,7 +96,8 @@ function lacksSuccessor({node}: Engine, service: ServiceRuntime): boolean {
   return isUnawaited(service, node) ? service.replica.record!.acks === 0 : lacksCopy(service);
 }
 
-function most(forecasts: readonly Forecast[], size: (one: Forecast) => number): Forecast {
+/** Returns the forecast with the largest `size`. */
+function maxBy(forecasts: readonly Forecast[], size: (one: Forecast) => number): Forecast {
   return forecasts.reduce((left, right) => (size(right) > size(left) ? right : left));
 }
 
@@ -104,6 +112,10 @@ function usualMs({takeover, damping}: Forecast): number {
 /** The times for fencing in both directions: the peer by this node, and this node by the peer. */
 type Fencings = readonly [FenceTimes, FenceTimes];
 
+/**
+ * Returns the inputs for estimating the fencing time in each direction. `turns` is how long a node
+ * lets the other one go first, so that the two do not fence each other at once.
+ */
 function fencingWith(engine: Engine, peer: PeerRuntime): Fencings {
   if (engine.config.fences.length === 0) return [{}, {}];
   const [calls, turns] = [lastCalls(engine, peer), turnsOf(engine, peer)];
@@ -113,6 +125,7 @@ function fencingWith(engine: Engine, peer: PeerRuntime): Fencings {
   ];
 }
 
+/** What is computed once for each peer, and shared by the forecasts of all services. */
 interface Known {
   readonly means: ReadonlyMap<PeerRuntime, Means>;
   readonly fencing: ReadonlyMap<PeerRuntime, Fencings>;
@@ -132,7 +145,7 @@ function needsOrder({config}: ServiceRuntime): boolean {
  * Returns true if a takeover is blocked by an unreachable third node, and waiting will not produce
  * a proof that this third node does not run the service.
  */
-function isHeldBack(engine: Engine, service: ServiceRuntime, reading: Reading): boolean {
+function isBlockedByThirdNode(engine: Engine, service: ServiceRuntime, reading: Reading): boolean {
   const {nodes} = service.config;
   if (nodes.length < 3) return false;
   return unprovenPeers(engine, service, {reading, target: engine.node}).some(
@@ -144,8 +157,12 @@ function isHeldBack(engine: Engine, service: ServiceRuntime, reading: Reading): 
 function forecastOf(engine: Engine, service: ServiceRuntime, known: Known): Forecast | null {
   const {config} = service;
   const last = lastOwner(engine, service);
+  // `owner` is undefined if this node is the owner, or if there is none. The forecast is then for a
+  // takeover from this node by a peer.
   const owner = last === null ? undefined : engine.peers.get(last);
   const peers = mainNodes(config).flatMap((node) => engine.peers.get(node) ?? []);
+  // An `unguarded` service may outlive its node's lease, so that only a watchdog makes the lease a
+  // proof. `unwatched`, below, means that the owner has no watchdog.
   const unguarded =
     owner === undefined
       ? last !== null && engine.guard.unguarded.has(config.name)
@@ -156,21 +173,26 @@ function forecastOf(engine: Engine, service: ServiceRuntime, known: Known): Fore
   const fencing = known.fencing.get(owner ?? peers[0]!)?.[owner === undefined ? 1 : 0] ?? {};
   const unwatched = owner !== undefined && claimsToRun(service, owner) && owner.watchdogMs === 0;
   // A frozen or drained node takes nothing over, but a third node may.
-  const isShutHere = (engine.facts.frozen ?? engine.facts.drained) !== null;
-  if (isShutHere && isActiveHere(service)) return null;
+  const isFrozenOrDrained = (engine.facts.frozen ?? engine.facts.drained) !== null;
+  if (isFrozenOrDrained && isActiveHere(service)) return null;
+  // `own` is the takeover that this node's own means allow, given the owner's short or long lease.
   const isShort = owner === undefined ? engine.ownLease.isShort : owner.lease === 'short';
-  const own = isShutHere
+  const own = isFrozenOrDrained
     ? null
     : takeoverWith(engine, config, {means, unguarded, unwatched, fencing, isShort});
   const reported = reportedUnproved(service, peers);
   // If every passive peer reports that it lacks a proof, no takeover is possible. The active node's
   // own means do not help, because it is the one that would have failed.
   if (isActiveHere(service) && reported.length > 0 && reported.every(Boolean)) return null;
+  // If this node could not take over, assume working means, provided that some passive peer reports
+  // that it could.
   if (own === null || (owner !== undefined && needsMove(engine, service))) {
     const takeover = takeoverWith(engine, config, {means: allMeans, unguarded, fencing, isShort});
     return takeover !== null && reported.includes(false) ? {takeover, damping: null} : null;
   }
   if (owner === undefined) return {takeover: own, damping: null};
+  // This node would take over. Fencing and waiting for the lease have separate damping, so compute
+  // both and show the faster one.
   const byFence = {
     takeover: own,
     damping: dampingOf('fencing', owner.name, fenceCooldownMs(engine, owner)),
@@ -188,6 +210,7 @@ function forecastOf(engine: Engine, service: ServiceRuntime, known: Known): Fore
   return own.source === 'fencing' && worstMs(byFence) <= worstMs(byLease) ? byFence : byLease;
 }
 
+/** Describes a damping delay, or returns null if it has already passed. */
 function dampingOf(delays: Damping['delays'], of: string, leftMs: number): Damping | null {
   return leftMs > 0 ? {delays, of, leftMs} : null;
 }

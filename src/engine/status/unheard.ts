@@ -15,10 +15,12 @@ export function isOut(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
   if (peer.state !== 'silent') return false;
   const {name, serviceClass, flex} = service.config;
   const owner = flex === undefined ? lastOwner(engine, service) : null;
-  // The peer cannot have taken the service over if it has no daemon (after `--keep`), or if the
-  // start failed here and the peer has not learned of that failure.
+  // The peer cannot have taken the service over in two cases. In the first, the start failed here
+  // and the peer has not learned of that failure.
   const isLeftHere =
     owner === engine.node && service.state === 'START_FAILED' && heardAgeMs(engine, peer) !== null;
+  // In the second, the peer has no daemon (after `ha daemon stop --keep`) and another node owns the
+  // service.
   if (isLeftHere || (peer.keepingUntilMs !== null && (owner ?? peer.name) !== peer.name))
     return true;
   const {decision, cause, proof} = new Reading(engine).judged(peer, name, serviceClass).verdict;

@@ -1,6 +1,11 @@
 /**
  * Builds the engine's status as plain data, for `ha status` and the other readers. The types are in
  * state/view.ts. If `about` names a service, only that service is included.
+ *
+ * A helper that returns a `Pick<...>` is spread into a larger view, and returns `{}` if it has
+ * nothing to show. A peer's `claim` is what its heartbeats report about one service. A *medium* is
+ * a network link or a heartbeat disk. The *guard* is the separate process that stops or suspends
+ * services when this node's lease expires.
  */
 
 import {repairViews} from './repair-view.ts';
@@ -59,6 +64,7 @@ import {isUnwell} from '../service/failing.ts';
 import {isOut} from './unheard.ts';
 import {heldByView, olderViews} from './inventory-view.ts';
 
+/** Returns the status of the cluster as this node sees it. */
 export function buildView(engine: Engine, about?: ServiceName): EngineView {
   const {nowMs} = engine;
   const asked = about === undefined ? engine.services : [engine.byName.get(about) ?? []].flat();
@@ -110,6 +116,7 @@ function orderViews({standing, config}: Engine, service: ServiceName | null): re
     }));
 }
 
+/** Returns the state of the guard process and its last report, unless the guard is off. */
 function guardView(engine: Engine): Pick<EngineView, 'guard'> {
   const {state, detail, pid, replacedCount, resetFault, last: latest} = engine.guard;
   if (state === 'off') return {};
@@ -132,6 +139,7 @@ function holdView(engine: Engine, service: ServiceRuntime): Pick<LocalInstanceVi
   return {hold: {...hold, ...limit, ...(service.lease.suspension !== null && {suspended: true})}};
 }
 
+/** Returns the settings and the state of this node's watchdog. */
 function watchdogView(engine: Engine): WatchdogView {
   const {watchdog, config, node, nowMs} = engine;
   const configured = config.watchdogs.get(node) ?? watchdog.config;
@@ -148,11 +156,13 @@ function watchdogView(engine: Engine): WatchdogView {
   };
 }
 
+/** Returns the status of a node, which may be this one. */
 function nodeView(engine: Engine, name: NodeName): NodeView {
   const peer = engine.peers.get(name);
   return peer === undefined ? ownNodeView(engine) : peerNodeView(engine, peer);
 }
 
+/** Returns this node's entry in the list of nodes. */
 function ownNodeView(engine: Engine): NodeView {
   const {facts, nowMs} = engine;
   return {
@@ -176,6 +186,7 @@ function ownNodeView(engine: Engine): NodeView {
   };
 }
 
+/** Returns a peer's entry in the list of nodes, mostly from its last heartbeat. */
 function peerNodeView(engine: Engine, peer: PeerRuntime): NodeView {
   const {nowMs} = engine;
   return {
@@ -213,6 +224,7 @@ function modesOf(engine: Engine, peer: PeerRuntime): Pick<NodeView, 'frozen' | '
   return {frozen: isNodeFrozen(standing.record, peer.name), drained};
 }
 
+/** Returns the state of one link or heartbeat disk, with its health towards each peer. */
 function mediumView(engine: Engine, medium: MediumRuntime): MediumView {
   const {nowMs} = engine;
   return {
@@ -233,6 +245,7 @@ function mediumView(engine: Engine, medium: MediumRuntime): MediumView {
   };
 }
 
+/** Returns `disk` for a heartbeat disk, and otherwise the link's configured type. */
 function kindOf(engine: Engine, medium: MediumRuntime): MediumView['kind'] {
   if (medium.kind === 'disk') return 'disk';
   return engine.config.links.find((link) => link.id === medium.id)?.kind ?? 'unicast';
@@ -307,6 +320,10 @@ function cloneView(engine: Engine, service: ServiceRuntime): Partial<ServiceView
   return {flex: {...flex, up, starting, unknown}, owner: null, avail: up > 0 ? some : none};
 }
 
+/**
+ * Returns the overall availability of a service: `up` if it runs on one node, `warn` if it runs on
+ * several or a stop has failed, `n/a` if nothing is known, and otherwise `down`.
+ */
 function availOf(instances: readonly InstanceView[]): ServiceView['avail'] {
   const running = instances.filter((instance) => isUpState(instance.state)).length;
   if (running > 1 || instances.some((instance) => instance.state === 'STOP_FAILED')) return 'warn';
@@ -314,6 +331,9 @@ function availOf(instances: readonly InstanceView[]): ServiceView['avail'] {
   return instances.every((instance) => instance.state === 'UNKNOWN') ? 'n/a' : 'down';
 }
 
+/**
+ * Returns the state of a service on one node. Only this node's entry has the details in `local`.
+ */
 function instanceView(engine: Engine, service: ServiceRuntime, node: NodeName): InstanceView {
   const peer = engine.peers.get(node);
   if (peer === undefined) {
@@ -329,6 +349,8 @@ function instanceView(engine: Engine, service: ServiceRuntime, node: NodeName): 
     };
   }
   const claim = claimOf(service, peer);
+  // If the peer's readiness report does not say whether the service is unhealthy, infer it from a
+  // failure of a service that is still up.
   const reported = service.ready.heard.get(node)?.claim;
   const saysUnwell =
     reported?.isUnwell ?? (reported?.hasFailed === true && isUpState(claim?.state ?? 'UNKNOWN'));
@@ -348,16 +370,23 @@ function instanceView(engine: Engine, service: ServiceRuntime, node: NodeName): 
   };
 }
 
+/**
+ * Returns the details that only this node knows about its instance of the service: why it waits,
+ * its last probe, its faults, and the running action.
+ */
 function localView(engine: Engine, service: ServiceRuntime): LocalInstanceView {
   const {nowMs} = engine;
   const {probe} = service;
+  // The running action is for the whole service (`plan`) or for individual resources (`side`).
+  // `older` lists the resources that run with outdated settings.
   const plan = service.plan ?? service.side;
   const older = olderViews(engine, service);
   const repairs = repairViews(engine, service);
   const untilMs = service.waiting === null ? service.reach.dueMs : service.waitUntilMs;
   return {
     cause: service.cause,
-    waiting: knownWait(engine, service) ?? service.reach.waiting ?? moveWait(engine, service),
+    waiting:
+      knownWait(engine, service) ?? service.reach.waiting ?? pendingSwitchover(engine, service),
     waitMs: untilMs === null ? null : Math.max(0, untilMs - nowMs),
     verdicts: [...service.verdicts].map(([node, {verdict, atMs}]) => ({
       node,
@@ -381,6 +410,7 @@ function localView(engine: Engine, service: ServiceRuntime): LocalInstanceView {
   };
 }
 
+/** Returns the timeout of the resource start or stop that is currently running. */
 function stepLimit({progress, config}: ServiceRuntime): Pick<LocalInstanceView, 'stepLimitMs'> {
   const resource = progress && config.resources.find(({rid}) => rid === progress.rid);
   if (!progress || !resource) return {};
@@ -404,17 +434,21 @@ function knownWait(engine: Engine, {waiting, config}: ServiceRuntime): Cause | n
  * Returns the reason if a switchover is still waiting for its target to become ready. It is shown
  * in the status because the switchover continues even after the operator's command has returned.
  */
-function moveWait({preparing}: Engine, {ready}: ServiceRuntime): Cause | null {
+function pendingSwitchover({preparing}: Engine, {ready}: ServiceRuntime): Cause | null {
+  // `asks` is true while a switchover of this service waits for fresh readiness checks. `shown` is
+  // the last progress message that the operator was sent.
   const move = ready.asks ? preparing?.find(({shown}) => shown !== '') : undefined;
   if (move === undefined) return null;
   return cause('move-waits', `${move.command.verb} by ${move.actor} is pending: ${move.shown}`);
 }
 
+/** Returns how often the start has failed, unless a known `obstacle` prevented it. */
 function triesView({state, retry}: ServiceRuntime): Pick<LocalInstanceView, 'tries'> {
   const isFailure = state === 'START_FAILED' && retry.obstacle === null;
   return isFailure && retry.failures !== null ? {tries: retry.failures.count} : {};
 }
 
+/** Returns the faults of the service's resources, each with its age. */
 function faultViews({nowMs}: Engine, {faults}: ServiceRuntime): readonly ResourceFaultView[] {
   return faults.map(({rid, kind, detail, severity, sinceMs}) => ({
     rid,
@@ -444,6 +478,11 @@ function arbiterView(engine: Engine): ArbiterView | null {
   };
 }
 
+/**
+ * Returns the state of a node's lease from its entries on the witness: `present` exists while it
+ * holds a lease, `member` once it has ever joined, and `mark` is another node's takeover claim
+ * against it.
+ */
 function leaseOf(row: ArbiterRow | undefined): ArbiterView['nodes'][number]['lease'] {
   if (row === undefined || (row.present === null && row.member === null)) return 'never-seen';
   if (row.present !== null) return 'held';
@@ -460,6 +499,8 @@ function failbackView(
   runner: NodeName | undefined,
 ): Pick<ServiceView, 'failback'> {
   if (runner === undefined) return {};
+  // Only the node that runs the service knows why the failback waits, and for how long
+  // (`failback.word`). Other nodes show only the target.
   if (runner !== node) {
     const [to] = preferredTo(service, runner);
     return to === undefined ? {} : {failback: {to, cause: null, leftMs: null}};

@@ -3,6 +3,10 @@
 import type {Engine} from '../../state/state.ts';
 import type {Work} from '../../state/work.ts';
 
+/**
+ * Lists the running commands (`orders`), then the switchovers that are still waiting for their
+ * target (`preparing`).
+ */
 export function workOf({orders, preparing, node, nowMs}: Engine): readonly Work[] {
   const running = [...orders.values()].map(({service, verb, typed = verb, actor, startedMs}) => ({
     service,
