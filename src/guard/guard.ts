@@ -11,6 +11,10 @@
  *
  * A kill target is plain data that tells the guard how to suspend or kill one resource. The class
  * uses no clock and no operating system, so the simulator can run it too.
+ *
+ * A `Hold` is the state machine for one service's deadline, and a `Term` holds its times. An `Ask`
+ * tells the guard when to request the long lease. The daemon runs a second instance of this class
+ * as a backup guard, which acts only if the real guard is late.
  */
 
 import type {KillTarget} from '../base/common/kill-target.ts';
@@ -33,11 +37,12 @@ const stallsMax = 3;
 
 const nothingGranted = {service: -Infinity, addresses: -Infinity};
 
+/** Holds the deadlines of all services, and enforces them on each call of `tick`. */
 export class Guard {
   readonly #ports: GuardPorts;
   readonly #holds = new Map<ServiceName, Hold>();
   readonly #killTargets = new Map<ServiceName, Map<string, KillTarget>>();
-  readonly #now: {-readonly [Field in keyof Situation]: Situation[Field]};
+  readonly #situation: {-readonly [Field in keyof Situation]: Situation[Field]};
   #dueMs = Infinity;
   #resettableMs = Infinity;
   #stallCount = 0;
@@ -54,7 +59,7 @@ export class Guard {
     const never = {absentMs: -Infinity, keptMs: -Infinity, wokeMs: -Infinity};
     const unset = {isExpecting: false, mayReset: false, isAlone: false, grantedMs: nothingGranted};
     const verify = (service: ServiceName): void => this.#verify(service);
-    this.#now = {ports, lagMs, killTargets: this.#killTargets, verify, ...never, ...unset};
+    this.#situation = {ports, lagMs, killTargets: this.#killTargets, verify, ...never, ...unset};
   }
 
   /** True if no deadline is pending. */
@@ -72,7 +77,7 @@ export class Guard {
 
   /** The latest time that was passed to `keep`. */
   get keptMs(): number {
-    return this.#now.keptMs;
+    return this.#situation.keptMs;
   }
 
   /** When and how to request the long lease, according to the daemon's last order. */
@@ -82,7 +87,7 @@ export class Guard {
 
   /** Returns true if the daemon has disconnected, or if its next order is overdue. */
   isDaemonAbsent(nowMs: number): boolean {
-    return nowMs >= this.#now.absentMs;
+    return nowMs >= this.#situation.absentMs;
   }
 
   /** Returns the pending deadlines, so that a new daemon can adopt them. */
@@ -95,10 +100,13 @@ export class Guard {
     const deadlines = [...this.#holds]
       .filter(([, hold]) => hold.isPendingLease)
       .map(([service, {endMs}]) => ({service, endMs}));
-    return {deadlines, isAlone: this.#now.isAlone};
+    return {deadlines, isAlone: this.#situation.isAlone};
   }
 
-  /** Tells the backup guard what the real guard has done, so that it is not done twice. */
+  /**
+   * Applies to the backup guard an action that the real guard has reported, so that the backup
+   * guard does not repeat it.
+   */
   settle({service, kind}: GuardNews, nowMs: number): void {
     this.#holds.get(service)?.settle(kind, nowMs);
   }
@@ -110,7 +118,7 @@ export class Guard {
    */
   keep(untilMs: number): void {
     if (this.#ask !== undefined) return;
-    this.#now.keptMs = Math.max(this.#now.keptMs, untilMs);
+    this.#situation.keptMs = Math.max(this.#situation.keptMs, untilMs);
     this.#stallCount = 0;
     for (const hold of this.#holds.values()) hold.keep(untilMs);
   }
@@ -121,8 +129,8 @@ export class Guard {
    */
   grant({askedMs, atMs, untilMs}: Grant): void {
     if (askedMs < this.#shortMs) return;
-    const {service, addresses} = this.#now.grantedMs;
-    this.#now.grantedMs = {
+    const {service, addresses} = this.#situation.grantedMs;
+    this.#situation.grantedMs = {
       service: Math.max(service, untilMs.service),
       addresses: Math.max(addresses, untilMs.addresses),
     };
@@ -133,29 +141,31 @@ export class Guard {
    * Stores the instructions for a lease request. If the lease has become short since the last
    * order, all extensions that were gained under the long lease are discarded.
    */
-  #follow(ask: Ask | undefined): void {
+  #storeAsk(ask: Ask | undefined): void {
     this.#ask = ask;
     if (ask === undefined || ask.sinceMs <= this.#shortMs) return;
     this.#shortMs = ask.sinceMs;
-    this.#now.keptMs = -Infinity;
-    this.#now.grantedMs = nothingGranted;
+    this.#situation.keptMs = -Infinity;
+    this.#situation.grantedMs = nothingGranted;
   }
 
   /** Applies an order from the daemon, which sets, postpones or releases deadlines. */
   order({atMs, quietMs, mayReset, isAlone, ask, terms, resumed, released}: GuardOrder): void {
-    this.#follow(ask);
-    this.#now.absentMs = atMs + quietMs;
-    this.#now.isExpecting = false;
-    this.#now.mayReset = mayReset;
-    this.#now.isAlone = isAlone === true;
+    this.#storeAsk(ask);
+    this.#situation.absentMs = atMs + quietMs;
+    this.#situation.isExpecting = false;
+    this.#situation.mayReset = mayReset;
+    this.#situation.isAlone = isAlone === true;
     for (const term of terms) {
       for (const name of term.services) {
         const hold = this.#holds.get(name);
+        // A later deadline for a service whose enforcement has finished begins a new `Hold`.
         if (hold === undefined || (hold.isOver && term.endMs > hold.endMs)) {
-          this.#holds.set(name, new Hold(this.#now, name, term, atMs));
+          this.#holds.set(name, new Hold(this.#situation, name, term, atMs));
         } else hold.move(term, atMs, resumed?.includes(name) === true);
       }
     }
+    // `others` releases every service that this order gives no deadline.
     for (const name of released === 'others' ? this.#unnamed(terms) : released) {
       this.#holds.get(name)?.letGo(resumed?.includes(name) === true);
       this.#forget(name);
@@ -165,7 +175,7 @@ export class Guard {
   /** Applies a renewal, which is the last order with later times (renewals.ts). */
   renew({order, atMs, movedMs}: Renewal): void {
     this.order(order);
-    this.#now.absentMs = atMs + order.quietMs;
+    this.#situation.absentMs = atMs + order.quietMs;
     // The next tick is due later as well. Otherwise it would seem late, and be mistaken for a
     // stall.
     this.#dueMs += movedMs;
@@ -177,6 +187,7 @@ export class Guard {
     return [...this.#holds.keys()].filter((name) => !named.has(name));
   }
 
+  /** Drops the service's deadline and kill targets, and cancels the guard's own stop of it. */
   #forget(service: ServiceName): void {
     this.#holds.delete(service);
     this.#killTargets.delete(service);
@@ -188,11 +199,12 @@ export class Guard {
    * half of the time reserved for it, so that the daemon has a chance to renew the lease.
    */
   expectDaemon(): void {
-    this.#now.isExpecting = true;
+    this.#situation.isExpecting = true;
   }
 
+  /** Notes that the daemon has disconnected, so that it counts as absent at once. */
   daemonGone(): void {
-    this.#now.absentMs = -Infinity;
+    this.#situation.absentMs = -Infinity;
   }
 
   /**
@@ -229,6 +241,7 @@ export class Guard {
     this.#killTargets.get(service)?.delete(rid);
   }
 
+  /** Records the result of the guard's own normal stop. `isClean` is true if it succeeded. */
   stopEnded(service: ServiceName, isClean: boolean): void {
     this.#holds.get(service)?.stopEnded(isClean);
   }
@@ -242,7 +255,7 @@ export class Guard {
     if (nowMs - this.#dueMs > stalledMs) this.#wake(nowMs);
     const first = (time: (hold: Hold) => number): number =>
       holds.reduce((ms, hold) => Math.min(ms, time(hold)), Infinity);
-    this.#resettableMs = this.#now.mayReset ? first((hold) => hold.resettableMs) : Infinity;
+    this.#resettableMs = this.#situation.mayReset ? first((hold) => hold.resettableMs) : Infinity;
     // Checking the result takes longer than suspending or killing, so all services are suspended or
     // killed before any of them is checked.
     this.#dueMs = Math.min(
@@ -259,8 +272,8 @@ export class Guard {
    * stall was long.
    */
   #wake(nowMs: number): void {
-    this.#now.wokeMs = nowMs;
-    if (!this.#now.isAlone) return;
+    this.#situation.wokeMs = nowMs;
+    if (!this.#situation.isAlone) return;
     this.#stallCount += 1;
     const isAgain = nowMs - this.#dueMs > lookMs && this.#stallCount <= stallsMax;
     for (const hold of this.#holds.values()) hold.awaitLook(nowMs, isAgain);

@@ -13,6 +13,11 @@
  * complete (`isWhole`) if that leaves nothing running. The lease watcher is a helper process that
  * postpones the deadline while all other nodes are off. The daemon runs a backup guard (the
  * stand-in), which acts if the real guard is late.
+ *
+ * The daemon's messages are called orders. A term's `scope` is `service` for a lease deadline, and
+ * `addresses` if only the IP addresses must be removed. The guard calls `tend`, `watch` and `check`
+ * on every tick, and each returns when it must be called again, or Infinity if it has nothing to
+ * do.
  */
 
 import {backupMs, checkMs, lastStepsMs} from '../base/common/ending.ts';
@@ -102,16 +107,16 @@ export class Hold {
   /**
    * After a stall of the guard, nothing is done before this time, even if the deadline has passed.
    */
-  #sparedMs = 0;
+  #delayedUntilMs = 0;
   /** For a service that was already suspended, until when the guard waits for its kill targets. */
-  #describedMs: number;
+  #targetsDueMs: number;
   /** Set from when the processes are paused until they are resumed. */
   #suspension: Suspension | null = null;
   /**
-   * The times of a suspension. Everything must be paused by `#lookEndMs`, the next check is due at
+   * The times of a suspension. Everything must be paused by `#pauseDueMs`, the next check is due at
    * `#watchMs`, and the processes are killed at `#giveUpMs`.
    */
-  #lookEndMs = 0;
+  #pauseDueMs = 0;
   #watchMs = 0;
   #giveUpMs = Infinity;
   /** When the daemon gave the order to resume. Null if no such order is pending. */
@@ -127,9 +132,10 @@ export class Hold {
     this.#guard = guard;
     this.#service = service;
     this.#term = term;
-    this.#describedMs = term.isSuspended === true ? atMs + killTargetsWaitMs : 0;
+    this.#targetsDueMs = term.isSuspended === true ? atMs + killTargetsWaitMs : 0;
   }
 
+  /** True if nothing more will be done about this deadline. */
   get isOver(): boolean {
     return this.#phase === 'over';
   }
@@ -160,13 +166,13 @@ export class Hold {
     return {
       service: this.#service,
       endMs: this.endMs,
-      isDoomed: !this.#isWaiting,
+      isDoomed: !this.#hasNotActed,
       ...(this.#phase === 'suspended' && {isSuspended: true as const}),
     };
   }
 
   /** True if the guard has not acted on this deadline yet. */
-  get #isWaiting(): boolean {
+  get #hasNotActed(): boolean {
     return this.#phase === 'held';
   }
 
@@ -179,10 +185,10 @@ export class Hold {
    * daemon permits a suspended service to resume.
    */
   move(term: Term, atMs: number, isResumed: boolean): void {
-    if (isResumed && (this.#phase === 'suspended' || this.#isWaiting)) {
+    if (isResumed && (this.#phase === 'suspended' || this.#hasNotActed)) {
       this.#term = term;
       this.#phase = 'held';
-      this.#sparedMs = this.#describedMs = 0;
+      this.#delayedUntilMs = this.#targetsDueMs = 0;
       this.#resumeMs = atMs;
       return;
     }
@@ -190,30 +196,34 @@ export class Hold {
     // An expired lease is not revived by a later renewal, because another node may have taken over
     // in the gap.
     const hasLapsed = this.#term.scope === 'service' && atMs >= this.endMs;
-    if (hasLapsed || this.#phase === 'suspended') this.#noteFate(term, atMs);
+    if (hasLapsed || this.#phase === 'suspended') this.#noteTakenOrStopping(term, atMs);
     else this.#prolong(term, atMs);
   }
 
   /** Takes from a term only whether the service was taken over, and whether it must stop. */
-  #noteFate({isTaken, isStopping}: Term, atMs: number): void {
+  #noteTakenOrStopping({isTaken, isStopping}: Term, atMs: number): void {
     if (isTaken === true) this.#term = {...this.#term, isTaken};
     if (isStopping) this.#giveUpMs = Math.min(this.#giveUpMs, atMs);
   }
 
+  /**
+   * Adopts the new times. If the guard's normal stop has failed and the new `stopMs` lies in the
+   * future, the stop may be tried again then.
+   */
   #prolong(term: Term, atMs: number): void {
     if (this.#phase === 'tried' && term.stopMs > atMs) this.#phase = 'held';
-    this.#term = this.#isWaiting ? this.#kept(term) : term;
-    this.#endWait();
+    this.#term = this.#hasNotActed ? this.#withExtensions(term) : term;
+    this.#endStallDelay();
   }
 
   /**
-   * Applies an extension from the lease watcher. It also moves a deadline that has already passed,
-   * unless the guard has acted on it.
+   * Postpones the deadline to `untilMs`, the time before which the lease watcher has ruled out a
+   * takeover. This also moves a deadline that has already passed, unless the guard has acted on it.
    */
   keep(untilMs: number): void {
-    if (!this.#isWaiting || this.endMs >= untilMs) return;
-    this.#term = this.#kept(this.#term);
-    if (this.#term.scope === 'service') this.#endWait();
+    if (!this.#hasNotActed || this.endMs >= untilMs) return;
+    this.#term = this.#withExtensions(this.#term);
+    if (this.#term.scope === 'service') this.#endStallDelay();
   }
 
   /**
@@ -222,11 +232,11 @@ export class Hold {
    * passed.
    */
   grant(atMs: number): void {
-    if (this.#isWaiting && atMs < this.endMs) this.#term = this.#kept(this.#term);
+    if (this.#hasNotActed && atMs < this.endMs) this.#term = this.#withExtensions(this.#term);
   }
 
   /** Returns the term with the extensions from the lease watcher and the lease request applied. */
-  #kept(term: Term): Term {
+  #withExtensions(term: Term): Term {
     const {keptMs, grantedMs} = this.#guard;
     const endMs = Math.max(grantedMs[term.scope], term.scope === 'service' ? keptMs : -Infinity);
     if (endMs <= term.endMs) return term;
@@ -239,26 +249,30 @@ export class Hold {
    */
   awaitLook(nowMs: number, isAgain: boolean): void {
     const {scope, stopMs, endMs} = this.#term;
-    if (scope !== 'service' || !this.#isWaiting || nowMs < stopMs) return;
-    if (this.#sparedMs > 0 && !isAgain) return;
-    this.#sparedMs = Math.min(nowMs + lookMs, nowMs < endMs ? endMs : Infinity);
+    if (scope !== 'service' || !this.#hasNotActed || nowMs < stopMs) return;
+    if (this.#delayedUntilMs > 0 && !isAgain) return;
+    this.#delayedUntilMs = Math.min(nowMs + lookMs, nowMs < endMs ? endMs : Infinity);
   }
 
   /**
    * Ends the delay after a stall. While the guard waits for the lease watcher, only a term that
    * reaches beyond the delay ends it, because any other may have been sent before the stall.
    */
-  #endWait(): void {
+  #endStallDelay(): void {
     const {scope, stopMs} = this.#term;
-    if (scope !== 'service' || !this.#guard.isAlone || stopMs > this.#sparedMs) this.#sparedMs = 0;
+    if (scope !== 'service' || !this.#guard.isAlone || stopMs > this.#delayedUntilMs)
+      this.#delayedUntilMs = 0;
   }
 
-  /** Tells the backup guard what the real guard has done, so that it is not done twice. */
+  /**
+   * Applies to the backup guard an action that the real guard has reported, so that the backup
+   * guard does not repeat it.
+   */
   settle(kind: GuardNews['kind'], nowMs: number): void {
     if (kind === 'stopping') return;
     if (kind === 'suspended') this.#awaitKillTargets(nowMs);
     else if (kind !== 'resumed') this.#phase = 'over';
-    else if (this.#resumeMs !== null) this.#beginAnew();
+    else if (this.#resumeMs !== null) this.#clearSuspension();
   }
 
   /**
@@ -267,8 +281,8 @@ export class Hold {
    */
   #awaitKillTargets(nowMs: number): void {
     if (this.#guard.killTargets.has(this.#service)) return;
-    if (this.#phase === 'suspended') this.#beginAnew();
-    this.#describedMs = nowMs + killTargetsWaitMs;
+    if (this.#phase === 'suspended') this.#clearSuspension();
+    this.#targetsDueMs = nowMs + killTargetsWaitMs;
   }
 
   /** Records the result of the guard's normal stop. */
@@ -295,19 +309,23 @@ export class Hold {
    * returns when it must be called again.
    */
   tend(nowMs: number): number {
-    if (!this.#isWaiting && !this.isInStop) return Infinity;
+    if (!this.#hasNotActed && !this.isInStop) return Infinity;
     if (this.#term.scope === 'addresses') return this.#tendAddresses(nowMs);
-    if (nowMs < this.#sparedMs) return this.#sparedMs;
+    if (nowMs < this.#delayedUntilMs) return this.#delayedUntilMs;
     if (nowMs >= this.#term.stopMs && this.#isUntouched) this.#guard.verify(this.#service);
+    // A service that is already suspended is not killed merely because a new daemon has not sent
+    // its kill targets yet.
     const isAble = canSuspend(this.#killTargets.values());
-    if (!isAble && nowMs < this.#describedMs) return this.#describedMs;
+    if (!isAble && nowMs < this.#targetsDueMs) return this.#targetsDueMs;
     const suspends = isAble && this.#term.suspendMs !== undefined;
-    return nowMs >= this.endMs ? this.#atDeadline(nowMs, suspends) : this.#early(nowMs, suspends);
+    return nowMs >= this.endMs
+      ? this.#atDeadline(nowMs, suspends)
+      : this.#beforeDeadline(nowMs, suspends);
   }
 
   /** True if neither a stop nor a suspension can have terminated a main process. */
   get #isUntouched(): boolean {
-    return this.#isWaiting && !this.#term.isStopping && this.#term.isSuspended !== true;
+    return this.#hasNotActed && !this.#term.isStopping && this.#term.isSuspended !== true;
   }
 
   /** Handles a service of class `address`, of which the guard only removes the IP addresses. */
@@ -315,13 +333,14 @@ export class Hold {
     const {endMs} = this.#term;
     // A pending resume means that the service's class was changed to `address` during a suspension.
     if (this.#resumeMs !== null && nowMs < endMs) this.#resume(0);
-    if (nowMs - endMs > stalledMs && this.#sparedMs === 0) this.#sparedMs = nowMs + graceMs;
-    const dueMs = Math.max(endMs, this.#sparedMs);
+    if (nowMs - endMs > stalledMs && this.#delayedUntilMs === 0)
+      this.#delayedUntilMs = nowMs + graceMs;
+    const dueMs = Math.max(endMs, this.#delayedUntilMs);
     return nowMs < dueMs ? dueMs : this.#kill(nowMs);
   }
 
   /** Takes the steps before the deadline: a pending resume, or the start of the normal stop. */
-  #early(nowMs: number, suspends: boolean): number {
+  #beforeDeadline(nowMs: number, suspends: boolean): number {
     const {stopMs, endMs} = this.#term;
     if (this.#resumeMs !== null && nowMs < this.#resumeMs) return this.#resumeMs;
     if (this.#resumeMs !== null) this.#resume(nowMs - this.#resumeMs);
@@ -339,6 +358,7 @@ export class Hold {
   #stopInTime(nowMs: number): number {
     const {stopMs, endMs, isStopping} = this.#term;
     const {isExpecting, absentMs, ports} = this.#guard;
+    // A daemon that is just starting (`isExpecting`) gets half of the stop time to renew the lease.
     const idleMs = isExpecting ? (stopMs + endMs) / 2 : stopMs;
     const beginMs = isStopping ? Math.max(stopMs, absentMs) : idleMs;
     if (this.#phase !== 'held') return endMs;
@@ -361,18 +381,23 @@ export class Hold {
     const hasWoken = nowMs - this.#guard.wokeMs < lookMs;
     this.#resumeMs = null;
     this.#isMissed = lateMs > lastStepsMs && hasWoken;
-    const isIdle = this.#isWaiting && !isStopping && isTaken !== true;
+    // A service that is being stopped, or was taken over, is killed rather than suspended.
+    const isIdle = this.#hasNotActed && !isStopping && isTaken !== true;
     if (!isIdle || !(suspends || hasWoken)) return this.#kill(nowMs);
     this.#phase = 'suspended';
     this.#suspension = new Suspension(this.#guard.ports, this.#killTargets);
     // If the guard is on time, the pause may also use the margin that is reserved for the backup
     // guard.
     this.#resetMs = nowMs + checkMs + Math.max(0, backupMs - lateMs);
+    // Processes that fail to pause are killed shortly before the reset. If a kill could not stop
+    // everything anyway, the pause gets all the time.
     const killMs = hasIncompleteTarget(this.#killTargets)
       ? this.#resetMs
       : this.#resetMs - killMsMin;
-    this.#lookEndMs = this.#isMissed ? nowMs + takeoverInquiryMs : killMs;
-    const limitMs = Math.max(this.#lookEndMs, suspends ? nowMs + suspendMs : 0);
+    this.#pauseDueMs = this.#isMissed ? nowMs + takeoverInquiryMs : killMs;
+    // A suspension that the daemon has allowed lasts up to `suspendMs`. One that only follows a
+    // stall ends at `#pauseDueMs`.
+    const limitMs = Math.max(this.#pauseDueMs, suspends ? nowMs + suspendMs : 0);
     this.#giveUpMs = Math.min(this.#giveUpMs, limitMs);
     this.#tell('suspended', nowMs - endMs);
     return Infinity;
@@ -387,9 +412,11 @@ export class Hold {
     const suspension = this.#suspension!;
     if (nowMs >= this.#giveUpMs) return this.#kill(nowMs);
     if (nowMs >= this.#watchMs) {
+      // Check that nothing of the service runs right now. `isSettled` records that this was once
+      // so.
       if (suspension.isWhole()) suspension.isSettled = true;
-      else if (suspension.isSettled || nowMs >= this.#lookEndMs) return this.#kill(nowMs);
-      const soonMs = Math.min(nowMs + pollMs, this.#lookEndMs);
+      else if (suspension.isSettled || nowMs >= this.#pauseDueMs) return this.#kill(nowMs);
+      const soonMs = Math.min(nowMs + pollMs, this.#pauseDueMs);
       this.#watchMs = suspension.isSettled ? nowMs + watchMs : soonMs;
     }
     return Math.min(this.#watchMs, this.#giveUpMs);
@@ -400,13 +427,14 @@ export class Hold {
     for (const killTarget of (this.#suspension?.killTargets ?? this.#killTargets).values()) {
       if (killTarget.suspend === 'freeze') this.#guard.ports.thaw(killTarget);
     }
-    this.#beginAnew();
+    this.#clearSuspension();
     this.#tell('resumed', lateMs);
   }
 
-  #beginAnew(): void {
+  /** Returns to the phase `held`, and forgets the suspension and all delays. */
+  #clearSuspension(): void {
     this.#phase = 'held';
-    this.#sparedMs = this.#describedMs = this.#watchMs = 0;
+    this.#delayedUntilMs = this.#targetsDueMs = this.#watchMs = 0;
     this.#suspension = this.#resumeMs = null;
     this.#giveUpMs = Infinity;
     this.#isMissed = false;
@@ -422,6 +450,8 @@ export class Hold {
     if (suspension?.isSettled !== false || this.#isMissed) this.#resetMs = nowMs + checkMs;
     else if (!hasIncompleteTarget(suspension.killTargets))
       this.#resetMs = Math.max(this.#resetMs, nowMs + killMsMin);
+    // Kill the processes of every resource first. Each check then removes the addresses on its
+    // first call, and returns a description of what is left, or null.
     const isAll = this.#term.scope === 'service';
     for (const [rid, killTarget] of suspension?.killTargets ??
       this.#guard.killTargets.get(this.#service) ??
@@ -461,6 +491,7 @@ export class Hold {
     return Infinity;
   }
 
+  /** Reports an action to the daemon. `lateMs` is how long after its due time it began. */
   #tell(kind: GuardNews['kind'], lateMs: number): void {
     this.#guard.ports.tell({service: this.#service, kind, remains: [], lateMs});
   }

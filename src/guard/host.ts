@@ -52,8 +52,9 @@ export function ticker(host: GuardHost, tick: () => number): () => void {
 }
 
 /**
- * Resets the node, after waiting briefly for a note with the reason to reach the disk. If the reset
- * fails, `failed` is called with a report that the service may still run.
+ * Resets the node, after waiting up to `noteMs` for a note with the reason (`news`) to reach the
+ * disk. If the reset fails, `failed` is called with a report of kind `left`, which means that the
+ * service may still run.
  */
 export function resetNode(
   host: GuardHost,

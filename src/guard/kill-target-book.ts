@@ -4,6 +4,9 @@
  * resource, for example which cgroup to kill. This file asks the resource drivers for these
  * targets, which it calls measuring, and passes on each change. The daemon and the simulator both
  * use it.
+ *
+ * An order is the daemon's message that sets the guard's deadlines. A kill target is complete
+ * (`isWhole`) if applying it leaves nothing of the resource running.
  */
 
 import {leasedResources, reachOf} from '../config/times/guard.ts';
@@ -55,6 +58,7 @@ interface Entry {
 export const againMs = 2_000;
 const againMax = 32;
 
+/** Holds the kill targets of every service that has a deadline. */
 export class KillTargetBook {
   readonly #ports: KillTargetsPorts;
   readonly #entries = new Map<ServiceName, Entry>();
@@ -78,13 +82,17 @@ export class KillTargetBook {
    * releases. Call this before the guard receives the order.
    */
   follow({terms, released}: GuardOrder): readonly ServiceName[] {
-    for (const term of terms) for (const name of term.services) this.#hold(name, term);
+    for (const term of terms) for (const name of term.services) this.#track(name, term);
     const held = new Set(terms.flatMap(({services}) => services));
     const named = released === 'others' ? [...this.#entries.keys()] : released;
     return named.filter((name) => !held.has(name) && this.#entries.delete(name));
   }
 
-  #hold(name: ServiceName, {isStopping}: Term): void {
+  /**
+   * Begins or continues to track a service, and measures it if it is new or its configuration has
+   * changed. Until then, a new service gets empty targets, unless the guard has inherited some.
+   */
+  #track(name: ServiceName, {isStopping}: Term): void {
     const isKnown = this.#inherited.delete(name);
     const config = this.#ports.service(name);
     const known = this.#entries.get(name);
@@ -102,7 +110,7 @@ export class KillTargetBook {
     entry.config = config;
     entry.told = '';
     this.#entries.set(name, entry);
-    if (known === undefined && !isKnown) this.#tell(entry, false);
+    if (known === undefined && !isKnown) this.#publish(entry, false);
     this.#measure(entry);
   }
 
@@ -110,7 +118,7 @@ export class KillTargetBook {
   repeat(): void {
     for (const entry of this.#entries.values()) {
       entry.told = '';
-      if (entry.killTargets.size > 0) this.#tell(entry, true);
+      if (entry.killTargets.size > 0) this.#publish(entry, true);
     }
   }
 
@@ -118,27 +126,30 @@ export class KillTargetBook {
   step({service, rid, action, phase}: PlanProgress): void {
     const entry = this.#entries.get(service);
     if (entry === undefined || phase === 'settling') return;
+    // After a start, the resource has new processes and is measured. When a start begins, the
+    // resource is listed again, and when a stop has succeeded, it is no longer listed.
     if (action === 'start' && phase !== 'begin') this.#measure(entry);
     else if (action === 'start' ? entry.down.delete(rid) : phase === 'done') {
       if (action !== 'start') entry.down.add(rid);
-      this.#tell(entry, false);
+      this.#publish(entry, false);
     }
   }
 
   /** True if any kill target may change without an action of the daemon. */
   get mayChange(): boolean {
-    return [...this.#entries.values()].some(isUnsettled);
+    return [...this.#entries.values()].some(hasChangeableTarget);
   }
 
   /** Measures the next services again. Call this every `againMs` while `mayChange` is true. */
   again(): void {
-    const entries = [...this.#entries.values()].filter(isUnsettled);
+    const entries = [...this.#entries.values()].filter(hasChangeableTarget);
     for (let count = 0; count < Math.min(againMax, entries.length); count += 1) {
       this.#turn = (this.#turn + 1) % entries.length;
       this.#measure(entries[this.#turn]!);
     }
   }
 
+  /** Asks the drivers for the service's kill targets, and publishes them when they arrive. */
   #measure(entry: Entry): void {
     const {config} = entry;
     const round = (entry.round += 1);
@@ -150,11 +161,12 @@ export class KillTargetBook {
         const isKept = entry.isStopping && entry.killTargets.has(rid);
         if (killTarget !== null && !isKept) entry.killTargets.set(rid, killTarget);
       }
-      this.#tell(entry, true);
+      this.#publish(entry, true);
     });
   }
 
-  #tell(entry: Entry, isMeasured: boolean): void {
+  /** Passes the targets of the resources that have not stopped to `changed`, if they differ. */
+  #publish(entry: Entry, isMeasured: boolean): void {
     const left = leasedResources(entry.config).filter(({rid}) => !entry.down.has(rid));
     const killTargets = Object.fromEntries(
       left.map(({rid}) => [rid, entry.killTargets.get(rid) ?? noKillTarget]),
@@ -182,13 +194,16 @@ export function reportOf(service: ServiceName, killTargets: KillTargets): GuardR
   };
 }
 
-function isUnsettled({config, killTargets, isStopping}: Entry): boolean {
+/** Returns true if the service is not stopping, and one of its targets may change by itself. */
+function hasChangeableTarget({config, killTargets, isStopping}: Entry): boolean {
   if (isStopping) return false;
   return leasedResources(config).some((one) => mayChange(one, killTargets.get(one.rid)));
 }
 
 /** Returns true if the resource's kill target may change without an action of the daemon. */
 function mayChange(resource: ResourceConfig, killTarget: KillTarget | undefined): boolean {
+  // `reach` says whether the guard can `always` stop this type of resource, or whether that must be
+  // `measured` on the running resource.
   const reach = reachOf(resource);
   // Processes that are only known by their environment (`marks`) may be found in a cgroup next
   // time, and could then be paused.

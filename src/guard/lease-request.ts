@@ -31,10 +31,12 @@ interface Known extends Pick<RequestOrder, 'node' | 'config'> {
   readonly arbiter: {readonly lease: {readonly id: string | null}};
 }
 
+/** Builds the helper's instructions from the engine's state. */
 export function requestOf({node, config, arbiter}: Known): RequestOrder {
   return {node, config, leaseId: arbiter.lease.id};
 }
 
+/** The helper's access to the disks, to etcd and to the guard. */
 export interface RequestPorts {
   readonly timers: Timers;
   /**
@@ -59,6 +61,7 @@ export function storeRequest({config: {disks}, leaseId}: RequestOrder, ports: Re
     });
   }
   if (ports.ask === null || leaseId === null) return;
+  // The entry `term` in etcd says whether this node's lease is short or long.
   const asked = ports.ask({kind: 'term', leaseId, entry: {life: 0, isShort: false}});
   drive(ports.timers, asked, ({outcome}) => {
     if (outcome.ok && outcome.done) ports.say({stored: 'arbiter'});
@@ -71,6 +74,7 @@ export function storeRequest({config: {disks}, leaseId}: RequestOrder, ports: Re
  */
 const helperMsMax = 5_000;
 
+/** What `Requests` needs from the guard: its clock, a helper process, and a result callback. */
 interface GuardSide {
   nowMs(): number;
   start(listener: ChildListener<FromLeaseWatcher>): Child<Parcel>;
@@ -88,31 +92,39 @@ export class Requests {
   #madeMs = -Infinity;
   /** Until when the guard waits for the helper's answer, and so must not exit. */
   #busyMs = -Infinity;
-  #end: (() => void) | undefined;
+  #killHelper: (() => void) | undefined;
 
   constructor(ports: GuardSide) {
     this.#ports = ports;
   }
 
+  /** Returns true while the helper may still answer, so that the guard must not exit. */
   isBusy(nowMs: number): boolean {
     return nowMs < this.#busyMs;
   }
 
-  /** Makes the request if it is due or the daemon has exited. Returns when to call this again. */
+  /**
+   * Makes the request if it is due (`ask.atMs`) or the daemon has exited, and kills a helper whose
+   * time is up. Returns when to call this again.
+   */
   tend(ask: Ask | undefined, isDaemonGone: boolean): number {
     const nowMs = this.#ports.nowMs();
     if (ask !== undefined && this.order !== null && ask.atMs > this.#madeMs) {
       if (nowMs < ask.atMs && !isDaemonGone) return ask.atMs;
-      this.#make(ask, this.order, nowMs);
+      this.#startRequest(ask, this.order, nowMs);
     }
     if (this.isBusy(nowMs)) return this.#busyMs;
-    this.#end?.();
-    this.#end = undefined;
+    this.#killHelper?.();
+    this.#killHelper = undefined;
     return Infinity;
   }
 
-  #make({atMs, diskMs, arbiterMs, addressesMs}: Ask, order: Parcel, askedMs: number): void {
-    this.#end?.();
+  /**
+   * Starts a helper that writes the request. Each success that it reports becomes a `Grant` with
+   * the new deadlines that the daemon has computed for that medium.
+   */
+  #startRequest({atMs, diskMs, arbiterMs, addressesMs}: Ask, order: Parcel, askedMs: number): void {
+    this.#killHelper?.();
     this.#madeMs = atMs;
     this.#busyMs = askedMs + helperMsMax;
     const untilMs = {
@@ -126,7 +138,7 @@ export class Requests {
       },
       ended: () => undefined, // If the helper dies, the short deadline still applies.
     });
-    this.#end = () => helper.kill();
+    this.#killHelper = () => helper.kill();
     helper.tell(order);
   }
 }

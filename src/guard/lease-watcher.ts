@@ -43,6 +43,7 @@ interface Known extends Pick<WatchOrder, 'node' | 'config'> {
   readonly nonce: NodeEntry['nonce'];
 }
 
+/** Builds the lease watcher's instructions from the engine's state and the last slots read. */
 export function watchOf(
   {node, config, peers, incarnation, nonce}: Known,
   slots: WatchOrder['slots'],
@@ -52,6 +53,7 @@ export function watchOf(
   return {node, config, slots: new Map(slots), left, entry: {life: incarnation, nonce}};
 }
 
+/** Returns the key of a node's slot in `WatchOrder.slots`. */
 export function slotKey(disk: DiskId, node: NodeName): string {
   return `${disk} ${node}`;
 }
@@ -61,6 +63,7 @@ export function heartbeatIn(slot: Uint8Array): Uint8Array {
   return slot.subarray(0, recordBytes);
 }
 
+/** Returns true if `other` begins with the same bytes as `one`. */
 export function isSameHeartbeat(one: Uint8Array, other: Uint8Array | undefined): boolean {
   return one.every((byte, at) => byte === other?.[at]);
 }
@@ -71,6 +74,7 @@ export interface DiskListener {
   readonly onState: (state: {readonly issuedMs: number; readonly fault: string | null}) => void;
 }
 
+/** The watcher's access to the disks, to etcd and to the guard. */
 export interface WatcherPorts {
   readonly timers: Timers;
   /** Reads the disk once in each renewal interval. */
@@ -80,6 +84,7 @@ export interface WatcherPorts {
   say(message: FromLeaseWatcher): void;
 }
 
+/** Reports that no other node can take over before `keptMs`. */
 type Keep = (keptMs: number) => void;
 
 /** Starts watching the disks and the witness, and reports each extension to the guard. */
@@ -107,15 +112,16 @@ function watchDisks(
     return typeof header !== 'string' && header.incarnation === left.get(peer);
   };
   for (const [index, disk] of disks.entries()) {
-    let isStill = true;
+    let isUnchanged = true;
     ports.readDisk(disk, {
       onSlot: (peer, slot) => {
         const heartbeat = heartbeatIn(slot);
         const known = slots.get(slotKey(disk.id, peer));
-        isStill &&= isSameHeartbeat(heartbeat, known) || isLastWrite(peer, heartbeat);
+        isUnchanged &&= isSameHeartbeat(heartbeat, known) || isLastWrite(peer, heartbeat);
       },
       onState: ({issuedMs, fault}) => {
-        if (fault !== null || !isStill) return;
+        if (fault !== null || !isUnchanged) return;
+        // This disk extends the lease. Report the time that a majority of the disks has reached.
         endsMs[index] = issuedMs + disk.leaseMs;
         keep(endsMs.toSorted((one, other) => other - one)[Math.floor(disks.length / 2)]!);
       },
@@ -137,11 +143,14 @@ function* watchArbiter(
   let leaseId: string | null = null;
   for (; ; yield* sleep(timers, markEveryMs(ttlMs))) {
     const {outcome: read} = yield* ask({kind: 'read'});
+    // A node's row has `present` while it holds a lease, and `member` is its permanent entry.
     if (!read.ok || read.rows.some((row) => row.node !== node && row.present !== null)) continue;
     const own = read.rows.find((row) => row.node === node);
     leaseId = leaseOf(own, entry.nonce) ?? leaseId;
     if (leaseId === null) continue;
-    const member = lapsedMember(own);
+    // If our entry has expired, acquire it again, provided that neither a lease entry nor a
+    // takeover claim has appeared since the read (revision 0).
+    const member = memberToReacquire(own);
     const absent = {nodeRevision: 0, markRevision: 0};
     if (member !== null) yield* ask({kind: 'acquire', leaseId, ttlMs, entry, member, ...absent});
     const {issuedMs, outcome} = yield* ask({kind: 'renew', leaseId, member: null});
@@ -161,7 +170,7 @@ function leaseOf(own: ArbiterRow | undefined, nonce: number): string | null {
  * acquired again. That is safe if no node has written a takeover claim (`mark`) against this node,
  * because nothing was taken over then. Returns null otherwise.
  */
-function lapsedMember(own: ArbiterRow | undefined): MemberEntry | null {
+function memberToReacquire(own: ArbiterRow | undefined): MemberEntry | null {
   if (own?.present !== null || own.mark !== null || own.member === null) return null;
   const {revision: _, ...member} = own.member;
   return member;

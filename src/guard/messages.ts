@@ -17,11 +17,13 @@ export interface ChildListener<From> {
   ended(): void;
 }
 
+/** A running helper process, to which the guard can send messages. */
 export interface Child<To> {
   tell(message: To): void;
   kill(): void;
 }
 
+/** The messages from the daemon to the guard. An `order` sets, postpones or releases deadlines. */
 export type ToGuard =
   | {readonly order: GuardOrder}
   /** A packed `WatchOrder`, sent when it has changed. Null if no lease watcher should run. */
@@ -58,6 +60,11 @@ export interface SharedPlace {
 /** The messages from the guard to the daemon. The first one is always `hello`. */
 export type FromGuard = {readonly hello: Hello} | GuardUpdate;
 
+/**
+ * The guard's messages after its greeting. `news` reports an action at a deadline. `keptMs` and
+ * `grant` report that the deadlines were postponed, by the lease watcher or by the guard's own
+ * request for the long lease.
+ */
 export type GuardUpdate =
   | {readonly news: GuardNews; readonly atMs: number}
   | {readonly keptMs: number}
@@ -68,6 +75,7 @@ export type GuardUpdate =
    */
   | {readonly alive: true; readonly ticket?: number};
 
+/** The messages from the lease watcher to the guard. */
 export type FromLeaseWatcher =
   /** No other node can take over before this time. See `Guard.keep`. */
   | {readonly keptMs: number}
@@ -76,8 +84,13 @@ export type FromLeaseWatcher =
    */
   | {readonly stored: 'disks' | 'arbiter'};
 
+/** Tells the stop helper to begin a stop (a packed `StopOrder`), or to cancel one. */
 export type ToStopHelper = {readonly stop: Parcel} | {readonly cancel: ServiceName};
 
+/**
+ * The stop helper reports that it has loaded (`ready`), that it has stopped one resource (`rid`),
+ * or that the stop of a service has ended, successfully if `isClean` is true.
+ */
 export type FromStopHelper =
   | {readonly ready: true}
   | {readonly service: ServiceName; readonly rid: string}

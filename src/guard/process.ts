@@ -6,6 +6,10 @@
  * A daemon starts the guard, and any later daemon may connect to it. The guard exits when no daemon
  * is connected and no deadline is left. Work that may block on a disk or the network runs in a
  * helper process: see stop-helper.ts, lease-watcher.ts and lease-request.ts.
+ *
+ * To avoid waking the guard for every lease renewal, the daemon may write the later times of its
+ * last order to shared memory (renewals.ts). A `Parcel` holds packed instructions that the guard
+ * passes to a helper without reading them.
  */
 
 import {checkMs, noteMs} from '../base/common/ending.ts';
@@ -55,6 +59,7 @@ const stayMsMax = 10_000;
 /** The pause before a helper process is restarted, so that a broken one uses little CPU. */
 const pauseMs = 500;
 
+/** Connects the `Guard` to the daemon, to the helper processes and to the timers. */
 export class GuardProcess {
   /** Schedules a tick, in which the guard performs the actions that are due. */
   readonly wake: () => void;
@@ -64,7 +69,7 @@ export class GuardProcess {
   readonly #requests: Requests;
   readonly #renewals: RenewalReader | null;
   readonly #reasonsToStay = new Set<() => void>();
-  readonly #connected: () => void;
+  readonly #endInitialWait: () => void;
   #daemon: Connection | null = null;
   #endWatch: (() => void) | undefined;
   /**
@@ -73,16 +78,18 @@ export class GuardProcess {
    */
   #savedText: string | null = null;
 
+  /** Wires up the guard. The process then waits up to `stayMsMax` for its first daemon. */
   constructor(ports: ProcessPorts) {
     const {host} = ports;
+    // Both a kill or pause and each later check of its result run under the reset timer.
     const stepInTime = (step: () => () => string | null): (() => string | null) => {
-      const check = this.#inTime(step);
-      return () => this.#inTime(check);
+      const check = this.#withResetTimer(step);
+      return () => this.#withResetTimer(check);
     };
     this.#ports = ports;
     this.#renewals = ports.shared && new RenewalReader(ports.shared.memory);
     this.#guard = new Guard({
-      stop: (service) => this.#inTime(() => this.#stops.stop(service)),
+      stop: (service) => this.#withResetTimer(() => this.#stops.stop(service)),
       release: (service) => this.#stops.release(service),
       holds: (target) => host.resources.holds(target),
       kill: (target) => stepInTime(() => host.resources.kill(target)),
@@ -103,35 +110,41 @@ export class GuardProcess {
         this.wake();
       },
     });
-    this.#connected = this.#stay();
+    this.#endInitialWait = this.#delayExit();
   }
 
   /** Greets a daemon that has connected, and disconnects the previous one. */
   accept(daemon: Connection): void {
     const {version, shared} = this.#ports;
     const former = this.#daemon;
-    this.#follow(null);
+    this.#switchRenewals(null);
     this.#daemon = daemon;
     former?.close();
-    this.#connected();
+    this.#endInitialWait();
     daemon.say({
       hello: {version, found: this.#guard.found(), ...(shared && {shared: shared.place})},
     });
   }
 
-  /** Handles a message from the daemon. */
+  /**
+   * Handles a message from the daemon, which is one of these: new deadlines (`order`), instructions
+   * for requesting the long lease (`request`), instructions for the lease watcher (`watch`), or how
+   * to kill the resources of one service (`grips`).
+   */
   hear(message: ToGuard): void {
     const guard = this.#guard;
     if ('order' in message) {
-      const ticket = this.#follow(message.order);
+      const ticket = this.#switchRenewals(message.order);
       guard.order(message.order);
       this.#savedText = '';
+      // Tell the daemon if the lease watcher has postponed the deadlines, and acknowledge the
+      // order.
       if (guard.keptMs > this.#ports.host.nowMs()) this.#daemon?.say({keptMs: guard.keptMs});
       this.#daemon?.say({alive: true, ...(ticket !== undefined && {ticket})});
     } else if ('request' in message) {
       this.#requests.order = message.request;
     } else if ('watch' in message) {
-      this.#watch(message.watch);
+      this.#replaceLeaseWatcher(message.watch);
     } else {
       guard.killTarget(message.service, message.grips);
       if (message.stop !== undefined) this.#stops.describe(message.service, message.stop);
@@ -139,14 +152,18 @@ export class GuardProcess {
     this.wake();
   }
 
+  /** Handles the end of a daemon's connection, unless a newer daemon has already replaced it. */
   closed(daemon: Connection): void {
     if (this.#daemon !== daemon) return;
     this.#daemon = null;
-    this.#follow(null);
+    this.#switchRenewals(null);
     this.#guard.daemonGone();
     this.wake();
   }
 
+  /**
+   * Handles the notice that a daemon is starting, which delays the guard's normal stops a little.
+   */
   hearStartupNotice(): void {
     this.#renew();
     this.#guard.expectDaemon();
@@ -163,11 +180,15 @@ export class GuardProcess {
    * Applies the last renewal of the previous order, and then switches to `order`. Returns the
    * ticket with which the daemon may renew the new order.
    */
-  #follow(order: GuardOrder | null): number | undefined {
+  #switchRenewals(order: GuardOrder | null): number | undefined {
     this.#renew();
     return this.#renewals?.follow(order, this.#ports.host.nowMs());
   }
 
+  /**
+   * Performs the actions that are due, and exits the process if nothing needs it any more. Returns
+   * when the next tick is due.
+   */
   #tick(): number {
     // Read the clock before the renewal. In the other order, a stall between the two reads would
     // compare an old renewal with a later time.
@@ -193,14 +214,14 @@ export class GuardProcess {
     const text = JSON.stringify(saved);
     if (text === this.#savedText) return;
     this.#savedText = text;
-    this.#ports.host.save(saved, this.#stay());
+    this.#ports.host.save(saved, this.#delayExit());
   }
 
   /**
    * Runs `call` under a kernel timer that resets the node. A system call that hangs must not delay
    * the reset that is due after a deadline.
    */
-  #inTime<Value>(call: () => Value): Value {
+  #withResetTimer<Value>(call: () => Value): Value {
     const leftMs = Math.max(0, this.#guard.resettableMs - this.#ports.host.nowMs());
     return this.#ports.deadMan(leftMs + checkMs + noteMs, call);
   }
@@ -209,12 +230,13 @@ export class GuardProcess {
   #tell(news: GuardNews): void {
     const {host} = this.#ports;
     host.observe?.(news);
-    if (this.#guard.isDaemonAbsent(host.nowMs())) host.note(news, this.#stay());
+    if (this.#guard.isDaemonAbsent(host.nowMs())) host.note(news, this.#delayExit());
     this.#daemon?.say({news, atMs: host.nowMs()});
   }
 
+  /** Resets the node. If that fails, reports which resources may still be running. */
   #reset(news: GuardNews): void {
-    const done = this.#stay();
+    const done = this.#delayExit();
     resetNode(this.#ports.host, news, (left) => {
       this.#tell(left);
       done();
@@ -225,7 +247,7 @@ export class GuardProcess {
    * Keeps the process from exiting until the returned function is called, or `stayMsMax` has
    * passed.
    */
-  #stay(): () => void {
+  #delayExit(): () => void {
     const done = (): void => {
       if (this.#reasonsToStay.delete(done)) this.wake();
     };
@@ -239,7 +261,7 @@ export class GuardProcess {
    * null. The watcher runs whenever all other nodes are off, even while the daemon works, because a
    * busy machine might not start it in time later.
    */
-  #watch(order: Parcel | null): void {
+  #replaceLeaseWatcher(order: Parcel | null): void {
     const {host} = this.#ports;
     this.#endWatch?.();
     this.#endWatch = undefined;
@@ -252,7 +274,7 @@ export class GuardProcess {
         if (!this.#guard.isDaemonAbsent(host.nowMs())) this.#daemon?.say({keptMs});
         this.wake();
       },
-      ended: () => (this.#endWatch = host.later(pauseMs, () => this.#watch(order))),
+      ended: () => (this.#endWatch = host.later(pauseMs, () => this.#replaceLeaseWatcher(order))),
     });
     this.#endWatch = () => watcher.kill();
     watcher.tell(order);
@@ -304,6 +326,7 @@ class Stops {
     return true;
   }
 
+  /** Forgets the service, and cancels its stop if one is running. */
   release(service: ServiceName): void {
     this.#orders.delete(service);
     if (this.#running.has(service)) this.#helper?.tell({cancel: service});
@@ -317,6 +340,7 @@ class Stops {
     this.#state = 'loading';
   }
 
+  /** Handles the helper's report that it is ready, or has stopped a resource or a whole service. */
   #hear(message: FromStopHelper): void {
     if ('ready' in message) this.#state = 'ready';
     else if ('rid' in message) this.#guard.stepDone(message.service, message.rid);
@@ -324,6 +348,7 @@ class Stops {
     this.#wake();
   }
 
+  /** Passes the result of a stop to the guard. `isClean` is true if the stop succeeded. */
   #end(service: ServiceName, isClean: boolean): void {
     this.#running.delete(service);
     this.#guard.stopEnded(service, isClean);

@@ -7,11 +7,17 @@
  * The guard answers each order with a ticket number, and a renewal must quote that ticket. So a
  * renewal can never overtake a message, and it becomes invalid with the next order or the next
  * daemon.
+ *
+ * An order's `ask` holds the times at which the guard requests the long lease if the daemon fails
+ * to. These times move with each renewal too.
  */
 
 import {askTimes, type GuardOrder} from './types.ts';
 
-/** Neither function throws or blocks. Both return false if they fail. */
+/**
+ * An array of numbers that the daemon and the guard share, where `at` is an index. Neither function
+ * throws or blocks, and both return false if they fail.
+ */
 export interface SharedMemory {
   read(at: number, into: Float64Array): boolean;
   write(at: number, numbers: Float64Array): boolean;
@@ -30,6 +36,7 @@ const slotAt = (count: number): number => 1 + (count % 2) * slotSize;
 
 /** The guard reads the memory at least this often, ms. Each read also shows that it is alive. */
 const readIntervalMs = 900;
+/** If the guard has not read the memory for this many ms, the daemon sends messages instead. */
 const overdueMs = 1_000;
 /** The largest rounding error between two computations of the same time, ms. */
 const roundingMs = 1e-4;
@@ -40,7 +47,7 @@ export class RenewalWriter {
   #last: {readonly order: GuardOrder; readonly shape: string} | null = null;
   #ticket: number | undefined;
   #count = 0;
-  readonly #lookMs = new Float64Array(1);
+  readonly #guardReadMs = new Float64Array(1);
 
   constructor(memory: SharedMemory) {
     this.#memory = memory;
@@ -61,16 +68,18 @@ export class RenewalWriter {
   silentMs(nowMs: number): number {
     const last = this.#last?.order;
     if (this.#ticket === undefined || last === undefined) return 0;
-    if (nowMs > last.atMs + last.quietMs || !this.#memory.read(0, this.#lookMs)) return 0;
-    return Math.min(overdueMs, Math.max(0, nowMs - this.#lookMs[0]!));
+    if (nowMs > last.atMs + last.quietMs || !this.#memory.read(0, this.#guardReadMs)) return 0;
+    return Math.min(overdueMs, Math.max(0, nowMs - this.#guardReadMs[0]!));
   }
 
   /** Writes the order as a renewal. Returns false if it must be sent as a message instead. */
   write(order: GuardOrder, nowMs: number): boolean {
+    // A renewal needs a ticket, the same order apart from its times, times that only move later,
+    // and a guard that still reads the memory.
     const shape = shapeOf(order);
     const last = this.#last;
     if (this.#ticket === undefined || last?.shape !== shape) return false;
-    if (!isLater(order, last.order, nowMs) || !this.#isRead(nowMs)) return false;
+    if (!isLater(order, last.order, nowMs) || !this.#hasGuardReadRecently(nowMs)) return false;
     this.#count += 1;
     const slot = new Float64Array(headSize + 2 * order.terms.length);
     slot.set(
@@ -91,9 +100,9 @@ export class RenewalWriter {
   }
 
   /** Returns true if the guard has read the memory recently. */
-  #isRead(nowMs: number): boolean {
-    const isFresh = (): boolean => Math.abs(nowMs - this.#lookMs[0]!) < overdueMs;
-    return isFresh() || (this.#memory.read(0, this.#lookMs) && isFresh());
+  #hasGuardReadRecently(nowMs: number): boolean {
+    const isFresh = (): boolean => Math.abs(nowMs - this.#guardReadMs[0]!) < overdueMs;
+    return isFresh() || (this.#memory.read(0, this.#guardReadMs) && isFresh());
   }
 }
 
@@ -149,6 +158,7 @@ export class RenewalReader {
       // After a failed read, the guard does not record its read time, so the daemon falls back to
       // messages.
       if (!this.#memory.read(at, slot)) return null;
+      // Use the slot with our ticket (index 1), the highest serial number (2) and a valid checksum.
       if (slot[1] !== this.#ticket || slot[2]! <= (newest?.[2] ?? this.#count)) continue;
       if (slot[0] === checksumOfSlot(slot)) newest = slot;
     }
@@ -160,6 +170,7 @@ export class RenewalReader {
   }
 }
 
+/** Returns the order with its times replaced by those in the slot. */
 function withTimes(order: GuardOrder, slot: Float64Array): GuardOrder {
   const times = slot.subarray(headSize);
   const terms = order.terms.map((term, at) => {
@@ -193,6 +204,9 @@ function isLater(order: GuardOrder, before: GuardOrder, nowMs: number): boolean 
   return isAhead && leastMoveMs(order, before) > -roundingMs;
 }
 
+/**
+ * Returns the smallest amount by which a term's time has moved. It is negative for an earlier time.
+ */
 function leastMoveMs({terms}: GuardOrder, before: GuardOrder): number {
   return terms.reduce((ms, {stopMs, endMs}, at) => {
     const former = before.terms[at]!;

@@ -11,11 +11,13 @@ import type {PlanRunner, RunnerPorts} from '../failover/run/runner.ts';
 import type {PlanId} from '../failover/types.ts';
 import type {FromStopHelper, Parcel, ToStopHelper} from './messages.ts';
 
+/** The service to stop, with its epoch, the number that grows with each start. */
 export interface StopOrder {
   readonly config: ServiceConfig;
   readonly epoch: number;
 }
 
+/** What the helper needs from its process. `say` sends a message to the guard. */
 export interface StopHelperPorts {
   createRunner(
     listeners: Pick<RunnerPorts, 'onProgress' | 'onResult' | 'onLog'>,
@@ -47,6 +49,7 @@ export function serveStops(ports: StopHelperPorts): (message: ToStopHelper) => v
       ports.say({service, isClean: kind === 'done' && !doubtful.has(service)}),
     onLog: () => undefined,
   });
+  // Terminates leftover starts, and then runs the stop, unless it was cancelled meanwhile.
   const stop = ({config, epoch}: StopOrder): void => {
     const service = config.name;
     const plan = buildPlan(config, {kind: 'stop', epoch, ranHere: true, count: 0});

@@ -5,8 +5,12 @@
  * The supervisor keeps a guard running, and passes it the engine's orders, which set the deadlines,
  * and the kill targets, which describe how to stop each resource. It adopts the guard of the
  * previous daemon, and replaces a guard that has exited, hangs, or has a different version. In case
- * the guard still misses a deadline, the daemon runs a backup guard (`#standIn`) that acts slightly
- * later.
+ * the guard still misses a deadline, the daemon runs a backup guard (`#backupGuard`) that acts
+ * slightly later.
+ *
+ * A `Line` is the connection to one guard process, and `found` lists the deadlines that an existing
+ * guard held when this daemon connected. The guard and the engine use different clocks, so times
+ * are converted with `offsetMs` in both directions.
  */
 
 import {backupMs} from '../base/common/ending.ts';
@@ -85,11 +89,12 @@ const silentPollsMax = 4;
 /** The pause before the next attempt to start a guard, ms. */
 const retryMs = 2_000;
 
+/** Keeps one guard process running, and mirrors everything that it is told to the backup guard. */
 export class Supervisor {
   readonly #ports: SupervisorPorts;
-  readonly #book: KillTargetBook;
-  readonly #standIn: Guard;
-  readonly #wakeStandIn: () => void;
+  readonly #killTargetBook: KillTargetBook;
+  readonly #backupGuard: Guard;
+  readonly #wakeBackupGuard: () => void;
   /** The configuration of each service, as it was last sent to the guard for its normal stop. */
   readonly #described = new Map<ServiceName, ServiceConfig>();
   /**
@@ -129,13 +134,16 @@ export class Supervisor {
     const reset = (news: GuardNews): void => resetNode(host, news, tell);
     const noStops = {stop: () => false, release: () => undefined};
     this.#ports = ports;
-    this.#book = new KillTargetBook({
+    this.#killTargetBook = new KillTargetBook({
       service: (name) => ports.service(name)?.config,
       ask: (...question) => ports.ask(...question),
-      changed: (...change) => this.#describe(...change),
+      changed: (...change) => this.#sendKillTargets(...change),
     });
-    this.#standIn = new Guard({...host.resources, ...noStops, reset, tell}, backupMs);
-    this.#wakeStandIn = ticker(host, () => this.#standIn.tick(host.nowMs() - backupMs) + backupMs);
+    this.#backupGuard = new Guard({...host.resources, ...noStops, reset, tell}, backupMs);
+    this.#wakeBackupGuard = ticker(
+      host,
+      () => this.#backupGuard.tick(host.nowMs() - backupMs) + backupMs,
+    );
   }
 
   /**
@@ -150,12 +158,13 @@ export class Supervisor {
     const found = lines
       .flatMap(({hello}) => hello?.found ?? [])
       .map((one) => ({...one, endMs: one.endMs - offsetMs}));
+    // Only a guard of our own version is adopted. The others run until their replacement answers.
     const own = lines.find(({hello}) => hello?.version === version);
     this.#former = lines.filter((line) => line !== own);
-    this.#want();
+    this.#enable();
     if (own === undefined) return this.#start(found, done);
-    for (const {service} of found) this.#book.inherit(service);
-    this.#use(own, found);
+    for (const {service} of found) this.#killTargetBook.inherit(service);
+    this.#adopt(own, found);
     done?.();
   }
 
@@ -165,7 +174,7 @@ export class Supervisor {
    */
   apply(config: ClusterConfig, done?: () => void): void {
     if (this.#isWanted || !needsGuard(config)) return done?.();
-    this.#want();
+    this.#enable();
     this.#start([], done);
   }
 
@@ -173,21 +182,23 @@ export class Supervisor {
    * Passes an order of the engine to the guard and to the backup guard, and saves the deadlines.
    */
   order(order: GuardOrder): void {
-    for (const name of this.#book.follow(order)) this.#described.delete(name);
-    if (order.ask !== undefined) this.#describeRequest();
-    this.#pass(shifted(order, this.#ports.offsetMs));
+    for (const name of this.#killTargetBook.follow(order)) this.#described.delete(name);
+    // `ask` is set while the lease is short, and `isAlone` while all other nodes are off.
+    if (order.ask !== undefined) this.#sendLeaseRequestOrder();
+    this.#sendOrder(shifted(order, this.#ports.offsetMs));
     const watch = order.isAlone === true ? this.#ports.watch() : null;
     if (watch !== this.#watch) this.#line?.send({watch});
     this.#watch = watch;
-    const wasIdle = this.#standIn.isIdle;
-    this.#standIn.order(order);
+    const wasIdle = this.#backupGuard.isIdle;
+    this.#backupGuard.order(order);
     this.#hasOrder = true;
     this.#save();
-    if (order.terms.length > 0 || !wasIdle) this.#wakeStandIn();
+    if (order.terms.length > 0 || !wasIdle) this.#wakeBackupGuard();
   }
 
+  /** Updates the kill targets when the daemon starts or stops a resource. */
   step(progress: PlanProgress): void {
-    this.#book.step(progress);
+    this.#killTargetBook.step(progress);
   }
 
   /** Disconnects from all guards, and returns the result of each connection's `close`. */
@@ -198,7 +209,11 @@ export class Supervisor {
     return this.#lines.map((line) => line.close());
   }
 
-  /** Handles a message from a guard. */
+  /**
+   * Handles a message from a guard: an action that it has taken (`news`), a deadline that it has
+   * extended with the long lease (`grant`) or through the lease watcher (`keptMs`), or its answer
+   * to an order.
+   */
   hear(line: Line, message: GuardUpdate): void {
     if ('news' in message) {
       const {news, atMs} = message;
@@ -207,18 +222,20 @@ export class Supervisor {
       // because this daemon has now received the report.
       this.#ports.dropNotes();
       this.#renewals?.allow(undefined);
-      this.#standIn.settle(news, this.#ports.host.nowMs() - backupMs);
+      this.#backupGuard.settle(news, this.#ports.host.nowMs() - backupMs);
       this.#save();
       this.#ports.report({kind: 'news', news, ...(ageMs > pollMs && {ageMs})});
     } else if ('grant' in message) {
-      this.#standIn.grant(shiftedGrant(message.grant, -this.#ports.offsetMs));
+      this.#backupGuard.grant(shiftedGrant(message.grant, -this.#ports.offsetMs));
       this.#save();
-      this.#wakeStandIn();
+      this.#wakeBackupGuard();
     } else if ('keptMs' in message) {
-      this.#standIn.keep(message.keptMs - this.#ports.offsetMs);
+      this.#backupGuard.keep(message.keptMs - this.#ports.offsetMs);
       this.#save();
-      this.#wakeStandIn();
+      this.#wakeBackupGuard();
     } else if (line === this.#line) {
+      // The current guard has answered an order. Once it has answered all of them, its ticket
+      // permits renewals through shared memory. The earlier guards are no longer needed.
       this.#unanswered -= 1;
       if (this.#unanswered === 0) this.#renewals?.allow(message.ticket);
       this.#awaitAnswer(silentPollsMax);
@@ -226,6 +243,7 @@ export class Supervisor {
     }
   }
 
+  /** Starts a new guard if the connection to the current one has ended. */
   closed(line: Line): void {
     if (line === this.#line && this.#isWanted) this.#replace();
   }
@@ -256,7 +274,7 @@ export class Supervisor {
    */
   #save(): void {
     if (!this.#hasOrder) return;
-    const saved = this.#standIn.toSave();
+    const saved = this.#backupGuard.toSave();
     const deadlines = saved.deadlines.map(({service, endMs}) => ({
       service,
       endMs: Math.min(endMs + this.#ports.offsetMs, this.#recoveredMs.get(service) ?? Infinity),
@@ -264,7 +282,8 @@ export class Supervisor {
     this.#ports.host.save({...saved, deadlines});
   }
 
-  #describeRequest(): void {
+  /** Sends the guard the instructions for requesting the long lease, if they have changed. */
+  #sendLeaseRequestOrder(): void {
     const order = this.#ports.request();
     if (order.config === this.#request?.config && order.leaseId === this.#request.leaseId) return;
     this.#request = order;
@@ -272,7 +291,7 @@ export class Supervisor {
   }
 
   /** Sends an order as a renewal in shared memory if possible, and otherwise as a message. */
-  #pass(order: GuardOrder): void {
+  #sendOrder(order: GuardOrder): void {
     const nowMs = this.#ports.host.nowMs() + this.#ports.offsetMs;
     if (this.#renewals?.write(order, nowMs) === true) return;
     const silentMs = this.#renewals?.silentMs(nowMs) ?? 0;
@@ -285,7 +304,8 @@ export class Supervisor {
     this.#measureLater();
   }
 
-  #want(): void {
+  /** Notes that a guard must run from now on, and prepares the backup guard. */
+  #enable(): void {
     this.#isWanted = true;
     this.#ports.prepare();
   }
@@ -298,8 +318,8 @@ export class Supervisor {
     if (!this.#isWanted) return;
     this.#cancelMeasuring ??= this.#ports.host.later(againMs, () => {
       this.#cancelMeasuring = undefined;
-      if (this.#book.mayChange) this.#measureLater();
-      this.#book.again();
+      if (this.#killTargetBook.mayChange) this.#measureLater();
+      this.#killTargetBook.again();
     });
   }
 
@@ -327,11 +347,12 @@ export class Supervisor {
     }
   }
 
+  /** Starts a guard process and adopts it. `done` is called whether or not that succeeds. */
   #start(found: readonly FoundHold[], done?: () => void): void {
     this.#ports.start((begun) => {
       try {
         if (!begun.ok) this.#fail(begun.error);
-        else if (this.#isWanted) this.#use(begun.value, found);
+        else if (this.#isWanted) this.#adopt(begun.value, found);
         else begun.value.close();
       } finally {
         done?.();
@@ -339,34 +360,37 @@ export class Supervisor {
     });
   }
 
+  /** Schedules another attempt to start a guard, and reports the failure unless it is a repeat. */
   #fail(detail: string): void {
     if (this.#isWanted) this.#cancelWait = this.#ports.host.later(retryMs, () => this.#start([]));
     if (detail !== this.#fault) this.#ports.report({kind: 'failed', detail});
     this.#fault = detail;
   }
 
-  #use(line: Line, found: readonly FoundHold[]): void {
+  /** Makes `line` the current guard, sends it all kill targets, and reports it to the engine. */
+  #adopt(line: Line, found: readonly FoundHold[]): void {
     const ports = this.#ports;
     this.#line = line;
     this.#renewals = line.memory && new RenewalWriter(line.memory);
     this.#fault = '';
     this.#described.clear();
     this.#watch = this.#request = undefined;
-    this.#book.repeat();
+    this.#killTargetBook.repeat();
     ports.report({kind: 'holding', pid: line.pid, resetFault: ports.resetFault(), found});
   }
 
   /**
-   * Sends a service's kill targets to both guards. The real guard also gets a changed
-   * configuration.
+   * Sends a service's kill targets to the guard and to the backup guard. If the service's
+   * configuration has changed, the guard also gets it for its normal stop. `isMeasured` is true if
+   * the targets come from the resource drivers, and they are then reported to the engine too.
    */
-  #describe(service: ServiceName, targets: KillTargets, isMeasured: boolean): void {
+  #sendKillTargets(service: ServiceName, targets: KillTargets, isMeasured: boolean): void {
     const known = this.#ports.service(service);
     const isNews = known !== undefined && this.#described.get(service) !== known.config;
     if (isNews) this.#described.set(service, known.config);
     const stop = isNews && {stop: this.#ports.pack({config: known.config, epoch: known.epoch})};
     this.#line?.send({service, grips: targets, ...stop});
-    this.#standIn.killTarget(service, targets);
+    this.#backupGuard.killTarget(service, targets);
     this.#measureLater();
     if (isMeasured) this.#recoveredMs.delete(service);
     if (isMeasured) this.#ports.report(reportOf(service, targets));
@@ -385,6 +409,7 @@ function shifted(order: GuardOrder, ms: number): GuardOrder {
   return {...order, atMs: order.atMs + ms, terms, ...(ask && {ask})};
 }
 
+/** Converts the times of a granted lease request to another clock by adding `ms`. */
 function shiftedGrant({askedMs, atMs, untilMs}: Grant, ms: number): Grant {
   const [service, addresses] = [untilMs.service + ms, untilMs.addresses + ms];
   return {askedMs: askedMs + ms, atMs: atMs + ms, untilMs: {service, addresses}};

@@ -21,6 +21,7 @@ export interface ResourcePorts {
   thaw(killTarget: KillTarget): void;
 }
 
+/** One suspension of a service, from the moment at which its processes are paused. */
 export class Suspension {
   /**
    * The kill targets at the time of the suspension. They are copied, because later targets from the
@@ -40,6 +41,7 @@ export class Suspension {
     this.#ports = ports;
     this.killTargets = new Map(killTargets);
     for (const killTarget of killTargets.values()) {
+      // `freeze` pauses the processes. `end` kills them, for a resource that restarts harmlessly.
       if (killTarget.suspend === 'freeze') this.#checks.push(ports.freeze(killTarget));
       else if (killTarget.suspend === 'end')
         this.#checks.push(ports.kill({...killTarget, addresses: []}));
@@ -53,6 +55,7 @@ export class Suspension {
     return this.#checks.map((check) => check()).every((left) => left === null);
   }
 
+  /** Kills the paused processes. */
   killFrozen(): void {
     for (const killTarget of this.killTargets.values())
       if (killTarget.suspend === 'freeze') this.#ports.kill(killTarget);
@@ -68,6 +71,7 @@ export function removalOf(ports: ResourcePorts, {addresses = []}: KillTarget): C
   return () => (check ??= ports.kill({addresses, isWhole: true}))();
 }
 
+/** Returns true if every one of the resources can be suspended. */
 export function canSuspend(killTargets: Iterable<KillTarget>): boolean {
   return [...killTargets].every(({suspend}) => suspend !== undefined);
 }

@@ -90,6 +90,7 @@ export interface GuardOrder {
  */
 export type KillTargets = Readonly<Record<string, KillTarget>>;
 
+/** The actions that the guard can report. `GuardNews.kind` explains them. */
 export const newsKinds = [
   'suspended',
   'resumed',
@@ -165,6 +166,7 @@ export type GuardReport =
       readonly resetFault: string | null;
       readonly found: readonly FoundHold[];
     }
+  // No guard could be started.
   | {readonly kind: 'failed'; readonly detail: string}
   /** The saved deadlines that no guard holds. Null if neither a guard nor its file was found. */
   | {readonly kind: 'recovered'; readonly saved: SavedDeadlines | null}

@@ -19,6 +19,11 @@
  *
  * The code calls an unreachable peer `silent`, and the witness (an etcd server that stores the
  * leases) `arbiter`.
+ *
+ * Each `judge…` function returns a `Part`, which is a decision with its reason, or null if its
+ * rules do not apply and the next question must be asked. Only the decision `take` permits the
+ * takeover. `peer.left` means a clean shutdown, and `peer.outdated` that a peer which was known to
+ * be off may have restarted unnoticed.
  */
 
 import {proofMeanings, byAddition} from '../base/common/proof.ts';
@@ -94,7 +99,7 @@ function judgeDeclarations(peer: PeerEvidence): Part | null {
       by === byAddition
         ? `${peer.node} has not joined yet`
         : `${by} confirmed that ${peer.node} is dead`;
-    return briefSilence(peer) ?? take('P4', 'operator-confirmed-dead', detail, 'D23');
+    return waitForDeadTime(peer) ?? take('P4', 'operator-confirmed-dead', detail, 'D23');
   }
   if (peer.keepingMs !== null && peer.keepingMs > 0) {
     const detail = `${peer.node} announced maintenance and left its services running`;
@@ -130,6 +135,7 @@ function explainOutdated({node, outdated}: PeerEvidence, part: Part): Part {
  * (rules D1, D2).
  */
 function judgeSilence(peer: PeerEvidence): Part | null {
+  // A fence device has reported the power as off since the last heartbeat, so no wait is needed.
   if (peer.wentOff === true) return null;
   const auth = peer.links.find((link) => link.authFailing);
   // A peer that fencing has verified to be off cannot be the sender of such heartbeats, so they do
@@ -140,12 +146,12 @@ function judgeSilence(peer: PeerEvidence): Part | null {
       'and the version of ha on both nodes';
     return refusal('refuse', 'auth-failing', detail, 'D1');
   }
-  return briefSilence(peer);
+  return waitForDeadTime(peer);
 }
 
 /** Returns a decision to wait if the dead time of any link or disk has not passed, or else null. */
-function briefSilence(peer: PeerEvidence): Part | null {
-  const waitMs = Math.max(0, ...peer.links.map(restOfLink), ...peer.disks.map(restOfDisk));
+function waitForDeadTime(peer: PeerEvidence): Part | null {
+  const waitMs = Math.max(0, ...peer.links.map(remainingLinkDeadMs), ...peer.disks.map(restOfDisk));
   if (waitMs === 0) return null;
   const detail =
     `${peer.node} is silent, ` +
@@ -183,9 +189,14 @@ function judgeProof(question: JudgeQuestion): Part {
   // progress. So any maintenance that is seen here has run past its announced end.
   const lease =
     peer.keepingMs === null ? rejectUnenforcedLease(peer, judgeLeases(peer)) : overdue(peer);
+  // An expired lease that is proof enough makes fencing unnecessary. Otherwise fence the peer if
+  // possible, and failing that, decide on the weaker evidence.
   if (lease?.decision === 'take' && isEnough(question, lease))
     return requireEnoughProof(question, lease);
-  return judgeFence(question, lease) ?? explainFenceFailure(question, judgeRest(question, lease));
+  return (
+    judgeFence(question, lease) ??
+    explainFenceFailure(question, judgeWithoutFencing(question, lease))
+  );
 }
 
 /**
@@ -215,7 +226,7 @@ function isEnough({serviceClass}: JudgeQuestion, {proof}: Part): boolean {
  * peer's lease has expired. Without that, there is only the weak proof that this node's own network
  * works, which suggests that the fault is at the peer.
  */
-function judgeRest(question: JudgeQuestion, lease: Part | null): Part {
+function judgeWithoutFencing(question: JudgeQuestion, lease: Part | null): Part {
   const {own} = question;
   if (lease !== null && proofRank(lease.proof ?? 'P0') >= proofRank('P2')) {
     return requireEnoughProof(question, lease);
@@ -259,7 +270,7 @@ function requireEnoughProof(question: JudgeQuestion, part: Part): Part {
     const detail =
       `${question.peer.node} is silent, but class ${question.serviceClass} needs proof that ` +
       `${proofMeanings[need]}. All that is known: ${part.detail}`;
-    const reason = weaknessOf(question, proof);
+    const reason = weakProofReason(question, proof);
     return {
       ...part,
       // The proof is too weak for this service. If `waitMs` is set, the proof will get stronger
@@ -279,7 +290,7 @@ function requireEnoughProof(question: JudgeQuestion, part: Part): Part {
 }
 
 /** Returns the reason code for a proof that is too weak. */
-function weaknessOf({serviceClass, own}: JudgeQuestion, proof: ProofClass): ReasonCode {
+function weakProofReason({serviceClass, own}: JudgeQuestion, proof: ProofClass): ReasonCode {
   if (proofRank(proof) >= proofRank('P2')) return 'proof-too-weak';
   if (serviceClass === 'address' && own.pingReachable === false) return 'ping-unanswered';
   return 'peer-not-proven-dead';
@@ -301,7 +312,7 @@ function weakProof({peer, own}: JudgeQuestion): Part {
 }
 
 /** Returns how many ms remain until the link's dead time has passed. */
-function restOfLink(link: LinkEvidence): number {
+function remainingLinkDeadMs(link: LinkEvidence): number {
   return Math.max(0, link.deadMs - Math.min(link.ageMs ?? Infinity, link.watchedMs));
 }
 
@@ -330,7 +341,8 @@ function summarizeEvidence(peer: PeerEvidence): Evidence[] {
 
 /**
  * Returns the decision to fence the peer (rule D10), or null. A node with faults of its own never
- * fences, because it may be the one that is cut off. `disk` is the decision from all leases.
+ * fences, because it may be the one that is cut off. Despite its name, `disk` is the combined
+ * decision from the leases on the disks, the witness and the quorum.
  */
 function judgeFence(question: JudgeQuestion, disk: Part | null): Part | null {
   const {peer} = question;
@@ -372,8 +384,8 @@ export function lacksMedium(lease: Part | null): boolean {
 function explainFenceFailure(question: JudgeQuestion, part: Part): Part {
   const {peer, own} = question;
   const {fence, node} = peer;
-  const isTold = fence === 'failed' || fence === 'damped';
-  if (!isTold || own.isolated || part.decision !== 'refuse') return part;
+  const needsExplanation = fence === 'failed' || fence === 'damped';
+  if (!needsExplanation || own.isolated || part.decision !== 'refuse') return part;
   const clauses = [...part.clauses, 'D10'];
   if (fence === 'damped') {
     // Automatic fencing is paused because the peer was fenced recently. Mention the pause only if

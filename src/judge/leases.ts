@@ -33,6 +33,7 @@ export function judgeLeases(peer: PeerEvidence): Part | null {
   const leases = parts.filter((part) => part !== null);
   const refused = leases.find((part) => part.decision === 'refuse');
   if (refused !== undefined) return refused;
+  // A wait without a time ends only with an event, so it counts as the longest.
   const waits = leases.filter((part) => part.decision === 'wait');
   const longest = waits.find((part) => part.waitMs === undefined) ?? waits[0];
   if (longest !== undefined) {
@@ -81,9 +82,9 @@ function judgeDisks(peer: PeerEvidence): Part | null {
   // A majority of the disks must be usable: two of three, both of two, or the only one.
   if (usable.length * 2 <= peer.disks.length) {
     const unusable = peer.disks.filter((disk) => !isUsable(disk));
-    const foul = peer.disks.find((disk) => disk.fault !== null);
+    const faulty = peer.disks.find((disk) => disk.fault !== null);
     const why =
-      foul?.fault ??
+      faulty?.fault ??
       'this node can not read the disk, can not write to it, ' +
         `or has not yet seen a heartbeat of ${peer.node} on it`;
     const verb = unusable.length === 1 ? 'proves' : 'prove';
@@ -95,6 +96,7 @@ function judgeDisks(peer: PeerEvidence): Part | null {
   return {decision: 'take', proof: 'P2', reason: 'disk-lease-expired', detail, clauses: ['D27']};
 }
 
+/** Returns the message that the peer's short lease has ended. */
 function shortEnded({node}: PeerEvidence): string {
   return `the short lease of ${node} has ended`;
 }
@@ -106,7 +108,7 @@ function shortEnded({node}: PeerEvidence): string {
 function judgeLongLease(peer: PeerEvidence, usable: readonly DiskEvidence[]): Part {
   const waitMs = Math.max(
     ...usable.map((disk) => disk.waitMs - unchangedMs(disk)),
-    ...usable.map((disk) => restOfPromise(peer, disk.stopMs)),
+    ...usable.map((disk) => remainingRunTimeMs(peer, disk.stopMs)),
   );
   const lease = usable.some((disk) => disk.isLong) ? 'long lease of the last node' : 'lease of';
   const rest = `the ${lease} ${peer.node} on ${names(usable)} may still be valid`;
@@ -115,6 +117,7 @@ function judgeLongLease(peer: PeerEvidence, usable: readonly DiskEvidence[]): Pa
   if (usable.some((disk) => seenUnchangedMs(disk) < disk.waitMs)) {
     return {...wait, detail: `${rest}; this node is waiting for its next read of the disk`};
   }
+  // If the peer has announced a watchdog, the waiting time included its reset, which gives P3.
   const attested = usable.every((disk) => disk.watchdogMs > 0);
   return {
     decision: 'take',
@@ -145,6 +148,7 @@ function seenUnchangedMs(disk: DiskEvidence): number {
   return unchangedMs(disk) - (disk.readAgeMs ?? Infinity);
 }
 
+/** Returns how long ago the slot last changed, limited to how long we have been reading it. */
 function unchangedMs(disk: DiskEvidence): number {
   return Math.min(disk.changeAgeMs ?? Infinity, disk.watchedMs);
 }
@@ -174,7 +178,9 @@ function judgeArbiter(peer: PeerEvidence): Part | null {
     return {decision: 'refuse', reason: 'peer-maintenance', detail, clauses: ['D16']};
   }
   const wait = {decision: 'wait', reason: 'arbiter-wait', clauses: ['D12']} as const;
-  const restMs = restOfPromise(peer, arbiter.stopMs);
+  // The takeover waits for three things in turn: the time that our last acknowledgement gave the
+  // peer, our takeover claim (`markedMs`), and the extended lease of a last node (`extraMs`).
+  const restMs = remainingRunTimeMs(peer, arbiter.stopMs);
   if (restMs > 0) {
     const rest = formatAge(restMs);
     const detail = `${peer.node} might need another ${rest} to stop its services`;
@@ -187,7 +193,7 @@ function judgeArbiter(peer: PeerEvidence): Part | null {
     return {...wait, detail};
   }
   const waitMs = (member.extraMs ?? 0) - arbiter.markedMs;
-  if (waitMs <= 0) return takeMarked(peer, arbiter.markedMs);
+  if (waitMs <= 0) return judgeAfterClaim(peer, arbiter.markedMs);
   const lease = `the long lease of the last node ${peer.node} on the witness`;
   return {...wait, detail: `${lease} may still be valid for ${formatAge(waitMs)}`, waitMs};
 }
@@ -198,7 +204,7 @@ function judgeArbiter(peer: PeerEvidence): Part | null {
  * must have stopped its services (proof P2). If the peer has a watchdog, the proof rises to P3
  * after `resetMs`, because by then a peer that failed to stop has been reset.
  */
-function takeMarked(peer: PeerEvidence, markedMs: number): Part {
+function judgeAfterClaim(peer: PeerEvidence, markedMs: number): Part {
   const {resetMs, member} = peer.arbiter!;
   const ago = formatAge(markedMs);
   const detail = `the lease of ${peer.node} has ended, as the witness confirmed ${ago} ago`;
@@ -224,6 +230,7 @@ function judgeQuorum(peer: PeerEvidence): Part | null {
     const detail = `${shortEnded(peer)}, and ${needed} nodes have heard no request for more`;
     return {decision: 'take', proof: 'P2', reason: 'quorum-granted', detail, clauses: ['D27']};
   }
+  // `quietMs` becomes the time for which a whole majority has had no heartbeat from the peer.
   const longestFirst = quorum.quietMs.toSorted((left, right) => right - left);
   const quietMs = longestFirst[needed - 1];
   const wait = {decision: 'wait', reason: 'quorum-wait', clauses: ['D22']} as const;
@@ -234,7 +241,7 @@ function judgeQuorum(peer: PeerEvidence): Part | null {
       `that ${peer.node} is silent (so far: ${count})`;
     return {...wait, detail};
   }
-  const restMs = Math.max(waitMs - quietMs, restOfPromise(peer, stopMs));
+  const restMs = Math.max(waitMs - quietMs, remainingRunTimeMs(peer, stopMs));
   if (restMs > 0) {
     const age = formatAge(restMs);
     const detail =
@@ -263,7 +270,7 @@ function judgeQuorum(peer: PeerEvidence): Part | null {
  * then needs up to `stopMs` to stop them (rule I13 in docs/reference/rules.md). A short lease adds
  * no wait, because the peer then suspends its services within the dead time.
  */
-function restOfPromise(peer: PeerEvidence, stopMs: number): number {
+function remainingRunTimeMs(peer: PeerEvidence, stopMs: number): number {
   if (peer.short !== undefined) return 0;
   const silent = (link: PeerEvidence['links'][number]): number =>
     Math.min(link.ageMs ?? Infinity, link.watchedMs);

@@ -14,8 +14,8 @@ export function signOfLife(peer: PeerEvidence): Part | null {
   // If the peer has shut down cleanly, its recent heartbeats are no sign of life, because they are
   // the ones that announced the shutdown. The first heartbeat of a later daemon would have reset
   // `left`.
-  const heard = peer.left ? null : heardLately(peer);
-  return heard ?? ofTwin(peer) ?? inArbiter(peer);
+  const heard = peer.left ? null : refuseIfRecentHeartbeat(peer);
+  return heard ?? refuseIfNameDuplicated(peer) ?? waitIfWitnessLease(peer);
 }
 
 /**
@@ -23,13 +23,18 @@ export function signOfLife(peer: PeerEvidence): Part | null {
  * device has reported the peer as off since our last heartbeat from it, only a newer heartbeat that
  * a third node has received counts.
  */
-function heardLately(peer: PeerEvidence): Part | null {
-  if (peer.wentOff === true) return byHearsay(peer);
-  return onLink(peer) ?? onDisk(peer) ?? byHearsay(peer) ?? byMajority(peer);
+function refuseIfRecentHeartbeat(peer: PeerEvidence): Part | null {
+  if (peer.wentOff === true) return refuseIfThirdNodeHeard(peer);
+  return (
+    refuseIfAliveOnLink(peer) ??
+    refuseIfAliveOnDisk(peer) ??
+    refuseIfThirdNodeHeard(peer) ??
+    refuseIfQuorumHeard(peer)
+  );
 }
 
 /** Refuses if a heartbeat has arrived on a network link within its dead time (rule D1). */
-function onLink({node, links}: PeerEvidence): Part | null {
+function refuseIfAliveOnLink({node, links}: PeerEvidence): Part | null {
   const fresh = links.filter(isFresh);
   const proven = fresh.find((link) => link.proven);
   if (proven !== undefined) {
@@ -43,7 +48,7 @@ function onLink({node, links}: PeerEvidence): Part | null {
 }
 
 /** Refuses if the peer's heartbeat on a shared disk has changed within the dead time (rule D5). */
-function onDisk({node, disks}: PeerEvidence): Part | null {
+function refuseIfAliveOnDisk({node, disks}: PeerEvidence): Part | null {
   const living = disks.find(hasChanged);
   if (living === undefined) return null;
   const ago = `${age(living.changeAgeMs)} ago`;
@@ -52,7 +57,7 @@ function onDisk({node, disks}: PeerEvidence): Part | null {
 }
 
 /** Refuses if a third node has recently received a newer heartbeat than this node (rule D22). */
-function byHearsay({node, hearsay}: PeerEvidence): Part | null {
+function refuseIfThirdNodeHeard({node, hearsay}: PeerEvidence): Part | null {
   if (hearsay === undefined) return null;
   const detail = `${hearsay.node} heard ${node} ${age(hearsay.ageMs)} ago`;
   return {...refusal('refuse', 'peer-alive', detail, 'D22'), waitMs: hearsay.restMs};
@@ -62,7 +67,7 @@ function byHearsay({node, hearsay}: PeerEvidence): Part | null {
  * Refuses unless each node that answers us has reported at least two heartbeat intervals without a
  * heartbeat from the peer (rule D22). This applies only where quorum acts as the lease.
  */
-function byMajority({node, quorum}: PeerEvidence): Part | null {
+function refuseIfQuorumHeard({node, quorum}: PeerEvidence): Part | null {
   if (quorum === null) return null;
   const [, ...others] = quorum.quietMs;
   const heardMs = Math.max(0, Math.min(...others));
@@ -76,7 +81,7 @@ function byMajority({node, quorum}: PeerEvidence): Part | null {
  * Refuses if a second machine may be using the peer's name (rule D18). A proof about one of the two
  * machines says nothing about the other.
  */
-function ofTwin({node, twinMs}: PeerEvidence): Part | null {
+function refuseIfNameDuplicated({node, twinMs}: PeerEvidence): Part | null {
   if (twinMs === undefined) return null;
   const detail = `a second machine may be using the name ${node}`;
   return {...refusal('refuse', 'duplicate-node', detail, 'D18'), waitMs: twinMs};
@@ -88,7 +93,13 @@ function ofTwin({node, twinMs}: PeerEvidence): Part | null {
  * it only vetoes a clean shutdown, a fencing or an operator's confirmation. The proofs that are
  * based on leases wait for it to expire anyway.
  */
-function inArbiter({node, arbiter, left, confirmedDead, fence}: PeerEvidence): Part | null {
+function waitIfWitnessLease({
+  node,
+  arbiter,
+  left,
+  confirmedDead,
+  fence,
+}: PeerEvidence): Part | null {
   const isSaidOff = left || confirmedDead !== null || fence === 'confirmed';
   if (arbiter?.lease === undefined || (arbiter.lease === 'held' && !isSaidOff)) return null;
   return refusal('wait', 'arbiter-wait', `${node} holds its lease on the witness`, 'D12');

@@ -256,6 +256,7 @@ export interface OwnEvidence {
 export interface JudgeQuestion {
   readonly service: ServiceName;
   readonly serviceClass: keyof typeof proofNeeded;
+  /** `proven` allows an automatic takeover if there is proof, and `manual` allows none. */
   readonly takeover: 'proven' | 'manual';
   readonly peer: PeerEvidence;
   readonly own: OwnEvidence;
@@ -264,12 +265,22 @@ export interface JudgeQuestion {
 /** One piece of evidence, as it is recorded and shown. */
 export interface Evidence {
   readonly medium: string;
+  /** What the link, disk or witness shows, such as `alive`, `silent` or a fault. */
   readonly says: string;
   readonly ageMs: number | null;
 }
 
 /** The decision whether this node may treat the peer as stopped. */
 export interface Verdict {
+  /**
+   * What this node may do:
+   * - `take`: take the service over.
+   * - `wait`: decide again later, because more time or evidence may bring the proof.
+   * - `fence`: power the peer off first, or wait for the fencing that is in progress.
+   * - `refuse`: do not take over, because the peer is alive or the proof is missing.
+   * - `hold`: do nothing, because this daemon has stalled or takeovers are manual.
+   * - `yield`: `judge` never returns this.
+   */
   readonly decision: 'hold' | 'yield' | 'wait' | 'fence' | 'take' | 'refuse';
   /** The strongest available proof that the peer is stopped. It may be too weak for a takeover. */
   readonly proof: ProofClass;

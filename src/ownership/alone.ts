@@ -7,6 +7,9 @@
  * guard's lease watcher then postpones the deadlines in place of the daemon, for as long as it sees
  * no other node return on the lease media, that is, on the shared disks or on the witness
  * (`arbiter` in the code).
+ *
+ * `ownLease.unaware` lists the peers and media that may still believe that this node has the short
+ * lease (`lease = short`), because they have not confirmed its request for the long one.
  */
 
 import {hasShortLease} from '../config/times/short-lease.ts';
@@ -47,9 +50,9 @@ function mayAppearToHaveShortLease({config, media, ownLease}: Engine): boolean {
   const isUnwritten = ({kind, writeMs}: MediumRuntime): boolean =>
     kind === 'disk' && writeMs === null;
   const written = config.disks.length - media.filter(isUnwritten).length;
-  const isOld =
+  const mayShowOldLease =
     hasShortLease(config) && config.disks.length > 0 && 2 * written <= config.disks.length;
-  return isOld || mediumMayShowShortLease({config, ownLease});
+  return mayShowOldLease || mediumMayShowShortLease({config, ownLease});
 }
 
 /**
@@ -65,8 +68,8 @@ export function mediumMayShowShortLease({
 }
 
 /**
- * Returns true if the peer is unreachable or off, its slots on all shared disks can be trusted, and
- * it holds no lease on the witness.
+ * Returns true if the peer has shut down (`left`), is powered off (`dead`) or is unreachable
+ * (`silent`), its slots on all shared disks can be trusted, and it holds no lease on the witness.
  */
 function isSeenOff(engine: Engine, peer: PeerRuntime): boolean {
   const {config, peerView, nowMs} = engine;

@@ -6,6 +6,10 @@
  * The code calls the witness `arbiter`. A `mark` is a takeover claim: an entry that a node writes
  * to the witness before it takes over from a peer, and that keeps the peer from getting a new lease
  * until the peer has stopped its services.
+ *
+ * `arbiter.rows` holds each node's entries from the last read of the witness: `present` exists
+ * while the node holds its lease, and `member` is its permanent entry. `arbiter.markedUs` is a
+ * peer's takeover claim against this node.
  */
 
 import type {Engine} from '../state/state.ts';
@@ -60,10 +64,10 @@ export function requestTakeoverClaim(engine: Engine, peer: PeerRuntime): void {
  * peer's lease expires, for example because it is frozen there or failed to stop.
  */
 export function outlivesPeerLease(engine: Engine, peer: string, service: ServiceName): boolean {
-  const isMeant = (name: string): boolean =>
+  const namesService = (name: string): boolean =>
     name === service || engine.byOldName.get(name as ServiceName)?.config.name === service;
   for (const [node, {member}] of engine.arbiter.rows) {
-    if (node === peer) return member?.held.some(isMeant) === true;
+    if (node === peer) return member?.held.some(namesService) === true;
   }
   return false;
 }

@@ -9,6 +9,10 @@
  *
  * arbiter.ts has the equivalent for the witness. Note that `claimOf` is unrelated to takeover
  * claims: it returns what a peer last reported about a service.
+ *
+ * A node's `slot` also shows which lease it has. `ownLease.unaware` lists the disks that may still
+ * show our lease as short (`lease = short`), because they have not confirmed our request for the
+ * long one.
  */
 
 import {isDown} from '../state/claims.ts';
@@ -38,12 +42,15 @@ export function hasClaimed({config, media}: Engine, {announcement}: ServiceRunti
 export function findsNoClaim(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const {endMs} = service.lease.suspension!;
   const isShown = readsSlotOf(engine, peer, ({id, readMs, writeMs}, {leaseMs}) => {
+    // Our last write must be later than the suspension, and in the last half of a lease period.
     const isRenewed = writeMs !== null && writeMs > Math.max(endMs, engine.nowMs - leaseMs / 2);
     const hasSlot = engine.peerView.health(peer.name, id, engine.nowMs).watchedMs > 0;
     const isLong = !engine.ownLease.unaware.has(id);
     const isRead = isRenewed && (readMs ?? -Infinity) >= writeMs;
     return isRead && isLong && hasSlot && isUnbrokenSince(engine, id, endMs);
   });
+  // The peer's slot is now known to be current. It shows no claim if the peer has written nothing
+  // since our lease expired, or if its daemon has run throughout and reports no start.
   if (!isShown) return false;
   if (lastHeartbeatPrecedes(engine, peer, endMs)) return true;
   return hasRunSince(engine, peer, endMs) && reportsNoStart(engine, service, peer);
@@ -77,10 +84,14 @@ function lastHeartbeatPrecedes({config}: Engine, peer: PeerRuntime, endMs: numbe
  */
 function reportsNoStart(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const claim = claimOf(service, peer);
+  // The report is useless if the peer may have lost its saved state (`unseen`), if we lack some of
+  // its reports (not `complete`), or if it may have a different configuration (`isSkewed`).
   if (claim === undefined || claim.unseen === true || !peer.complete || peer.isSkewed) return false;
   // peer 0.4: its slot may lag behind its state, so the slot is known to hold the peer's last
   // report only if it announces a clean shutdown.
   const isLastReport = peer.storesClaims || endsWithCleanShutdown(engine, peer);
+  // UNKNOWN means that the peer has not probed the service yet. That is harmless unless the peer
+  // owns the service under the current epoch.
   const isUnprobed = claim.state === 'UNKNOWN' && (!claim.owner || claim.epoch < service.epoch);
   return isLastReport && (isDown(claim.state) || isUnprobed);
 }

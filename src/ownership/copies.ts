@@ -11,6 +11,11 @@
  * If the record does not settle the question, the nodes compare their replication positions. Each
  * node reports its position as the `score` of a `Bid`, which is final once it was measured while
  * there was no primary.
+ *
+ * `copying` describes how the service replicates: through which resources (`feeds`), and whether
+ * synchronously (`isWhole`). `copies.heard` holds each peer's last report about its replica, and
+ * `copies.isReloaded` is true if a database instance has crashed or exited since it last was a
+ * standby or the primary.
  */
 
 import {isComplete, isRival, type CopyRecord} from '../base/common/copy-record.ts';
@@ -67,23 +72,24 @@ function refuseIfReplicaStale(question: Question, record: CopyRecord): Refusal |
   const {engine, service, copying} = question;
   const {node} = engine;
   const {writer} = record;
+  // No replication is needed between two nodes that share their storage.
   if (writer !== node && !copying.feeds.some((feed) => feed.reaches(writer, node))) return null;
-  const isThere = livingPeer(question, writer) !== null;
-  if (isThere && copying.kind === 'mirror') return null;
+  const isPrimaryReachable = livingPeer(question, writer) !== null;
+  if (isPrimaryReachable && copying.kind === 'mirror') return null;
   if (service.replica.isUnsure) {
     const why = `the saved state of ${node} is older than the last run on ${writer}, or was lost`;
     return unsafe('copy-behind', `${why}, so its replica may be old too: check its data`);
   }
-  if (isThere && copying.kind === 'scheduled') return null;
-  if (writer === node) return lostInCrash(question, record);
-  return refuseIfIncomplete(question, record) ?? behindWriter(question, writer);
+  if (isPrimaryReachable && copying.kind === 'scheduled') return null;
+  if (writer === node) return refuseIfCrashLostWrites(question, record);
+  return refuseIfIncomplete(question, record) ?? refuseIfBehindPrimary(question, writer);
 }
 
 /**
  * Refuses to restart a primary that has crashed while one of its standbys stayed up. The primary
  * may have reloaded an older file, and would then overwrite the standby's newer data.
  */
-function lostInCrash(question: Question, {copies}: CopyRecord): Refusal | null {
+function refuseIfCrashLostWrites(question: Question, {copies}: CopyRecord): Refusal | null {
   const {engine, service} = question;
   if (!service.copies.isReloaded) return null;
   const standby = copies.find((name) => hasStayedUp(question, name));
@@ -113,14 +119,14 @@ function hasStayedUp(question: Question, name: NodeName): boolean {
  * older state together with its record, so the record alone is not enough. A replica that was
  * monitored (`isWatched`) can only lack writes that were never confirmed to a client.
  */
-function behindWriter(question: Question, writer: NodeName): Refusal | null {
+function refuseIfBehindPrimary(question: Question, writer: NodeName): Refusal | null {
   const {engine, service, copying} = question;
   const peer = livingPeer(question, writer);
   const bids = service.ready.election?.bids;
   if (peer === null || bids === undefined || !copying.isWhole || service.copies.isWatched)
     return null;
   const [own, theirs] = [bids.get(engine.node) ?? noBid, bids.get(writer) ?? noBid];
-  if (!own.isFinal || (!theirs.isFinal && willMeasure(service, peer)))
+  if (!own.isFinal || (!theirs.isFinal && willReportPosition(service, peer)))
     return no('waiting-for-probe', `the local replica is being compared with that of ${writer}`);
   if (own.score >= theirs.score) return null;
   const why = `the local replica ends before that of ${writer}, which has written last`;
@@ -131,10 +137,10 @@ function behindWriter(question: Question, writer: NodeName): Refusal | null {
  * Returns true if the last primary is going to report its replication position, either by starting
  * its database instance or by reading the position from the files.
  */
-function willMeasure(service: ServiceRuntime, writer: PeerRuntime): boolean {
+function willReportPosition(service: ServiceRuntime, writer: PeerRuntime): boolean {
   const state = claimOf(service, writer)?.state;
-  // peer 0.4: that release reports no position after `ha stop`. `storesClaims` is set only by later
-  // releases.
+  // peer 0.4: that release reports no position after `ha stop` (state FROZEN_STOP). `storesClaims`
+  // is set only by later releases.
   const isAsked = state === 'STOPPED' || (state === 'FROZEN_STOP' && writer.storesClaims);
   return isAsked && !acceptsNoServices(writer) && !writer.unfit;
 }
@@ -147,8 +153,8 @@ function refuseIfIncomplete(question: Question, record: CopyRecord): Refusal | n
   const {node} = question.engine;
   const {writer} = record;
   if (isComplete(record, node, positionsOf(question))) return null;
-  const isThere = livingPeer(question, writer) !== null;
-  const way = isThere ? `start the service on ${writer}` : `bring ${writer} back online`;
+  const isPrimaryReachable = livingPeer(question, writer) !== null;
+  const way = isPrimaryReachable ? `start the service on ${writer}` : `bring ${writer} back online`;
   if (!record.copies.includes(node)) {
     return unsafe('copy-behind', `the local replica lacks the last writes of ${writer}: ${way}`);
   }
@@ -170,6 +176,7 @@ function positionsOf(question: Question): ReadonlyMap<NodeName, number> {
   );
 }
 
+/** Returns the position reports of this node and of the reachable peers. */
 function livingBids({engine: {node, peers}, service}: Question): readonly [NodeName, Bid][] {
   const bids = [...(service.ready.election?.bids ?? [])];
   return bids.filter(([name]) => name === node || (peers.has(name) && isAlive(peers.get(name)!)));

@@ -5,6 +5,9 @@
  *
  * The deadlines follow from this node's lease (node-lease.ts). That is either the short lease,
  * which ends within the heartbeat timeout, or the long lease, which leaves time for a normal stop.
+ *
+ * `ownLease.unaware` lists the peers, disks and witness that may still believe that the lease is
+ * short, because they have not confirmed our request for the long one.
  */
 
 import type {ServiceRuntime} from '../state/service.ts';
@@ -42,10 +45,14 @@ export function deadlineOf(
 ): {readonly stopMs: number; readonly endMs: number} {
   const reserveMs = presumed.reserveMs(service);
   const provenMs = proven.endsMs(service);
+  // `graceMs` is the latest deadline that a lease which is only presumed can justify. It leaves
+  // time for a normal stop, except for a service that is just starting.
   const isNew = lastMs === Infinity && service.state === 'STARTING';
   const graceMs = Math.max(presumed.endsMs(service), isNew ? -Infinity : nowMs + reserveMs);
-  const isStrict = ownLease.isShort || (lastMs === Infinity && ownLease.unaware.size > 0);
-  const endMs = isStrict ? provenMs : Math.max(provenMs, Math.min(lastMs, graceMs));
+  // There is no such grace with the short lease, or for a first deadline while another node may
+  // believe that the lease is short. Otherwise the grace applies, but never beyond `lastMs`.
+  const needsProvenLease = ownLease.isShort || (lastMs === Infinity && ownLease.unaware.size > 0);
+  const endMs = needsProvenLease ? provenMs : Math.max(provenMs, Math.min(lastMs, graceMs));
   // If the deadline is not covered by a lease that was really obtained, the stop begins later than
   // usual. That gives a new daemon half of the time reserved for the stop to obtain its own lease.
   if (endMs > provenMs) return {stopMs: endMs - reserveMs / 2, endMs};
@@ -58,16 +65,18 @@ export function deadlineOf(
  * unreachable. Returns null if no other node would take the addresses over.
  */
 export function addressesEndMs(engine: Engine, {config}: ServiceRuntime): number | null {
-  const isThere = config.nodes.some((node) => {
+  const hasTakeoverTarget = config.nodes.some((node) => {
     const peer = engine.peers.get(node);
     const isWilling = peer !== undefined && !peer.frozen && !peer.drained && !peer.leaving;
     return isWilling && isAlive(peer) && peer.claims.get(config.name)?.state !== 'FROZEN_STOP';
   });
-  if (!isThere || engine.config.takeover === 'manual' || config.orchestrate !== 'ha') return null;
+  if (!hasTakeoverTarget || engine.config.takeover === 'manual' || config.orchestrate !== 'ha')
+    return null;
   // The other nodes count their timeout from our last heartbeat. If a heartbeat is due now, it is
   // sent in this turn of the engine, so their timeout starts now.
   const {nowMs, nextBeatMs, guard} = engine;
   const lastMs = Math.max(guard.beatMs, nextBeatMs - engine.config.timing.beatMs);
+  // The disks make the other nodes wait longer only if all of them show our lease as long.
   const isLong = engine.config.disks.every(({id}) => !engine.ownLease.unaware.has(id));
   const holdMs = addressHoldMs(isLong ? engine.config : {...engine.config, disks: []});
   return (nextBeatMs > nowMs ? lastMs : nowMs) + holdMs;

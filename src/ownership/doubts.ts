@@ -11,6 +11,20 @@
  * A node therefore keeps a `Doubt` (state/replica.ts) about each peer that may have made a record
  * unnoticed. The doubt ends only with a later report from that peer: either a heartbeat, or the
  * last record that the peer stored on a medium which this node has been reading the whole time.
+ *
+ * The primary may drop a standby in this way only if that standby has promised, in its heartbeats
+ * (`readsStore`), to read the stored record before any takeover. For example, node1 loses contact
+ * with node2, stores a record without it, accepts more writes, and dies. node2 keeps its promise,
+ * finds that it was dropped, and refuses the promotion.
+ *
+ * Other terms in this file:
+ * - `copies.sent.word` is our own report about the replicas, and `copies.heard` holds the peers'.
+ * - `copies.open` lists the replica sets of earlier records that another node may still act on.
+ * - `copying.isWhole` means synchronous replication, and the kind `awaited` that commits wait for
+ *   the standbys.
+ * - `leavesByStore` is true if the configuration lets a primary drop a standby by storing a record.
+ * - A doubt's `cause` is `unheard` (no report since this daemon started), `lapsed` (this node has
+ *   been without its lease) or `leased` (the peer is the primary, and may drop us at any time).
  */
 
 import {isComplete} from '../base/common/copy-record.ts';
@@ -52,18 +66,23 @@ export function refuseIfNewerDataMayExist(
   const {engine, service} = question;
   if (needsNoOtherNode(question)) return null;
   const doubted = [...service.replica.doubts.keys()].filter(
-    (name) => isSource(question, name) && doubtAbout(question, name) !== null,
+    (name) => replicatesToUs(question, name) && doubtAbout(question, name) !== null,
   );
+  // First, a node that has lost its saved state cannot resolve our doubt about it.
   const lost = doubted.find(
-    (name) => isListed(service, name) && hasForgotten(engine, service, name),
+    (name) => isServiceNode(service, name) && hasForgotten(engine, service, name),
   );
   if (lost !== undefined) {
     const why = `${lost} has an old saved state or none, and its replica might have newer data`;
     return unsafe('copy-unheard', `${why}: compare the two`);
   }
-  const removed = doubted.find((name) => !isListed(service, name) && wasInRecord(service, name));
+  // Second, a node that was removed from the service will never send the missing report.
+  const removed = doubted.find(
+    (name) => !isServiceNode(service, name) && wasInRecord(service, name),
+  );
   if (removed !== undefined) return unheard(removed, `${removed} was removed unheard`);
-  const silent = gone.filter(({name}) => isSource(question, name));
+  // Third, each unreachable node may have accepted writes before it stopped the service.
+  const silent = gone.filter(({name}) => replicatesToUs(question, name));
   return (
     silent.map((peer) => refuseIfPeerMayBeAhead(question, peer)).find((one) => one !== null) ?? null
   );
@@ -78,7 +97,7 @@ export function refuseIfNewerDataMayExist(
 export function promisesToRead(engine: Engine, service: ServiceRuntime): boolean {
   const {record, doubts} = service.replica;
   const writer = record === null ? undefined : engine.peers.get(record.writer);
-  return writer !== undefined && doubts.has(writer.name) && willRead(engine, service, writer);
+  return writer !== undefined && doubts.has(writer.name) && willReadRecord(engine, service, writer);
 }
 
 /**
@@ -114,13 +133,13 @@ function takesOverByLease({config}: Engine, service: ServiceRuntime): boolean {
  * medium anyway, so it always reads. If a takeover requires fencing, this node promises to read
  * only while the medium works, so that a failed medium does not block the takeover.
  */
-function willRead(engine: Engine, service: ServiceRuntime, writer: PeerRuntime): boolean {
+function willReadRecord(engine: Engine, service: ServiceRuntime, writer: PeerRuntime): boolean {
   const {config} = engine;
   if (takesOverByLease(engine, service)) return true;
   // peer 0.5: if that release has a watchdog in its configuration, it expects us to read the
   // record, even if the watchdog has failed.
   const isWatched = writer.watchdogMs > 0 || config.watchdogs.has(writer.name);
-  return isWatched ? leavesByStore(config, service.config) : canRead(engine, service, writer);
+  return isWatched ? leavesByStore(config, service.config) : canReadRecord(engine, service, writer);
 }
 
 /**
@@ -134,7 +153,7 @@ export function mayContinueWithoutUs(
   peer: PeerRuntime,
 ): boolean {
   const {sent, hasPromised} = service.copies;
-  if (willRead(engine, service, peer)) return true;
+  if (willReadRecord(engine, service, peer)) return true;
   if (!hasPromised || sent === null) return false;
   // If our heartbeats have no room for all services (`isPartial`), the peer's acknowledgement does
   // not show that it has received the withdrawal.
@@ -149,7 +168,7 @@ export function mayContinueWithoutUs(
  * Returns true if the service replicates synchronously, and this node can currently read the peer's
  * record on the witness or on the shared disks.
  */
-function canRead(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
+function canReadRecord(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const {config, arbiter} = engine;
   if (service.replica.copyingOf(service.config)?.kind !== 'awaited') return false;
   if (!leavesByStore(config, service.config)) return false;
@@ -183,7 +202,8 @@ export function hasForgotten(engine: Engine, service: ServiceRuntime, node: Node
   // A mirror (DRBD, HAST) needs no saved state, because its two halves compare the metadata on
   // their disks.
   if (report === undefined || copying === null || copying.kind === 'mirror') return false;
-  if (!isSource({engine, service, copying}, node) || isLeftOut(service, node)) return false;
+  if (!replicatesToUs({engine, service, copying}, node) || isOutsideAllRecords(service, node))
+    return false;
   return report.isUnsure || (report.record === null && replica.record !== null);
 }
 
@@ -191,9 +211,9 @@ export function hasForgotten(engine: Engine, service: ServiceRuntime, node: Node
  * Returns true if no record that may still apply names the node. Its replica can then have been
  * promoted only with `--force`.
  */
-function isLeftOut(service: ServiceRuntime, node: NodeName): boolean {
+function isOutsideAllRecords(service: ServiceRuntime, node: NodeName): boolean {
   const {replica, copies} = service;
-  return replica.record !== null && !isNamed(service, node) && copies.open.length === 0;
+  return replica.record !== null && !isNamedInRecord(service, node) && copies.open.length === 0;
 }
 
 /**
@@ -210,18 +230,18 @@ function needsNoOtherNode({engine, service: {replica, copies}, copying}: Questio
  * Returns true if the local replica would need the writes that were made on node `name`. Scheduled
  * transfers from the disaster site do not count, because other-site.ts covers that site.
  */
-function isSource({engine, service, copying}: Question, name: NodeName): boolean {
+function replicatesToUs({engine, service, copying}: Question, name: NodeName): boolean {
   if (copying.kind === 'scheduled' && service.config.drpnodes.includes(name)) return false;
   return copying.feeds.some((feed) => feed.reaches(name, engine.node));
 }
 
 /** Returns true if the node is in the service's `nodes`. */
-function isListed({config}: ServiceRuntime, name: NodeName): boolean {
+function isServiceNode({config}: ServiceRuntime, name: NodeName): boolean {
   return config.nodes.includes(name);
 }
 
 /** Returns true if the record names the node as the primary or as a replica. */
-function isNamed({replica: {record}}: ServiceRuntime, name: NodeName): boolean {
+function isNamedInRecord({replica: {record}}: ServiceRuntime, name: NodeName): boolean {
   return record !== null && (record.writer === name || record.copies.includes(name));
 }
 
@@ -231,7 +251,7 @@ function isNamed({replica: {record}}: ServiceRuntime, name: NodeName): boolean {
  */
 function wasInRecord(service: ServiceRuntime, name: NodeName): boolean {
   const {record, doubts} = service.replica;
-  return record === null ? doubts.get(name)!.cause === 'lapsed' : isNamed(service, name);
+  return record === null ? doubts.get(name)!.cause === 'lapsed' : isNamedInRecord(service, name);
 }
 
 /** Returns the doubt about the node if it could hide a confirmed write, and null otherwise. */
@@ -282,7 +302,7 @@ function mayHaveStartedAlone(question: Question, peer: PeerRuntime, isLapsed: bo
   const wasStarting =
     state === 'START_READY' ||
     state === 'STARTING' ||
-    entryOf(question, peer.name)?.starts === true;
+    witnessEntryOf(question, peer.name)?.starts === true;
   if (!wasStarting) return false;
   // While this node had no lease, the peer may have started and run the service unnoticed.
   if (isLapsed) return true;
@@ -292,14 +312,14 @@ function mayHaveStartedAlone(question: Question, peer: PeerRuntime, isLapsed: bo
 }
 
 /** Returns what the node has stored on the witness about the service's replicas. */
-function entryOf({engine, service}: Question, name: NodeName) {
+function witnessEntryOf({engine, service}: Question, name: NodeName) {
   return engine.arbiter.rows.get(name)?.member?.copies?.[service.config.name];
 }
 
 /** Returns true if the node is known to store its records where this node can read them. */
 function storesRecords(question: Question, name: NodeName): boolean {
   const {config} = question.engine;
-  const hasEntry = config.arbiter === null || entryOf(question, name) !== undefined;
+  const hasEntry = config.arbiter === null || witnessEntryOf(question, name) !== undefined;
   return isLeasedByMajority(config) || (question.service.copies.heard.has(name) && hasEntry);
 }
 
@@ -315,14 +335,16 @@ function refuseIfRecordUnread(
   const {config, nowMs, viewSinceMs, arbiter} = question.engine;
   const {name} = peer;
   const detail = `${name} may have gone on alone, and what it has stored for the cluster`;
+  // The media that are in use now cannot show what was stored before a reload set them up.
   if (Math.max(viewSinceMs, arbiter.bornMs) > sinceMs)
     return unheard(name, `${detail} was not read before the cluster was changed`);
-  if (hasRead(question, peer, sinceMs)) return null;
+  if (hasReadLastRecord(question, peer, sinceMs)) return null;
   const broken = [...question.engine.trust.keys()].find(
     (id) => !isUnbrokenSince(question.engine, id, sinceMs),
   );
   if (broken !== undefined)
     return unheard(name, `${detail} may be lost, because ${broken} was replaced or restored`);
+  // The read may still be in progress, so wait for it for one heartbeat timeout.
   if (nowMs > peer.stateSinceMs + config.timing.deadMs)
     return unheard(name, `${detail} can not be read`);
   return {...no('copy-unheard', `${detail} is being read`), waitMs: config.timing.beatMs};
@@ -334,13 +356,15 @@ function refuseIfRecordUnread(
  * became unreachable or went off, and the medium must not have been replaced or restored since
  * `sinceMs`.
  */
-function hasRead(question: Question, peer: PeerRuntime, sinceMs: number): boolean {
+function hasReadLastRecord(question: Question, peer: PeerRuntime, sinceMs: number): boolean {
   const {engine} = question;
   const {config, arbiter} = engine;
   if (isLeasedByMajority(config)) return hasHeardMajority(question, peer);
   const isRead = ({id, readMs}: MediumRuntime): boolean =>
     (readMs ?? -Infinity) >= peer.stateSinceMs && isUnbrokenSince(engine, id, sinceMs);
   if (readsSlotOf(engine, peer, isRead)) return true;
+  // The disks were not enough. A read of the witness is recent enough if we have written a takeover
+  // claim (`markOf`) against the peer, or if it happened after the peer was known to be off.
   if (!witnessVouches(engine, peer, sinceMs)) return false;
   if (arbiter.rows.get(peer.name)?.member == null || arbiter.fault?.kind === 'foreign')
     return false;

@@ -6,6 +6,9 @@
  * An ending applies to one incarnation, that is, to one run of the daemon on one machine. This file
  * saves confirmations, cancels all three kinds when a later incarnation appears, and decides when a
  * later incarnation could exist without this node seeing it.
+ *
+ * `isOff` is true for a peer that is fenced or confirmed dead. A service's `serviceClass`
+ * determines which proof its takeover needs, and so whether an expired lease is enough.
  */
 
 import {heardAgeMs, markAllDirty, writable, type Engine} from '../state/state.ts';
@@ -96,7 +99,7 @@ export function noteHeartbeat(engine: Engine, peer: PeerRuntime): void {
  * to be recent.
  */
 export function noteCleanShutdown(engine: Engine, peer: PeerRuntime): void {
-  if (peer.left || !isLastReport(engine, peer)) return;
+  if (peer.left || !isShutdownLastReport(engine, peer)) return;
   writable(peer).left = true;
   markAllDirty(engine);
 }
@@ -110,7 +113,7 @@ export function discardStaleShutdown(
   peer: PeerRuntime,
   {isNewDaemon = false} = {},
 ): void {
-  writable(peer).left &&= !isNewDaemon && isLastReport(engine, peer);
+  writable(peer).left &&= !isNewDaemon && isShutdownLastReport(engine, peer);
 }
 
 /**
@@ -139,6 +142,7 @@ export function noteIncarnation(engine: Engine, peer: PeerRuntime, incarnation: 
   cancelEnding(engine, peer);
 }
 
+/** Discards the peer's clean-shutdown message, fencing result and confirmation, if it has any. */
 function cancelEnding(engine: Engine, peer: PeerRuntime): void {
   if (!peer.left && !isOff(peer)) return;
   writable(peer).left = false;
@@ -191,7 +195,7 @@ export function noteHeardByOther(engine: Engine, peer: PeerRuntime): void {
  * name. That is not certain if a later daemon exists, or if a second machine used the name while
  * the daemon that sent the message was running.
  */
-function isLastReport({peerView}: Engine, peer: PeerRuntime): boolean {
+function isShutdownLastReport({peerView}: Engine, peer: PeerRuntime): boolean {
   return peer.incarnation >= peer.latestIncarnation && !peerView.hadStranger(peer.name);
 }
 
@@ -201,7 +205,7 @@ function isLastReport({peerView}: Engine, peer: PeerRuntime): boolean {
  * make sure that no later daemon can have gone unnoticed.
  */
 export function endsWithCleanShutdown(engine: Engine, peer: PeerRuntime): boolean {
-  return peer.leaving && peer.keepingUntilMs === null && isLastReport(engine, peer);
+  return peer.leaving && peer.keepingUntilMs === null && isShutdownLastReport(engine, peer);
 }
 
 /**
@@ -220,12 +224,15 @@ export function isOutdated(engine: Engine, peer: PeerRuntime, serviceClass: Serv
   if (!peer.left && !isOff(peer)) return false;
   if (isExcludedAsDead(engine, peer) || seesLease(engine, peer)) return false;
   const isFenced = peer.fence.state === 'confirmed';
+  // Only a confirmation is left, and it dates from an earlier boot or from the node's addition.
   if (!peer.left && !isFenced) return true;
   if (leaseCount === 0) return false;
   // A recent ending is still valid, because a later daemon takes nothing over until it has listened
   // for one dead time (the heartbeat timeout).
   const ageMs = isFenced ? nowMs - peer.fence.sinceMs : (heardAgeMs(engine, peer) ?? Infinity);
   if (ageMs < promiseMs(config)) return false;
+  // An older ending is outdated only if a service of this class can be taken over on an expired
+  // lease.
   const leased = {
     leaseCount,
     mayAttest: mayAttestP3(engine),

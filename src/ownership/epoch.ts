@@ -61,6 +61,7 @@ export function remember(
   saveFacts(engine, {...engine.facts, ...change});
 }
 
+/** Replaces the node's saved state (`facts`), and queues its write to disk. */
 function saveFacts(engine: Engine, facts: NodeFacts): void {
   writable(engine).facts = facts;
   engine.out.push({type: 'persist-node', facts});
@@ -86,6 +87,7 @@ export function lastOwner(engine: Engine, service: ServiceRuntime): NodeName | n
  * there is none.
  */
 export function handedBy(engine: Engine, service: ServiceRuntime): PeerRuntime | null {
+  // `handTo` in a peer's report is the switchover target's position in `nodes`, counted from 1.
   const own = service.config.nodes.indexOf(engine.node) + 1;
   const handed = (peer: PeerRuntime): boolean => claimOf(service, peer)?.handTo === own;
   return [...engine.peers.values()].find((peer) => isAlive(peer) && handed(peer)) ?? null;

@@ -6,6 +6,9 @@
  *
  * In the code, `arbiter` is the witness (an etcd server that stores the leases), and a `mark` is a
  * takeover claim that this node has written there.
+ *
+ * `isOutdated` tells whether a peer that was known to be off may have restarted unnoticed, and
+ * `shortEvidence` whether its short lease (`lease = short`) has ended.
  */
 
 import type {MemberEntry} from '../arbitration/arbiter.ts';
@@ -52,11 +55,13 @@ export class Reading {
     this.#engine = engine;
   }
 
+  /** The faults of this node that could make a healthy peer look dead. */
   get own(): Omit<OwnEvidence, 'configSkew'> {
     this.#own ??= ownEvidence(this.#engine);
     return this.#own;
   }
 
+  /** How long this node may keep running its services. */
   get nodeLease(): NodeLease {
     this.#nodeLease ??= new NodeLease(this.#engine);
     return this.#nodeLease;
@@ -68,6 +73,9 @@ export class Reading {
    */
   judged(peer: PeerRuntime, service: ServiceName, serviceClass: ServiceClass): Judged {
     const takeover = this.#takeoverOf(service);
+    // Two facts depend on the service rather than on its class, so they are part of the cache key:
+    // whether it keeps running after the peer's lease has expired (`unguarded`), and whether it may
+    // run on a peer that an operator has frozen.
     const unguarded = outlivesOn(peer, this.#engine.byName.get(service)!);
     const frozen = isFrozenThere(this.#engine, peer, this.#engine.byName.get(service)!);
     const key = `${peer.name}/${serviceClass}/${takeover}/${unguarded}/${frozen}`;
@@ -175,10 +183,14 @@ function arbiterEvidence(engine: Engine, peer: PeerRuntime): ArbiterEvidence | n
     present: present !== null,
     ...(lease === null ? {} : {lease}),
     markedMs: mark === null ? null : nowMs - mark.atMs,
-    ...timesAfterLease(engine, peer, member ?? {ttlMs: 0, watchdogMs: 0}),
+    ...stopAndResetTimes(engine, peer, member ?? {ttlMs: 0, watchdogMs: 0}),
   };
 }
 
+/**
+ * Extracts from the peer's permanent entry on the witness whether it has left its services running
+ * (`keeping`), and by how much its lease is extended (`extraMs`).
+ */
 function memberEvidence({keeping, extraMs = 0}: MemberEntry): ArbiterEvidence['member'] {
   return {keeping, ...(extraMs > 0 && {extraMs})};
 }
@@ -187,7 +199,7 @@ function memberEvidence({keeping, extraMs = 0}: MemberEntry): ArbiterEvidence['m
  * Returns how long after losing its lease the peer needs to stop its services (`stopMs`), and how
  * long its watchdog needs to reset it (`resetMs`).
  */
-function timesAfterLease(
+function stopAndResetTimes(
   {config}: Engine,
   peer: PeerRuntime,
   member: Pick<MemberEntry, 'ttlMs' | 'watchdogMs'>,
@@ -213,6 +225,7 @@ function arbiterFault(engine: Engine): string | null {
   return isHeld(engine) ? null : 'this node itself has no lease on the witness';
 }
 
+/** Collects what one network link shows about the peer. judge/types.ts explains the fields. */
 function linkEvidence(engine: Engine, peer: PeerRuntime, medium: MediumRuntime): LinkEvidence {
   const health = engine.peerView.health(peer.name, medium.id, engine.nowMs);
   return {
@@ -226,6 +239,7 @@ function linkEvidence(engine: Engine, peer: PeerRuntime, medium: MediumRuntime):
   };
 }
 
+/** Collects what one shared disk shows about the peer. judge/types.ts explains the fields. */
 function diskEvidence(engine: Engine, peer: PeerRuntime, medium: MediumRuntime): DiskEvidence {
   const health = engine.peerView.health(peer.name, medium.id, engine.nowMs);
   const disk = engine.config.disks.find((entry) => entry.id === medium.id);
@@ -264,6 +278,7 @@ export function noteJudged(engine: Engine, peer: PeerRuntime, judged: Judged): v
   const {serviceClass} = judged.question;
   let known = peer.judged.get(serviceClass);
   if (known === undefined) {
+    // `allowance`, `sinceMs` and `leftOut` limit the rate of journal records.
     known = {
       written: '',
       seen: '',

@@ -5,6 +5,9 @@
  * these cases an operator may have moved the service by hand.
  *
  * This file only checks the answers. engine/service/probe-freshness.ts requests the probes.
+ *
+ * `reprobe.owed` is set while this node's own new probe is still missing, and `reprobe.request` is
+ * the request that it has sent to the peers.
  */
 
 import type {Engine} from '../state/state.ts';

@@ -3,6 +3,10 @@
  * several nodes at once (`config.flex`). The only limit is `flex_max`, the maximum number of
  * instances. Each peer that would block the start of an ordinary failover service, because it runs
  * the service or might run it, counts as one instance.
+ *
+ * A node announces each start with the state START_READY, and waits until its peers have
+ * acknowledged that. `passPeer` returns a refusal for a peer that may run the service, and
+ * `claimOf` returns what a peer last reported about it.
  */
 
 import {hasReceivedStates} from '../state/claims.ts';
@@ -38,7 +42,8 @@ export function censusOf({engine, service, reading}: Question): Census {
   const ready: PeerRuntime[] = [];
   const over: Over[] = [];
   for (const peer of peersOf(engine, service)) {
-    const passed = mayOutlast(service, peer) ?? passPeer({engine, service, peer, reading});
+    const passed =
+      refuseIfInstanceOutlivesLease(service, peer) ?? passPeer({engine, service, peer, reading});
     if (!passed.ok) holders.set(peer, passed);
     else if (passed.judged !== null) over.push({peer, ...passed.judged});
     else if (claimOf(service, peer)?.state === 'START_READY') ready.push(peer);
@@ -59,18 +64,21 @@ export function passOthers(question: Question): ReturnType<typeof passPeers> {
   const {engine, service, reading} = question;
   const {flex, nodes} = service.config;
   if (flex === undefined) return passPeers(engine, service, reading);
+  // No instance starts before this node has received all cluster-wide directives, such as stops.
   const unlearned = unlearnedOrders(engine);
   if (unlearned !== null) return unlearned;
   const {holders, ready, over} = censusOf(question);
   for (const [peer, refusal] of holders) {
     // Two cases cannot be counted as one instance. With a different configuration the service may
     // not be a clone on the peer, and two machines with the same name may run two instances.
-    const isOdd = ['config-skew', 'duplicate-node'].includes(refusal.cause.reason);
-    if (isOdd || (!isAlive(peer) && hasOtherConfig(engine, peer))) return refusal;
+    const isUncountable = ['config-skew', 'duplicate-node'].includes(refusal.cause.reason);
+    if (isUncountable || (!isAlive(peer) && hasOtherConfig(engine, peer))) return refusal;
   }
   // If several nodes announce a start at the same time, those that come first in `nodes` win.
   const ahead = ready.filter(({name}) => nodes.indexOf(name) < nodes.indexOf(engine.node));
   if (holders.size + ahead.length < flex.max) return {ok: true, over};
+  // There is no room. If some peer only might run an instance, report that peer's refusal, because
+  // resolving it could make room.
   const full = `flex_max = ${flex.max} allows no further instance`;
   const [doubt] = [...holders.values()]
     .filter((one) => one.cause.reason !== 'peer-runs-it')
@@ -115,7 +123,7 @@ export function instanceAcknowledged(question: Question): Refusal | null {
  * Refuses if an unreachable peer once reported an instance that keeps running after its lease has
  * expired, and this daemon has no newer report from that peer.
  */
-function mayOutlast(service: ServiceRuntime, peer: PeerRuntime): Refusal | null {
+function refuseIfInstanceOutlivesLease(service: ServiceRuntime, peer: PeerRuntime): Refusal | null {
   const isSent = peer.heardThisLife && (claimOf(service, peer)?.state ?? 'UNKNOWN') !== 'UNKNOWN';
   if (isSent || isAlive(peer) || isOff(peer) || !service.holders.outlasting.includes(peer.name))
     return null;

@@ -21,6 +21,10 @@ export function checkInvariants(engine: Engine, touched: readonly ServiceRuntime
   for (const service of touched) checkService(engine, service);
 }
 
+/**
+ * Throws if the service's state contradicts its state machine, its running action (`plan`), or the
+ * epoch that a peer reports.
+ */
 function checkService(engine: Engine, service: ServiceRuntime): void {
   const {state, plan, epoch} = service;
   service.lease.check(engine.nowMs);

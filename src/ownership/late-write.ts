@@ -10,13 +10,17 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 
 /**
- * Returns since when the peer is known to be powered off, or to have had a service taken over. The
- * heartbeat receiver uses this time to recognize a delayed write. A peer that is merely unreachable
- * has no such time, so any write from it is a sign of life that prevents a takeover or fencing.
+ * Returns `{outSinceMs}`, the time since which the peer is known to be powered off or to have had a
+ * service taken over. The heartbeat receiver uses this time to recognize a delayed write.
+ *
+ * Returns `{}` for any other peer. So any write from a peer that is merely unreachable is a sign of
+ * life, which prevents a takeover or fencing.
  */
 export function outSince(engine: Engine, peer: PeerRuntime): {readonly outSinceMs?: number} {
   const {state, stateSinceMs, passedMs} = peer;
   if (isAlive(peer) || state === 'left') return {};
+  // `passedMs` is when this node last began a takeover from the peer, and `stateSinceMs` is when
+  // the peer entered its current state, such as unreachable.
   const isPassed = state === 'dead' || passedMs >= stateSinceMs;
   const isOut = isPassed || engine.services.some((one) => wasTakenFrom(one, peer));
   return isOut ? {outSinceMs: Math.max(stateSinceMs, passedMs)} : {};

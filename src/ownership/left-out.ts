@@ -38,6 +38,9 @@ export function savedStanding(
 export function hasSuperseded(engine: Engine, peer: PeerRuntime): boolean {
   // A peer that acknowledges this node's heartbeats still counts it as a member.
   if (peer.heardThisLife) return false;
+  // Without any report of the peer's configuration, the saved result stands. With one, a different
+  // configuration counts only if the two were equal before (`wasInStep`), or if it was already
+  // saved as a sign of removal.
   const isShown = peer.configReport !== null || engine.arbiter.rows.get(peer.name)?.member != null;
   const isSaved = engine.facts.supersededBy?.includes(peer.name) === true;
   if (!isShown) return isSaved;

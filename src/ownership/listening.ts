@@ -6,6 +6,9 @@
  * service to a node that our configuration does not list for it. So a start waits, for a limited
  * time, until the unlisted nodes have reported their configuration. The listed nodes need no such
  * wait, because a start already requires their report or a proof that they are down.
+ *
+ * `peer.greeting` is what a running daemon on the peer has told us: that its configuration is the
+ * `same` or an `other` one, or that it rejects this node (`turned-away`). It is null until then.
  */
 
 import type {ServiceClass} from '../config/types.ts';
@@ -40,18 +43,19 @@ export function refuseIfConfigMayBeStale(engine: Engine, {config}: ServiceRuntim
     if (peer.greeting === 'same' || isExcludedAsDead(engine, peer)) continue;
     if (peer.greeting === 'turned-away') return ours(no('config-skew', turnedAwayText(peer)));
     const refusal = config.nodes.includes(peer.name)
-      ? mayHaveRemovedUs(engine, peer)
-      : mayHaveNewerFiles(engine, peer, config.serviceClass);
+      ? refuseIfWeMayBeRemoved(engine, peer)
+      : refuseIfPeerMayBeNewer(engine, peer, config.serviceClass);
     if (refusal !== null) return refusal;
   }
   return null;
 }
 
 /** Refuses if one of the service's nodes has changed the configuration without this node. */
-function mayHaveRemovedUs(engine: Engine, peer: PeerRuntime): Refusal | null {
+function refuseIfWeMayBeRemoved(engine: Engine, peer: PeerRuntime): Refusal | null {
   return hasSuperseded(engine, peer) ? ours(no('config-skew', supersededText(peer))) : null;
 }
 
+/** Returns the message for a peer that has changed the configuration without this node. */
 function supersededText({name}: PeerRuntime): string {
   return (
     `${name} changed the configuration while this node was away, and may have removed this node. ` +
@@ -64,14 +68,15 @@ function supersededText({name}: PeerRuntime): string {
  * Checks a peer that is not among the service's nodes. Refuses if the peer appears to have a
  * different configuration, or if this node must still wait for its report.
  */
-function mayHaveNewerFiles(
+function refuseIfPeerMayBeNewer(
   engine: Engine,
   peer: PeerRuntime,
   serviceClass: ServiceClass,
 ): Refusal | null {
   const {beatMs: waitMs} = engine.config.timing;
+  // A peer that is known to be shut down or powered off runs nothing, whatever its configuration.
   const isEnded = (peer.left || isOff(peer)) && !isOutdated(engine, peer, serviceClass);
-  const sign = isEnded ? null : signOfOtherFiles(engine, peer);
+  const sign = isEnded ? null : signOfOtherConfig(engine, peer);
   if (sign !== null) return ours({...no('config-skew', sign), waitMs});
   if (peer.greeting !== null || reportsSameConfig(engine, peer)) return null;
   const restMs = listensUntilMs(engine, peer, serviceClass) - engine.nowMs;
@@ -82,6 +87,7 @@ function mayHaveNewerFiles(
   return {...no('listening', detail), waitMs: Math.min(restMs, waitMs)};
 }
 
+/** Returns the message for a peer whose daemon rejects this node as unknown. */
 export function turnedAwayText({name}: PeerRuntime): string {
   return (
     `the daemon on ${name} does not know this node or its key, ` +
@@ -93,7 +99,7 @@ export function turnedAwayText({name}: PeerRuntime): string {
  * Returns a description of the evidence that a running daemon has a different configuration, or
  * null if there is none. A heartbeat on a shared disk is not enough, because it may be of any age.
  */
-function signOfOtherFiles(engine: Engine, peer: PeerRuntime): string | null {
+function signOfOtherConfig(engine: Engine, peer: PeerRuntime): string | null {
   const {arbiter, config, peerView, nowMs} = engine;
   const {name} = peer;
   const holdsLease = (arbiter.rows.get(name)?.present ?? null) !== null;
@@ -123,6 +129,8 @@ function reportsSameConfig(engine: Engine, peer: PeerRuntime): boolean {
  */
 function listensUntilMs(engine: Engine, peer: PeerRuntime, serviceClass: ServiceClass): number {
   const {config, startedMs, change, peers} = engine;
+  // The network gets no time for a peer that was never seen, the switch's full delay after a boot,
+  // and at most `connectMs` after a mere restart of the daemon.
   const limitMs = isUnmet(engine, peer) ? 0 : change.hasBooted ? Infinity : connectMs;
   const heard = [...peers.values()].filter(({addresses}) => addresses.size > 0);
   const upMs = startedMs + Math.min(limitMs, switchForwardDelayMs[serviceClass]);

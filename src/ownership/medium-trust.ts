@@ -36,6 +36,7 @@ export function disqualifiedFor(engine: Engine, id: string, {name}: PeerRuntime)
   return disqualification(engine, id) ?? (isReported ? `${ofPeer}. ${remedyFor(id)}` : null);
 }
 
+/** Returns the advice for an operator whose medium has been disqualified. */
 function remedyFor(id: string): string {
   return (
     'All nodes must use the same store, without a replica or cache in between. ' +

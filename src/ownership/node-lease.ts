@@ -129,7 +129,7 @@ export class NodeLease {
   constructor(engine: Engine, basis: LeaseBasis = 'presumed') {
     this.#engine = engine;
     const leases = leasesOf(engine.config);
-    const former = formerTimes(engine);
+    const former = durationsBeforeReload(engine);
     this.#leaseCount = leases.length;
     this.#mayAttest = mayAttestP3(engine);
     this.#byMajority = isLeasedByMajority(engine.config);
@@ -146,13 +146,13 @@ export class NodeLease {
   }
 
   /** When the last of the leases from the disks, the witness and the quorum expires. */
-  get #leaseMs(): number {
+  get #leaseEndMs(): number {
     return Math.max(this.#diskMs, this.#arbiterMs, this.#quorumMs);
   }
 
   /** Returns the time when this node must have stopped the service. */
   untilMs(service: ServiceRuntime): number {
-    return Math.max(this.#leaseMs, this.#promiseMs(service, 0));
+    return Math.max(this.#leaseEndMs, this.#firstPromiseEndMs(service, 0));
   }
 
   /**
@@ -162,8 +162,10 @@ export class NodeLease {
   stopBeginsMs(service: ServiceRuntime): number {
     // At most half of the shortest lease can be reserved for the stop.
     const stopMs = stopReserveMs(service.config, this.#leases);
-    const lease = this.#leaseMs - stopMs;
-    const promise = this.#promiseMs(service, -promiseReserveMs(stopMs, this.#linkDeadMs));
+    const lease = this.#leaseEndMs - stopMs;
+    const promise = this.#firstPromiseEndMs(service, -promiseReserveMs(stopMs, this.#linkDeadMs));
+    // After a stall of the daemon, the guard may have extended the lease. If the guard holds a
+    // deadline for the service, the daemon therefore postpones its own stop.
     const isTrusted =
       this.#trustedMs > lease && this.#engine.guard.deadlines.has(service.config.name);
     return Math.max(isTrusted ? this.#trustedMs : lease, promise, this.#shortQuorumMs);
@@ -182,16 +184,19 @@ export class NodeLease {
   endsMs(service: ServiceRuntime): number {
     const arbiterEndMs = this.#arbiterMs - arbiterLeadMs(this.reserveMs(service));
     const shortestMs = Math.min(...this.#leases.map(({leaseMs}) => leaseMs));
-    const promisedMs = this.#promiseMs(service, promiseSlackMs(shortestMs, this.#linkDeadMs));
+    const promisedMs = this.#firstPromiseEndMs(
+      service,
+      promiseSlackMs(shortestMs, this.#linkDeadMs),
+    );
     return Math.max(this.#diskMs, arbiterEndMs, this.#quorumMs, promisedMs);
   }
 
   /**
-   * The sum of the expiry times of the lease and of all promises. By comparing it with an earlier
-   * value, the caller can tell by how much they have been extended.
+   * A number that grows whenever the lease or a promise is extended: the sum of their expiry times.
+   * It is only meaningful in comparison with an earlier value.
    */
   get stamp(): number {
-    const times = [this.#leaseMs, ...this.#promisesMs.values()];
+    const times = [this.#leaseEndMs, ...this.#promisesMs.values()];
     return times.reduce((sum, ms) => (Number.isFinite(ms) ? sum + ms : sum), 0);
   }
 
@@ -218,7 +223,7 @@ export class NodeLease {
    * `longMs` is added to the promise of a peer that knows that we have the long lease. Any other
    * peer grants only the short lease.
    */
-  #promiseMs(service: ServiceRuntime, longMs: number): number {
+  #firstPromiseEndMs(service: ServiceRuntime, longMs: number): number {
     if (this.#byMajority) return -Infinity;
     const {config, ownLease} = this.#engine;
     let untilMs = Infinity;
@@ -268,7 +273,7 @@ const noTimes = {promisedMs: Infinity, leases: []} as const;
  * subtracted from the old, short lease, this node could find that it must stop its services at
  * once.
  */
-function formerTimes({
+function durationsBeforeReload({
   leasesLeft: before,
   nowMs,
 }: Engine): Pick<LeasesLeft, 'promisedMs' | 'leases'> {
@@ -284,6 +289,8 @@ function formerTimes({
 function diskLeaseEndMs(engine: Engine, basis: LeaseBasis, unaware: ReadonlySet<string>): number {
   const {disks} = engine.config;
   if (disks.length === 0) return leasesOf(engine.config).length === 0 ? Infinity : -Infinity;
+  // A disk in `unaware` grants nothing. Sorted latest first, the middle entry is the time until
+  // which a majority of the leases lasts.
   const ends = disks.map((disk) =>
     unaware.has(disk.id)
       ? -Infinity
@@ -327,6 +334,8 @@ function promisesOf(engine: Engine, basis: LeaseBasis): ReadonlyMap<NodeName, nu
     const untilMs = (echoMs ?? engine.viewSinceMs) + deadMs;
     const left = ({promisesMs}: LeasesLeft): number | undefined => promisesMs.get(name);
     const givenMs = capByExpiryAtReload(engine, untilMs, {renewedMs: echoMs, basis, left});
+    // A peer that is confirmed dead counts as promising all the time. After its confirmation is
+    // cancelled, it still does so for a short while (`spared`).
     const sparedMs = isExcludedAsDead(engine, peer) ? engine.nowMs + deadMs : spared?.promiseMs;
     promises.set(name, Math.max(givenMs, sparedMs ?? -Infinity));
   }

@@ -43,5 +43,7 @@ export function isFrozenThere(engine: Engine, peer: PeerRuntime, service: Servic
   if (ordered.isExplicit) return false;
   const state = claimOf(service, peer)?.state;
   if (state !== undefined && state !== 'UNKNOWN') return !isDown(state) && state !== 'START_READY';
+  // The peer has reported no usable state. Assume that the service runs there if that peer was the
+  // last to report it as running, or if no peer has and this node is not the owner.
   return holders.last === null ? !owner : holders.last === peer.name;
 }

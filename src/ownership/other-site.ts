@@ -41,6 +41,8 @@ export function awaitsOrder(engine: Engine, service: ServiceRuntime): Refusal | 
       `the service last ran on ${last} at the disaster site, so only an operator can start it here`,
     );
   }
+  // If the service has run before (epoch above 0) and no node says where, it may have been on a
+  // disaster node that this daemon has never been in contact with.
   const unheard = drpnodes.find((node) => engine.peers.get(node)?.heardThisLife === false);
   if (last !== null || service.epoch === 0 || unheard === undefined) return null;
   return no(
@@ -69,10 +71,13 @@ export function isDownByReport(
   if (!isDisasterNode(config, peer.name) || isDisasterNode(config, starter)) return false;
   // A peer with a different configuration might start the service automatically.
   if (peer.isSkewed) return false;
-  const isWhole = peer.heardThisLife && peer.complete && holders.latch?.node !== peer.name;
-  return isWhole && isDown(claimOf(service, peer)?.state);
+  // This daemon must have been in contact with the peer and have all its reports, and the peer must
+  // not have reported a freeze or a failed stop earlier (`latch`).
+  const isReportReliable = peer.heardThisLife && peer.complete && holders.latch?.node !== peer.name;
+  return isReportReliable && isDown(claimOf(service, peer)?.state);
 }
 
+/** A takeover from `peer` that may cross sites, with the verdict on that peer. */
 interface Crossing {
   readonly peer: PeerRuntime;
   readonly verdict: Verdict;
@@ -92,6 +97,7 @@ export function tooWeakAcross(
   const starter = movesTo ?? engine.node;
   if (verdict.proof === 'P4' || !isAcross(service.config, starter, peer.name)) return null;
   const {serviceClass} = service.config;
+  // An operator has asked for this start if it is part of a switchover or of a pending command.
   const isOrdered =
     movesTo !== undefined || service.ordered.kind !== null || handedBy(engine, service) !== null;
   const need = proofRank(proofNeeded[serviceClass]);

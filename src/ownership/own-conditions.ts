@@ -53,6 +53,7 @@ export function frozenBy({facts}: Engine, service: ServiceRuntime): Refusal | nu
   return null;
 }
 
+/** Builds a refusal with the exit code for a freeze. */
 function frozen(reason: Cause['reason'], detail: string): Refusal {
   return {ok: false, cause: cause(reason, detail), waitMs: null, exit: exitCodes.frozen};
 }
@@ -84,6 +85,7 @@ export function unsteady(
   nodeLease: NodeLease,
 ): Refusal | null {
   const {nowMs, config} = engine;
+  // A service that needs no lease does not wait, and neither does a pending operator command.
   if (!nodeLease.bind(service)) return null;
   if (service.ordered.kind !== null) return null;
   const restMs = service.lease.steadyAtMs(config.timing.deadMs) - nowMs;

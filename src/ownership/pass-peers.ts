@@ -61,10 +61,11 @@ function lacksProof(engine: Engine, service: ServiceRuntime, reading: Reading): 
   const unproven = unprovenPeers(engine, service, {reading, target: engine.node});
   return unproven.some(({peer, judged, weak}) => {
     noteVerdict(engine, {service, peer, judged});
-    return weak !== null || !isUnderWay(engine, peer, judged.verdict);
+    return weak !== null || !isProofUnderWay(engine, peer, judged.verdict);
   });
 }
 
+/** An unreachable peer that is not proven to have stopped the service, with the verdict on it. */
 interface Unproven {
   readonly peer: PeerRuntime;
   readonly judged: Judged;
@@ -103,7 +104,7 @@ export function unprovenPeers(
  * to expire. Every other node would have to wait just as long, so the wait is no reason to prefer
  * another node for the start.
  */
-function isUnderWay(engine: Engine, peer: PeerRuntime, {decision}: Verdict): boolean {
+function isProofUnderWay(engine: Engine, peer: PeerRuntime, {decision}: Verdict): boolean {
   return decision === 'wait' && !renewsLease(engine, peer.name);
 }
 
@@ -124,7 +125,8 @@ export function passPeer(question: PeerQuestion): PeerAnswer {
   const {engine, service, peer, reading} = question;
   const unjudged = {ok: true, judged: null} as const;
   if (isAlive(peer))
-    return refuseIfReportsUnreliable(question) ?? mayRunThere(question) ?? unjudged;
+    return refuseIfReportsUnreliable(question) ?? refuseIfMayRunThere(question) ?? unjudged;
+  // A node at the disaster site needs no proof if it last reported the service as down.
   if (isDownByReport(engine, service, peer)) return unjudged;
   // A service that an operator has frozen while it was running is never taken over, whatever has
   // happened to its node.
@@ -136,24 +138,25 @@ export function passPeer(question: PeerQuestion): PeerAnswer {
   const {verdict} = judged;
   noteVerdict(engine, {service, peer, judged});
   const {reason} = verdict.cause;
+  // If the verdict waits for a lease to expire, a takeover claim on the witness will be needed.
   if (reason === 'arbiter-wait' || reason === 'disk-wait') requestTakeoverClaim(engine, peer);
   // After a stall of this daemon, the refusal carries a timer, because an unreachable peer sends no
   // heartbeat that would trigger the next check.
   if (reading.own.stalled) return stalled(engine);
   const refusal =
-    withoutProof(question, verdict) ??
+    refuseUnlessProven(question, verdict) ??
     tooWeakAcross(engine, service, {peer, verdict}) ??
-    outlivesProof(question, verdict);
+    refuseIfServiceOutlivesProof(question, verdict);
   return refusal ?? {ok: true, judged};
 }
 
 /** Converts a verdict into a refusal, or returns null if the verdict permits the takeover. */
-function withoutProof({engine, peer}: PeerQuestion, verdict: Verdict): Refusal | null {
+function refuseUnlessProven({engine, peer}: PeerQuestion, verdict: Verdict): Refusal | null {
   if (verdict.decision === 'take') return null;
   const {cause: why} = verdict;
   const waitMs = why.reason === 'fenced-recently' ? fenceCooldownMs(engine, peer) : verdict.waitMs;
   const refusal = {ok: false, cause: why, waitMs, exit: exitCodes.noProof} as const;
-  return isUnderWay(engine, peer, verdict) ? refusal : ours(refusal);
+  return isProofUnderWay(engine, peer, verdict) ? refusal : ours(refusal);
 }
 
 /**
@@ -161,7 +164,11 @@ function withoutProof({engine, peer}: PeerQuestion, verdict: Verdict): Refusal |
  * a clean shutdown of the daemon proves nothing about a service that the peer does not stop, for
  * example because the service is frozen there or its stop has failed.
  */
-function outlivesProof({engine, service, peer}: PeerQuestion, {proof}: Verdict): Refusal | null {
+function refuseIfServiceOutlivesProof(
+  {engine, service, peer}: PeerQuestion,
+  {proof}: Verdict,
+): Refusal | null {
+  // P4 means that the peer is powered off or has shut down cleanly.
   if (proof !== 'P4' && outlivesPeerLease(engine, peer.name, service.config.name)) {
     return no(
       'peer-frozen',
@@ -234,7 +241,7 @@ function refuseIfReportsUnreliable({engine, peer}: PeerQuestion): Refusal | null
 }
 
 /** Refuses unless a reachable peer reports that it does not run the service. */
-function mayRunThere({engine, service, peer}: PeerQuestion): Refusal | null {
+function refuseIfMayRunThere({engine, service, peer}: PeerQuestion): Refusal | null {
   const {name} = peer;
   const state = claimOf(service, peer)?.state ?? 'UNKNOWN';
   if (isDown(state) || state === 'START_READY') return awaitedProbe(engine, service, peer);

@@ -74,10 +74,11 @@ function takeOver({engine, service, over}: StartRequest): void {
   // The new epoch must be higher than any that an unreachable node has used. That node may have
   // started the service once more after its last heartbeat, so add 2 instead of 1.
   const unheard = over.some(({peer}) => !peer.left);
-  const mayBeBehind = hasOlderCopy(engine, service);
+  const mayBeBehind = mayLackLatestWrites(engine, service);
   const leap = epochsUnheard(engine, service, over) + (unheard ? 2 : 1);
   const known = Math.max(service.epoch, service.replica.record?.epoch ?? 0);
-  takeOwnership(service, Math.max(known + leap, revisionOf(engine, over)));
+  takeOwnership(service, Math.max(known + leap, claimRevisionOf(engine, over)));
+  // Tell the resource drivers on which proof the start rests, and whether the data may be behind.
   const behind = mayBeBehind ? {behind: true} : {};
   service.startGrounds = {...groundsFor(over), ...behind};
   service.lease.trust();
@@ -125,7 +126,7 @@ const epochMax = 0xffff_fff0;
  * node in `over`. The bound is the highest etcd revision of these claims, because that revision is
  * higher than the epoch of every earlier start on those nodes. Returns 0 if there is no claim.
  */
-function revisionOf(engine: Engine, over: readonly Over[]): number {
+function claimRevisionOf(engine: Engine, over: readonly Over[]): number {
   const revisions = over.map(({peer}) => markOf(engine, peer.name)?.revision ?? 0);
   return Math.max(0, ...revisions.filter((revision) => revision <= epochMax));
 }
@@ -135,7 +136,7 @@ function revisionOf(engine: Engine, over: readonly Over[]): number {
  * service last ran on another node that is still reachable, even if no replication fault is known,
  * because replication can fail unnoticed, for example while that node was stopping the service.
  */
-function hasOlderCopy(engine: Engine, service: ServiceRuntime): boolean {
+function mayLackLatestWrites(engine: Engine, service: ServiceRuntime): boolean {
   const last = service.replica.ahead ?? lastOwner(engine, service);
   const peer = last === null ? undefined : engine.peers.get(last);
   return peer !== undefined && isAlive(peer);

@@ -90,6 +90,8 @@ export function quorumLeaseEndMs(
       (peerView.echoSentMs(peer) ?? -Infinity) +
       (ownLease.unaware.has(peer) ? shortLeaseMs(config) : leaseMs),
   );
+  // When a confirmation that a peer is dead is cancelled, the majority grows. The lease that this
+  // node had until then stays valid (`spared`).
   const sparedMs = [...peers.values()].map(({spared}) => spared?.quorumMs ?? -Infinity);
   // A daemon that has just started has no quorum yet. It gets one lease period to establish quorum,
   // and its services keep running meanwhile.
@@ -130,12 +132,15 @@ export function quorumEvidence(
   const {config, peers, peerView} = engine;
   const {quorum} = config;
   if (quorum?.leaseMs == null) return null;
+  // Our own value is the time without a heartbeat on any link, as far as we have been listening.
   const ownMs = Math.min(
     ...links.map(({ageMs, watchedMs}) => Math.min(ageMs ?? Infinity, watchedMs)),
   );
   const quietMs = [ownMs];
   for (const other of peers.values()) {
     if (other === peer || !isAnswering(other)) continue;
+    // The other node's report is at least as recent as the heartbeat of ours that it acknowledges.
+    // So it has had no news of the peer from `newsMs` until `sentMs`.
     const sentMs = peerView.echoSentMs(other.name) ?? -Infinity;
     const newsMs = other.witness.get(peer.name)?.advancedMs ?? other.daemonSinceMs;
     quietMs.push(sentMs - newsMs);

@@ -38,7 +38,7 @@ interface Question {
 
 /** Refuses permanently if another node is known to have started the service. */
 export function takenOver({engine, service}: Question): Refusal | null {
-  const taken = takenBy(engine, service);
+  const taken = takeoverEvidence(engine, service);
   return taken === null ? null : no('higher-epoch', taken);
 }
 
@@ -48,10 +48,14 @@ export function takenOver({engine, service}: Question): Refusal | null {
  * meanwhile, and the remaining rules only establish that this service has stayed down elsewhere.
  */
 export function refuseIfChangedOrShared({engine, service: {config}}: Question): Refusal | null {
+  // `older` marks a resource whose definition has changed while it was running. `engine.holds`
+  // lists the resources that a service still holds although they now belong to another one.
   const isChanged = config.resources.some(({older}) => older !== undefined && older !== 'renamed');
   const isAwaited = engine.holds.some(({holder}) => holder === config.name);
   if (config.removed === true || isChanged || isAwaited)
     return no('outcome-unknown', 'it runs with its old settings');
+  // A rivalry is a resource that two services are configured with. Only one that is unique in the
+  // cluster, such as an IP address, can have been started on another node.
   const rivalry = [...rivalriesOf(engine.contests, config.name)].find(isClusterWide);
   if (rivalry === undefined) return null;
   return no(
@@ -83,10 +87,12 @@ function refuseIfClaimCannotClear({engine, service}: Question): Refusal | null {
   const {markedUs} = arbiter;
   if (markedUs === null || config.disks.length > 0) return null;
   const rivals = contenders(engine, service);
+  // Find the nodes that could take over and have acknowledged no heartbeat sent since we saw the
+  // claim.
   const awaited = peersOf(engine, service).filter(
     ({name}) => rivals.includes(name) && (peerView.echoSentMs(name) ?? -1) <= markedUs.seenMs,
   );
-  if (awaited.length === 0 || !awaited.every((peer) => isOff(engine, peer))) return null;
+  if (awaited.length === 0 || !awaited.every((peer) => seemsPoweredOff(engine, peer))) return null;
   const why = 'the witness has a takeover claim against this node';
   return no('outcome-unknown', `${why}, and ${awaited[0]!.name} is not there to acknowledge it`);
 }
@@ -96,7 +102,7 @@ function refuseIfClaimCannotClear({engine, service}: Question): Refusal | null {
  * holds no lease. A peer whose daemon left with `--keep` does not count. Its services still run, so
  * it would block a new start as well.
  */
-function isOff({arbiter, config, nowMs, peers}: Engine, peer: PeerRuntime): boolean {
+function seemsPoweredOff({arbiter, config, nowMs, peers}: Engine, peer: PeerRuntime): boolean {
   const {present, member} = arbiter.rows.get(peer.name) ?? {};
   const hears = ({witness}: PeerRuntime): boolean =>
     nowMs < (witness.get(peer.name)?.advancedMs ?? -Infinity) + config.timing.deadMs;
@@ -122,7 +128,7 @@ export function mayHaveRun(question: Question): Refusal | null {
 /**
  * Returns a description of the evidence that the service was taken over, or null if there is none.
  */
-function takenBy(engine: Engine, service: ServiceRuntime): string | null {
+function takeoverEvidence(engine: Engine, service: ServiceRuntime): string | null {
   const {flex} = service.config;
   const peers = peersOf(engine, service);
   if (flex !== undefined) {
@@ -164,9 +170,11 @@ function refuseIfPeerMayHaveRun(question: Question, peer: PeerRuntime): Refusal 
   // the time of its last heartbeat is checked as well.
   const {endMs} = service.lease.suspension!;
   const isSilent = !isAlive(peer) || peer.signMs < endMs;
-  if (isSilent && hasNotClaimed(question, peer)) return null;
-  const forgetful = mayHaveForgotten(question, peer);
+  if (isSilent && isTakeoverRuledOut(question, peer)) return null;
+  const forgetful = refuseIfPeerMayHaveForgotten(question, peer);
   if (forgetful !== null) return forgetful;
+  // The peer must not run the service now. In addition, a reachable peer must know of the
+  // suspension, and an absent one must have shut down cleanly after reporting all its services.
   const passed = passPeer({...question, peer});
   if (!passed.ok) return passed;
   if (isAlive(peer)) return unacknowledged(question, peer);
@@ -179,7 +187,7 @@ function refuseIfPeerMayHaveRun(question: Question, peer: PeerRuntime): Refusal 
  * saved state or its daemon has restarted. The refusal is permanent, unless the witness can still
  * show that there was no takeover.
  */
-function mayHaveForgotten(question: Question, peer: PeerRuntime): Refusal | null {
+function refuseIfPeerMayHaveForgotten(question: Question, peer: PeerRuntime): Refusal | null {
   const {engine, service} = question;
   if (claimOf(service, peer)?.unseen === true || hasForgotten(engine, service, peer.name))
     return no('outcome-unknown', `${peer.name} has lost its saved state, and may have run it`);
@@ -208,7 +216,7 @@ function isWitnessAwaited(engine: Engine, sinceMs: number): boolean {
  * has both shared disks and a witness, a takeover needs a claim on both, so it is enough that one
  * of them shows no claim.
  */
-function hasNotClaimed(question: Question, peer: PeerRuntime): boolean {
+function isTakeoverRuledOut(question: Question, peer: PeerRuntime): boolean {
   const {engine, service} = question;
   if (isLeasedByMajority(engine.config)) return wasUnheardByMajority(engine, service, peer);
   return witnessHasNoClaim(question, peer) || findsNoClaim(engine, service, peer);

@@ -48,11 +48,12 @@ export function unrivalled(question: Question): Refusal | null {
   const isAnnounced = service.state === 'START_READY' || handedBy(engine, service) !== null;
   return firstRefusalAmongRivals(question, (rival) => {
     const {other} = rival;
+    // On this node, the rival must be down or only announced, and must not be waiting for a probe.
     if (other.config.nodes.includes(engine.node)) {
       const isFree = isDown(other.state) || other.state === 'START_READY';
       const here = isFree
         ? owedProbe(other)
-        : held(`is ${plainStates(other.state)} on ${engine.node}`);
+        : conflictRefusal(`is ${plainStates(other.state)} on ${engine.node}`);
       if (here !== null) return isClusterWide(rival) ? here : ours(here);
     }
     const there = rival.peers
@@ -60,10 +61,14 @@ export function unrivalled(question: Question): Refusal | null {
       .find(Boolean);
     // If both services have announced a start, the one whose name sorts first proceeds.
     if (there != null || (isAnnounced && service.config.name < other.config.name)) return there;
+    // Otherwise a rival that has announced a start, or is in a switchover (`handTo`), goes first.
     const states = statesOf(rival);
-    if (states.some(({state}) => state === 'START_READY')) return held('is about to start');
+    if (states.some(({state}) => state === 'START_READY'))
+      return conflictRefusal('is about to start');
     const isMoving = isClusterWide(rival) && states.some(({handTo}) => handTo !== 0);
-    return isMoving ? {...held('is being moved'), waitMs: engine.config.timing.beatMs} : null;
+    return isMoving
+      ? {...conflictRefusal('is being moved'), waitMs: engine.config.timing.beatMs}
+      : null;
   });
 }
 
@@ -82,7 +87,7 @@ export function rivalsYield(question: Question): Refusal | null {
     if (late !== undefined)
       return no('unacknowledged', `${late.name} has yet to hear of this start`);
     const isReady = statesOf(rival).some(({state}) => state === 'START_READY');
-    return isReady ? held('has yet to withdraw its start') : null;
+    return isReady ? conflictRefusal('has yet to withdraw its start') : null;
   });
 }
 
@@ -98,7 +103,8 @@ export function unshared(question: Question): Refusal | null {
       ({rid, state}) => rid === own.resource.rid && state === 'up',
     );
     if (isUp === true) return null;
-    if ((other.plan ?? other.side) !== null) return held('is busy on this node');
+    // `plan` is a running action on the whole service, and `side` one on some of its resources.
+    if ((other.plan ?? other.side) !== null) return conflictRefusal('is busy on this node');
     // No rival could start while this service held the resource. So a peer needs checking only if
     // it reports the rival as active, or if this service was found running and never passed these
     // rules.
@@ -145,7 +151,7 @@ function refuseIfRivalMayRun(
   const {engine, service} = question;
   const state = claimOf(other, peer)?.state ?? 'UNKNOWN';
   if (isAlive(peer) && activeStates.includes(state))
-    return held(`is ${plainStates(state)} on ${peer.name}`);
+    return conflictRefusal(`is ${plainStates(state)} on ${peer.name}`);
   const passed = passPeer({...question, service: other, peer});
   if (!passed.ok) return passed;
   const proof = passed.judged?.verdict.proof ?? 'P4';
@@ -158,9 +164,10 @@ function refuseIfRivalMayRun(
     : needsLease(service);
   const needed = mayOutlive ? 'P4' : proofNeeded[service.config.serviceClass];
   if (proofRank(proof) >= proofRank(needed)) return null;
-  return held(`may run on ${peer.name}, which is silent; ${confirmDeadHint(peer)}`);
+  return conflictRefusal(`may run on ${peer.name}, which is silent; ${confirmDeadHint(peer)}`);
 }
 
+/** Returns true if the service's class needs at least an expired lease (P2) for a takeover. */
 function needsLease({config}: ServiceRuntime): boolean {
   return proofRank(proofNeeded[config.serviceClass]) >= proofRank('P2');
 }
@@ -170,6 +177,7 @@ function statesOf({other, peers}: Rival): readonly {state: ServiceState; handTo:
   return [other, ...peers.filter(isAlive).flatMap((peer) => claimOf(other, peer) ?? [])];
 }
 
-function held(detail: string): Refusal {
+/** Builds the refusal for a resource that the rival may hold. */
+function conflictRefusal(detail: string): Refusal {
   return no('claimed-twice', detail);
 }

@@ -25,7 +25,8 @@ export function findRival(engine: Engine, service: ServiceRuntime): Rival | null
   for (const peer of engine.peers.values()) {
     // FROZEN_START also counts: the service was running when it was frozen, and a freeze does not
     // stop it.
-    if (!isAlive(peer) || !claimsToRun(service, peer) || mayBeOld(engine, service, peer)) continue;
+    if (!isAlive(peer) || !claimsToRun(service, peer) || isReportOutdated(engine, service, peer))
+      continue;
     const rival = {peer, claim: claimOf(service, peer)!};
     if (strongest === null || isStronger(service, rival, strongest)) strongest = rival;
   }
@@ -37,13 +38,14 @@ export function findRival(engine: Engine, service: ServiceRuntime): Rival | null
  * (for example after a freeze) and the peer has not answered yet. A report of STARTING is never
  * outdated.
  */
-function mayBeOld(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
+function isReportOutdated(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   if (claimOf(service, peer)?.state === 'STARTING' || hasProbed(service, peer)) return false;
   return remainingProbeWaitMs(engine, service) > 0;
 }
 
+/** Returns true if `left` has the higher epoch, or the same epoch and comes first in `nodes`. */
 function isStronger(service: ServiceRuntime, left: Rival, right: Rival): boolean {
-  const [leftEpoch, rightEpoch] = [epochMade(left), epochMade(right)];
+  const [leftEpoch, rightEpoch] = [epochOfInstance(left), epochOfInstance(right)];
   if (leftEpoch !== rightEpoch) return leftEpoch > rightEpoch;
   const {nodes} = service.config;
   return nodes.indexOf(left.peer.name) < nodes.indexOf(right.peer.name);
@@ -53,7 +55,7 @@ function isStronger(service: ServiceRuntime, left: Rival, right: Rival): boolean
  * Returns the epoch of the other node's instance of the service. An instance that was started by
  * hand gets epoch 0, so it loses the conflict against an instance that a daemon has started.
  */
-function epochMade({claim}: Rival): number {
+function epochOfInstance({claim}: Rival): number {
   return claim.owner ? claim.epoch : 0;
 }
 
@@ -64,7 +66,7 @@ function epochMade({claim}: Rival): number {
  */
 export function outranks(engine: Engine, service: ServiceRuntime, rival: Rival): boolean {
   const ownEpoch = service.owner ? service.epoch : 0;
-  const rivalEpoch = epochMade(rival);
+  const rivalEpoch = epochOfInstance(rival);
   if (ownEpoch !== rivalEpoch) return ownEpoch > rivalEpoch;
   // If the two configurations differ, the order of `nodes` may differ too, and both nodes could
   // think that they win. In that case, the node whose name sorts first wins. `endsWith` ignores the

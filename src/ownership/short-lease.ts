@@ -41,16 +41,23 @@ export function shortEndMs(engine: Engine, peer: PeerRuntime): number {
  * services. Returns Infinity if the peer is not known to have the short lease.
  */
 function uncertaintyWaitMs(engine: Engine, peer: PeerRuntime): number {
+  // Without any heartbeat from the peer, only a clean shutdown of its latest daemon, recorded on
+  // the witness, rules out the long lease.
   if (peer.incarnation === 0) {
     const member = engine.arbiter.rows.get(peer.name)?.member;
     return member?.left === true && member.life >= lastIncarnation(engine, peer) ? 0 : Infinity;
   }
   if (peer.lease !== 'short' || peer.incarnation < peer.latestIncarnation) return Infinity;
+  // If this daemon has been in contact with the peer, or the peer has shut down, no earlier grant
+  // is still in effect. Otherwise wait for the longest stop, which is half a lease.
   if (peer.heardThisLife || endsWithCleanShutdown(engine, peer)) return 0;
   return Math.max(...leasesOf(engine.config).map(({leaseMs}) => leaseMs)) / 2;
 }
 
-/** Returns the evidence about the peer's short lease, which is empty until that lease has ended. */
+/**
+ * Returns `{}` until the peer's short lease has ended. After that, `short` says whether the disks,
+ * and whether a majority of the nodes, show that the peer has not requested the long lease.
+ */
 export function shortEvidence(engine: Engine, peer: PeerRuntime): Pick<PeerEvidence, 'short'> {
   const endMs = shortEndMs(engine, peer);
   if (engine.nowMs < endMs) return {};
@@ -65,6 +72,8 @@ export function shortEvidence(engine: Engine, peer: PeerRuntime): Pick<PeerEvide
  */
 function findsNoRequest(engine: Engine, peer: PeerRuntime, endMs: number): boolean {
   const {peerView, nowMs, ownLease, config} = engine;
+  // `askedOn` lists the disks with a request from the peer's guard process. `askedSequence` is our
+  // first heartbeat with our own request, and `readSequence` the one on the disk during the read.
   if (ownLease.isShort || config.disks.some(({id}) => peer.askedOn.has(id))) return false;
   return readsSlotOf(engine, peer, ({id, readMs, readSequence = 0}) => {
     const hasSlot = peerView.health(peer.name, id, nowMs).watchedMs > 0;

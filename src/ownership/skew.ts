@@ -40,6 +40,7 @@ export function refreshSkew(engine: Engine, unheard: readonly NodeName[] = []): 
   for (const peer of peers.values()) {
     const differs = mayDiffer(engine, peer, unheard);
     if (differs) skewed.push(peer.name);
+    // `doubtsUnheard` (see `doubtUnheard`) lasts only until the next reload, so it is not saved.
     const isSkewed = differs || (peer.configReport === null && change.doubtsUnheard);
     if (isSkewed !== peer.isSkewed) markAllDirty(engine);
     peer.isSkewed = isSkewed;

@@ -7,6 +7,10 @@
  * writing to a different disk. The slot would then look like an expired lease as soon as the
  * network fails. So such a slot proves nothing until it changes, even after a restart of this
  * daemon.
+ *
+ * A `SlotTrust` has three fields: `isStill` means that the slot is stuck, `isCarried` that the
+ * peer's current daemon was seen to write to it, and `owed` is set while a change of the slot is
+ * expected.
  */
 
 import type {DiskId, NodeName} from '../base/common/ids.ts';
@@ -26,7 +30,9 @@ export function savedSlots({facts}: Engine, node: NodeName): Map<DiskId, SlotTru
 /** Returns why the peer's slot on this disk proves nothing, or null if it can be relied on. */
 export function slotDoubt(engine: Engine, peer: PeerRuntime, disk: DiskId): string | null {
   return (
-    disqualifiedFor(engine, disk, peer) ?? stillText(peer, disk) ?? distrustOf(engine, disk, peer)
+    disqualifiedFor(engine, disk, peer) ??
+    stuckSlotText(peer, disk) ??
+    distrustOf(engine, disk, peer)
   );
 }
 
@@ -34,7 +40,7 @@ export function slotDoubt(engine: Engine, peer: PeerRuntime, disk: DiskId): stri
  * Returns a message if the slot is stuck (`isStill`), or if a write is expected (`owed`) and the
  * peer's current daemon has never been seen to write to this disk. Returns null otherwise.
  */
-function stillText({name, slots}: PeerRuntime, disk: DiskId): string | null {
+function stuckSlotText({name, slots}: PeerRuntime, disk: DiskId): string | null {
   const trust = slots.get(disk);
   if (trust === undefined || !(trust.isStill || (trust.owed !== null && !trust.isCarried))) {
     return null;
@@ -98,7 +104,7 @@ export function notePeerWriteSeen(engine: Engine, peer: PeerRuntime, disk: DiskI
   const trust = trustOf(peer, disk);
   trust.isCarried = true;
   trust.owed = null;
-  if (trust.isStill) setStill(engine, {peer, disk, isStill: false});
+  if (trust.isStill) setStuck(engine, {peer, disk, isStill: false});
 }
 
 /**
@@ -109,7 +115,7 @@ export function noteSlotsRead(engine: Engine, disk: DiskId, issuedMs: number): v
   for (const peer of engine.peers.values()) {
     const {isStill, owed} = trustOf(peer, disk);
     if (isStill || issuedMs <= (owed?.overdueMs ?? Infinity)) continue;
-    setStill(engine, {peer, disk, isStill: true});
+    setStuck(engine, {peer, disk, isStill: true});
   }
 }
 
@@ -124,6 +130,7 @@ export function isDiskless({config, media, nowMs}: Engine): boolean {
   return config.disks.length > 0 && written.length * 2 <= config.disks.length;
 }
 
+/** Returns what is known about the peer's slot on this disk, and creates the entry if needed. */
 function trustOf({slots}: PeerRuntime, disk: DiskId): SlotTrust {
   const trust = slots.get(disk) ?? {isStill: false, isCarried: false, owed: null};
   slots.set(disk, trust);
@@ -131,7 +138,7 @@ function trustOf({slots}: PeerRuntime, disk: DiskId): SlotTrust {
 }
 
 /** Records, saves and logs that a slot is stuck, or that it has changed again. */
-function setStill(
+function setStuck(
   engine: Engine,
   change: {readonly peer: PeerRuntime; readonly disk: DiskId; readonly isStill: boolean},
 ): void {
@@ -142,7 +149,7 @@ function setStill(
       .filter(({id}) => slots.get(id)?.isStill === true)
       .map(({id}) => ({node: name, disk: id})),
   );
-  const text = stillText(peer, disk) ?? `the slot of ${peer.name} changes again`;
+  const text = stuckSlotText(peer, disk) ?? `the slot of ${peer.name} changes again`;
   const why = cause('disk-unreadable', `${disk}: ${text}`);
   record(engine, {kind: 'link', service: null, cause: why, data: {disk, peer: peer.name, isStill}});
   remember(engine, {stillSlots});

@@ -32,8 +32,19 @@ export type Preferences = {
   readonly [Name in Preference]?: (request: StartRequest) => Refusal | null;
 };
 
+/** Checks one rule. Returns null if the rule passes. */
 type Check = (request: StartRequest) => Refusal | null;
 
+/**
+ * The check for each rule, by the name that the state machine uses. Some names need explaining:
+ * - `thingsFree`: no other service still holds one of the resources after a reconfiguration.
+ * - `informed`: this node's configuration is not outdated.
+ * - `unrivalled`, `rivalsYield`, `unshared`: no service that is configured with the same resource
+ *   runs or starts.
+ * - `awake`: the daemon has not just stalled.
+ * - `entitled`, `steady`: this node has a lease, and that lease is not flapping.
+ * - `untaken`, `simple`, `renewed`, `unchanged`: a suspended service may resume (resume.ts).
+ */
 const rules: Readonly<Record<Exclude<Rule, Preference>, Check>> = {
   configured: ({service}) => (service.config.removed === true ? removed : null),
   allowed: ({engine, service}) => forbidden(engine, service),

@@ -32,25 +32,29 @@ interface Question {
 export function refuseIfResourceHeld(question: Question): Refusal | null {
   const {engine, service, isElsewhere = false} = question;
   const {name} = service.config;
+  // `engine.holds` lists what this node still holds, and `facts.holds` what other nodes do.
   const here = engine.holds.find(
     ({successor, thing}) => successor === name && !(isElsewhere && thing.scope === 'node'),
   );
   if (here !== undefined) {
     const {holder, rid, thing} = here;
-    return held(
+    return heldRefusal(
       `${engine.node} still has ${thing.text} as ${rid} of ${holder}: ha status ${holder}`,
     );
   }
   for (const hold of engine.facts.holds ?? []) {
     const peer = engine.peers.get(hold.node);
     if (peer === undefined || serviceOf(engine, hold.heir) !== service) continue;
-    if (hasEnded(question, peer, hold)) continue;
+    if (hasPeerReleased(question, peer, hold)) continue;
+    // `isAsked` means that the peer may not have the new configuration files yet.
     const purpose = hold.isAsked ? 'to give it these files' : `to see which, type on ${peer.name}`;
     const way = isAlive(peer)
       ? `${purpose}: ha ${hold.isAsked ? 'apply' : 'status'}`
       : confirmDeadHint(peer);
     const holder = hold.holder ?? 'a removed service';
-    return held(`${peer.name} may still run a resource of ${name} as part of ${holder}; ${way}`);
+    return heldRefusal(
+      `${peer.name} may still run a resource of ${name} as part of ${holder}; ${way}`,
+    );
   }
   return null;
 }
@@ -61,7 +65,7 @@ export function refuseIfResourceHeld(question: Question): Refusal | null {
  * at least as strong a proof as the new service's class. This node must also be one of the holder's
  * nodes, because only they can rely on the holder's lease.
  */
-function hasEnded(
+function hasPeerReleased(
   {engine, service, reading}: Question,
   peer: PeerRuntime,
   hold: HoldElsewhere,
@@ -83,7 +87,8 @@ function serviceOf(
   return name && (byName.get(name) ?? byOldName.get(name));
 }
 
-function held(detail: string): Refusal {
+/** Builds the refusal for a resource that another service still holds. */
+function heldRefusal(detail: string): Refusal {
   return ours({
     ok: false,
     cause: cause('thing-held', detail),

@@ -23,8 +23,8 @@ export function awaitsWatchdog(engine: Engine, service: ServiceRuntime): Cause |
 }
 
 /**
- * Refuses the start if the watchdog has `mode = required` but is not armed. Returns the reason, or
- * null if the start is allowed.
+ * Returns the reason to refuse the start of a service of class `data` if the watchdog has `mode =
+ * required` but is not armed. Returns null if the start is allowed.
  */
 export function lacksWatchdog(engine: Engine, service: ServiceRuntime): Cause | null {
   if (!needsP3(service) || watchdogOf(engine)?.mode !== 'required') return null;

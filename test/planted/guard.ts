@@ -41,8 +41,8 @@ export const guard: readonly Defect[] = [
   {
     name: 'the guard never resets',
     file: 'guard/guard.ts',
-    find: 'this.#now.mayReset = mayReset;',
-    replace: 'this.#now.mayReset = false;',
+    find: 'this.#situation.mayReset = mayReset;',
+    replace: 'this.#situation.mayReset = false;',
     by: {scenario: 'guard-resets'},
   },
   {
@@ -132,21 +132,21 @@ export const guard: readonly Defect[] = [
   {
     name: 'the supervisor tells a new guard no kill targets',
     file: 'guard/supervisor.ts',
-    find: 'this.#book.repeat();',
+    find: 'this.#killTargetBook.repeat();',
     replace: '',
     by: {scenario: 'guard-killed'},
   },
   {
     name: 'the daemon stands in for the guard so late that its reset has no margin',
     file: 'guard/supervisor.ts',
-    find: 'this.#standIn.tick(host.nowMs() - backupMs) + backupMs',
-    replace: 'this.#standIn.tick(host.nowMs() - backupMs - 50) + backupMs + 50',
+    find: 'this.#backupGuard.tick(host.nowMs() - backupMs) + backupMs',
+    replace: 'this.#backupGuard.tick(host.nowMs() - backupMs - 50) + backupMs + 50',
     by: {scenario: 'guard-paused-resets'},
   },
   {
     name: 'the lease watcher overlooks a node that writes again',
     file: 'guard/lease-watcher.ts',
-    find: 'if (fault !== null || !isStill) return;',
+    find: 'if (fault !== null || !isUnchanged) return;',
     replace: 'if (fault !== null) return;',
     by: {scenario: 'guard-alone'},
   },

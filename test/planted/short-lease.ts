@@ -41,15 +41,15 @@ export const shortLease: readonly Defect[] = [
   {
     name: 'short lease: the long one leaves its deadline',
     file: 'guard/guard.ts',
-    find: 'this.#now.grantedMs = nothingGranted;',
+    find: 'this.#situation.grantedMs = nothingGranted;',
     replace: '',
     by: {test: 'test/guard/parts/process.test.ts', title: 'gets short again'},
   },
   {
     name: 'short lease: a request counts although it has ended late',
     file: 'guard/hold.ts',
-    find: 'this.#isWaiting && atMs < this.endMs',
-    replace: 'this.#isWaiting && atMs > 0',
+    find: 'this.#hasNotActed && atMs < this.endMs',
+    replace: 'this.#hasNotActed && atMs > 0',
     by: {test: 'test/guard/parts/process.test.ts', title: 'ends late'},
   },
   {

@@ -27,7 +27,7 @@ export const verdicts: readonly Defect[] = [
   {
     name: 'a promise by link is not waited out',
     file: 'judge/leases.ts',
-    find: '    ...usable.map((disk) => restOfPromise(peer, disk.stopMs)),\n',
+    find: '    ...usable.map((disk) => remainingRunTimeMs(peer, disk.stopMs)),\n',
     replace: '',
     by: {scenario: 'promise-then-silence'},
   },

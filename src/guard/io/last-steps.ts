@@ -99,6 +99,7 @@ function runningIn(set: ProcessSet): () => readonly number[] {
   };
 }
 
+/** Appends an action of the guard to the notes that the next daemon reads. Never rejects. */
 async function note(state: string, news: GuardNews): Promise<void> {
   try {
     const line = `${JSON.stringify({date: new Date().toISOString(), news})}\n`;

@@ -8,6 +8,7 @@ import {join} from 'node:path';
 import {newsKinds, type GuardNews} from '../types.ts';
 import {notesName, readLines} from './wire.ts';
 
+/** One action of the guard (`news`), and the date at which it was recorded. */
 export interface GuardNote {
   readonly date: string;
   readonly news: GuardNews;

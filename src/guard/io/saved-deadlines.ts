@@ -16,6 +16,7 @@ type Line = Partial<SavedDeadlines & {readonly bootId: string}>;
 
 const inPlace = {flag: constants.O_WRONLY | constants.O_CREAT, mode: 0o600};
 
+/** Reads and writes the file `deadlines`. Its line includes the boot id. */
 export class DeadlinesFile {
   readonly #path: string;
   readonly #bootId: string;
@@ -58,6 +59,7 @@ export class DeadlinesFile {
     this.#next = line;
   }
 
+  /** Writes the line synchronously, and removes the file if that fails. */
   #writeNow(line: string): void {
     try {
       const fd = openSync(this.#path, inPlace.flag, inPlace.mode);
@@ -75,6 +77,7 @@ export class DeadlinesFile {
     }
   }
 
+  /** Writes the waiting line in the background, and removes the file if that fails. */
   async #writeNext(): Promise<void> {
     const line = this.#next!;
     this.#next = null;
@@ -84,6 +87,7 @@ export class DeadlinesFile {
   }
 }
 
+/** Returns true if the directory is known to be on a tmpfs. */
 function isInMemory(directory: string): boolean {
   try {
     return isTmpfs(statfsSync(directory));
@@ -92,6 +96,7 @@ function isInMemory(directory: string): boolean {
   }
 }
 
+/** Returns the deadlines in the line, or null if it is malformed or from another boot. */
 function validDeadlinesOf(line: Line, bootId: string): SavedDeadlines | null {
   const {deadlines, isAlone} = line;
   if (line.bootId !== bootId || !Array.isArray(deadlines)) return null;

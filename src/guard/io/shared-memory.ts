@@ -10,6 +10,7 @@ import {createNameless, openOf} from '../../base/os/tmpfs.ts';
 import type {SharedPlace} from '../messages.ts';
 import {sharedSize, type SharedMemory} from '../renewals.ts';
 
+/** Shared memory whose file descriptor the caller must close. */
 export interface OpenMemory extends SharedMemory {
   close(): void;
 }
@@ -38,6 +39,7 @@ export function openShared(pid: number, place: SharedPlace): OpenMemory | null {
   return fd === null ? null : memoryOf(fd);
 }
 
+/** Wraps the file as an array of numbers. A partial read or write counts as a failure. */
 function memoryOf(fd: number): OpenMemory {
   let isOpen = true;
   const whole =

@@ -42,6 +42,7 @@ export function machineMs(): number {
   return Number(process.hrtime.bigint() / 1_000n) / 1_000;
 }
 
+/** Serializes a message as one line of JSON. */
 export function lineOf(
   message: ToGuard | FromGuard | ToStopHelper | FromStopHelper | FromLeaseWatcher,
 ): string {
@@ -66,6 +67,7 @@ export function readLines(take: (message: object) => void): (text: string) => vo
   };
 }
 
+/** Parses a line of JSON, and returns null if it is invalid. */
 function parse(line: string): unknown {
   try {
     return JSON.parse(line);
