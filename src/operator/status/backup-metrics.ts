@@ -17,7 +17,9 @@ export const backupMetrics: readonly Metric[] = [
   {
     name: 'ha_task_success_age_seconds',
     type: 'gauge',
-    help: 'Time since the last good run of a task began, on any node; absent if none is known.',
+    help:
+      "Time since the start of a task's last successful run on any node; absent if none is " +
+      'known.',
     samples: ({tasks = [], at}) =>
       tasks.flatMap(({service, rid, last}) => {
         const okMs = lastOkMs(last);
@@ -29,13 +31,17 @@ export const backupMetrics: readonly Metric[] = [
   {
     name: 'ha_archive_lag_bytes',
     type: 'gauge',
-    help: 'Amount of WAL that is not archived yet. Only from a primary that archives.',
+    help:
+      'Amount of WAL that has not been archived yet. Exported only by a primary that ' +
+      'archives its WAL.',
     samples: ofArchives(({lagBytes}) => lagBytes),
   },
   {
     name: 'ha_archive_gap',
     type: 'gauge',
-    help: '1 if the archive may lack WAL that the primary does not have, until the next backup.',
+    help:
+      '1 if the WAL archive may have a gap that the primary cannot fill, because it does ' +
+      'not have that WAL either. The next backup resets it to 0.',
     samples: ofArchives(({hasGap}) => flag(hasGap)),
   },
 ];

@@ -49,7 +49,7 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_up',
     type: 'gauge',
-    help: '1 if the daemon of this node answered.',
+    help: "1 if this node's daemon responded, otherwise 0.",
     samples: () => one(1),
   },
   {
@@ -69,7 +69,7 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_node_frozen',
     type: 'gauge',
-    help: '1 if the node is frozen.',
+    help: '1 if the node is frozen (in maintenance mode).',
     samples: ({nodes}) =>
       nodes.map(({name, frozen}) => ({labels: {node: name}, value: flag(frozen)})),
   },
@@ -86,8 +86,8 @@ export const metrics: readonly Metric[] = [
     name: 'ha_service_disaster_node',
     type: 'gauge',
     help:
-      '1 if the node is at the disaster site of the service, where only an operator can start ' +
-      'the service. Absent for other nodes.',
+      "1 if the node is at the service's disaster recovery site, where only an operator can " +
+      'start the service. Absent for other nodes.',
     samples: ({services}) =>
       services.flatMap(({name, drpnodes = []}) =>
         drpnodes.map((node) => ({labels: {service: name, node}, value: 1})),
@@ -97,8 +97,8 @@ export const metrics: readonly Metric[] = [
     name: 'ha_service_running_nodes',
     type: 'gauge',
     help:
-      'Number of nodes on which the service is STARTED or FROZEN_START. It should be 1, ' +
-      'except for a clone.',
+      'Number of nodes on which the service is running (STARTED or FROZEN_START). It should ' +
+      'be 1, except for a clone.',
     samples: ({services}) =>
       services.map(({name, instances}) => ({
         labels: {service: name},
@@ -108,14 +108,18 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_service_available',
     type: 'gauge',
-    help: '1 if the service runs on a node without an alarm that counts as an outage.',
+    help:
+      '1 if the service is running on a reachable node and has no alarm that indicates an ' +
+      'outage. Otherwise 0, even if its state is unknown.',
     samples: (view) =>
       view.services.flatMap((own) => one(flag(isAvailable(view, own)), {service: own.name})),
   },
   {
     name: 'ha_service_serves',
     type: 'gauge',
-    help: '1 if the service serves its clients, 0 if it does not; absent if that is not known.',
+    help:
+      '1 if the service is known to be serving clients, 0 if it is known not to be. Absent ' +
+      'if that is uncertain.',
     samples: (view) =>
       view.services.flatMap((own) => {
         const {word} = servingOf(view, own);
@@ -137,7 +141,9 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_service_role',
     type: 'gauge',
-    help: 'Always 1. The label gives the role: primary, standby, changing, down or unknown.',
+    help:
+      'Always 1. The label role gives the role of the instance on the node: primary, ' +
+      'standby, changing, down or unknown.',
     samples: ({services}) =>
       services.flatMap(({name: service, instances}) =>
         instances.flatMap(({node, role}) => (role ? one(1, {service, node, role: role.word}) : [])),
@@ -157,7 +163,9 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_service_epoch',
     type: 'gauge',
-    help: 'Highest known epoch of the service. It grows with every start.',
+    help:
+      'Highest known epoch of the service. The epoch increases with each start, even on the ' +
+      'same node.',
     samples: ({services}) =>
       services.map(({name, epoch}) => ({labels: {service: name}, value: epoch})),
   },
@@ -191,7 +199,7 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_takeover_possible',
     type: 'gauge',
-    help: 'If another node failed now, would an automatic takeover be possible? 1 means yes.',
+    help: '1 if an automatic takeover would be possible if another node failed now.',
     samples: (view) =>
       needsNoTakeover(view)
         ? []
@@ -201,8 +209,8 @@ export const metrics: readonly Metric[] = [
     name: 'ha_takeover_worst_seconds',
     type: 'gauge',
     help:
-      'Longest time from the death of a node to the start of its services elsewhere; absent if ' +
-      'no automatic takeover is possible.',
+      'Worst-case time from the failure of a node until its services begin to start ' +
+      'elsewhere; absent if no automatic takeover is possible.',
     samples: (view) => {
       const {worstMs} = measuredTakeover(view);
       return worstMs === null ? [] : one(seconds(worstMs));
@@ -212,20 +220,22 @@ export const metrics: readonly Metric[] = [
     name: 'ha_service_ready',
     type: 'gauge',
     help:
-      '1 if the node could take the service over. Absent if it runs the service, is not heard, ' +
-      'or does not check.',
+      '1 if the node could take the service over. Absent if the node runs the service, is ' +
+      'unreachable, or runs no readiness checks.',
     samples: byReadiness(({word}, labels) => one(flag(word === 'ready'), labels)),
   },
   {
     name: 'ha_service_readiness',
     type: 'gauge',
-    help: 'Always 1. The label gives the word of the node: ready, unknown, behind or not-ready.',
+    help:
+      "Always 1. The label word gives the result of the node's readiness checks: ready, " +
+      'unknown, behind or not-ready.',
     samples: byReadiness(({word}, labels) => one(1, {...labels, word})),
   },
   {
     name: 'ha_service_ready_age_seconds',
     type: 'gauge',
-    help: 'Time since this node last checked its resources for a service that it does not run.',
+    help: 'Time since this node last ran its readiness checks for a service that it does not run.',
     samples: byReadiness(({ageMs}, labels) =>
       ageMs === undefined ? [] : one(seconds(ageMs), labels),
     ),
@@ -233,19 +243,25 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_copy_lag_bytes',
     type: 'gauge',
-    help: 'Amount of data that a start on the node would lose; absent if it is not known.',
+    help:
+      "Amount of data that would be lost by starting the service on the node's replica; " +
+      'absent if it is not known.',
     samples: lacking('bytes'),
   },
   {
     name: 'ha_copy_lag_seconds',
     type: 'gauge',
-    help: 'Span of writes that a start on the node would lose; absent if it is not known.',
+    help:
+      "Time span of the writes that would be lost by starting the service on the node's " +
+      'replica; absent if it is not known.',
     samples: lacking('ms'),
   },
   {
     name: 'ha_copy_age_seconds',
     type: 'gauge',
-    help: 'Age of the replicated data on a node; absent if no replica is known.',
+    help:
+      'Age of the data in a replica that is updated on a schedule; absent if no replica is ' +
+      'known.',
     samples: ({copies = []}) =>
       copies.flatMap(({service, rid, lags = []}) =>
         lags.flatMap(({node, ageMs}) =>
@@ -256,7 +272,9 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_copy_dataset_age_seconds',
     type: 'gauge',
-    help: 'Age of the data in a replica, per dataset. Lists only the 15 oldest and the newest.',
+    help:
+      'Age of the data in a replica, per dataset. Only the 15 oldest datasets and the ' +
+      'newest one are listed.',
     samples: ({copies = []}) =>
       copies.flatMap(({service, rid, lags = []}) =>
         lags.flatMap(({node, datasets = []}) =>
@@ -270,7 +288,7 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_problem',
     type: 'gauge',
-    help: '1 for each problem of the status, by id, kind, severity and service.',
+    help: '1 for each problem that ha status lists, by id, kind, severity and service.',
     samples: (view) =>
       [...Map.groupBy(problemsOf(view), ({id}) => id).values()].flatMap(([worst]) => {
         const {id, code: kind, severity, service} = worst!;
@@ -305,20 +323,22 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_known_connections',
     type: 'gauge',
-    help: 'Connections on other nodes whose clients this node would wake. Absent if there is none.',
+    help:
+      'Number of client TCP connections to other nodes that this node would reset after a ' +
+      'takeover (tickle ACK). Absent if there are none.',
     samples: ({knownConnections = {}}) =>
       Object.entries(knownConnections).map(([service, value]) => ({labels: {service}, value})),
   },
   {
     name: 'ha_stalls_total',
     type: 'counter',
-    help: 'Number of stalls of the daemon since it started.',
+    help: 'Number of times that the daemon has stalled (not run for too long) since it started.',
     samples: ({stalls}) => one(stalls.count),
   },
   {
     name: 'ha_faults_total',
     type: 'counter',
-    help: 'Internal errors that the daemon survived since it started.',
+    help: 'Number of internal errors from which the daemon has recovered since it started.',
     samples: ({faultCount}) => (faultCount === undefined ? [] : one(faultCount)),
   },
   {
@@ -330,7 +350,7 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_loop_lag_seconds',
     type: 'summary',
-    help: 'Delay of the main loop: 99th percentile and maximum.',
+    help: "Lag of the daemon's event loop: 99th percentile and maximum.",
     samples: ({loopLag}) => [
       {labels: {quantile: '0.99'}, value: seconds(loopLag.p99Ms)},
       {labels: {quantile: '1'}, value: seconds(loopLag.maxMs)},
@@ -339,19 +359,23 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_guard_up',
     type: 'gauge',
-    help: '1 if the guard of this node runs; absent if no service needs one.',
+    help:
+      "1 if this node's guard process, which enforces its lease, is running; absent if no " +
+      'service needs a guard.',
     samples: ({guard}) => (guard === undefined ? [] : one(flag(guard.state === 'holding'))),
   },
   {
     name: 'ha_guard_replaced_total',
     type: 'counter',
-    help: 'How often this daemon had to replace its guard.',
+    help: 'Number of times that this daemon has had to replace its guard process.',
     samples: ({guard}) => (guard === undefined ? [] : one(guard.replacedCount)),
   },
   {
     name: 'ha_guard_action_age_seconds',
     type: 'gauge',
-    help: 'Time since the guard last acted. The labels say on what, and how. Absent if it has not.',
+    help:
+      'Time since the guard last acted. The labels give the service and the kind of action. ' +
+      'Absent if the guard has never acted.',
     samples: ({guard}) =>
       guard?.last == null
         ? []
@@ -360,7 +384,9 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_service_guard_seconds',
     type: 'gauge',
-    help: 'Time until the deadline of a service that the guard of this node holds.',
+    help:
+      "Time until this node's guard suspends or stops the service, unless the daemon " +
+      'extends that deadline.',
     samples: ({services}) =>
       services.flatMap(({name, instances}) =>
         instances.flatMap(({local}) =>
@@ -371,7 +397,7 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_service_unguarded',
     type: 'gauge',
-    help: '1 for each running service that may outlive its lease on its node.',
+    help: "1 for each running service that might keep running after its node's lease expires.",
     samples: ({services}) =>
       services.flatMap((service) => {
         const node = unguardedInstance(service)?.node;
@@ -406,8 +432,8 @@ export const metrics: readonly Metric[] = [
     name: 'ha_fence_state',
     type: 'gauge',
     help:
-      'Always 1. The labels give the name and fencing state of a peer. Absent for peers that ' +
-      'can not be fenced.',
+      'Always 1. The labels give the name and fencing state of a peer. Absent for peers ' +
+      'that cannot be fenced.',
     samples: ({nodes}) =>
       nodes.flatMap(({name, fence}) =>
         fence == null ? [] : [{labels: {node: name, state: fence.state}, value: 1}],
@@ -448,13 +474,13 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_incarnation',
     type: 'gauge',
-    help: 'Number that identifies this run of the daemon. It grows with every start of the daemon.',
+    help: 'Number that identifies this run of the daemon. It increases with each start.',
     samples: ({incarnation}) => one(incarnation),
   },
   {
     name: 'ha_start_time_seconds',
     type: 'gauge',
-    help: 'When this daemon started, seconds since 1970.',
+    help: 'Time at which this daemon started, in seconds since 1970.',
     samples: ({startedAt}) => one(seconds(Date.parse(startedAt))),
   },
 ];
