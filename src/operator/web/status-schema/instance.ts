@@ -76,7 +76,8 @@ const check = of<AgedCheck>()(
     ageMs: [ms, 'The time since the check ran.'],
     isMendedByMove: [
       onlyTrue,
-      'True if the problem affects only a failover, because a switchover fixes it.',
+      'True if the problem hinders only a failover, because a switchover would fix it on ' +
+        'the way. For example, a switchover updates an overdue replica with a final transfer.',
     ],
     loses: [
       text.exactOptional(),
@@ -91,7 +92,11 @@ const check = of<AgedCheck>()(
       z.number().exactOptional(),
       'The promotion score of the instance. The instance with the highest score is promoted.',
     ],
-    bars: [onlyTrue, 'True if this instance can currently be promoted only with `--force`.'],
+    bars: [
+      onlyTrue,
+      'True if this check bars the instance from promotion, for example because its ' +
+        'replication has stopped. Only `--force` overrides that.',
+    ],
     reach: [
       keys({
         era: [
@@ -175,7 +180,8 @@ const copyState = of<CopyState>()(
   keys({
     word: [
       z.enum(['complete', 'in-quorum', 'asynchronous', 'incomplete', 'unknown']),
-      'Whether the replica has every committed write.',
+      'Whether the replica has every committed write. `in-quorum` means that each commit ' +
+        'waits for some of several replicas, of which this is one.',
     ],
     why: [text, 'The reason, as text.'],
     lacks: [lacks, 'The data that the replica lacks.'],
@@ -193,7 +199,10 @@ const fault = of<ResourceFaultView>()(
     rid,
     kind: [
       z.enum(['broken', 'unknown', 'impaired', 'stray']),
-      'The kind of fault that the health checks have found.',
+      'The kind of fault. `broken` means that the resource has failed, `unknown` that its ' +
+        'checks are inconclusive, and `impaired` that it works but has a defect such as lost ' +
+        'redundancy. `stray` means that an IP address is up on a node that does not run the ' +
+        'service.',
     ],
     detail: [text, 'A description of the fault.'],
     severity: [
@@ -216,7 +225,9 @@ const repair = of<RepairView>()(
     restartsMax: [count, 'The number of restarts that are allowed.'],
     next: [
       z.enum(['restart', ...monitorActionWords]),
-      'The action that the next failure would trigger.',
+      'The action that the next failure would trigger. `restart` restarts the resource, ' +
+        '`switch` moves the service, and `freezestop` stops and freezes the service, so that ' +
+        'no node takes it over. `reboot` and `crash` reset the node.',
     ],
     forgetMs: [
       ms.nullable(),
@@ -230,9 +241,10 @@ const older = of<OlderView>()(
     rid,
     why: [
       z.enum(['changed', 'renamed', 'removed', 'disabled', 'taken']),
-      "What has happened to the resource's section since the resource started. `taken` " +
-        'marks the opposite case: this section has to wait for a resource that still runs ' +
-        'with its old settings.',
+      "What has happened to the resource's configuration section since the resource " +
+        'started. `taken` means instead that this resource cannot start yet, because a ' +
+        'resource that still runs with old settings holds something that it needs, such as ' +
+        'its address or disk.',
     ],
     detail: [text, 'The same information as text.'],
   }),

@@ -18,7 +18,10 @@ const heard = {
   tx: [direction, "Whether the peer receives this node's heartbeats."],
   state: [
     z.enum(['up', 'degraded', 'down', 'unknown', 'auth', 'held-down']),
-    'The combined state of both directions.',
+    'The combined state of both directions. `degraded` means that only one direction ' +
+      "works. `auth` means that the peer's heartbeats are rejected, usually because its " +
+      'cluster key differs. `held-down` means that the link has been flapping, and is not ' +
+      'used until it is stable.',
   ],
   ageMs: [
     ms.nullable(),
@@ -84,7 +87,9 @@ const fence = of<FenceView>()(
     callMs: [ms.exactOptional(), 'How long the last `status` call to a device took.'],
     isTimed: [
       flag.exactOptional(),
-      'True if the fence delay, which applies without a lease, can be computed from `callMs`.',
+      'True if the fencing delay can be based on the measured `callMs` instead of the ' +
+        "device's full timeout. In a cluster without leases, one node waits for this delay " +
+        'before it fences, so that two nodes do not power each other off.',
     ],
   }),
 ).meta({id: 'Fence'});
@@ -169,7 +174,8 @@ export const guard = of<GuardView>()(
   keys({
     state: [
       z.enum(['holding', 'failed']),
-      'Whether the guard is working (`holding`) or has failed.',
+      'Whether the guard is working (`holding`) or has failed. The text output of `ha ' +
+        'status` shows `failed` as `absent`.',
     ],
     detail: [text, 'Why the guard has failed.'],
     pid: [count.nullable(), "The guard's process ID."],

@@ -54,8 +54,17 @@ export const service = withKeysOf<StatusJson['services'][string]>()(
       z.enum(servingWords),
       'Whether the service is serving its clients. It is shown as `DOWN` only if this is `no`.',
     ],
-    epoch: [count, 'A number that increases with each new owner.'],
-    orchestrate: [z.enum(['ha', 'start', 'no']), 'The configured value of `orchestrate`.'],
+    epoch: [
+      count,
+      'A number that increases with each start of the service, even on the same node, like ' +
+        'a term in Raft.',
+    ],
+    orchestrate: [
+      z.enum(['ha', 'start', 'no']),
+      'The configured value of `orchestrate`. With `ha`, the service starts and fails over ' +
+        'automatically. With `start`, it is started once when the daemon starts. With `no`, ' +
+        'only an operator starts it.',
+    ],
     nodes: [texts, 'The nodes that may run the service.'],
     drpnodes: [
       texts.exactOptional(),
@@ -101,7 +110,10 @@ const lag = keys({
   fault: [text.nullable(), 'Why the last transfer failed.'],
   refusal: [
     z.enum(['foreign-data', 'no-source', 'last-failed']).exactOptional(),
-    'The kind of fault. Present only if the fault requires an operator.',
+    'The kind of fault. Present only if the fault requires an operator. `foreign-data` ' +
+      'means that the replica has data that did not come from the source, `no-source` that ' +
+      'the source is missing, and `last-failed` that the final transfer after a stop has ' +
+      'failed.',
   ],
   datasets: [
     z

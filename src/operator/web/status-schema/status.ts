@@ -16,7 +16,11 @@ import {copy, processes, service} from './service.ts';
 
 const standingOrder = of<OrderView>()(
   keys({
-    kind: [z.enum(['freeze', 'stop', 'drain', 'keep', 'confirm-dead']), 'The kind of directive.'],
+    kind: [
+      z.enum(['freeze', 'stop', 'drain', 'keep', 'confirm-dead']),
+      'The kind of directive, named after the command that issued it. `keep` stands for `ha ' +
+        'daemon stop --keep`, which leaves the services running.',
+    ],
     service: [
       text.nullable(),
       'The service to which the directive applies, or null for all services.',
@@ -38,7 +42,11 @@ const takeover = of<TakeoverView>()(
       text,
       'The mechanism that would permit the takeover, such as `disk lease`, or `none`.',
     ],
-    proof: [z.enum(proofClasses), 'The proof level that this mechanism provides.'],
+    proof: [
+      z.enum(proofClasses),
+      'The strength of the evidence that this mechanism provides, from `P0` (the node is ' +
+        'unreachable) through `P2` (its lease has expired) to `P4` (it is powered off).',
+    ],
     worstMs: [
       ms.nullable(),
       'The longest time from the failure until the services begin to start elsewhere, or ' +
@@ -59,14 +67,15 @@ const takeover = of<TakeoverView>()(
         of: [text, 'The node whose fencing, or the service whose takeover, would be delayed.'],
         leftMs: [ms, 'The remaining delay, which is included in `worstMs`.'],
       }).exactOptional(),
-      'Present only if `damping` would delay an action of this node.',
+      'Present only if `damping`, the minimum time between repeated takeovers or fencings, ' +
+        'would delay an action of this node.',
     ],
   }),
 ).meta({id: 'Takeover'});
 
 const alarm = of<AlarmView>()(
   keys({
-    code: [text, 'The alarm code, such as `JEOPARDY`.'],
+    code: [text, 'The alarm code, such as `STOP_FAILED`.'],
     severity: [z.enum(['warning', 'critical']), 'The severity of the alarm.'],
     text: [text, 'A description of what is wrong.'],
     remedies: [texts, 'Commands that may resolve the alarm.'],
@@ -117,7 +126,9 @@ export const status = withKeysOf<StatusJson>()(
     at: [instant, 'The time at which this status was produced.'],
     level: [
       z.enum(levels),
-      'The overall state, which is the keyword in the first line of `ha status`.',
+      'The overall state, which is the keyword in the first line of `ha status`. ' +
+        '`DUAL_ACTIVE` means split brain, `JEOPARDY` that only one heartbeat link to a node ' +
+        'still works, and `UNPROTECTED` that a service would stay down if its node failed.',
     ],
     summary: [text, 'The text that follows the keyword in that line.'],
     stale: [z.null(), 'Always null, because only the `ha` command shows a stale status.'],
@@ -143,7 +154,10 @@ export const status = withKeysOf<StatusJson>()(
     services: [z.record(text, service), 'The services, keyed by name.'],
     alarms: [z.array(alarm), 'The active alarms.'],
     problems: [z.array(trouble), 'The problems that `ha status` lists at the end of its output.'],
-    copies: [z.array(copy), 'The scheduled replication jobs of all services.'],
+    copies: [
+      z.array(copy),
+      'The scheduled replication jobs of all services, such as rsync or ZFS transfers.',
+    ],
     drops: [z.record(text, count), 'The number of rejected heartbeat frames, keyed by reason.'],
     stalls: [
       keys({
