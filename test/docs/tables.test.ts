@@ -4,7 +4,7 @@ import {readdirSync, readFileSync} from 'node:fs';
 import {expect, test} from 'vitest';
 import {configCodes} from '../../src/config/findings/codes.ts';
 import {ruleIds} from '../../src/config/times/inequalities.ts';
-import {safetyRules} from '../../src/config/times/rules.ts';
+import {neverComputed, safetyRules} from '../../src/config/times/rules.ts';
 import {
   leftKeys,
   nodeLists,
@@ -41,8 +41,9 @@ test('docs/reference/metrics.md has each metric', () => {
 
 test('docs/reference/rules.md has each rule of time', () => {
   const rows = ruleIds.map((id) => {
-    const {formula, protects, duty} = safetyRules[id];
-    return [id, code(formula), protects, duty === 'must' ? 'an error' : 'a warning'];
+    const {formula, protects, duty, rows: evaluate} = safetyRules[id];
+    const result = duty === 'must' ? 'an error' : 'a warning';
+    return [id, code(formula), protects, evaluate === neverComputed ? 'not evaluated' : result];
   });
   const head = '| rule | formula | what the rule ensures | result of a violation |';
   expectTable('docs/reference/rules.md', head, rows);

@@ -47,7 +47,7 @@ export interface SafetyRule {
  * The `rows` function of rules that are never computed, either because they hold by design, or
  * because their formula needs values that are not known.
  */
-const none = (): readonly Row[] => [];
+export const neverComputed = (): readonly Row[] => [];
 const because = (why: string) => (): string => why;
 const noDisk = because('no shared disk is configured');
 const noLink = because('no network heartbeat is configured');
@@ -129,7 +129,7 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
     formula: 'T_fence >= sum of delay + timeout x tries',
     protects: 'a takeover waits long enough for all fencing attempts',
     duty: 'must',
-    rows: none,
+    rows: neverComputed,
     absent: (config) =>
       fenced(`a takeover waits for all fencing attempts, ${time(longestFenceMs(config))} at most`)(
         config,
@@ -141,7 +141,7 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
       'a fenced node that reboots quickly does not start services before its peer has learned ' +
       'that the fencing succeeded',
     duty: 'must',
-    rows: none,
+    rows: neverComputed,
     absent: fenced(
       'a peer that was not heard yet is fenced only by a majority, in a cluster of 3+ nodes ' +
         '(see startup_fencing)',
@@ -175,7 +175,7 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
     protects:
       'after a node was reset, its pending disk writes finish before another node takes over',
     duty: 'should',
-    rows: none,
+    rows: neverComputed,
     absent: ({disks, watchdogs}) =>
       disks.length > 0 && watchdogs.size > 0
         ? `the storage gets ${time(waitMarginMs)} to finish pending writes; ` +
@@ -186,14 +186,14 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
     formula: 'window >= 2 x skew',
     protects: 'a clock adjustment does not make a healthy node look silent',
     duty: 'must',
-    rows: none,
+    rows: neverComputed,
     absent: because('heartbeats are ordered by counters, not by the wall clock'),
   },
   I16: {
     formula: 'D > T_path',
     protects: 'a multipath failover does not look like a failed disk',
     duty: 'should',
-    rows: none,
+    rows: neverComputed,
     absent: ({disks}) =>
       disks.length === 0
         ? 'no shared disk is configured'
