@@ -37,9 +37,12 @@ function copyingOf(config: ServiceConfig): Copying | null {
       one.disabled ? [] : (feedOf(config, one) ?? []),
     );
     const kind = strictestFirst.find((one) => feeds.some((feed) => feed.kind === one));
-    // `isWhole` means synchronous: an up-to-date replica has every confirmed write.
+    // `isSynchronous` means synchronous: an up-to-date replica has every confirmed write.
     const isWhole = kind === 'awaited' || kind === 'mirror';
-    copying = kind === undefined || config.flex !== undefined ? null : {kind, isWhole, feeds};
+    copying =
+      kind === undefined || config.flex !== undefined
+        ? null
+        : {kind, isSynchronous: isWhole, feeds};
     copyingCache.set(config, copying);
   }
   return copying;
@@ -99,20 +102,21 @@ export function savedCopies(
     copies: {
       heard: new Map(),
       sent: null,
-      isAhead: false,
+      warnsOldPeer: false,
       follows: false,
       // True if the local instance may have lost writes in a crash.
       isReloaded: saved?.reloaded === true || (hasCrashed && losesInCrash(copyingOf(config))),
-      isWatched: false,
+      hasRunUninterrupted: false,
       // True if the previous daemon may have told its peers that it would read the record on the
       // shared disk or witness before a takeover.
       hasPromised: leavesByStore(cluster, config),
       reports: new Map(),
       // The replica sets of earlier records on which another node may still base a promotion. Only
       // the fact that there were some is saved, so assume one for each other node.
-      open: saved?.open === true ? eachAlone(config.nodes.filter((name) => name !== node)) : [],
+      earlierQuorums:
+        saved?.open === true ? eachAlone(config.nodes.filter((name) => name !== node)) : [],
       start: null,
-      isCut: false,
+      isInterrupted: false,
     },
   };
 }

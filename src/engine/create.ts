@@ -44,18 +44,18 @@ import {createReady} from '../state/readiness.ts';
 import {savedCopies} from './create-copies.ts';
 import {adoptMedia} from './media/saved-trust.ts';
 import {createOwnLease} from './proof/own-lease.ts';
-import {sendCopies} from './proof/copy-reports.ts';
+import {updateCopyReport} from './proof/copy-reports.ts';
 import {LeaseHold} from '../state/lease-hold.ts';
 import {Announcement} from '../state/announcement.ts';
 import {Holders} from '../state/holders.ts';
-import {StartOrder} from '../state/start-order.ts';
+import {PendingStart} from '../state/start-order.ts';
 import {Stall} from '../state/stall.ts';
 import {ProbeSchedule} from '../state/probe-schedule.ts';
 import {savedStanding} from '../ownership/left-out.ts';
 import {Reprobe} from '../state/reprobe.ts';
 import {refreshHolds} from './inventory/holds.ts';
 import {emptyInventory} from './inventory/items.ts';
-import {followFile, openInventory, presumeHolds} from './inventory/new-files.ts';
+import {markOutdatedItems, openInventory, presumeHolds} from './inventory/new-files.ts';
 
 /** Returns a new engine with all configured peers and services, each marked for evaluation. */
 export function buildEngine(options: EngineOptions): Engine {
@@ -168,7 +168,7 @@ function addFirstServices(engine: Engine, options: EngineOptions): void {
   // still up for one service although the configuration now gives it to another.
   for (const service of engine.services) {
     avoidTakenName(engine, service);
-    followFile(engine, service, {written: service.inventory.written, before});
+    markOutdatedItems(engine, service, {written: service.inventory.written, before});
   }
   presumeHolds(engine, before);
   refreshHolds(engine);
@@ -378,7 +378,7 @@ const nothingSeen = {
  */
 const nothingAdrift = {
   stopAll: false,
-  rest: null,
+  replicaBackoff: null,
   severedMs: null,
   byHand: false,
   dual: false,
@@ -425,7 +425,7 @@ export function addService(
     plan: null,
     interrupted: interruptedPlan(engine, entry.service, facts),
     leftover: null,
-    side: null,
+    sidePlan: null,
     ...savedCopies(engine, entry.service, facts),
     holders: new Holders(facts),
     isUnseen: entry.facts === undefined || facts.unseen === true,
@@ -442,7 +442,7 @@ export function addService(
     restarts: new Map(),
     ailing: new Map(),
     announcement: new Announcement(),
-    ordered: new StartOrder(),
+    pendingStart: new PendingStart(),
     freezeAfterStart: null,
     isOf03: facts.of03 === true,
     persisted: '',
@@ -455,7 +455,7 @@ export function addService(
     ...nothingPending,
   };
   registerService(engine, service);
-  sendCopies(engine, service);
+  updateCopyReport(engine, service);
   return service;
 }
 

@@ -12,7 +12,7 @@ import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import type {ServiceConfig} from '../config/types.ts';
 import {fromHost, hostConfigOf, serviceOnHost, toHost} from '../state/host-names.ts';
 import type {LastRun} from '../base/common/copy-readiness.ts';
-import {isOutdated} from '../ownership/endings.ts';
+import {isEndingOutdated} from '../ownership/endings.ts';
 import {runnerOf} from './service/orders.ts';
 import {takeStep} from './step.ts';
 import type {Effect, Input} from '../state/types.ts';
@@ -159,7 +159,7 @@ export function mayHaveReturned(engine: Engine, node: NodeName, name: ServiceNam
   const peer = engine.peers.get(node);
   const service = engine.byName.get(name);
   if (peer === undefined || service === undefined) return true;
-  return isOutdated(engine, peer, service.config.serviceClass);
+  return isEndingOutdated(engine, peer, service.config.serviceClass);
 }
 
 /**

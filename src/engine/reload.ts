@@ -18,7 +18,7 @@ import {announceService, forgetClaim, keepClaim, isDown} from '../state/claims.t
 import {addPeer, addService, createMedia, createPeerView, savedFacts} from './create.ts';
 import {answer, cause, notice, persistChanged, record, reply} from '../state/emit.ts';
 import {chooseNames, renameOrders} from './orders/follow-renames.ts';
-import {reconsider} from './service/failed-start.ts';
+import {makeRetryDue} from './service/failed-start.ts';
 import {withdrawStart} from './service/orders.ts';
 import {asRemoved, mayStillRun, hasStandbyResourceUp} from './service/removed.ts';
 import {avoidTakenName, renameService} from './service/renamed.ts';
@@ -27,12 +27,12 @@ import {leasesLeft} from '../ownership/node-lease.ts';
 import {markAllDirty, type Engine} from '../state/state.ts';
 import {isAlive} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {saveConfirmations, awaitJoin} from '../ownership/endings.ts';
+import {saveConfirmations, confirmDeadUntilJoined} from '../ownership/endings.ts';
 import {noteInForce} from './change/change.ts';
 import {cedeOwnership} from '../ownership/epoch.ts';
 import {activeStates, plainStates} from '../base/common/words.ts';
 import {refreshHolds} from './inventory/holds.ts';
-import {followFile, presumeHolds} from './inventory/new-files.ts';
+import {markOutdatedItems, presumeHolds} from './inventory/new-files.ts';
 
 /**
  * Makes `config` the active configuration, and updates the links, the witness, the peers and the
@@ -124,7 +124,7 @@ function reloadPeers(engine: Engine, config: ClusterConfig): void {
   for (const name of config.nodes) {
     if (name === engine.node || engine.peers.has(name)) continue;
     addPeer(engine, name);
-    awaitJoin(engine, engine.peers.get(name)!);
+    confirmDeadUntilJoined(engine, engine.peers.get(name)!);
   }
   for (const peer of engine.peers.values()) {
     if (config.nodes.includes(peer.name)) continue;
@@ -167,7 +167,7 @@ function reloadServices(engine: Engine, old: ClusterConfig): void {
       const before = service.config;
       service.config = {...next, nodes};
       service.listed = next.nodes;
-      followFile(engine, service, {written: next.resources, before: old});
+      markOutdatedItems(engine, service, {written: next.resources, before: old});
       // If the service used to be a clone, several nodes may consider themselves its owner. Only a
       // node that still runs it keeps the ownership.
       if (before.flex !== undefined && isDown(service.state)) cedeOwnership(service, service.epoch);
@@ -176,14 +176,14 @@ function reloadServices(engine: Engine, old: ClusterConfig): void {
       // a retry. `hasConfigChanged` is slow, so it is only called for failed services. Calling it
       // for a thousand services would block the event loop.
       if (service.state === 'START_FAILED' && hasConfigChanged(before, service.config)) {
-        reconsider(engine, service, before);
+        makeRetryDue(engine, service, before);
       }
       warnIfUnlisted(engine, service);
     } else {
       // The service was removed from the configuration, so no node may start it again. It is
       // forgotten when it has stopped, or when another service has adopted its resources.
       service.config = asRemoved(service.config);
-      followFile(engine, service, {written: service.inventory.written, before: old});
+      markOutdatedItems(engine, service, {written: service.inventory.written, before: old});
       persistChanged(engine, service);
       if (!activeStates.includes(service.state)) {
         // Cancel any pending start. It would keep the removed service in the engine, whose probes
@@ -291,9 +291,9 @@ function forgetSettings(engine: Engine, service: ServiceName): void {
 
 /** Returns true if nothing of the service runs here, and no action or command for it is pending. */
 function isAtRest(engine: Engine, one: ServiceRuntime): boolean {
-  // `ordered` is a start that was requested but has not begun, and `side` is a running action on
-  // individual resources.
-  const {config, ordered, side} = one;
+  // `pendingStart` is a start that was requested but has not begun, and `sidePlan` is a running
+  // action on individual resources.
+  const {config, pendingStart: ordered, sidePlan: side} = one;
   const isAwaited = [...engine.orders.values()].some(({service}) => service === config.name);
   if (mayStillRun(engine, one) || hasStandbyResourceUp(one)) return false;
   return ordered.kind === null && side === null && !isAwaited;

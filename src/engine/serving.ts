@@ -98,6 +98,6 @@ function guardActsMs(
 ): number | null {
   const lastMs = engine.guard.deadlines.get(service.config.name);
   if (lastMs === undefined) return null;
-  if (!nodeLease.presumed.bind(service) || willSuspend(engine, service)) return lastMs;
+  if (!nodeLease.presumed.appliesTo(service) || willSuspend(engine, service)) return lastMs;
   return Math.min(lastMs, deadlineOf(engine, service, {nodeLease, lastMs}).stopMs);
 }

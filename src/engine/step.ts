@@ -20,7 +20,7 @@ import {unreachable} from '../base/common/assert.ts';
 import {arbiterDueMs, onArbiterAnswer, tendArbiter} from './proof/arbiter.ts';
 import {refreshAlarms} from './status/alarms.ts';
 import {tendOrders} from './commands/tend-orders.ts';
-import {noteSpared, noteSent} from './proof/spared.ts';
+import {noteSpared, noteAnnouncedFreezeOrKeep} from './proof/spared.ts';
 import {continueMoves} from './service/companions.ts';
 import {onCommand} from './commands/commands.ts';
 import {settleDrains} from './commands/drain.ts';
@@ -29,7 +29,7 @@ import {Reading} from '../ownership/evidence.ts';
 import {driveFencing, fencingDueMs} from './service/automatic-fencing.ts';
 import {onGuard, tendGuard} from './proof/guard.ts';
 import {tendLastLease} from './proof/last-node.ts';
-import {checkDueMs, checkForRequests} from './proof/check-for-request.ts';
+import {checkDueMs, checkForLongLeaseRequests} from './proof/check-for-request.ts';
 import {noteAware} from './proof/lease-request.ts';
 import {ownLeaseDueMs, tendOwnLease} from './proof/own-lease.ts';
 import {onFenceNews} from './proof/fencing.ts';
@@ -51,7 +51,7 @@ import {onInterfaces, tendReach} from './placement/reach.ts';
 import {dropRemovedServices, onReload} from './reload.ts';
 import {dropEndedHolds, refreshHolds} from './inventory/holds.ts';
 import {onProcessEnded} from './resources/checks.ts';
-import {handOn} from './resources/hand-on.ts';
+import {transferHeldResources} from './resources/hand-on.ts';
 import {onReadyResult} from './readiness/ask.ts';
 import {expectDueMs, tendExpectation} from './readiness/expect.ts';
 import {tendProofs} from './readiness/proofs.ts';
@@ -238,10 +238,10 @@ function act(engine: Engine): readonly ServiceRuntime[] {
   // Update everything that the leases depend on, because `Reading` caches the evidence for the rest
   // of the step.
   endGraceEarly(engine);
-  noteSent(engine);
+  noteAnnouncedFreezeOrKeep(engine);
   noteAware(engine);
   tendLastLease(engine);
-  checkForRequests(engine);
+  checkForLongLeaseRequests(engine);
   const reading = new Reading(engine);
   if (beat) lapseCopies(engine, reading.nodeLease);
   // Decide about the services, and advance the commands, moves and fencing that are in progress.
@@ -249,7 +249,7 @@ function act(engine: Engine): readonly ServiceRuntime[] {
     markDueServices(engine, reading.nodeLease, {all: beat});
   }
   dropEndedHolds(engine);
-  if (!isReviewing(engine)) handOn(engine);
+  if (!isReviewing(engine)) transferHeldResources(engine);
   if (!isReviewing(engine)) tendPlannedMoves(engine);
   if (beat && !isReviewing(engine)) beginFailbacks(engine);
   const reviewed = reviewDirty(engine, reading);

@@ -19,7 +19,7 @@
 
 import type {KillTarget} from '../base/common/kill-target.ts';
 import type {ServiceName} from '../base/common/ids.ts';
-import {Hold, lookMs, stalledMs, type HoldPorts, type Situation} from './hold.ts';
+import {Hold, watcherGraceMs, stalledMs, type HoldPorts, type Situation} from './hold.ts';
 import type {Renewal} from './renewals.ts';
 import type {Ask, FoundHold, Grant, KillTargets, GuardNews, GuardOrder, Term} from './types.ts';
 import type {SavedDeadlines} from './types.ts';
@@ -212,7 +212,7 @@ export class Guard {
    * (`isWhole`) is not replaced by an incomplete one, because the stop empties the cgroups, which
    * then look as if they had never contained the service.
    */
-  killTarget(service: ServiceName, killTargets: KillTargets): void {
+  setKillTargets(service: ServiceName, killTargets: KillTargets): void {
     const isInStop = this.#holds.get(service)?.isInStop === true;
     const before = isInStop ? this.#killTargets.get(service) : undefined;
     if (before !== undefined) {
@@ -275,7 +275,7 @@ export class Guard {
     this.#situation.wokeMs = nowMs;
     if (!this.#situation.isAlone) return;
     this.#stallCount += 1;
-    const isAgain = nowMs - this.#dueMs > lookMs && this.#stallCount <= stallsMax;
-    for (const hold of this.#holds.values()) hold.awaitLook(nowMs, isAgain);
+    const isAgain = nowMs - this.#dueMs > watcherGraceMs && this.#stallCount <= stallsMax;
+    for (const hold of this.#holds.values()) hold.awaitLeaseWatcher(nowMs, isAgain);
   }
 }

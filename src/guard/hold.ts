@@ -10,9 +10,9 @@
  * 3. If anything is left `checkMs` later, it resets the node.
  *
  * A `Term` holds these times. A kill target describes how to suspend or kill one resource, and is
- * complete (`isWhole`) if that leaves nothing running. The lease watcher is a helper process that
- * postpones the deadline while all other nodes are off. The daemon runs a backup guard (the
- * stand-in), which acts if the real guard is late.
+ * complete (`isNothingRunning`) if that leaves nothing running. The lease watcher is a helper
+ * process that postpones the deadline while all other nodes are off. The daemon runs a backup guard
+ * (the stand-in), which acts if the real guard is late.
  *
  * The daemon's messages are called orders. A term's `scope` is `service` for a lease deadline, and
  * `addresses` if only the IP addresses must be removed. The guard calls `tend`, `watch` and `check`
@@ -68,7 +68,7 @@ export const stalledMs = 100;
 /**
  * After a stall, the lease watcher gets this many ms to confirm that the other nodes are still off.
  */
-export const lookMs = 1_000;
+export const watcherGraceMs = 1_000;
 /**
  * After a stall, the daemon gets this many ms to postpone the deadline of a service of class
  * `address`.
@@ -247,11 +247,11 @@ export class Hold {
    * Delays the guard's action after a stall, so that the lease watcher can report first. A deadline
    * that has not passed yet is still met. An earlier delay is renewed only if `isAgain` is true.
    */
-  awaitLook(nowMs: number, isAgain: boolean): void {
+  awaitLeaseWatcher(nowMs: number, isAgain: boolean): void {
     const {scope, stopMs, endMs} = this.#term;
     if (scope !== 'service' || !this.#hasNotActed || nowMs < stopMs) return;
     if (this.#delayedUntilMs > 0 && !isAgain) return;
-    this.#delayedUntilMs = Math.min(nowMs + lookMs, nowMs < endMs ? endMs : Infinity);
+    this.#delayedUntilMs = Math.min(nowMs + watcherGraceMs, nowMs < endMs ? endMs : Infinity);
   }
 
   /**
@@ -378,7 +378,7 @@ export class Hold {
   #atDeadline(nowMs: number, suspends: boolean): number {
     const {endMs, isStopping, isTaken, suspendMs = 0} = this.#term;
     const lateMs = nowMs + this.#guard.lagMs - endMs;
-    const hasWoken = nowMs - this.#guard.wokeMs < lookMs;
+    const hasWoken = nowMs - this.#guard.wokeMs < watcherGraceMs;
     this.#resumeMs = null;
     this.#isMissed = lateMs > lastStepsMs && hasWoken;
     // A service that is being stopped, or was taken over, is killed rather than suspended.
@@ -414,7 +414,7 @@ export class Hold {
     if (nowMs >= this.#watchMs) {
       // Check that nothing of the service runs right now. `isSettled` records that this was once
       // so.
-      if (suspension.isWhole()) suspension.isSettled = true;
+      if (suspension.isNothingRunning()) suspension.isSettled = true;
       else if (suspension.isSettled || nowMs >= this.#pauseDueMs) return this.#kill(nowMs);
       const soonMs = Math.min(nowMs + pollMs, this.#pauseDueMs);
       this.#watchMs = suspension.isSettled ? nowMs + watchMs : soonMs;

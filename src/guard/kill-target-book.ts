@@ -52,10 +52,10 @@ interface Entry {
 }
 
 /**
- * A resource can gain or lose processes without any action of the daemon. So every `againMs`, up to
- * `againMax` services are measured again, in rotation.
+ * A resource can gain or lose processes without any action of the daemon. So every `remeasureMs`,
+ * up to `againMax` services are measured again, in rotation.
  */
-export const againMs = 2_000;
+export const remeasureMs = 2_000;
 const againMax = 32;
 
 /** Holds the kill targets of every service that has a deadline. */
@@ -115,7 +115,7 @@ export class KillTargetBook {
   }
 
   /** Sends all kill targets again, for a new guard. */
-  repeat(): void {
+  resendAll(): void {
     for (const entry of this.#entries.values()) {
       entry.told = '';
       if (entry.killTargets.size > 0) this.#publish(entry, true);
@@ -140,8 +140,8 @@ export class KillTargetBook {
     return [...this.#entries.values()].some(hasChangeableTarget);
   }
 
-  /** Measures the next services again. Call this every `againMs` while `mayChange` is true. */
-  again(): void {
+  /** Measures the next services again. Call this every `remeasureMs` while `mayChange` is true. */
+  measureNext(): void {
     const entries = [...this.#entries.values()].filter(hasChangeableTarget);
     for (let count = 0; count < Math.min(againMax, entries.length); count += 1) {
       this.#turn = (this.#turn + 1) % entries.length;

@@ -146,7 +146,7 @@ export class GuardProcess {
     } else if ('watch' in message) {
       this.#replaceLeaseWatcher(message.watch);
     } else {
-      guard.killTarget(message.service, message.grips);
+      guard.setKillTargets(message.service, message.grips);
       if (message.stop !== undefined) this.#stops.describe(message.service, message.stop);
     }
     this.wake();
@@ -195,7 +195,7 @@ export class GuardProcess {
     const nowMs = this.#ports.host.nowMs();
     this.#renew(nowMs);
     const dueMs = this.#guard.tick(nowMs);
-    this.#stops.rest();
+    this.#stops.endIdleHelper();
     this.#save();
     const askMs = this.#requests.tend(this.#guard.ask, this.#daemon === null);
     const isBusy = this.#stops.isBusy || this.#requests.isBusy(nowMs);
@@ -333,7 +333,7 @@ class Stops {
   }
 
   /** Terminates the helper if it has nothing to do. Call this after each tick of the guard. */
-  rest(): void {
+  endIdleHelper(): void {
     if (this.#state !== 'ready' || this.isBusy) return;
     this.#helper?.kill();
     this.#helper = null;

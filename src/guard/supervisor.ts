@@ -21,7 +21,7 @@ import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
 import type {PlanProgress} from '../failover/types.ts';
 import {Guard} from './guard.ts';
 import {resetNode, ticker, type GuardHost} from './host.ts';
-import {againMs, KillTargetBook, reportOf, type KillTargetsPorts} from './kill-target-book.ts';
+import {remeasureMs, KillTargetBook, reportOf, type KillTargetsPorts} from './kill-target-book.ts';
 import type {RequestOrder} from './lease-request.ts';
 import type {GuardUpdate, Hello, Parcel, ToGuard} from './messages.ts';
 import {RenewalWriter, type SharedMemory} from './renewals.ts';
@@ -316,10 +316,10 @@ export class Supervisor {
    */
   #measureLater(): void {
     if (!this.#isWanted) return;
-    this.#cancelMeasuring ??= this.#ports.host.later(againMs, () => {
+    this.#cancelMeasuring ??= this.#ports.host.later(remeasureMs, () => {
       this.#cancelMeasuring = undefined;
       if (this.#killTargetBook.mayChange) this.#measureLater();
-      this.#killTargetBook.again();
+      this.#killTargetBook.measureNext();
     });
   }
 
@@ -375,7 +375,7 @@ export class Supervisor {
     this.#fault = '';
     this.#described.clear();
     this.#watch = this.#request = undefined;
-    this.#killTargetBook.repeat();
+    this.#killTargetBook.resendAll();
     ports.report({kind: 'holding', pid: line.pid, resetFault: ports.resetFault(), found});
   }
 
@@ -390,7 +390,7 @@ export class Supervisor {
     if (isNews) this.#described.set(service, known.config);
     const stop = isNews && {stop: this.#ports.pack({config: known.config, epoch: known.epoch})};
     this.#line?.send({service, grips: targets, ...stop});
-    this.#backupGuard.killTarget(service, targets);
+    this.#backupGuard.setKillTargets(service, targets);
     this.#measureLater();
     if (isMeasured) this.#recoveredMs.delete(service);
     if (isMeasured) this.#ports.report(reportOf(service, targets));

@@ -35,7 +35,7 @@ export class Suspension {
 
   /**
    * Suspends each resource that can be suspended. The addresses are removed later, by the first
-   * call of `isWhole`.
+   * call of `isNothingRunning`.
    */
   constructor(ports: ResourcePorts, killTargets: ReadonlyMap<string, KillTarget>) {
     this.#ports = ports;
@@ -51,7 +51,7 @@ export class Suspension {
   }
 
   /** Returns true if no part of the service runs at this moment. */
-  isWhole(): boolean {
+  isNothingRunning(): boolean {
     return this.#checks.map((check) => check()).every((left) => left === null);
   }
 

@@ -37,7 +37,7 @@ import type {
   ProofClass,
   Verdict,
 } from './types.ts';
-import {hasChanged, restOfDisk, signOfLife} from './signs-of-life.ts';
+import {hasChanged, remainingDiskDeadMs, signOfLife} from './signs-of-life.ts';
 import {judgeLeases} from './leases.ts';
 
 /**
@@ -151,7 +151,11 @@ function judgeSilence(peer: PeerEvidence): Part | null {
 
 /** Returns a decision to wait if the dead time of any link or disk has not passed, or else null. */
 function waitForDeadTime(peer: PeerEvidence): Part | null {
-  const waitMs = Math.max(0, ...peer.links.map(remainingLinkDeadMs), ...peer.disks.map(restOfDisk));
+  const waitMs = Math.max(
+    0,
+    ...peer.links.map(remainingLinkDeadMs),
+    ...peer.disks.map(remainingDiskDeadMs),
+  );
   if (waitMs === 0) return null;
   const detail =
     `${peer.node} is silent, ` +

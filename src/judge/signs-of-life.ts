@@ -53,7 +53,10 @@ function refuseIfAliveOnDisk({node, disks}: PeerEvidence): Part | null {
   if (living === undefined) return null;
   const ago = `${age(living.changeAgeMs)} ago`;
   const detail = `the disk heartbeat of ${node} on ${living.medium} changed ${ago}`;
-  return {...refusal('refuse', 'peer-disk-alive', detail, 'D5'), waitMs: restOfDisk(living)};
+  return {
+    ...refusal('refuse', 'peer-disk-alive', detail, 'D5'),
+    waitMs: remainingDiskDeadMs(living),
+  };
 }
 
 /** Refuses if a third node has recently received a newer heartbeat than this node (rule D22). */
@@ -119,7 +122,7 @@ export function hasChanged({
 }
 
 /** Returns how many ms remain until the disk's dead time has passed. */
-export function restOfDisk(disk: PeerEvidence['disks'][number]): number {
+export function remainingDiskDeadMs(disk: PeerEvidence['disks'][number]): number {
   // Do not wait for a disk on which this node has never seen a heartbeat of the peer.
   if (disk.watchedMs === 0 || disk.isSilent === true) return 0;
   return Math.max(0, disk.deadMs - Math.min(disk.changeAgeMs ?? Infinity, disk.watchedMs));

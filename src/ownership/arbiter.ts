@@ -18,7 +18,7 @@ import type {PeerRuntime} from '../state/peer.ts';
 import type {Mark} from '../state/arbiter-lease.ts';
 
 /** Returns true if this node's lease on the witness is still valid, by this node's own clock. */
-export function isHeld({arbiter, nowMs}: Engine): boolean {
+export function holdsWitnessLease({arbiter, nowMs}: Engine): boolean {
   return arbiter.lease.isHeld(nowMs);
 }
 
@@ -45,7 +45,7 @@ export function arbiterLeaseEndMs(
  * Returns this node's takeover claim against `peer`, or null if there is none. A claim is valid
  * only while this node holds the same lease as when it wrote the claim.
  */
-export function markOf(engine: Engine, peer: NodeName): Mark | null {
+export function takeoverClaimAgainst(engine: Engine, peer: NodeName): Mark | null {
   return engine.arbiter.lease.markOf(peer, engine.nowMs);
 }
 
@@ -54,7 +54,7 @@ export function markOf(engine: Engine, peer: NodeName): Mark | null {
  * the claim before it can take a service over from `peer`.
  */
 export function requestTakeoverClaim(engine: Engine, peer: PeerRuntime): void {
-  if (engine.config.arbiter !== null && markOf(engine, peer.name) === null) {
+  if (engine.config.arbiter !== null && takeoverClaimAgainst(engine, peer.name) === null) {
     engine.arbiter.wanted.add(peer.name);
   }
 }

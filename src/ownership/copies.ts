@@ -13,8 +13,8 @@
  * there was no primary.
  *
  * `copying` describes how the service replicates: through which resources (`feeds`), and whether
- * synchronously (`isWhole`). `copies.heard` holds each peer's last report about its replica, and
- * `copies.isReloaded` is true if a database instance has crashed or exited since it last was a
+ * synchronously (`isSynchronous`). `copies.heard` holds each peer's last report about its replica,
+ * and `copies.isReloaded` is true if a database instance has crashed or exited since it last was a
  * standby or the primary.
  */
 
@@ -39,7 +39,7 @@ export function refuseUnsafePromotion(
   service: ServiceRuntime,
   gone: readonly PeerRuntime[],
 ): Refusal | null {
-  const {config, replica, ordered} = service;
+  const {config, replica, pendingStart: ordered} = service;
   const copying = replica.copyingOf(config);
   if (copying === null || ordered.isForced) return null;
   const question = {engine, service, copying};
@@ -117,13 +117,18 @@ function hasStayedUp(question: Question, name: NodeName): boolean {
  * Refuses if the local replica's position is behind that of the last primary, while that node is
  * reachable. A replica that the daemon did not monitor continuously may have been restored to an
  * older state together with its record, so the record alone is not enough. A replica that was
- * monitored (`isWatched`) can only lack writes that were never confirmed to a client.
+ * monitored (`hasRunUninterrupted`) can only lack writes that were never confirmed to a client.
  */
 function refuseIfBehindPrimary(question: Question, writer: NodeName): Refusal | null {
   const {engine, service, copying} = question;
   const peer = livingPeer(question, writer);
   const bids = service.ready.election?.bids;
-  if (peer === null || bids === undefined || !copying.isWhole || service.copies.isWatched)
+  if (
+    peer === null ||
+    bids === undefined ||
+    !copying.isSynchronous ||
+    service.copies.hasRunUninterrupted
+  )
     return null;
   const [own, theirs] = [bids.get(engine.node) ?? noBid, bids.get(writer) ?? noBid];
   if (!own.isFinal || (!theirs.isFinal && willReportPosition(service, peer)))
@@ -167,10 +172,10 @@ function refuseIfIncomplete(question: Question, record: CopyRecord): Refusal | n
 
 /**
  * Returns the replication position of each reachable node that has reported one. The result is
- * empty unless the replication is synchronous (`isWhole`).
+ * empty unless the replication is synchronous (`isSynchronous`).
  */
 function positionsOf(question: Question): ReadonlyMap<NodeName, number> {
-  const bids = question.copying.isWhole ? livingBids(question) : [];
+  const bids = question.copying.isSynchronous ? livingBids(question) : [];
   return new Map(
     bids.flatMap(([name, {isFinal, score}]) => (isFinal && score > 0 ? [[name, score]] : [])),
   );

@@ -88,7 +88,7 @@ export function addressesEndMs(engine: Engine, {config}: ServiceRuntime): number
  * first half of a renewal interval after `sinceMs` do not count, because they may have been queued
  * with older data.
  */
-export function isWritten({config, media}: Engine, sinceMs: number): boolean {
+export function isReportOnDisks({config, media}: Engine, sinceMs: number): boolean {
   const written = config.disks.filter(({id, renewMs}) => {
     const writeMs = media.find((medium) => medium.id === id)?.writeMs ?? -Infinity;
     return writeMs >= sinceMs + renewMs / 2;

@@ -19,9 +19,10 @@
  *
  * Other terms in this file:
  * - `copies.sent.word` is our own report about the replicas, and `copies.heard` holds the peers'.
- * - `copies.open` lists the replica sets of earlier records that another node may still act on.
- * - `copying.isWhole` means synchronous replication, and the kind `awaited` that commits wait for
- *   the standbys.
+ * - `copies.earlierQuorums` lists the replica sets of earlier records that another node may still
+ *   act on.
+ * - `copying.isSynchronous` means synchronous replication, and the kind `awaited` that commits wait
+ *   for the standbys.
  * - `leavesByStore` is true if the configuration lets a primary drop a standby by storing a record.
  * - A doubt's `cause` is `unheard` (no report since this daemon started), `lapsed` (this node has
  *   been without its lease) or `leased` (the peer is the primary, and may drop us at any time).
@@ -37,7 +38,7 @@ import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {Doubt} from '../state/replica.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine, type MediumRuntime} from '../state/state.ts';
-import {markOf} from './arbiter.ts';
+import {takeoverClaimAgainst} from './arbiter.ts';
 import {isUnbrokenSince, witnessVouches} from './medium-trust.ts';
 import {no, ours, type Refusal} from './refusal.ts';
 import {hasOtherConfig} from './skew.ts';
@@ -213,7 +214,9 @@ export function hasForgotten(engine: Engine, service: ServiceRuntime, node: Node
  */
 function isOutsideAllRecords(service: ServiceRuntime, node: NodeName): boolean {
   const {replica, copies} = service;
-  return replica.record !== null && !isNamedInRecord(service, node) && copies.open.length === 0;
+  return (
+    replica.record !== null && !isNamedInRecord(service, node) && copies.earlierQuorums.length === 0
+  );
 }
 
 /**
@@ -223,7 +226,7 @@ function isOutsideAllRecords(service: ServiceRuntime, node: NodeName): boolean {
  */
 function needsNoOtherNode({engine, service: {replica, copies}, copying}: Question): boolean {
   const isAlone = replica.record?.writer === engine.node && replica.record.acks === 0;
-  return !copying.isWhole && isAlone && copies.open.length === 0;
+  return !copying.isSynchronous && isAlone && copies.earlierQuorums.length === 0;
 }
 
 /**
@@ -364,12 +367,13 @@ function hasReadLastRecord(question: Question, peer: PeerRuntime, sinceMs: numbe
     (readMs ?? -Infinity) >= peer.stateSinceMs && isUnbrokenSince(engine, id, sinceMs);
   if (readsSlotOf(engine, peer, isRead)) return true;
   // The disks were not enough. A read of the witness is recent enough if we have written a takeover
-  // claim (`markOf`) against the peer, or if it happened after the peer was known to be off.
+  // claim (`takeoverClaimAgainst`) against the peer, or if it happened after the peer was known to
+  // be off.
   if (!witnessVouches(engine, peer, sinceMs)) return false;
   if (arbiter.rows.get(peer.name)?.member == null || arbiter.fault?.kind === 'foreign')
     return false;
   const isAnswered = arbiter.fault === null && arbiter.answeredMs! >= peer.stateSinceMs;
-  return markOf(engine, peer.name) !== null || (peer.state === 'dead' && isAnswered);
+  return takeoverClaimAgainst(engine, peer.name) !== null || (peer.state === 'dead' && isAnswered);
 }
 
 /**

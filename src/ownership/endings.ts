@@ -22,7 +22,7 @@ import {
   leasesOf,
   promiseMs,
 } from '../config/times/inequalities.ts';
-import {isHeld, leaseTtlsMax} from './arbiter.ts';
+import {holdsWitnessLease, leaseTtlsMax} from './arbiter.ts';
 import {mayAttestP3} from './node-lease.ts';
 import {remember} from './epoch.ts';
 import {slotDoubt} from './slot-trust.ts';
@@ -72,9 +72,9 @@ export function confirm(engine: Engine, peer: PeerRuntime, confirmation: Confirm
  * so cannot have started a service.
  *
  * If the cluster uses leases, the confirmation gets no boot id. It then counts only while this node
- * can see the leases, and does not replace this node's own lease (see `isOutdated`).
+ * can see the leases, and does not replace this node's own lease (see `isEndingOutdated`).
  */
-export function awaitJoin(engine: Engine, peer: PeerRuntime): void {
+export function confirmDeadUntilJoined(engine: Engine, peer: PeerRuntime): void {
   const bootId = leasesOf(engine.config).length === 0 ? engine.bootId : '';
   confirm(engine, peer, {node: peer.name, by: byAddition, incarnation: 0, bootId});
 }
@@ -218,7 +218,11 @@ export function endsWithCleanShutdown(engine: Engine, peer: PeerRuntime): boolea
  * without a lease. That holds only until this machine reboots, because the peer may have returned
  * and taken over while this machine was off.
  */
-export function isOutdated(engine: Engine, peer: PeerRuntime, serviceClass: ServiceClass): boolean {
+export function isEndingOutdated(
+  engine: Engine,
+  peer: PeerRuntime,
+  serviceClass: ServiceClass,
+): boolean {
   const {config, nowMs} = engine;
   const leaseCount = leasesOf(config).length;
   if (!peer.left && !isOff(peer)) return false;
@@ -255,5 +259,5 @@ function seesLease(engine: Engine, peer: PeerRuntime): boolean {
     // the slot of a removed node, with the removed node's last heartbeat still in it.
     return nowMs - readMs < deadMs && (fault === null || peer.confirmedDead?.by === byAddition);
   });
-  return isHeld(engine) || seen.length * 2 > config.disks.length;
+  return holdsWitnessLease(engine) || seen.length * 2 > config.disks.length;
 }

@@ -7,8 +7,8 @@
  * In the code, `arbiter` is the witness (an etcd server that stores the leases), and a `mark` is a
  * takeover claim that this node has written there.
  *
- * `isOutdated` tells whether a peer that was known to be off may have restarted unnoticed, and
- * `shortEvidence` whether its short lease (`lease = short`) has ended.
+ * `isEndingOutdated` tells whether a peer that was known to be off may have restarted unnoticed,
+ * and `shortEvidence` whether its short lease (`lease = short`) has ended.
  */
 
 import type {MemberEntry} from '../arbitration/arbiter.ts';
@@ -26,15 +26,15 @@ import type {OwnersNumbers} from '../config/times/inequalities.ts';
 import type {ServiceClass} from '../config/types.ts';
 import type {ServiceName, DiskId} from '../base/common/ids.ts';
 import type {Judged, PeerRuntime} from '../state/peer.ts';
-import {isHeld, markOf, leaseOf} from './arbiter.ts';
+import {holdsWitnessLease, takeoverClaimAgainst, leaseOf} from './arbiter.ts';
 import {hasQuorum, quorumEvidence, hearsayOf} from './quorum.ts';
 import {NodeLease} from './node-lease.ts';
 import type {Engine, MediumRuntime} from '../state/state.ts';
 import {fencesOf, isInFenceCooldown, wentOff} from '../state/fences.ts';
-import {outlivesOn} from '../state/guard.ts';
+import {outliveReasonOn} from '../state/guard.ts';
 import {pingReachable} from '../state/ping.ts';
 import {judgedBurst} from '../base/common/limits.ts';
-import {isOutdated} from './endings.ts';
+import {isEndingOutdated} from './endings.ts';
 import {shortEvidence} from './short-lease.ts';
 import {distrustOf} from './medium-trust.ts';
 import {slotDoubt} from './slot-trust.ts';
@@ -76,13 +76,15 @@ export class Reading {
     // Two facts depend on the service rather than on its class, so they are part of the cache key:
     // whether it keeps running after the peer's lease has expired (`unguarded`), and whether it may
     // run on a peer that an operator has frozen.
-    const unguarded = outlivesOn(peer, this.#engine.byName.get(service)!);
+    const unguarded = outliveReasonOn(peer, this.#engine.byName.get(service)!);
     const frozen = isFrozenThere(this.#engine, peer, this.#engine.byName.get(service)!);
     const key = `${peer.name}/${serviceClass}/${takeover}/${unguarded}/${frozen}`;
     this.#judged ??= new Map();
     const known = this.#judged.get(key);
     if (known !== undefined) return known;
-    const outdated = isOutdated(this.#engine, peer, serviceClass) ? {outdated: true as const} : {};
+    const outdated = isEndingOutdated(this.#engine, peer, serviceClass)
+      ? {outdated: true as const}
+      : {};
     const question: JudgeQuestion = {
       service,
       serviceClass,
@@ -108,7 +110,7 @@ export class Reading {
    */
   #takeoverOf(service: ServiceName): JudgeQuestion['takeover'] {
     const {byName, config} = this.#engine;
-    return byName.get(service)!.ordered.isExplicit ? 'proven' : config.takeover;
+    return byName.get(service)!.pendingStart.isExplicit ? 'proven' : config.takeover;
   }
 }
 
@@ -171,7 +173,7 @@ function arbiterEvidence(engine: Engine, peer: PeerRuntime): ArbiterEvidence | n
   const {config, arbiter, nowMs} = engine;
   if (config.arbiter === null) return null;
   const {member = null, present = null} = arbiter.rows.get(peer.name) ?? {};
-  const mark = markOf(engine, peer.name);
+  const mark = takeoverClaimAgainst(engine, peer.name);
   const lease = leaseOf(engine, peer);
   return {
     medium: config.arbiter.id,
@@ -222,7 +224,7 @@ function arbiterFault(engine: Engine): string | null {
   const {fault, answeredMs} = engine.arbiter;
   if (fault !== null) return `${fault.kind}: ${fault.detail}`;
   if (answeredMs === null) return 'the witness has not answered this daemon yet';
-  return isHeld(engine) ? null : 'this node itself has no lease on the witness';
+  return holdsWitnessLease(engine) ? null : 'this node itself has no lease on the witness';
 }
 
 /** Collects what one network link shows about the peer. judge/types.ts explains the fields. */

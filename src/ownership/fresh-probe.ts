@@ -41,7 +41,7 @@ export function remainingProbeWaitMs({nowMs, config}: Engine, {reprobe}: Service
  * Refuses the start if probes were requested and this node's own probe is still missing. Returns
  * null otherwise.
  */
-export function owedProbe({reprobe}: ServiceRuntime): Refusal | null {
+export function refuseUntilOwnProbe({reprobe}: ServiceRuntime): Refusal | null {
   if (reprobe.owed === null) return null;
   const why = cause(
     'waiting-for-probe',
@@ -54,7 +54,7 @@ export function owedProbe({reprobe}: ServiceRuntime): Refusal | null {
  * Refuses the start until `peer` has probed the service, because the service might have been moved
  * there by hand. Returns null once `peer` has probed it.
  */
-export function awaitedProbe(
+export function refuseUntilPeerProbe(
   engine: Engine,
   service: ServiceRuntime,
   peer: PeerRuntime,

@@ -15,7 +15,7 @@ import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import type {Reading} from './evidence.ts';
-import {unlearnedOrders} from './orders-rule.ts';
+import {refuseIfDirectivesMissing} from './orders-rule.ts';
 import {passPeer, passPeers, confirmDeadHint} from './pass-peers.ts';
 import {no, ours, type Over, type Refusal} from './refusal.ts';
 import {hasOtherConfig} from './skew.ts';
@@ -65,7 +65,7 @@ export function passOthers(question: Question): ReturnType<typeof passPeers> {
   const {flex, nodes} = service.config;
   if (flex === undefined) return passPeers(engine, service, reading);
   // No instance starts before this node has received all cluster-wide directives, such as stops.
-  const unlearned = unlearnedOrders(engine);
+  const unlearned = refuseIfDirectivesMissing(engine);
   if (unlearned !== null) return unlearned;
   const {holders, ready, over} = censusOf(question);
   for (const [peer, refusal] of holders) {
@@ -104,7 +104,7 @@ function urgency({waitMs, cause: {reason}}: Refusal): number {
  * This node does not wait for a peer that does not receive our heartbeats, because such a peer
  * already counts as an instance.
  */
-export function instanceAcknowledged(question: Question): Refusal | null {
+export function refuseUnacknowledgedInstance(question: Question): Refusal | null {
   const {engine, service} = question;
   const {holders, ready} = censusOf(question);
   const isFull = holders.size + ready.length >= service.config.flex!.max;

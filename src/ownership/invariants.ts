@@ -29,7 +29,7 @@ function checkService(engine: Engine, service: ServiceRuntime): void {
   const {state, plan, epoch} = service;
   service.lease.check(engine.nowMs);
   service.announcement.check(engine.sequence);
-  service.ordered.check();
+  service.pendingStart.check();
   service.probes.check();
   service.reprobe.check();
   assert(state === stateOf(service.actor.getSnapshot()), 'a state is not that of its machine');

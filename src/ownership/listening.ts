@@ -15,7 +15,7 @@ import type {ServiceClass} from '../config/types.ts';
 import {isOff, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
-import {isOutdated} from './endings.ts';
+import {isEndingOutdated} from './endings.ts';
 import {hasSuperseded} from './left-out.ts';
 import {isExcludedAsDead} from './quorum.ts';
 import {no, ours, type Refusal} from './refusal.ts';
@@ -75,7 +75,7 @@ function refuseIfPeerMayBeNewer(
 ): Refusal | null {
   const {beatMs: waitMs} = engine.config.timing;
   // A peer that is known to be shut down or powered off runs nothing, whatever its configuration.
-  const isEnded = (peer.left || isOff(peer)) && !isOutdated(engine, peer, serviceClass);
+  const isEnded = (peer.left || isOff(peer)) && !isEndingOutdated(engine, peer, serviceClass);
   const sign = isEnded ? null : signOfOtherConfig(engine, peer);
   if (sign !== null) return ours({...no('config-skew', sign), waitMs});
   if (peer.greeting !== null || reportsSameConfig(engine, peer)) return null;

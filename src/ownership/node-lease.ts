@@ -201,15 +201,15 @@ export class NodeLease {
   }
 
   /** True if this node must now begin to stop the service. */
-  isOver(service: ServiceRuntime): boolean {
-    return this.bind(service) && this.#engine.nowMs >= this.stopBeginsMs(service);
+  mustBeginStop(service: ServiceRuntime): boolean {
+    return this.appliesTo(service) && this.#engine.nowMs >= this.stopBeginsMs(service);
   }
 
   /**
    * True if the service may only run with a lease. Same result as `isLeased`, but faster for many
    * services, because the cluster-wide values are computed only once.
    */
-  bind(service: ServiceRuntime): boolean {
+  appliesTo(service: ServiceRuntime): boolean {
     const {serviceClass} = service.config;
     const leaseCount = this.#leaseCount;
     const mayAttest = this.#mayAttest;

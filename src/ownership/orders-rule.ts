@@ -17,7 +17,7 @@ import {no, type Refusal} from './refusal.ts';
  * Refuses a start while any reachable node has directives that this node has not received yet. That
  * includes nodes that cannot run the service.
  */
-export function unlearnedOrders({peers, standing}: Engine): Refusal | null {
+export function refuseIfDirectivesMissing({peers, standing}: Engine): Refusal | null {
   for (const peer of peers.values()) {
     if (!isAlive(peer) || hasOrdersOf(standing, peer.name)) continue;
     return no('peer-state-unknown', `${peer.name} has orders that this node has not received yet`);
@@ -39,7 +39,7 @@ export function isFrozenPeer({standing}: Engine, {name, frozen}: PeerRuntime): b
  */
 export function isFrozenThere(engine: Engine, peer: PeerRuntime, service: ServiceRuntime): boolean {
   if (!isFrozenPeer(engine, peer)) return false;
-  const {ordered, holders, owner} = service;
+  const {pendingStart: ordered, holders, owner} = service;
   if (ordered.isExplicit) return false;
   const state = claimOf(service, peer)?.state;
   if (state !== undefined && state !== 'UNKNOWN') return !isDown(state) && state !== 'START_READY';

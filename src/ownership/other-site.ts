@@ -24,7 +24,7 @@ import {handedBy, lastOwner} from './epoch.ts';
  * Returns a refusal if the disaster site's rules allow only an operator to start the service on
  * this node. Returns null if they allow an automatic start.
  */
-export function awaitsOrder(engine: Engine, service: ServiceRuntime): Refusal | null {
+export function refuseAutomaticSiteStart(engine: Engine, service: ServiceRuntime): Refusal | null {
   const {config} = service;
   const {drpnodes} = config;
   if (drpnodes.length === 0) return null;
@@ -89,7 +89,7 @@ interface Crossing {
  * Returns why the proof is not enough to take a service over from a node of the other site. Null if
  * it is enough.
  */
-export function tooWeakAcross(
+export function refuseWeakCrossSiteProof(
   engine: Engine,
   service: ServiceRuntime,
   {peer, verdict, movesTo}: Crossing,
@@ -99,7 +99,9 @@ export function tooWeakAcross(
   const {serviceClass} = service.config;
   // An operator has asked for this start if it is part of a switchover or of a pending command.
   const isOrdered =
-    movesTo !== undefined || service.ordered.kind !== null || handedBy(engine, service) !== null;
+    movesTo !== undefined ||
+    service.pendingStart.kind !== null ||
+    handedBy(engine, service) !== null;
   const need = proofRank(proofNeeded[serviceClass]);
   if (serviceClass === 'none' || (isOrdered && need < proofRank('P2'))) return null;
   const what =
@@ -134,7 +136,7 @@ export function epochsUnheard(
   const {config} = service;
   // A forced promotion of a replica needs them too, because its record of the replicas must be
   // newer than any record that this node may have missed.
-  const isOverruled = service.ordered.isForced && service.copies.sent !== null;
+  const isOverruled = service.pendingStart.isForced && service.copies.sent !== null;
   const isUnheard = over.some(
     ({peer: {left, name}}) =>
       (!left && isAcross(config, engine.node, name)) ||

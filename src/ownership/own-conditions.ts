@@ -62,12 +62,12 @@ function frozen(reason: Cause['reason'], detail: string): Refusal {
  * Refuses if this node has neither a lease nor acknowledgements from all peers, because the service
  * would have to stop again at once.
  */
-export function withoutLease(
+export function refuseWithoutLease(
   engine: Engine,
   service: ServiceRuntime,
   nodeLease: NodeLease,
 ): Refusal | null {
-  if (!service.lease.isLost && !nodeLease.isOver(service)) return null;
+  if (!service.lease.isLost && !nodeLease.mustBeginStop(service)) return null;
   const others = `at least one other node does not acknowledge ${engine.node}'s heartbeats`;
   const detail =
     `${engine.node} does not hold a valid lease, and ${others}. To run this service, ` +
@@ -79,22 +79,22 @@ export function withoutLease(
  * Delays an automatic start until a lease that has been flapping has been held for a while. A start
  * that an operator has requested does not wait.
  */
-export function unsteady(
+export function refuseIfLeaseFlaps(
   engine: Engine,
   service: ServiceRuntime,
   nodeLease: NodeLease,
 ): Refusal | null {
   const {nowMs, config} = engine;
   // A service that needs no lease does not wait, and neither does a pending operator command.
-  if (!nodeLease.bind(service)) return null;
-  if (service.ordered.kind !== null) return null;
+  if (!nodeLease.appliesTo(service)) return null;
+  if (service.pendingStart.kind !== null) return null;
   const restMs = service.lease.steadyAtMs(config.timing.deadMs) - nowMs;
   if (restMs <= 0) return null;
   const detail =
     'this node recently lost its lease or its contact with the other nodes, so the start is ' +
     'delayed until the lease or contact is stable';
-  // Only `withoutLease` notices that the lease is lost again. So check again when the delay ends,
-  // or earlier if the lease would expire before that.
+  // Only `refuseWithoutLease` notices that the lease is lost again. So check again when the delay
+  // ends, or earlier if the lease would expire before that.
   const waitMs = Math.min(restMs, nodeLease.stopBeginsMs(service) - nowMs);
   return ours({...no('no-right', detail), waitMs});
 }

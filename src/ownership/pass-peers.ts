@@ -18,12 +18,12 @@ import {cause} from '../state/emit.ts';
 import {isAlive, isOff, type Judged, type PeerRuntime, isTooOld} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
-import {isDownByReport, tooWeakAcross} from './other-site.ts';
+import {isDownByReport, refuseWeakCrossSiteProof} from './other-site.ts';
 import {ours, no, stalled, type Over, type Refusal} from './refusal.ts';
 import {outlivesPeerLease, renewsLease, requestTakeoverClaim} from './arbiter.ts';
 import {fenceCooldownMs} from '../state/fences.ts';
-import {awaitedProbe} from './fresh-probe.ts';
-import {unlearnedOrders} from './orders-rule.ts';
+import {refuseUntilPeerProbe} from './fresh-probe.ts';
+import {refuseIfDirectivesMissing} from './orders-rule.ts';
 import {tooOldText} from '../base/common/too-old.ts';
 
 /**
@@ -35,7 +35,7 @@ export function passPeers(
   service: ServiceRuntime,
   reading: Reading,
 ): Refusal | {readonly ok: true; readonly over: readonly Over[]} {
-  const unlearned = unlearnedOrders(engine);
+  const unlearned = refuseIfDirectivesMissing(engine);
   if (unlearned !== null) return unlearned;
   const over: Over[] = [];
   for (const node of service.config.nodes) {
@@ -94,7 +94,7 @@ export function unprovenPeers(
     if (isDownByReport(engine, service, peer, target)) return [];
     const judged = reading.judged(peer, config.name, config.serviceClass);
     const {verdict} = judged;
-    const weak = tooWeakAcross(engine, service, {peer, verdict, movesTo: target});
+    const weak = refuseWeakCrossSiteProof(engine, service, {peer, verdict, movesTo: target});
     return weak === null && verdict.decision === 'take' ? [] : [{peer, judged, weak}];
   });
 }
@@ -145,7 +145,7 @@ export function passPeer(question: PeerQuestion): PeerAnswer {
   if (reading.own.stalled) return stalled(engine);
   const refusal =
     refuseUnlessProven(question, verdict) ??
-    tooWeakAcross(engine, service, {peer, verdict}) ??
+    refuseWeakCrossSiteProof(engine, service, {peer, verdict}) ??
     refuseIfServiceOutlivesProof(question, verdict);
   return refusal ?? {ok: true, judged};
 }
@@ -244,7 +244,7 @@ function refuseIfReportsUnreliable({engine, peer}: PeerQuestion): Refusal | null
 function refuseIfMayRunThere({engine, service, peer}: PeerQuestion): Refusal | null {
   const {name} = peer;
   const state = claimOf(service, peer)?.state ?? 'UNKNOWN';
-  if (isDown(state) || state === 'START_READY') return awaitedProbe(engine, service, peer);
+  if (isDown(state) || state === 'START_READY') return refuseUntilPeerProbe(engine, service, peer);
   switch (state) {
     case 'UNKNOWN':
       return no(

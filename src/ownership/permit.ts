@@ -20,7 +20,7 @@ import {epochsUnheard} from './other-site.ts';
 import {isAlive} from '../state/peer.ts';
 import {keepQuestion} from '../arbitration/kept-question.ts';
 import {lastOwner, takeOwnership} from './epoch.ts';
-import {markOf} from './arbiter.ts';
+import {takeoverClaimAgainst} from './arbiter.ts';
 import {proofRank} from '../base/common/proof.ts';
 import {record} from '../state/emit.ts';
 import {rulesOf} from '../fsm/service-machine.ts';
@@ -127,7 +127,7 @@ const epochMax = 0xffff_fff0;
  * higher than the epoch of every earlier start on those nodes. Returns 0 if there is no claim.
  */
 function claimRevisionOf(engine: Engine, over: readonly Over[]): number {
-  const revisions = over.map(({peer}) => markOf(engine, peer.name)?.revision ?? 0);
+  const revisions = over.map(({peer}) => takeoverClaimAgainst(engine, peer.name)?.revision ?? 0);
   return Math.max(0, ...revisions.filter((revision) => revision <= epochMax));
 }
 

@@ -20,7 +20,7 @@ import {claimsToRun, hasReceivedStates} from '../state/claims.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
-import {isHeld} from './arbiter.ts';
+import {holdsWitnessLease} from './arbiter.ts';
 import {findsNoClaim, hasRunSince} from './claim.ts';
 import {hasForgotten} from './doubts.ts';
 import type {Reading} from './evidence.ts';
@@ -68,10 +68,10 @@ export function refuseIfChangedOrShared({engine, service: {config}}: Question): 
  * Refuses unless this node has really obtained a new lease, or all other nodes acknowledge its
  * heartbeats again.
  */
-export function unrenewed(question: Question): Refusal | null {
+export function refuseUnlessLeaseRenewed(question: Question): Refusal | null {
   const {engine, service} = question;
   if (engine.duplicateNode) return no('duplicate-node', `another machine is called ${engine.node}`);
-  if (!new NodeLease(engine, 'proven').isOver(service)) return null;
+  if (!new NodeLease(engine, 'proven').mustBeginStop(service)) return null;
   const lack = `${engine.node} has no lease, and not all other nodes acknowledge it`;
   return refuseIfClaimCannotClear(question) ?? no('no-right', lack);
 }
@@ -114,7 +114,7 @@ function seemsPoweredOff({arbiter, config, nowMs, peers}: Engine, peer: PeerRunt
  * Refuses if another node may have started the service since it was suspended. A refusal with the
  * reason `outcome-unknown` is permanent, and any other may end by waiting.
  */
-export function mayHaveRun(question: Question): Refusal | null {
+export function refuseIfRunElsewhere(question: Question): Refusal | null {
   const {engine, service} = question;
   const rivals = contenders(engine, service);
   const doubts = peersOf(engine, service)
@@ -207,7 +207,7 @@ function refuseIfPeerMayHaveForgotten(question: Question, peer: PeerRuntime): Re
 function isWitnessAwaited(engine: Engine, sinceMs: number): boolean {
   const {config, arbiter} = engine;
   if (config.arbiter === null || arbiter.fault !== null || arbiter.markedUs !== null) return false;
-  const hasLease = isHeld(engine) && witnessKnowsLongLease(engine);
+  const hasLease = holdsWitnessLease(engine) && witnessKnowsLongLease(engine);
   return !hasLease && isUnbrokenSince(engine, config.arbiter.id, sinceMs);
 }
 
@@ -229,7 +229,7 @@ function isTakeoverRuledOut(question: Question, peer: PeerRuntime): boolean {
  */
 function witnessHasNoClaim({engine, service}: Question, peer: PeerRuntime): boolean {
   const isUnclaimed =
-    isHeld(engine) && witnessKnowsLongLease(engine) && engine.arbiter.markedUs === null;
+    holdsWitnessLease(engine) && witnessKnowsLongLease(engine) && engine.arbiter.markedUs === null;
   return isUnclaimed && witnessVouches(engine, peer, service.lease.suspension!.endMs);
 }
 

@@ -18,7 +18,7 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import {handedBy} from './epoch.ts';
 import type {Reading} from './evidence.ts';
-import {owedProbe} from './fresh-probe.ts';
+import {refuseUntilOwnProbe} from './fresh-probe.ts';
 import {peersOf} from './instance.ts';
 import {passPeer, confirmDeadHint} from './pass-peers.ts';
 import {no, ours, type Refusal} from './refusal.ts';
@@ -52,7 +52,7 @@ export function unrivalled(question: Question): Refusal | null {
     if (other.config.nodes.includes(engine.node)) {
       const isFree = isDown(other.state) || other.state === 'START_READY';
       const here = isFree
-        ? owedProbe(other)
+        ? refuseUntilOwnProbe(other)
         : conflictRefusal(`is ${plainStates(other.state)} on ${engine.node}`);
       if (here !== null) return isClusterWide(rival) ? here : ours(here);
     }
@@ -103,8 +103,8 @@ export function unshared(question: Question): Refusal | null {
       ({rid, state}) => rid === own.resource.rid && state === 'up',
     );
     if (isUp === true) return null;
-    // `plan` is a running action on the whole service, and `side` one on some of its resources.
-    if ((other.plan ?? other.side) !== null) return conflictRefusal('is busy on this node');
+    // `plan` is a running action on the whole service, and `sidePlan` one on some of its resources.
+    if ((other.plan ?? other.sidePlan) !== null) return conflictRefusal('is busy on this node');
     // No rival could start while this service held the resource. So a peer needs checking only if
     // it reports the rival as active, or if this service was found running and never passed these
     // rules.

@@ -11,17 +11,28 @@ import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {Preference, Rule} from '../fsm/types.ts';
 import {Reading} from './evidence.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {awaitedProbe, owedProbe} from './fresh-probe.ts';
-import {awaitsWatchdog} from './watchdog-rule.ts';
+import {refuseUntilPeerProbe, refuseUntilOwnProbe} from './fresh-probe.ts';
+import {whyAwaitWatchdog} from './watchdog-rule.ts';
 import {claimsToRun, hasReceivedStates} from '../state/claims.ts';
-import {forbidden, frozenBy, removed, unsteady, withoutLease} from './own-conditions.ts';
-import {instanceAcknowledged, passOthers} from './instance.ts';
+import {
+  forbidden,
+  frozenBy,
+  removed,
+  refuseIfLeaseFlaps,
+  refuseWithoutLease,
+} from './own-conditions.ts';
+import {refuseUnacknowledgedInstance, passOthers} from './instance.ts';
 import {hasClaimed} from './claim.ts';
 import {refuseUnsafePromotion} from './copies.ts';
-import {mayHaveRun, refuseIfChangedOrShared, takenOver, unrenewed} from './resume.ts';
+import {
+  refuseIfRunElsewhere,
+  refuseIfChangedOrShared,
+  takenOver,
+  refuseUnlessLeaseRenewed,
+} from './resume.ts';
 import {refuseIfConfigMayBeStale} from './listening.ts';
 import {rivalsYield, unrivalled, unshared} from './rival-services.ts';
-import {unlearnedOrders} from './orders-rule.ts';
+import {refuseIfDirectivesMissing} from './orders-rule.ts';
 import {refuseIfResourceHeld} from './things-free.ts';
 
 /**
@@ -48,8 +59,8 @@ type Check = (request: StartRequest) => Refusal | null;
 const rules: Readonly<Record<Exclude<Rule, Preference>, Check>> = {
   configured: ({service}) => (service.config.removed === true ? removed : null),
   allowed: ({engine, service}) => forbidden(engine, service),
-  unfrozen: ({engine, service}) => frozenBy(engine, service) ?? unlearnedOrders(engine),
-  probed: ({service}) => owedProbe(service),
+  unfrozen: ({engine, service}) => frozenBy(engine, service) ?? refuseIfDirectivesMissing(engine),
+  probed: ({service}) => refuseUntilOwnProbe(service),
   thingsFree: refuseIfResourceHeld,
   peersOut,
   informed: ({engine, service}) => refuseIfConfigMayBeStale(engine, service),
@@ -58,18 +69,18 @@ const rules: Readonly<Record<Exclude<Rule, Preference>, Check>> = {
   unshared,
   alone,
   peersProbed: ({engine, service}) =>
-    firstOfLiving(engine, service, (peer) => awaitedProbe(engine, service, peer)),
+    firstOfLiving(engine, service, (peer) => refuseUntilPeerProbe(engine, service, peer)),
   vouched,
   awake: ({engine, reading}) => (reading.own.stalled ? stalled(engine) : null),
   copyWhole,
-  entitled: ({engine, service, reading}) => withoutLease(engine, service, reading.nodeLease),
-  steady: ({engine, service, reading}) => unsteady(engine, service, reading.nodeLease),
+  entitled: ({engine, service, reading}) => refuseWithoutLease(engine, service, reading.nodeLease),
+  steady: ({engine, service, reading}) => refuseIfLeaseFlaps(engine, service, reading.nodeLease),
   acknowledged,
   armed,
   untaken: takenOver,
   simple: refuseIfChangedOrShared,
-  renewed: unrenewed,
-  unchanged: mayHaveRun,
+  renewed: refuseUnlessLeaseRenewed,
+  unchanged: refuseIfRunElsewhere,
 };
 
 /**
@@ -80,7 +91,7 @@ const instanceRules: typeof rules = {
   ...rules,
   peersProbed: () => null,
   vouched: () => null,
-  acknowledged: instanceAcknowledged,
+  acknowledged: refuseUnacknowledgedInstance,
 };
 
 /**
@@ -194,7 +205,7 @@ function acknowledged({engine, service, over}: StartRequest): Refusal | null {
 
 /** Makes a service of class `data` wait until the watchdog is armed or has failed. */
 function armed({engine, service}: StartRequest): Refusal | null {
-  const why = awaitsWatchdog(engine, service);
+  const why = whyAwaitWatchdog(engine, service);
   return why === null ? null : no(why.reason, why.detail);
 }
 

@@ -15,7 +15,7 @@ import {proofNeeded, proofRank} from '../base/common/proof.ts';
  * Returns the reason why the start of the service must wait for the watchdog, or null if it need
  * not wait. A service of class `data` waits until the watchdog is either armed or has failed.
  */
-export function awaitsWatchdog(engine: Engine, service: ServiceRuntime): Cause | null {
+export function whyAwaitWatchdog(engine: Engine, service: ServiceRuntime): Cause | null {
   if (!needsP3(service) || watchdogOf(engine) === null) return null;
   const {state} = engine.watchdog;
   if (state === 'armed' || state === 'failed') return null;
@@ -26,7 +26,7 @@ export function awaitsWatchdog(engine: Engine, service: ServiceRuntime): Cause |
  * Returns the reason to refuse the start of a service of class `data` if the watchdog has `mode =
  * required` but is not armed. Returns null if the start is allowed.
  */
-export function lacksWatchdog(engine: Engine, service: ServiceRuntime): Cause | null {
+export function whyWatchdogMissing(engine: Engine, service: ServiceRuntime): Cause | null {
   if (!needsP3(service) || watchdogOf(engine)?.mode !== 'required') return null;
   if (engine.watchdog.state === 'armed') return null;
   return cause('watchdog-required', `the watchdog is not armed: ${engine.watchdog.detail}`);

@@ -99,7 +99,7 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim 
  * that the service is being switched over because they cannot.
  */
 function reachToSend({reach, handTo}: ServiceRuntime): Reach {
-  return reach.isLeft && handTo !== 0 ? 'left' : reach.word;
+  return reach.isMovingAway && handTo !== 0 ? 'left' : reach.word;
 }
 
 /**
@@ -111,7 +111,7 @@ function isUnable({nowMs, config}: Engine, service: ServiceRuntime): boolean {
   const {state, unableSinceMs} = service;
   // peer 0.4: the peer may really run 0.3. For a running service, that release takes this flag to
   // mean that its replica is behind.
-  if (state === 'STARTED' || state === 'FROZEN_START') return service.copies.isAhead;
+  if (state === 'STARTED' || state === 'FROZEN_START') return service.copies.warnsOldPeer;
   if (state !== 'STOPPED') return false;
   if (trackFault(service, 'required') !== null) return true;
   if (unableSinceMs === null) return false;

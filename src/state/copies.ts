@@ -63,7 +63,7 @@ export interface Copying {
    * True if the replication is synchronous, so that an up-to-date replica has every confirmed
    * write.
    */
-  readonly isWhole: boolean;
+  readonly isSynchronous: boolean;
   readonly feeds: readonly Feed[];
 }
 
@@ -111,7 +111,7 @@ export interface CopiesRuntime {
    * True if a peer that may run release 0.3 must be told that its replica is behind ours. That
    * release ignores records, so our heartbeats tell it by setting the service's flag `unable`.
    */
-  isAhead: boolean;
+  warnsOldPeer: boolean;
   /**
    * True if the local instance of a promotable resource, such as a database server, is a standby
    * that replicates from the current primary.
@@ -129,7 +129,7 @@ export interface CopiesRuntime {
    * without comparing positions with that primary. It becomes false when the standby stops, or when
    * the service has no primary during an operator's freeze (maintenance mode).
    */
-  isWatched: boolean;
+  hasRunUninterrupted: boolean;
   /**
    * True if this node may have promised, at any time, to read the stored record before a takeover.
    * It stays true, because the primary may rely on a promise until it learns of the withdrawal.
@@ -145,7 +145,7 @@ export interface CopiesRuntime {
    * of the new record could still be promoted on their basis. While any remain, the primary must
    * not stop waiting for a standby.
    */
-  open: readonly Quorum[];
+  earlierQuorums: readonly Quorum[];
   /** The start of the service that is in progress on this node, or the most recent one. */
   start: {
     /** The record from before the start. It is needed if the start fails without a write. */
@@ -162,5 +162,5 @@ export interface CopiesRuntime {
    * True from an interruption of the replication until a probe has shown in which state that has
    * left the replicas.
    */
-  isCut: boolean;
+  isInterrupted: boolean;
 }

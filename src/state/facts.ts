@@ -28,7 +28,7 @@ export function factsOf(service: ServiceRuntime, bootId: string): ServiceFacts {
     ...triesOf(service),
     ...failbackFacts(service.failback),
     ...(service.retry.mark?.isSeen === false && {marked: true as const}),
-    ...((service.lease.suspension !== null || service.side?.purpose === 'resume') && {
+    ...((service.lease.suspension !== null || service.sidePlan?.purpose === 'resume') && {
       suspended: true as const,
     }),
     ...(service.lease.isSpared && {spared: true as const}),
@@ -56,10 +56,10 @@ function copiesOf({replica, copies, config}: ServiceRuntime): Partial<ServiceFac
   const {record, isUnsure, ahead} = replica;
   const marks = {
     ...(isUnsure && {unsure: true as const}),
-    ...(copies.open.length > 0 && {open: true as const}),
+    ...(copies.earlierQuorums.length > 0 && {open: true as const}),
     ...(copies.isReloaded && {reloaded: true as const}),
   };
-  const isBehind = ahead !== null && replica.copyingOf(config)?.isWhole === true;
+  const isBehind = ahead !== null && replica.copyingOf(config)?.isSynchronous === true;
   return {...(record && {copies: {record, ...marks}}), ...(isBehind && {ahead})};
 }
 

@@ -125,6 +125,6 @@ export function unguardedOn(peer: PeerRuntime, name: ServiceName): Outliving | n
  * Returns why the service may keep running on the peer after its lease has expired, or null. Unlike
  * `unguardedOn`, it also uses the reports that an earlier daemon has saved.
  */
-export function outlivesOn(peer: PeerRuntime, service: ServiceRuntime): Outliving | null {
-  return unguardedOn(peer, service.config.name) ?? service.holders.outlivesOn(peer.name);
+export function outliveReasonOn(peer: PeerRuntime, service: ServiceRuntime): Outliving | null {
+  return unguardedOn(peer, service.config.name) ?? service.holders.outliveReasonOf(peer.name);
 }

@@ -69,7 +69,7 @@ export class Holders {
    * node is frozen (`frozen`), or cannot stop this service (`service`). Returns null if the node
    * has reported no reason, or is not the last holder.
    */
-  outlivesOn(node: NodeName): Outliving | null {
+  outliveReasonOf(node: NodeName): Outliving | null {
     return this.#last?.node === node ? this.#last.outlives : null;
   }
 

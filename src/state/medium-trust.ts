@@ -48,7 +48,7 @@ export const noVersion: Version = {incarnation: 0, sequence: 0};
 /**
  * Returns true if `one` precedes `other`, comparing first the incarnation and then the sequence.
  */
-export function isOlder(one: Version, other: Version): boolean {
+export function isOlderVersion(one: Version, other: Version): boolean {
   return (one.incarnation - other.incarnation || one.sequence - other.sequence) < 0;
 }
 

@@ -14,11 +14,11 @@ import {pingIntervalsKept} from '../config/times/inequalities.ts';
  */
 export function pingReachable(engine: Engine): boolean | null {
   const config = engine.config.pings.get(engine.node);
-  return config === undefined ? null : answering(engine, config).length >= config.needed;
+  return config === undefined ? null : answeringTargets(engine, config).length >= config.needed;
 }
 
 /** Returns the targets that have replied to a recent ping. */
-export function answering(engine: Engine, config: PingConfig): readonly string[] {
+export function answeringTargets(engine: Engine, config: PingConfig): readonly string[] {
   const keptMs = pingIntervalsKept * config.intervalMs;
   return config.targets.filter((target) => (replyAgeMs(engine, target) ?? Infinity) < keptMs);
 }

@@ -5,7 +5,7 @@
  */
 
 import type {NodeName, ResourceId} from '../base/common/ids.ts';
-import {holdsMove, readyClaimOf, weakestOf} from '../base/common/readiness.ts';
+import {canBlockSwitchover, readyClaimOf, weakestOf} from '../base/common/readiness.ts';
 import type {AgedCheck, Check, ReadyClaim, Transfers} from '../base/common/readiness.ts';
 import type {Bid, Roles} from '../base/common/roles.ts';
 
@@ -82,7 +82,7 @@ export interface Answered {
 const rememberedMax = 8;
 
 /** Returns the new result of a check, with the history from the previous result `last`. */
-export function answered(last: Answered | null, check: Check, atMs: number): Answered {
+export function withCheckResult(last: Answered | null, check: Check, atMs: number): Answered {
   const isFault = check.word === 'not-ready' || check.word === 'unknown';
   return {check, atMs, faults: [...(last?.faults ?? []), isFault].slice(-rememberedMax)};
 }
@@ -131,7 +131,7 @@ export function createReady(): ReadyRuntime {
  */
 export function heardChecks({claim, checks, atMs}: Heard, nowMs: number): readonly AgedCheck[] {
   // Recompute the summary, which is the worst result among the checks that can block a switchover.
-  const word = weakestOf(checks.filter(holdsMove))?.word ?? 'ready';
+  const word = weakestOf(checks.filter(canBlockSwitchover))?.word ?? 'ready';
   if (word !== claim.word) return [];
   return checks.map((one) => ({...one, ageMs: one.ageMs + nowMs - atMs}));
 }

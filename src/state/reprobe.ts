@@ -92,7 +92,7 @@ export class Reprobe {
   }
 
   /** True from a lift on this node until the probe that follows it has finished. */
-  get isThawed(): boolean {
+  get isAfterLift(): boolean {
     return this.#owed?.isThawed === true;
   }
 
@@ -237,6 +237,6 @@ export class Reprobe {
 
   /** Records that a probe is due now. */
   #owe(nowMs: number, isLift: boolean): void {
-    this.#owed = {sinceMs: nowMs, dueMs: nowMs, isThawed: isLift || this.isThawed};
+    this.#owed = {sinceMs: nowMs, dueMs: nowMs, isThawed: isLift || this.isAfterLift};
   }
 }

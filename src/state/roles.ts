@@ -47,7 +47,7 @@ export function rolesOf({node: own, peers}: Engine, service: ServiceRuntime): Ro
 export function rolesToSend(engine: Engine, service: ServiceRuntime): {readonly roles?: Roles} {
   if (!hasRoles(service.config)) return {};
   const successor = service.config.nodes[service.handTo - 1];
-  const cut = service.reach.isOut && {isCutOff: true as const};
+  const cut = service.reach.isUnreachableNow && {isCutOff: true as const};
   return {
     roles: {...rolesOf(engine, service), ...(successor !== undefined && {heir: successor}), ...cut},
   };

@@ -2,8 +2,8 @@
  * Holds what the engine knows about a service on its own node.
  *
  * - A probe checks whether the service's resources are up.
- * - A plan is a sequence of steps that starts or stops them. A side plan (`side`) acts on only some
- *   resources, and leaves the service's state unchanged.
+ * - A plan is a sequence of steps that starts or stops them. A side plan (`sidePlan`) acts on only
+ *   some resources, and leaves the service's state unchanged.
  * - A freeze is an operator's maintenance mode.
  * - A standby resource is one that also runs on the nodes where the service is stopped.
  * - A `rid` is the id of a resource, such as `ip#1`.
@@ -28,7 +28,7 @@ import type {Replica} from './replica.ts';
 import type {LeaseHold} from './lease-hold.ts';
 import type {Announcement} from './announcement.ts';
 import type {Holders} from './holders.ts';
-import type {StartOrder} from './start-order.ts';
+import type {PendingStart} from './start-order.ts';
 import type {ProbeSchedule} from './probe-schedule.ts';
 import type {Reprobe} from './reprobe.ts';
 import type {Inventory} from './inventory.ts';
@@ -111,13 +111,13 @@ export interface ServiceRuntime {
    */
   leftover: LeftoverRuntime | null;
   /** The side plan that is running, such as the restart of one resource by an operator. */
-  side: SidePlan | null;
+  sidePlan: SidePlan | null;
   /**
    * The backoff for putting the local replicas into their passive (resting) role while the service
    * does not run here, for example by reconnecting them. `tries` counts the attempts, and `nextMs`
    * is when the next one is allowed. Null if no replica needs this.
    */
-  rest: {readonly tries: number; readonly nextMs: number} | null;
+  replicaBackoff: {readonly tries: number; readonly nextMs: number} | null;
   /** When a local replica was first found disconnected. Null if none is disconnected. */
   severedMs: number | null;
   /** The newest replication record, which names the last primary and its up-to-date replicas. */
@@ -209,7 +209,7 @@ export interface ServiceRuntime {
    */
   unableSinceMs: number | null;
   /** The pending command to start the service on this node. */
-  readonly ordered: StartOrder;
+  readonly pendingStart: PendingStart;
   /** The freeze to apply after the next successful start. The service then becomes FROZEN_START. */
   freezeAfterStart: FreezeInfo | null;
   /**
@@ -332,7 +332,7 @@ export interface SidePlan extends RunningPlan {
    * What the plan is for:
    * - `standby`: to start or stop standby resources.
    * - `part`: to start or stop selected resources, usually on an operator's command.
-   * - `rest`: to put local replicas into their passive role by running their stop action.
+   * - `replicaBackoff`: to put local replicas into their passive role by running their stop action.
    * - `claim`: to give a CARP address the priority of an active node, after the address has become
    *   master here by itself.
    * - `resume`: to add the IP addresses again when a suspended service continues.
@@ -382,12 +382,12 @@ export interface ReachRuntime {
    * True if clients cannot reach this node at this moment, for any reason. It becomes false as soon
    * as the connection returns, whereas `word` can stay `unreachable` for some time after that.
    */
-  isOut: boolean;
+  isUnreachableNow: boolean;
   /**
    * True if clients cannot reach this node specifically because a network interface has failed, as
    * opposed to unanswered pings, for example.
    */
-  isCut: boolean;
+  isInterfaceDown: boolean;
   /** When this node began to report `unreachable`. Null if it does not report that. */
   sinceMs: number | null;
   /**
@@ -411,7 +411,7 @@ export interface ReachRuntime {
   /** When the last such move happened. */
   movedMs: number;
   /** True while the service is leaving this node because clients cannot reach it here. */
-  isLeft: boolean;
+  isMovingAway: boolean;
   /**
    * `waiting`: why the service stays here although clients cannot reach it. `dueMs`: when to check
    * this again, even if no event arrives.
@@ -457,12 +457,12 @@ export interface RetryRuntime {
   /** Set in the state STOP_FAILED. */
   stop: FailedStop | null;
   /** A start that has just failed. Reset to null once the failure has been recorded. */
-  ended: EndedStart | null;
+  lastActionResult: EndedStart | null;
   /**
    * True if this node has lost the reservation of the service's disks to another node, and has
    * stopped the service for that reason. The start is then not retried automatically.
    */
-  isLost: boolean;
+  hasLostDisks: boolean;
   /**
    * How many other nodes were known to be off at the last start or obstacle check. If the number
    * grows, the start is retried at once, because the node that is now off may have been holding a

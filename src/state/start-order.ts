@@ -17,7 +17,7 @@ interface Options {
 }
 
 /** The pending start command of one service. */
-export class StartOrder {
+export class PendingStart {
   #kind: Kind | null = null;
   /** Null if no command is pending, so that no later start inherits `--force`. */
   #options: Options | null = null;
@@ -61,8 +61,8 @@ export class StartOrder {
   }
 
   /** Returns an independent copy of this object. */
-  copy(): StartOrder {
-    const copy = new StartOrder();
+  copy(): PendingStart {
+    const copy = new PendingStart();
     if (this.#kind !== null) copy.give(this.#kind, this.#options);
     return copy;
   }

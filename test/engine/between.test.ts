@@ -62,7 +62,7 @@ describe('an order to start', () => {
     const desk = running();
     desk.command({verb: 'start', service: web});
     expect(replies(desk)).toEqual([naming(/^reply 0: /, 'web', 'STARTED', 'node1')]);
-    expect(desk.engine.byName.get(web)!.ordered.kind).toBeNull();
+    expect(desk.engine.byName.get(web)!.pendingStart.kind).toBeNull();
   });
 
   it('a part that was refused leaves the next start whole', () => {
@@ -72,7 +72,7 @@ describe('an order to start', () => {
     desk.command({verb: 'drain', freeze});
     const select = {rid: 'script', tags: null, subset: null, upto: null, downto: null};
     desk.command({verb: 'start', service: web, select});
-    expect(desk.engine.byName.get(web)!.ordered.part).toBeNull();
+    expect(desk.engine.byName.get(web)!.pendingStart.part).toBeNull();
   });
 
   it.each([

@@ -30,7 +30,7 @@ describe('the guard', () => {
     order({});
     runTo(5_000);
     guard.stepDone(web, 'ip#1');
-    guard.killTarget(web, {'app#1': {...program, isWhole: false}, 'ip#1': noKillTarget});
+    guard.setKillTargets(web, {'app#1': {...program, isWhole: false}, 'ip#1': noKillTarget});
     runTo(20_000);
     expect(done).toEqual(['4000 stopping', '8000 kill', '8000 ended']);
   });

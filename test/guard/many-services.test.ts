@@ -23,7 +23,7 @@ test('the guard kills all services that are due before it checks the first', () 
   });
   const services = [serviceName('web'), serviceName('db')];
   for (const name of services)
-    guard.killTarget(name, {'app#1': {commands: [['true']], isWhole: true}});
+    guard.setKillTargets(name, {'app#1': {commands: [['true']], isWhole: true}});
   const term = {services, scope: 'service', stopMs: 5, endMs: 10, isStopping: false} as const;
   guard.order({atMs: 0, quietMs: 1, mayReset: true, terms: [term], released: []});
   expect(guard.tick(10)).toBe(Infinity);

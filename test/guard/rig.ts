@@ -41,7 +41,7 @@ export function rig(
     },
     lagMs,
   );
-  if (killTargets !== null) guard.killTarget(web, killTargets);
+  if (killTargets !== null) guard.setKillTargets(web, killTargets);
   const tick = (): void => void (world.dueMs = guard.tick(world.nowMs));
   const order = (term: Partial<Term> | null, rest: Partial<GuardOrder> = {}): void => {
     const times = {stopMs: world.nowMs + 4_000, endMs: world.nowMs + 8_000};

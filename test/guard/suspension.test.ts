@@ -77,7 +77,7 @@ describe('a suspended service', () => {
     const {guard, done, order, runTo, tick} = rig({'app#1': noKillTarget});
     order({suspendMs, stopMs: -9_000, endMs: -9_000, isSuspended: true});
     runTo(3_000);
-    guard.killTarget(web, {'app#1': program});
+    guard.setKillTargets(web, {'app#1': program});
     tick();
     runTo(30_000);
     expect(done).toEqual(['3000 freeze', '3000 suspended']);
@@ -104,7 +104,7 @@ describe('a stand-in that knows no kill targets yet', () => {
     guard.settle(news, atMs);
     tick();
     runTo(12_000);
-    guard.killTarget(web, {'app#1': program});
+    guard.setKillTargets(web, {'app#1': program});
     tick();
     runTo(30_000);
     expect(done).toEqual(['12000 freeze', '12000 suspended']);
@@ -206,7 +206,7 @@ describe('a server that was restarted from outside', () => {
     world.isStray = true;
     runTo(3_000);
     world.isStray = false;
-    guard.killTarget(web, {'app#1': {...program, mains: [{pid: 8, started: 2}]}});
+    guard.setKillTargets(web, {'app#1': {...program, mains: [{pid: 8, started: 2}]}});
     runTo(20_000);
     expect(done).toEqual(['8000 freeze', '8000 suspended']);
   });

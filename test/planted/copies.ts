@@ -15,7 +15,7 @@ export const copies: readonly Defect[] = [
   {
     name: 'an agent goes by a record that no other node has learned',
     file,
-    find: ' && isAlone && copies.open.length === 0;',
+    find: ' && isAlone && copies.earlierQuorums.length === 0;',
     replace: ' && isAlone;',
     by: {scenario: 'copy-of-agent-alone-unheard'},
   },

@@ -34,8 +34,8 @@ export const fencing: readonly Defect[] = [
   {
     name: 'what nobody has heard of gives precedence',
     file: 'engine/service/fence-turn.ts',
-    find: 'holds(service) && hasAcknowledged(service, peer)',
-    replace: 'holds(service)',
+    find: 'isStartedOrStarting(service) && hasAcknowledged(service, peer)',
+    replace: 'isStartedOrStarting(service)',
     by: {scenario: 'fence-mutual-unheard-start'},
   },
   {

@@ -132,7 +132,7 @@ export const guard: readonly Defect[] = [
   {
     name: 'the supervisor tells a new guard no kill targets',
     file: 'guard/supervisor.ts',
-    find: 'this.#killTargetBook.repeat();',
+    find: 'this.#killTargetBook.resendAll();',
     replace: '',
     by: {scenario: 'guard-killed'},
   },

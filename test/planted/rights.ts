@@ -34,8 +34,8 @@ export const rights: readonly Defect[] = [
   {
     name: 'a right that was lost counts again at once',
     file: 'ownership/own-conditions.ts',
-    find: 'if (service.ordered.kind !== null) return null;',
-    replace: 'if (service.ordered.kind !== undefined) return null;',
+    find: 'if (service.pendingStart.kind !== null) return null;',
+    replace: 'if (service.pendingStart.kind !== undefined) return null;',
     by: {scenario: 'right-comes-and-goes'},
   },
   {

@@ -43,7 +43,7 @@ export const starts: readonly Defect[] = [
     name: 'of two that are ordered to start it, neither yields',
     file: 'engine/service/rank.ts',
     find: 'if (outrun !== null)',
-    replace: 'if (outrun !== null && service.ordered.kind === null)',
+    replace: 'if (outrun !== null && service.pendingStart.kind === null)',
     by: {scenario: 'start-ordered-twice'},
   },
   {
@@ -56,8 +56,8 @@ export const starts: readonly Defect[] = [
   {
     name: 'a node starts what it has no right to run',
     file: 'ownership/own-conditions.ts',
-    find: 'if (!nodeLease.bind(service)) return null;',
-    replace: 'if (!nodeLease.bind(service) || engine.config.arbiter === null) return null;',
+    find: 'if (!nodeLease.appliesTo(service)) return null;',
+    replace: 'if (!nodeLease.appliesTo(service) || engine.config.arbiter === null) return null;',
     by: {scenario: 'partition-one-of-two-disks'},
   },
   {
@@ -112,7 +112,7 @@ export const starts: readonly Defect[] = [
   {
     name: 'who hears that a freeze has ended elsewhere asks nobody',
     file: 'engine/service/probe-freshness.ts',
-    find: "if (news === 'lift') ask(engine, service);",
+    find: "if (news === 'lift') askAllToProbe(engine, service);",
     replace: "if (news === 'lift') discardProbe(engine, service);",
     by: {scenario: 'moved-three-nodes'},
   },

@@ -197,7 +197,7 @@ it('excuses a wait for an operator only if the service has really lost its reser
   const text = (fault: string): string =>
     `cluster; service web drp=2; ${up}; ${fault}; run 20s; repair-all`;
   const timid: StepFunction = (engine, input, nowMs) => {
-    for (const {retry} of engine.services) writable(retry).isLost = true;
+    for (const {retry} of engine.services) writable(retry).hasLostDisks = true;
     return engineStep(engine, input, nowMs);
   };
   expect(play(text('probe-answers node1 web lost'), engineStep, 60_000)).toEqual({broken: null});

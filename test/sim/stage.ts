@@ -115,7 +115,7 @@ export class Stage {
     const found = new Map<string, string[]>();
     for (const node of this.awake) {
       for (const {config, state, probe, reach} of this.engine(node).services) {
-        if (!isRunning({state}) || probe?.state !== 'up' || reach.isOut) continue;
+        if (!isRunning({state}) || probe?.state !== 'up' || reach.isUnreachableNow) continue;
         if (!this.#world.machine(nodeName(node)).isActive(config.name)) continue;
         found.set(config.name, [...(found.get(config.name) ?? []), node]);
       }

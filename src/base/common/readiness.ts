@@ -80,7 +80,7 @@ export type Transfers =
   | {readonly faults: readonly {readonly node: string; readonly text: string}[]};
 
 /** False for a check that only a takeover depends on. */
-export function holdsMove({isProof, isMendedByMove}: AgedCheck): boolean {
+export function canBlockSwitchover({isProof, isMendedByMove}: AgedCheck): boolean {
   return isProof !== true && isMendedByMove !== true;
 }
 

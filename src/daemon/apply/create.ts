@@ -5,7 +5,7 @@ import {admit, view, type Engine} from '../../engine/index.ts';
 import {standingOrders} from '../../state/order-record.ts';
 import type {ConfFiles, ConfFilesPorts} from '../reload/conf-files.ts';
 import type {Log} from '../log/log.ts';
-import {olderUnder} from '../../engine/inventory/differences.ts';
+import {resourcesOutdatedBy} from '../../engine/inventory/differences.ts';
 import {Applier} from './applier.ts';
 import type {ApplyPorts} from '../files/ports.ts';
 import {isAlive} from '../../state/peer.ts';
@@ -36,7 +36,7 @@ export function createApplier({log, engine, files, note, ...ports}: ApplierSetup
           return node === undefined ? [] : [[name, node] as const];
         }),
       ),
-    olderUnder: (config) => olderUnder(engine(), config),
+    olderUnder: (config) => resourcesOutdatedBy(engine(), config),
     frozen: () =>
       new Set(standingOrders(engine().standing.record).flatMap(({service}) => service ?? [])),
     admit: (config) => admit(config, engine()),

@@ -175,7 +175,7 @@ export class Patcher {
       life,
       bootId,
       ageMs: this.#ports.clocks().nowMs - this.#sinceMs,
-      discord: isBusy ? `a command still runs on ${node}` : discord,
+      whyNotAgreed: isBusy ? `a command still runs on ${node}` : discord,
       job,
       isChecked: (service) => this.#ports.checkedMs(service) >= this.#workedMs,
     });

@@ -15,8 +15,8 @@ import {isAlive} from '../../state/peer.ts';
 import type {DurableFacts} from '../../state/saved-state.ts';
 import type {Engine} from '../../state/state.ts';
 import {topologyBarrier} from '../clones/topology.ts';
-import {takenName} from '../service/renamed.ts';
-import {mayBeDropped} from './agreement.ts';
+import {findNameConflict} from '../service/renamed.ts';
+import {mayRemoveNode} from './agreement.ts';
 
 /** What a starting daemon knows before its engine exists. */
 export interface Starting {
@@ -53,7 +53,7 @@ export function admit(files: ClusterConfig, known: Engine | Starting): Admission
     return {way: mayRunHere(known) || dropsMetNode(files, known) ? 'propose' : 'try'};
   }
   const lines =
-    unprovenNode(files, known) ?? topologyBarrier(known, files) ?? takenName(known, files);
+    unprovenNode(files, known) ?? topologyBarrier(known, files) ?? findNameConflict(known, files);
   return lines === null ? {way: isSame ? 'use' : 'propose'} : {way: 'refuse', lines};
 }
 
@@ -103,7 +103,7 @@ function droppedNodes(before: ClusterConfig, after: ClusterConfig): ReadonlySet<
 function unprovenNode(files: ClusterConfig, engine: Engine): readonly [string, string] | null {
   for (const peer of engine.peers.values()) {
     const {name, state} = peer;
-    if (files.nodes.includes(name) || mayBeDropped(engine, peer, files)) continue;
+    if (files.nodes.includes(name) || mayRemoveNode(engine, peer, files)) continue;
     // A node that has never been seen, and is not known to have run any service, may be removed.
     if (isUnmet(engine, peer) && engine.services.every(({holders}) => holders.last !== name))
       continue;

@@ -19,8 +19,8 @@ import type {ClusterConfig} from '../../config/types.ts';
 import {proposalSteps, type ProposalReport} from '../../heartbeat/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {hasMedium} from '../../ownership/alone.ts';
-import {isWritten} from '../../ownership/deadline.ts';
-import {isOutdated} from '../../ownership/endings.ts';
+import {isReportOnDisks} from '../../ownership/deadline.ts';
+import {isEndingOutdated} from '../../ownership/endings.ts';
 import {hasQuorum, isExcludedAsDead} from '../../ownership/quorum.ts';
 import {isMemberWritten} from '../proof/arbiter.ts';
 import type {Proposal} from '../../state/change.ts';
@@ -122,7 +122,7 @@ function needsNoLinkTest(
 function needNotAgree(engine: Engine, peer: PeerRuntime, {config}: Proposal): boolean {
   return config.nodes.includes(peer.name)
     ? runsNothing(engine, peer)
-    : mayBeDropped(engine, peer, config);
+    : mayRemoveNode(engine, peer, config);
 }
 
 /**
@@ -134,7 +134,7 @@ function runsNothing(engine: Engine, peer: PeerRuntime): boolean {
     !service.config.nodes.includes(peer.name) || isDown(claimOf(service, peer)?.state);
   const isShutDown = isOff(peer) || (peer.left && engine.services.every(isDownThere));
   // That knowledge is outdated if the peer could have returned unnoticed since.
-  return isShutDown && !isOutdated(engine, peer, 'exclusive');
+  return isShutDown && !isEndingOutdated(engine, peer, 'exclusive');
 }
 
 /**
@@ -145,7 +145,7 @@ function runsNothing(engine: Engine, peer: PeerRuntime): boolean {
  * knows nothing about node3, but it may rely on a reachable node that already uses `files`, because
  * that node has made the same check.
  */
-export function mayBeDropped(engine: Engine, peer: PeerRuntime, files: ClusterConfig): boolean {
+export function mayRemoveNode(engine: Engine, peer: PeerRuntime, files: ClusterConfig): boolean {
   if (runsNothing(engine, peer)) return true;
   if (peer.heardThisLife || isAlive(peer)) return false;
   // `inStep` lists the nodes that had our configuration when our previous daemon exited. If one of
@@ -170,7 +170,7 @@ function whyDecisionUnstored(engine: Engine, proposal: Proposal): Awaited['why']
   // Nothing need be stored if all nodes take part, and the leases stay where they are.
   if (downPeers.length === 0 && leasesKey(config) === leasesKey(proposal.config)) return null;
   const isStored =
-    isWritten(engine, proposal.decidedMs ?? Infinity) ||
+    isReportOnDisks(engine, proposal.decidedMs ?? Infinity) ||
     (config.arbiter !== null && isMemberWritten(engine));
   if (isStored) return null;
   if (hasMedium(engine)) return 'answer';

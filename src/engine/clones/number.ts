@@ -59,7 +59,7 @@ export function proposeHere(
 
 /** Refuses the start if the clone already has enough instances, or may have. */
 function refuseIfEnough({engine, service}: StartRequest): Refusal | null {
-  const {ordered, handTo, config} = service;
+  const {pendingStart: ordered, handTo, config} = service;
   const {target} = config.flex!;
   if (handTo !== 0)
     return no('hand-over-pending', `the instance moves to ${config.nodes[handTo - 1] ?? '?'}`);
@@ -126,7 +126,7 @@ function nodesWithInstance(engine: Engine, service: ServiceRuntime): readonly No
  */
 function isLeftAlone(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const state = claimOf(service, peer)?.state ?? 'UNKNOWN';
-  if (!isUpState(state) || isOff(peer) || service.ordered.kind !== null) return false;
+  if (!isUpState(state) || isOff(peer) || service.pendingStart.kind !== null) return false;
   const isKept = (peer.keepingUntilMs ?? 0) > engine.nowMs;
   return isKept || state === 'FROZEN_START' || peer.frozen || engine.config.takeover === 'manual';
 }
@@ -136,7 +136,7 @@ function isLeftAlone(engine: Engine, service: ServiceRuntime, peer: PeerRuntime)
  * start, the next ones in the placement order follow one at a time.
  */
 function refuseIfOutranked({engine, service}: StartRequest): Refusal | null {
-  const {state, ordered, config} = service;
+  const {state, pendingStart: ordered, config} = service;
   if (state === 'START_READY' || ordered.kind !== null || handedBy(engine, service) !== null)
     return null;
   const taken = nodesWithInstance(engine, service);

@@ -13,7 +13,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import type {Cause} from '../../base/common/words.ts';
 import type {Reading} from '../../ownership/evidence.ts';
 import {censusOf, peersOf} from '../../ownership/instance.ts';
-import {lacking} from '../orders/exchange.ts';
+import {peersLackingOrders} from '../orders/exchange.ts';
 import {isAble} from '../placement/candidates.ts';
 import {isUpState} from '../placement/relations.ts';
 import {moveAway} from '../service/companions.ts';
@@ -123,8 +123,9 @@ function nextInDrain(engine: Engine, service: ServiceRuntime): 'stop' | number |
   const {name, nodes, flex} = service.config;
   const peers = peersOf(engine, service).filter((peer) => isAlive(peer) && peer.proven);
   // Two nodes that are drained at once must know of each other's drain. Otherwise each would rely
-  // on the other's instance. `lacking` returns the peers that have not stored all our directives.
-  const unaware = lacking(engine, engine.standing.record.mark);
+  // on the other's instance. `peersLackingOrders` returns the peers that have not stored all our
+  // directives.
+  const unaware = peersLackingOrders(engine, engine.standing.record.mark);
   const busy = peers.find(
     (peer) => unaware.includes(peer) || (claimOf(service, peer)?.handTo ?? 0) !== 0,
   );
@@ -140,9 +141,9 @@ function nextInDrain(engine: Engine, service: ServiceRuntime): 'stop' | number |
     );
     const isSecond = first !== undefined && nodes.indexOf(first.name) < nodes.indexOf(engine.node);
     if (isSecond) return cause('node-drained', `the instance on ${first.name} moves first`);
-    return strandedBy(engine, service, nodes[successor]!) ?? successor;
+    return whyDependentNeedsInstance(engine, service, nodes[successor]!) ?? successor;
   }
-  if (count >= flex!.min) return strandedBy(engine, service, null) ?? 'stop';
+  if (count >= flex!.min) return whyDependentNeedsInstance(engine, service, null) ?? 'stop';
   const way = `To stop it anyway: ha stop ${name} --node ${engine.node}`;
   const left = `flex_min = ${flex!.min}, but ${count} would be left, and no spare is ready`;
   return cause('too-few-instances', `${left}. ${way}`);
@@ -152,7 +153,7 @@ function nextInDrain(engine: Engine, service: ServiceRuntime): 'stop' | number |
  * Returns why the instance must stay for a dependent service, or null. That is the case if the
  * dependent can move neither to `successor` nor to any other node.
  */
-export function strandedBy(
+export function whyDependentNeedsInstance(
   engine: Engine,
   service: ServiceRuntime,
   successor: NodeName | null,

@@ -12,7 +12,7 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {standingOrdersMax} from '../../base/common/limits.ts';
 import {setFreeze} from '../../ownership/epoch.ts';
-import {unlearnedOrders} from '../../ownership/orders-rule.ts';
+import {refuseIfDirectivesMissing} from '../../ownership/orders-rule.ts';
 import {awaitNodes, patienceMs} from '../orders/awaited.ts';
 import {obeyNodeOrders} from '../orders/obey-node.ts';
 import {
@@ -48,7 +48,7 @@ export function onFreezeCommand(engine: Engine, command: Command, asked: Asked):
  * Carries out the postponed `unfreeze` and `undrain` commands that are now due. Called once per
  * turn.
  */
-export function resumeLifts(engine: Engine): void {
+export function runPostponedLifts(engine: Engine): void {
   for (const one of engine.standing.early.splice(0)) {
     if (engine.nowMs < one.untilMs && isPremature(engine, one.command))
       engine.standing.early.push(one);
@@ -66,7 +66,7 @@ function isPremature(engine: Engine, command: Command): boolean {
   const {peers, nowMs, startedMs, config} = engine;
   const hasJustStarted = nowMs < startedMs + 2 * config.timing.beatMs;
   const isJoining = hasJustStarted && [...peers.values()].some(({state}) => state === 'joining');
-  return isJoining || unlearnedOrders(engine) !== null;
+  return isJoining || refuseIfDirectivesMissing(engine) !== null;
 }
 
 /** Validates the command, and passes it to its handler. */
@@ -248,7 +248,7 @@ function freezeStart(
     const why = cause('cleared', `freeze-start by ${asked.actor}`);
     sendEvent(engine, service, {type: 'clear', confirmStopped: false, cause: why});
   }
-  service.ordered.give('start');
+  service.pendingStart.give('start');
   service.freezeAfterStart = freeze;
   openOrder(engine, service, {...asked, verb: 'freeze-start', target: engine.node});
 }

@@ -4,8 +4,8 @@
  * tracked until it finishes.
  *
  * `asked` identifies the request to reply to, and its sender. An "order" in this file is an
- * operator's command for one service: `service.ordered` stores a requested start until it can be
- * carried out, and `openOrder` delays the reply until the action has finished. A "part" is a
+ * operator's command for one service: `service.pendingStart` stores a requested start until it can
+ * be carried out, and `openOrder` delays the reply until the action has finished. A "part" is a
  * selection of the service's resources.
  */
 
@@ -21,10 +21,10 @@ import {Reading} from '../../ownership/evidence.ts';
 import {orderFence} from '../proof/fencing.ts';
 import {chooseTarget, handOver} from '../service/hand-over.ts';
 import {onShutdown, onSwitch} from './planned-moves.ts';
-import {busy, isNeeded, redirect} from './refusals.ts';
+import {busy, refuseIfNeeded, redirect} from './refusals.ts';
 import {forgetFailbacks} from '../service/failback.ts';
 import {moveAway} from '../service/companions.ts';
-import {confirmProbes, noteLift} from '../service/probe-freshness.ts';
+import {confirmProbes, noteFreezeEnded} from '../service/probe-freshness.ts';
 import {sendEvent} from '../service/machine.ts';
 import {
   isOneTooMany,
@@ -36,7 +36,7 @@ import {
 import {isOfStandby, orderPart, type PartCommand} from '../resources/parts.ts';
 import {abortPlan, probeAgain, requestProbe} from '../service/plans.ts';
 import {forceStandby} from '../resources/standby.ts';
-import {companionsOf, unmetHere} from '../placement/relations.ts';
+import {companionsOf, whyConstraintsBlockStart} from '../placement/relations.ts';
 import {passOthers} from '../../ownership/instance.ts';
 import {dateOf, markDirty, type Engine} from '../../state/state.ts';
 import {stopRefusal} from '../service/stop-conditions.ts';
@@ -48,7 +48,7 @@ import {setFreeze, takeOwnership} from '../../ownership/epoch.ts';
 import {resetMedium} from './reset-medium.ts';
 import {confirmDead} from './confirm-dead.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
-import {setMark} from '../service/failed-start.ts';
+import {setFailureMark} from '../service/failed-start.ts';
 import {activeStates} from '../../base/common/words.ts';
 import {refuseIfResourceHeld} from '../../ownership/things-free.ts';
 import {forgetRetired} from '../inventory/items.ts';
@@ -135,8 +135,8 @@ function onServiceCommand(
       else onPart(engine, service, command, asked);
       return;
     case 'stop':
-      // `isNeeded` sends a refusal if other services depend on this one.
-      if (isNeeded(engine, service, {asked, instance: true})) return;
+      // `refuseIfNeeded` sends a refusal if other services depend on this one.
+      if (refuseIfNeeded(engine, service, {asked, instance: true})) return;
       if (command.select === undefined) orderStop(engine, service, command, asked);
       else onPart(engine, service, command, asked);
       return;
@@ -160,7 +160,8 @@ function onServiceCommand(
       // Refuse the stop if other services depend on this one. The exception is a service that runs
       // on two nodes at once (`dual`): it can be stopped here, because it keeps running on the
       // other node.
-      if (!service.dual && isNeeded(engine, service, {asked, instance: command.on !== '*'})) return;
+      if (!service.dual && refuseIfNeeded(engine, service, {asked, instance: command.on !== '*'}))
+        return;
       onFreezeCommand(engine, command, asked);
       return;
     default:
@@ -250,9 +251,9 @@ function orderStart(
     reply(engine, asked.id, busy(engine, service));
     return;
   }
-  // `ordered` stores the operator's start command until it can be carried out. Do not set it if the
-  // service is already running, or the stored command would cause an unexpected start later.
-  if (service.state !== 'STARTED') service.ordered.give(verb, {isForced, part});
+  // `pendingStart` stores the operator's start command until it can be carried out. Do not set it
+  // if the service is already running, or the stored command would cause an unexpected start later.
+  if (service.state !== 'STARTED') service.pendingStart.give(verb, {isForced, part});
   if (service.state === 'UNKNOWN') requestProbe(engine, service);
   openOrder(engine, service, {...asked, verb, target: engine.node});
 }
@@ -277,7 +278,7 @@ function restartRefusal(engine: Engine, service: ServiceRuntime): Answer | null 
   // other nodes' states must allow it, and the services that it depends on must run.
   const question = {engine, service, reading: new Reading(engine)};
   const passed = refuseIfResourceHeld(question) ?? passOthers(question);
-  const unmet = unmetHere(engine, service);
+  const unmet = whyConstraintsBlockStart(engine, service);
   // Waiting for a probe result blocks a start only briefly. The result will have arrived by the
   // time the restart has stopped the service, so this is no reason to refuse the restart.
   const passes = passed.ok || passed.cause.reason === 'waiting-for-probe';
@@ -315,7 +316,7 @@ function orderRestart(
     return;
   }
   const why = cause('operator-order', `restart by ${asked.actor}`);
-  service.ordered.give('restart');
+  service.pendingStart.give('restart');
   sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
   openOrder(engine, service, {...asked, verb: 'restart', target: engine.node});
 }
@@ -409,16 +410,17 @@ function clear(
   const why = cause('cleared', `cleared by ${asked.actor}`);
   service.takenOverAtMs = null;
   service.restarts.clear();
-  setMark(service, null);
+  setFailureMark(service, null);
   forgetFailbacks(service);
   service.ready.dueMs = 0;
   // The operator's confirmation also covers the unreachable nodes and the resources that were
-  // removed from the configuration. Without it, `noteLift` requires fresh probes before a start.
+  // removed from the configuration. Without it, `noteFreezeEnded` requires fresh probes before a
+  // start.
   if (confirmStopped) {
     forgetSilentPeers(engine, service);
     confirmProbes(engine, service);
     forgetRetired(engine, service);
-  } else noteLift(engine, service);
+  } else noteFreezeEnded(engine, service);
   sendEvent(engine, service, {type: 'clear', confirmStopped, cause: why});
   markDirty(engine, service);
   persistChanged(engine, service);

@@ -41,7 +41,7 @@ export function confirmDead(
     return;
   }
   const nodeLease = new NodeLease(engine);
-  const lacksLease = engine.services.some((service) => nodeLease.isOver(service));
+  const lacksLease = engine.services.some((service) => nodeLease.mustBeginStop(service));
   const incarnation = lastIncarnation(engine, peer);
   const since = dateOf(engine, engine.nowMs);
   const info = {by: asked.actor, why: '', since, untilMs: null, until: null};

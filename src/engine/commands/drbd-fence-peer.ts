@@ -57,8 +57,8 @@ export function vouch(engine: Engine, service: ServiceRuntime, command: Vouch, a
  */
 function noteReplicationCut(engine: Engine, service: ServiceRuntime): void {
   if (service.state === 'STOPPING') withdrawHandOver(engine, service);
-  if (service.copies.isCut) return;
-  service.copies.isCut = true;
+  if (service.copies.isInterrupted) return;
+  service.copies.isInterrupted = true;
   // Probe now, unless an action is running. Every action ends with a probe anyway.
   if (service.plan === null) probeAgain(engine, service);
 }

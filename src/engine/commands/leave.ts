@@ -85,7 +85,7 @@ function orderKeep(engine: Engine, by: string): void {
  */
 function stopForLeave(engine: Engine, service: ServiceRuntime): void {
   const why = cause('shutdown', 'the daemon on this node is shutting down');
-  service.ordered.end();
+  service.pendingStart.end();
   if (service.plan?.kind === 'start') abortPlan(engine, service);
   const frozen = service.state === 'UNKNOWN' && service.freeze !== null;
   if (service.state !== 'STOP_FAILED' && !frozen)
@@ -100,10 +100,11 @@ function stopForLeave(engine: Engine, service: ServiceRuntime): void {
 export function continueLeave(engine: Engine): void {
   const order = engine.leaveOrder;
   if (engine.leaving === 'no' || engine.leaving === 'gone' || order === null) return;
-  // A service is busy during a start or stop (`plan`), an action on some of its resources (`side`),
-  // or a hook.
+  // A service is busy during a start or stop (`plan`), an action on some of its resources
+  // (`sidePlan`), or a hook.
   const busy = engine.services.filter(
-    (service) => service.plan !== null || service.side !== null || runsRoleCommand(engine, service),
+    (service) =>
+      service.plan !== null || service.sidePlan !== null || runsRoleCommand(engine, service),
   );
   order.idleSinceMs = busy.length > 0 ? null : (order.idleSinceMs ?? engine.nowMs);
   const idleMs = order.idleSinceMs === null ? 0 : engine.nowMs - order.idleSinceMs;

@@ -8,7 +8,7 @@
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {lacksCopy} from '../service/copy-record.ts';
-import {neededBy} from '../placement/relations.ts';
+import {whyDependentBlocksStop} from '../placement/relations.ts';
 import {moveAway} from '../service/companions.ts';
 import {chooseHere, forgetFailbacks} from '../service/failback.ts';
 import {chooseTarget, targetsOf} from '../service/hand-over.ts';
@@ -30,8 +30,8 @@ import {
   prepare,
   shutdownRefusal,
 } from './prepare-move.ts';
-import {busy, isNeeded, redirect} from './refusals.ts';
-import {moveInstance, strandedBy} from '../clones/retire.ts';
+import {busy, refuseIfNeeded, redirect} from './refusals.ts';
+import {moveInstance, whyDependentNeedsInstance} from '../clones/retire.ts';
 
 type Switch = Command & {readonly verb: 'switch'};
 type Shutdown = Command & {readonly verb: 'shutdown'};
@@ -59,7 +59,8 @@ export function onSwitch(
  * ready the other nodes are.
  */
 function isWorthWaiting(engine: Engine, service: ServiceRuntime, {to}: Switch): boolean {
-  if (neededBy(engine, service, {moves: true}) ?? stopRefusal(service, false)) return false;
+  if (whyDependentBlocksStop(engine, service, {moves: true}) ?? stopRefusal(service, false))
+    return false;
   if (targetsOf(engine, service, to).some((peer) => isReconnecting(engine, peer))) return true;
   return (
     // Wait for a replica that is catching up, or for a node that lacks only a passed check.
@@ -88,7 +89,7 @@ function withdrawSwitches(engine: Engine, {service}: Switch): void {
  * and then tells the target node to start it.
  */
 function switchNow(engine: Engine, service: ServiceRuntime, command: Switch, asked: Asked): void {
-  if (isNeeded(engine, service, {asked, moves: true})) return;
+  if (refuseIfNeeded(engine, service, {asked, moves: true})) return;
   if (service.state !== 'STARTED') {
     if (!redirect(engine, service, asked)) reply(engine, asked.id, busy(engine, service));
     return;
@@ -108,7 +109,9 @@ function switchNow(engine: Engine, service: ServiceRuntime, command: Switch, ask
   // service could not follow.
   if (service.config.flex !== undefined) {
     const obstacle =
-      service.handTo === 0 ? strandedBy(engine, service, node)?.detail : 'it moves already';
+      service.handTo === 0
+        ? whyDependentNeedsInstance(engine, service, node)?.detail
+        : 'it moves already';
     if (obstacle !== undefined) {
       return reply(engine, asked.id, answer(exitCodes.unsafe, `${command.service}: ${obstacle}`));
     }

@@ -159,16 +159,16 @@ function keepsWaiting(engine: Engine, move: Preparation): boolean {
     if (move.id !== null) engine.out.push({type: 'progress', id: move.id, text: found.text});
     move.shown = found.text;
   }
-  return nowMs - move.changedMs < found.stillMsMax && nowMs - move.sinceMs < waitMsMax;
+  return nowMs - move.changedMs < found.noProgressMsMax && nowMs - move.sinceMs < waitMsMax;
 }
 
 /**
- * What a move is waiting for. The wait ends if `text` stays the same for `stillMsMax`. `isShown` is
- * true if the operator should see the text.
+ * What a move is waiting for. The wait ends if `text` stays the same for `noProgressMsMax`.
+ * `isShown` is true if the operator should see the text.
  */
 interface Wait {
   readonly text: string;
-  readonly stillMsMax: number;
+  readonly noProgressMsMax: number;
   readonly isShown: boolean;
 }
 
@@ -183,11 +183,15 @@ function waitOf(engine: Engine, service: ServiceRuntime, move: Preparation): Wai
   if (transfers !== null && 'progress' in transfers) {
     return {
       text: `${name} waits: ${transfers.progress}`,
-      stillMsMax: waitMsMax,
+      noProgressMsMax: waitMsMax,
       isShown: hasWaitedLong,
     };
   }
-  const forReason = {text: `${name} waits for the reason`, stillMsMax: reasonMsMax, isShown: false};
+  const forReason = {
+    text: `${name} waits for the reason`,
+    noProgressMsMax: reasonMsMax,
+    isShown: false,
+  };
   let fallbackWait: Wait | null = null;
   for (const peer of candidates(engine, service, move)) {
     const {claim, checks = []} = service.ready.heard.get(peer.name) ?? {};
@@ -198,7 +202,7 @@ function waitOf(engine: Engine, service: ServiceRuntime, move: Preparation): Wai
     const found = unreadyOn(engine, service, peer.name);
     if (isReconnecting(engine, peer) || (isStopped && !claim.isFresh)) {
       const text = `${name} waits until ${peer.name} has checked whether it is ready`;
-      return {text, stillMsMax, isShown: hasWaitedLong};
+      return {text, noProgressMsMax: stillMsMax, isShown: hasWaitedLong};
     }
     // The peer says that a start there would lose something, but the details have not arrived yet.
     const isUnreported = claim.loses === true && checks.every(({loses}) => loses === undefined);
@@ -207,7 +211,11 @@ function waitOf(engine: Engine, service: ServiceRuntime, move: Preparation): Wai
     // candidate is ready.
     if (found === null || found.word === 'behind') {
       const detail = found?.detail ?? 'its copy is catching up';
-      fallbackWait = {text: `${name} waits for ${peer.name}: ${detail}`, stillMsMax, isShown: true};
+      fallbackWait = {
+        text: `${name} waits for ${peer.name}: ${detail}`,
+        noProgressMsMax: stillMsMax,
+        isShown: true,
+      };
     } else if (found.detail === null && isStopped) {
       fallbackWait ??= forReason;
     }

@@ -1,7 +1,7 @@
 /** Builds the replies that several commands share when they cannot be carried out on this node. */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {neededBy} from '../placement/relations.ts';
+import {whyDependentBlocksStop} from '../placement/relations.ts';
 import {runnerOf} from '../service/orders.ts';
 import {answer, reply} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -12,12 +12,12 @@ import type {Asked} from '../../state/types.ts';
  * Refuses the command if other services need this one and must be stopped first. Returns true if it
  * was refused.
  */
-export function isNeeded(
+export function refuseIfNeeded(
   engine: Engine,
   service: ServiceRuntime,
   {asked, ...how}: {readonly asked: Asked; readonly moves?: boolean; readonly instance?: boolean},
 ): boolean {
-  const refused = neededBy(engine, service, {moves: false, ...how});
+  const refused = whyDependentBlocksStop(engine, service, {moves: false, ...how});
   if (refused !== null) reply(engine, asked.id, answer(exitCodes.unsafe, refused));
   return refused !== null;
 }

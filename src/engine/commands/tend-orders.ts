@@ -11,7 +11,7 @@
 
 import type {Cause} from '../../base/common/words.ts';
 import {settleAwaited} from '../orders/awaited.ts';
-import {lacking, noteAgreed, takeParcel} from '../orders/exchange.ts';
+import {peersLackingOrders, noteAgreed, takeParcel} from '../orders/exchange.ts';
 import {obeyKeeps, obeyNodeOrders} from '../orders/obey-node.ts';
 import {obeyOrders, thawSilentPeers} from '../orders/obey-service.ts';
 import {liftOf, writeRows} from '../orders/write.ts';
@@ -23,7 +23,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {dateOf, markAllDirty, markDirty, type Engine} from '../../state/state.ts';
 import type {Command} from '../../state/types.ts';
 import {obeyConfirmations, onConfirmationLifted} from './confirm-dead.ts';
-import {resumeLifts} from './command-freeze.ts';
+import {runPostponedLifts} from './command-freeze.ts';
 import {beginDrain} from './drain.ts';
 import {isAlive} from '../../state/peer.ts';
 
@@ -43,15 +43,15 @@ export function tendOrders(engine: Engine): void {
   }
   // Run the postponed `unfreeze` and `undrain` commands, and apply the `--keep` and `confirm-dead`
   // orders.
-  resumeLifts(engine);
+  runPostponedLifts(engine);
   obeyKeeps(engine);
   obeyConfirmations(engine);
   // The services in `stopsMs` delay their stop until all reachable peers have the stop order, or
-  // until a time limit. Re-evaluate those whose wait is over. `lacking` returns the peers that do
-  // not have the current version (`mark`) of our record yet.
+  // until a time limit. Re-evaluate those whose wait is over. `peersLackingOrders` returns the
+  // peers that do not have the current version (`mark`) of our record yet.
   for (const [name, untilMs] of standing.stopsMs) {
     const service = engine.byName.get(name);
-    const isDue = nowMs >= untilMs || lacking(engine, standing.record.mark).length === 0;
+    const isDue = nowMs >= untilMs || peersLackingOrders(engine, standing.record.mark).length === 0;
     if (service === undefined) standing.stopsMs.delete(name);
     else if (isDue) markDirty(engine, service);
   }

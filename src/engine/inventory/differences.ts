@@ -34,7 +34,7 @@ export function differingRids({inventory, config, probe}: ServiceRuntime): reado
  * Returns the resources that would keep running here with their old settings if `next` were
  * applied, each as `SERVICE/RID`.
  */
-export function olderUnder({byName}: Engine, next: ClusterConfig): readonly string[] {
+export function resourcesOutdatedBy({byName}: Engine, next: ClusterConfig): readonly string[] {
   return next.services.flatMap(({name, resources}) => {
     const service = byName.get(name);
     if (service === undefined) return [];

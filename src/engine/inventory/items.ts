@@ -89,7 +89,7 @@ function effectiveResources(engine: Engine, service: ServiceRuntime): readonly R
   // `tried` lists the outdated resources that the next probe checks under their current definition
   // instead (see `tryMovedScripts`).
   const older = items.filter(({resource}) => resource.older && !tried.includes(resource.rid));
-  const kept = engine.holds.filter((hold) => isKeptFrom(engine, service, hold));
+  const kept = engine.holds.filter((hold) => isHiddenFromSuccessor(engine, service, hold));
   if (older.length === 0 && kept.length === 0 && moving === null) return written;
   // A configured resource must wait while another service or an outdated resource still occupies
   // one of its things. Until then it is disabled, and marked with `older: 'taken'`.
@@ -127,7 +127,11 @@ function effectiveResource({resource}: Item): ResourceConfig {
  * may adopt the thing while it is up. For example, if an operator moves an address from the service
  * `web` to `api`, then `api` may adopt it without an interruption.
  */
-export function isKeptFrom({byName}: Engine, successor: ServiceRuntime, hold: Hold): boolean {
+export function isHiddenFromSuccessor(
+  {byName}: Engine,
+  successor: ServiceRuntime,
+  hold: Hold,
+): boolean {
   const holder = byName.get(hold.holder);
   const item = holder && itemOf(holder, hold.rid);
   if (hold.successor !== successor.config.name || item === undefined) return false;
@@ -168,7 +172,11 @@ export function probeAnew(engine: Engine, service: ServiceRuntime): void {
 }
 
 /** Adds the resources with these ids to the inventory, unless they are already in it. */
-export function take(engine: Engine, service: ServiceRuntime, rids: readonly ResourceId[]): void {
+export function addToInventory(
+  engine: Engine,
+  service: ServiceRuntime,
+  rids: readonly ResourceId[],
+): void {
   const {written, items} = service.inventory;
   const isEnabled = (rid: ResourceId): boolean =>
     service.config.resources.some((one) => one.rid === rid && !one.disabled);
@@ -187,7 +195,7 @@ export function take(engine: Engine, service: ServiceRuntime, rids: readonly Res
  * Removes the items for which `isOver` is true. Call this only with evidence that these resources
  * have stopped, or now belong to another service.
  */
-export function release(
+export function removeFromInventory(
   engine: Engine,
   service: ServiceRuntime,
   isOver: (item: Item) => boolean,
@@ -216,11 +224,15 @@ export function release(
  */
 function isFormerStandby(service: ServiceRuntime, {rid, standby}: ResourceConfig): boolean {
   const {written} = service.inventory;
-  return standby && onlyStandsBy(service) && written.some((one) => one.rid === rid && !one.standby);
+  return (
+    standby &&
+    runsOnlyStandbyResources(service) &&
+    written.some((one) => one.rid === rid && !one.standby)
+  );
 }
 
 /** Returns true if the service is passive here, and only its standby resources are in use. */
-export function onlyStandsBy({state, inventory}: ServiceRuntime): boolean {
+export function runsOnlyStandbyResources({state, inventory}: ServiceRuntime): boolean {
   return !activeStates.includes(state) && inventory.items.every(({resource}) => resource.standby);
 }
 
@@ -231,7 +243,7 @@ export function onlyStandsBy({state, inventory}: ServiceRuntime): boolean {
 export function forgetRetired(engine: Engine, service: ServiceRuntime): void {
   const isUp = (rid: ResourceId): boolean =>
     service.probe?.resources.some((one) => one.rid === rid && one.state === 'up') === true;
-  release(engine, service, ({resource}) => isRetired(resource) && !isUp(resource.rid));
+  removeFromInventory(engine, service, ({resource}) => isRetired(resource) && !isUp(resource.rid));
 }
 
 /**
@@ -242,7 +254,7 @@ export function forgetRetired(engine: Engine, service: ServiceRuntime): void {
 export function notePlan(engine: Engine, service: ServiceRuntime, plan: ActionPlan): void {
   const rids = plan.steps.map(({rid}) => rid);
   if (plan.kind === 'stop') return setInventory(engine, service, {ending: {plan: plan.id, rids}});
-  take(engine, service, rids);
+  addToInventory(engine, service, rids);
   // The failed start of a standby or optional resource is not rolled back. `begun` lists these
   // resources until a probe finds them up, so that such a failure can be recognised.
   const neverRolledBack = plan.steps.flatMap(({rid, standby, optional}) =>
@@ -262,7 +274,7 @@ export function notePlanEnd(
 ): void {
   const {ending} = service.inventory;
   if (ending?.plan !== plan || outcome.kind !== 'done') return;
-  release(engine, service, ({resource}) => ending.rids.includes(resource.rid));
+  removeFromInventory(engine, service, ({resource}) => ending.rids.includes(resource.rid));
 }
 
 /**
@@ -271,12 +283,12 @@ export function notePlanEnd(
  */
 export function noteState(engine: Engine, service: ServiceRuntime, wasActive: boolean): void {
   const {state, inventory, held} = service;
-  if (isDown(state)) return release(engine, service, ({resource}) => !resource.standby);
+  if (isDown(state)) return removeFromInventory(engine, service, ({resource}) => !resource.standby);
   // A service that becomes active without passing through STARTING was found running.
   const isFound = !wasActive && state !== 'STARTING' && activeStates.includes(state);
   if (!isFound || inventory.items.some(({resource}) => !resource.standby)) return;
   const meant = inventory.written.filter(({rid, standby}) => !standby && !held.has(rid));
-  take(
+  addToInventory(
     engine,
     service,
     meant.map(({rid}) => rid),
@@ -289,8 +301,8 @@ export function noteState(engine: Engine, service: ServiceRuntime, wasActive: bo
  */
 export function noteProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   // Leave the inventory alone while an action runs on the service (`plan`) or on some of its
-  // resources (`side`).
-  if (service.plan !== null || service.side !== null) return true;
+  // resources (`sidePlan`).
+  if (service.plan !== null || service.sidePlan !== null) return true;
   const before = service.inventory;
   const runs = activeStates.includes(service.state);
   // Adopt the resources that are up but not in the inventory. A passive node adopts only standby
@@ -304,7 +316,7 @@ export function noteProbe(engine: Engine, service: ServiceRuntime, probe: Servic
       isOwn(rid),
   );
   if (found.length > 0)
-    take(
+    addToInventory(
       engine,
       service,
       found.map(({rid}) => rid),
@@ -334,7 +346,7 @@ function dropEditedFailedStarts(
   if (over.length === 0) return;
   setInventory(engine, service, {begun: begun.filter((rid) => !over.includes(rid))});
   for (const rid of corrected) service.restarts.delete(rid);
-  release(engine, service, ({resource}) => corrected.includes(resource.rid));
+  removeFromInventory(engine, service, ({resource}) => corrected.includes(resource.rid));
 }
 
 /**

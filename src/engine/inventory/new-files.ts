@@ -22,7 +22,7 @@ import {isOff} from '../../state/peer.ts';
 import type {ServiceFacts} from '../../state/saved-state.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {onlyStandsBy, probeAnew, setInventory} from './items.ts';
+import {runsOnlyStandbyResources, probeAnew, setInventory} from './items.ts';
 
 /**
  * Restores the inventory of resources that the previous daemon left running. If that daemon saved
@@ -54,14 +54,14 @@ export function openInventory(
  * Compares the running resources with their new definitions (`written`), and marks those that
  * differ. `before` is the configuration that was active until now.
  */
-export function followFile(
+export function markOutdatedItems(
   engine: Engine,
   service: ServiceRuntime,
   {written, before}: {readonly written: readonly ResourceConfig[]; readonly before: ClusterConfig},
 ): void {
   const old = service.inventory.items;
   const isRemoved = service.config.removed === true;
-  const isPassive = onlyStandsBy(service);
+  const isPassive = runsOnlyStandbyResources(service);
   const items = old.map((item) => {
     const today = isRemoved ? item.resource : asStarted(item, written, engine.config);
     // A standby resource, which runs on every node, has been changed to run only on the active
@@ -103,7 +103,7 @@ function lastSharers(
  * Updates the inventory when a service is renamed to `next.name`. Only the service's directory
  * moves at once. Its other resources keep running under the old name.
  */
-export function followName(
+export function renameInventory(
   engine: Engine,
   service: ServiceRuntime,
   {from, next}: {readonly from: ServiceName; readonly next: ServiceConfig},

@@ -23,7 +23,7 @@ import {hostConfigOf} from '../../state/host-names.ts';
 import type {Item} from '../../state/inventory.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {itemOf, release, setInventory} from './items.ts';
+import {itemOf, removeFromInventory, setInventory} from './items.ts';
 
 /** A resource whose stop would take `thing` away from `holder`, which has it as `item`. */
 interface Shared {
@@ -135,7 +135,7 @@ function leaveToHolder(engine: Engine, service: ServiceRuntime, shared: Shared):
     const to = {service: holder.config.name, rid: heir};
     engine.out.push({type: 'adopt', from: {service: service.config.name, rid}, to});
   }
-  release(engine, service, (one) => one === own);
+  removeFromInventory(engine, service, (one) => one === own);
 }
 
 /**

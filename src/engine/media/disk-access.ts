@@ -14,7 +14,7 @@ import type {PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
 import {acceptIfShared, noteIdentity, noteReplaced, noteVersion} from './history.ts';
 import {checkReceipt, noteConfirmed} from './receipts.ts';
-import {onMediumOf} from './saved-trust.ts';
+import {peerStateOnMedium} from './saved-trust.ts';
 
 /**
  * Records the version of a peer's slot, which is the area to which that peer writes its heartbeats.
@@ -27,7 +27,7 @@ export function noteSlotVersion(
 ): void {
   const trust = engine.trust.get(slot.disk)!;
   const version = versionOf(slot.bytes.subarray(0, recordBytes), slot.got);
-  onMediumOf(trust, peer.name).shown = version;
+  peerStateOnMedium(trust, peer.name).shown = version;
   if (version !== null) noteVersion(engine, trust, {writer: peer.name, version});
 }
 
@@ -65,7 +65,7 @@ export function checkDiskAccess(engine: Engine, access: DiskAccess): string | nu
   // After a read, check the version that each peer's slot has shown (see `noteSlotVersion`) against
   // the last write that the peer has reported as confirmed, its *receipt*.
   for (const peer of engine.peers.values()) {
-    const onMedium = onMediumOf(trust, peer.name);
+    const onMedium = peerStateOnMedium(trust, peer.name);
     const {shown} = onMedium;
     onMedium.shown = null;
     if (shown !== null && access.fault === null)

@@ -13,7 +13,7 @@
  */
 
 import {cause, notice, record} from '../../state/emit.ts';
-import {isOlder, type MediumTrust, type Version} from '../../state/medium-trust.ts';
+import {isOlderVersion, type MediumTrust, type Version} from '../../state/medium-trust.ts';
 import {isOff, type PeerRuntime} from '../../state/peer.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
 import {saveTrust} from './saved-trust.ts';
@@ -42,7 +42,7 @@ export function noteVersion(
   {writer, version}: {readonly writer: string; readonly version: Version},
 ): void {
   const seen = trust.seen.get(writer);
-  if (seen !== undefined && isOlder(version, seen)) {
+  if (seen !== undefined && isOlderVersion(version, seen)) {
     // The witness's versions have the incarnation 0. A disk slot's incarnation is the start number
     // of the daemon that wrote it.
     const why =

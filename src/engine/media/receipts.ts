@@ -11,8 +11,8 @@
  * For example, node1 writes heartbeat 57 to the disk and sends the receipt 57. If node2 then reads
  * 56 from node1's slot, the two nodes do not see the same disk.
  *
- * For each peer, `onMediumOf` holds its latest receipt (`reported`) and the receipt that the next
- * read must confirm (`awaited`).
+ * For each peer, `peerStateOnMedium` holds its latest receipt (`reported`) and the receipt that the
+ * next read must confirm (`awaited`).
  */
 
 import type {DiskId} from '../../base/common/ids.ts';
@@ -22,7 +22,7 @@ import {cause, notice, record} from '../../state/emit.ts';
 import type {MediumTrust, Version} from '../../state/medium-trust.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
-import {onMediumOf, saveTrust} from './saved-trust.ts';
+import {peerStateOnMedium, saveTrust} from './saved-trust.ts';
 
 /** A test costs a heartbeat and a read, so a verified medium is tested at most this often. */
 const testEveryMs = 9_000;
@@ -76,7 +76,7 @@ export function hearReceipts(
 ): void {
   peer.sendsReceipts = frame.receipts !== undefined;
   for (const trust of engine.trust.values()) {
-    const onMedium = onMediumOf(trust, peer.name);
+    const onMedium = peerStateOnMedium(trust, peer.name);
     const receipt = frame.receipts?.find(({medium}) => medium === trust.hash) ?? null;
     const before = onMedium.reported;
     const hasChanged = (receipt?.isDisqualified ?? false) !== (before?.isDisqualified ?? false);
@@ -95,7 +95,7 @@ function awaitReceipt(
   heard: {readonly peer: PeerRuntime; readonly frame: Frame; readonly receipt: Receipt | null},
 ): void {
   const {peer, frame, receipt} = heard;
-  const onMedium = onMediumOf(trust, peer.name);
+  const onMedium = peerStateOnMedium(trust, peer.name);
   // Ignore the receipt if the peer has a different configuration, in which the same section name
   // may refer to a different medium.
   const isComparable = frame.configDigest === engine.config.digest && trust.disqualified === null;
@@ -141,7 +141,7 @@ interface Read {
  */
 export function checkReceipt(engine: Engine, trust: MediumTrust, read: Read): void {
   const {peer, issuedMs, shown} = read;
-  const onMedium = onMediumOf(trust, peer.name);
+  const onMedium = peerStateOnMedium(trust, peer.name);
   const {awaited} = onMedium;
   if (awaited === null || issuedMs < awaited.heardMs) return;
   onMedium.awaited = null;
@@ -174,7 +174,7 @@ function noteMiss(
   miss: {readonly peer: PeerRuntime; readonly receipt: Receipt; readonly position: number},
 ): void {
   const {peer, receipt, position} = miss;
-  const onMedium = onMediumOf(trust, peer.name);
+  const onMedium = peerStateOnMedium(trust, peer.name);
   const hadPassed = onMedium.hasPassed && trust.verified.has(peer.name);
   const wasVerified = hadPassed && !receipt.wantsTest && position > 0;
   // `missedAt` is the position that the medium showed when it last failed a test.

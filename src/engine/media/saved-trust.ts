@@ -7,7 +7,7 @@
 import {hashName} from '../../base/common/hash.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {remember} from '../../ownership/epoch.ts';
-import {isOlder, noVersion} from '../../state/medium-trust.ts';
+import {isOlderVersion, noVersion} from '../../state/medium-trust.ts';
 import type {MediumFacts, MediumTrust, PeerOnMedium} from '../../state/medium-trust.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
@@ -82,7 +82,7 @@ function trustFrom(facts: MediumFacts, isFirstUse: boolean, nowMs: number): Medi
 /**
  * Returns what is known about one peer's use of the medium, and creates that entry if necessary.
  */
-export function onMediumOf({peers}: MediumTrust, node: NodeName): PeerOnMedium {
+export function peerStateOnMedium({peers}: MediumTrust, node: NodeName): PeerOnMedium {
   const known = peers.get(node);
   if (known !== undefined) return known;
   const unchecked = {hasPassed: false, missedAt: null, leaseless: null};
@@ -131,7 +131,8 @@ function isSaveDue(engine: Engine, trust: MediumTrust): boolean {
   for (const [writer, version] of trust.seen) {
     const peer = peers.get(writer as NodeName);
     if (!coversAllWriters && (peer === undefined || isAlive(peer))) continue;
-    if (isOlder(saved.seen.find((one) => one.writer === writer) ?? noVersion, version)) return true;
+    if (isOlderVersion(saved.seen.find((one) => one.writer === writer) ?? noVersion, version))
+      return true;
   }
   return false;
 }

@@ -10,7 +10,7 @@
  */
 
 import type {ArbiterOutcome, ArbiterRow} from '../../arbitration/arbiter.ts';
-import {isHeld} from '../../ownership/arbiter.ts';
+import {holdsWitnessLease} from '../../ownership/arbiter.ts';
 import type {MediumTrust} from '../../state/medium-trust.ts';
 import type {Engine} from '../../state/state.ts';
 import {
@@ -21,7 +21,7 @@ import {
   noteVersion,
 } from './history.ts';
 import {checkReceipt, disqualify, noteConfirmed} from './receipts.ts';
-import {onMediumOf} from './saved-trust.ts';
+import {peerStateOnMedium} from './saved-trust.ts';
 
 /** The key under which the revision of the whole etcd is tracked. No node can have this name. */
 const wholeStore = '*';
@@ -81,7 +81,7 @@ export function acceptWitness(engine: Engine): void {
 function checkLease(engine: Engine, {node, present, member}: ArbiterRow, issuedMs: number): void {
   const {config, peerView, nowMs} = engine;
   const trust = trustOf(engine);
-  const onMedium = onMediumOf(trust, node);
+  const onMedium = peerStateOnMedium(trust, node);
   const memberRevision = member?.revision ?? 0;
   // Track since when the witness has shown the peer as a member without a lease (`leaseless`).
   if (present !== null || member === null) onMedium.leaseless = null;
@@ -110,7 +110,7 @@ function checkEntries(
   {revision, issuedMs}: {readonly revision: number; readonly issuedMs: number},
 ): void {
   const trust = trustOf(engine);
-  const {awaited} = onMediumOf(trust, node);
+  const {awaited} = peerStateOnMedium(trust, node);
   if (awaited === null || awaited.heardMs > issuedMs) return;
   if (trust.replaced !== null || trust.brokenMs >= awaited.heardMs) return;
   const hasJoined = present !== null || (member?.life ?? 0) >= awaited.incarnation;
@@ -131,6 +131,6 @@ export function refreshWitnessReceipt(engine: Engine, {isAnswered = false} = {})
   const {config, arbiter} = engine;
   if (config.arbiter === null) return;
   const trust = trustOf(engine);
-  if (arbiter.fault !== null || !isHeld(engine)) trust.position = 0;
+  if (arbiter.fault !== null || !holdsWitnessLease(engine)) trust.position = 0;
   else if (isAnswered) noteConfirmed(engine, trust, arbiter.revision);
 }

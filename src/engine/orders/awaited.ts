@@ -4,8 +4,8 @@
  * names the nodes that will learn of the order later. The reply to a stop also waits until the
  * service has stopped on all reachable nodes.
  *
- * A `mark` is a version number of the local record of orders, and `lacking` returns the reachable
- * peers that do not have that version yet.
+ * A `mark` is a version number of the local record of orders, and `peersLackingOrders` returns the
+ * reachable peers that do not have that version yet.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -19,8 +19,8 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {Awaited} from '../../state/standing.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
 import type {Answer, Asked} from '../../state/types.ts';
-import {lacking} from './exchange.ts';
-import {keepOffMs} from './obey-service.ts';
+import {peersLackingOrders} from './exchange.ts';
+import {stopOrderWaitMs} from './obey-service.ts';
 
 /**
  * Registers a command whose reply `done` is sent once the reachable nodes have its order. `stops`
@@ -58,7 +58,7 @@ export function patienceMs({config}: Engine): number {
 /** Returns the reply to a waiting command, or null if it must keep waiting. */
 function replyIfDue(engine: Engine, awaited: Awaited): Answer | null {
   // `late` lists the reachable peers that have not stored the order yet.
-  const late = lacking(engine, awaited.mark);
+  const late = peersLackingOrders(engine, awaited.mark);
   if (late.length > 0 && engine.nowMs < awaited.startedMs + patienceMs(engine)) return null;
   const service = awaited.stops === null ? undefined : engine.byName.get(awaited.stops);
 
@@ -106,7 +106,7 @@ function stopReply(
     return service.config.flex === undefined ? here : here && awaited.answer;
   // A node that still reports FROZEN_START after this long has frozen the service but refused to
   // stop it. Keep waiting unless that has happened, the stop has failed, or the order was lifted.
-  const isStuck = notDown.state === 'FROZEN_START' && ageMs > keepOffMs + patienceMs(engine);
+  const isStuck = notDown.state === 'FROZEN_START' && ageMs > stopOrderWaitMs + patienceMs(engine);
   if (notDown.state !== 'STOP_FAILED' && !isStuck && orders.length > 0) return null;
   const text = `${name} is ${notDown.state} on ${notDown.node}. To see why: ha explain ${name}`;
   return answer(isStuck ? exitCodes.unsafe : exitCodes.failed, text);

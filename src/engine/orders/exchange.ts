@@ -233,7 +233,7 @@ export function notePieceSent({bytes, cursors}: Parcel, way: string, written: nu
  * Returns the reachable peers that are not yet known to have every row that our record had at
  * `mark`. Peers that report no record are ignored.
  */
-export function lacking(engine: Engine, mark: number): readonly PeerRuntime[] {
+export function peersLackingOrders(engine: Engine, mark: number): readonly PeerRuntime[] {
   return [...engine.peers.values()].filter(
     (peer) => isAlive(peer) && (engine.standing.peers.get(peer.name)?.agreed.mark ?? mark) < mark,
   );

@@ -7,7 +7,7 @@
  */
 
 import {setNodeFreezes, type NodeFreezes} from '../../ownership/epoch.ts';
-import {noteLift} from '../service/probe-freshness.ts';
+import {noteFreezeEnded} from '../service/probe-freshness.ts';
 import {longestOf, nodeOrders, ordersAbout} from '../../state/order-record.ts';
 import type {StandingOrder} from '../../state/saved-state.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
@@ -42,8 +42,8 @@ export function enterNodeFreezes(engine: Engine): void {
 /**
  * Brings this node's freeze and drain state in line with the record of orders. During a freeze or
  * drain an operator could have moved services by hand, so when one ends, all nodes must probe all
- * services again. `noteLift` first saves that these probes are due, so that a restart of the daemon
- * does not lose them.
+ * services again. `noteFreezeEnded` first saves that these probes are due, so that a restart of the
+ * daemon does not lose them.
  */
 export function obeyNodeOrders(engine: Engine): void {
   const {facts} = engine;
@@ -61,7 +61,7 @@ export function obeyNodeOrders(engine: Engine): void {
     if (engine.guard.sent?.isKeep === false) engine.guard.sent = null;
   }
   const isLifted = fields.some((field) => facts[field] !== null && next[field] === null);
-  if (isLifted) for (const service of engine.services) noteLift(engine, service);
+  if (isLifted) for (const service of engine.services) noteFreezeEnded(engine, service);
   setNodeFreezes(engine, next);
   engine.guard.isStale = true;
 }

@@ -15,7 +15,7 @@ import {forceStandby} from '../resources/standby.ts';
 import {sendEvent} from '../service/machine.ts';
 import {withdrawStart} from '../service/orders.ts';
 import {abortPlan} from '../service/plans.ts';
-import {noteLift} from '../service/probe-freshness.ts';
+import {noteFreezeEnded} from '../service/probe-freshness.ts';
 import {stopRefusal} from '../service/stop-conditions.ts';
 import {keepClaim} from '../../state/claims.ts';
 import {cause, notice, persistChanged} from '../../state/emit.ts';
@@ -26,11 +26,11 @@ import {isAlive} from '../../state/peer.ts';
 import type {FreezeInfo, StandingOrder} from '../../state/saved-state.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, markDirty, type Engine} from '../../state/state.ts';
-import {lacking} from './exchange.ts';
+import {peersLackingOrders} from './exchange.ts';
 import {giveOrder, saveObeyed} from './write.ts';
 
 /** How long a requested stop waits for the other nodes to store the order, in ms. */
-export const keepOffMs = 2_000;
+export const stopOrderWaitMs = 2_000;
 
 /**
  * Freezes, unfreezes or stops the service as its orders require. Called before each decision about
@@ -102,8 +102,8 @@ export function stopHere(
 
 /**
  * Carries out a stop order exactly once. A running service stops only after the reachable nodes
- * have stored the order, or after `keepOffMs`, so that none of them takes over even if this node
- * fails right afterwards.
+ * have stored the order, or after `stopOrderWaitMs`, so that none of them takes over even if this
+ * node fails right afterwards.
  */
 function obeyStop(engine: Engine, service: ServiceRuntime, owed: readonly StandingOrder[]): void {
   const {stopsMs, record} = engine.standing;
@@ -115,8 +115,9 @@ function obeyStop(engine: Engine, service: ServiceRuntime, owed: readonly Standi
     return;
   }
   if (state === 'STARTED' || state === 'FROZEN_START') {
-    if (!stopsMs.has(name)) stopsMs.set(name, engine.nowMs + keepOffMs);
-    if (engine.nowMs < stopsMs.get(name)! && lacking(engine, record.mark).length > 0) return;
+    if (!stopsMs.has(name)) stopsMs.set(name, engine.nowMs + stopOrderWaitMs);
+    if (engine.nowMs < stopsMs.get(name)! && peersLackingOrders(engine, record.mark).length > 0)
+      return;
   }
   stopsMs.delete(name);
   for (const order of owed) saveObeyed(engine, order);
@@ -133,7 +134,7 @@ function obeyStop(engine: Engine, service: ServiceRuntime, owed: readonly Standi
  */
 export function unfreezeHere(engine: Engine, service: ServiceRuntime, why: Cause): void {
   engine.standing.applied.delete(service.config.name);
-  if (frozenOf(service) !== null) noteLift(engine, service);
+  if (frozenOf(service) !== null) noteFreezeEnded(engine, service);
   setFreeze(service, null);
   service.dual = false;
   thawSilentPeers(engine, service);

@@ -18,7 +18,7 @@ import {plainStates} from '../../base/common/words.ts';
 /** The part of the cluster status that the patch needs. `node` is the local node. */
 export type PatchScene = Pick<EngineView, 'node' | 'nodes' | 'services' | 'clusterFrozen'>;
 /** A reason to stop or refuse the patch: a category (`reason`) and a message (`text`). */
-export type Surprise = Omit<PatchStop, 'lines'>;
+export type PatchStopReason = Omit<PatchStop, 'lines'>;
 
 const downStates = new Set(['STOPPED', 'START_FAILED', 'FROZEN_STOP']);
 
@@ -83,7 +83,7 @@ export function patchOrder(scene: PatchScene): readonly NodeName[] {
  * Returns true if the node is reachable and its daemon is not shutting down, whether with its
  * services (`leaving`) or without them (`keeping`).
  */
-export function isHeard({state, local, keeping, leaving}: NodeView): boolean {
+export function isUpAndStaying({state, local, keeping, leaving}: NodeView): boolean {
   return (local || state === 'alive' || state === 'degraded') && !keeping && !leaving;
 }
 
@@ -91,12 +91,12 @@ export function isHeard({state, local, keeping, leaving}: NodeView): boolean {
  * Returns true if the node is reachable, but runs a release that is too old for cluster-wide
  * directives such as a drain.
  */
-export function isOlder(node: NodeView): boolean {
-  return node.takesNoOrders === true && isHeard(node);
+export function runsTooOldRelease(node: NodeView): boolean {
+  return node.takesNoOrders === true && isUpAndStaying(node);
 }
 
-/** Returns a message that says why a node fails `isHeard`. */
-export function absence({name, state, keeping, leaving}: NodeView): string {
+/** Returns a message that says why a node fails `isUpAndStaying`. */
+export function absenceMessage({name, state, keeping, leaving}: NodeView): string {
   if (keeping || leaving || state === 'left') return `the daemon of ${name} was stopped`;
   return state === 'joining' ? `${name} was not heard yet` : `${name} is ${state}`;
 }
@@ -105,12 +105,15 @@ export function absence({name, state, keeping, leaving}: NodeView): string {
  * Returns a condition that stops the patch because waiting would not resolve it, such as a freeze.
  * Returns null if there is none. `members` are the nodes that the cluster had when the patch began.
  */
-export function surpriseIn(scene: PatchScene, members: readonly NodeName[]): Surprise | null {
+export function reasonToStopPatch(
+  scene: PatchScene,
+  members: readonly NodeName[],
+): PatchStopReason | null {
   const {nodes, clusterFrozen} = scene;
   if (nodes.length !== members.length || nodes.some(({name}) => !members.includes(name))) {
     return {reason: 'node', text: 'a node was added to the cluster, or removed from it'};
   }
-  const older = nodes.find(isOlder);
+  const older = nodes.find(runsTooOldRelease);
   if (older !== undefined) return {reason: 'node', text: tooOldText(older.name)};
   if (clusterFrozen !== null) return {reason: 'frozen', text: 'the cluster is frozen'};
   const frozen = nodes.find((node) => node.frozen);
@@ -123,9 +126,9 @@ export function surpriseIn(scene: PatchScene, members: readonly NodeName[]): Sur
 }
 
 /** Returns why a patch could not finish, as far as that can be known before it begins, or null. */
-export function patchRefusal(scene: PatchScene): Surprise | null {
-  const absent = scene.nodes.find((node) => !isHeard(node));
-  if (absent !== undefined) return {reason: 'node', text: absence(absent)};
+export function patchRefusal(scene: PatchScene): PatchStopReason | null {
+  const absent = scene.nodes.find((node) => !isUpAndStaying(node));
+  if (absent !== undefined) return {reason: 'node', text: absenceMessage(absent)};
   const drained = scene.nodes.find((node) => node.drained);
   if (drained !== undefined) {
     const {name} = drained;
@@ -144,7 +147,7 @@ export function patchRefusal(scene: PatchScene): Surprise | null {
         : `a drain would leave ${name} below flex_min = ${flex.min}. Lower it, and set flex_target`;
     return {reason: 'drain', text};
   }
-  return surpriseIn(scene, patchOrder(scene));
+  return reasonToStopPatch(scene, patchOrder(scene));
 }
 
 /**
@@ -197,7 +200,7 @@ export function whyNotSettled({services}: PatchScene): string | null {
  * Returns why this node cannot be drained yet, or null. No node may be drained, all services must
  * have settled, and every node that could receive one of this node's services must be ready for it.
  */
-export function whyNotLeave(scene: PatchScene): string | null {
+export function whyNotDrainable(scene: PatchScene): string | null {
   return (
     whyStillDrained(scene) ??
     whyNotSettled(scene) ??

@@ -18,9 +18,14 @@ import {formatDuration} from '../../base/common/duration.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {holderOf, recordLine, stateOf, stopLinesMax} from '../../base/common/patch.ts';
 import type {Patch, PatchStop} from '../../base/common/patch.ts';
-import {absence, isHeard, isOlder, surpriseIn} from './patch-obstacles.ts';
-import {whyNotBack, whyNotEmpty, whyNotLeave, whyNotSettled} from './patch-obstacles.ts';
-import type {PatchScene, Surprise} from './patch-obstacles.ts';
+import {
+  absenceMessage,
+  isUpAndStaying,
+  runsTooOldRelease,
+  reasonToStopPatch,
+} from './patch-obstacles.ts';
+import {whyNotBack, whyNotEmpty, whyNotDrainable, whyNotSettled} from './patch-obstacles.ts';
+import type {PatchScene, PatchStopReason} from './patch-obstacles.ts';
 
 /** The state of a step's work, which is the patch command, a drain, an undrain or a reboot. */
 export type Job =
@@ -36,7 +41,7 @@ export interface PatchSight {
   /** For how long this daemon has known the current version of the patch record. */
   readonly ageMs: number;
   /** Why the nodes have not all just confirmed the same record, or null if they have. */
-  readonly discord: string | null;
+  readonly whyNotAgreed: string | null;
   /**
    * The work of the current step. The command of the step `run` survives a restart of the daemon.
    */
@@ -68,7 +73,7 @@ export function nextMove(patch: Patch, sight: PatchSight): PatchMove {
   if (stateOf(patch) !== 'running') return wait('');
   // A daemon that is shutting down has no reliable view, so the next daemon or another node
   // decides.
-  if (sight.scene.nodes.some((node) => node.local && !isHeard(node))) return wait('');
+  if (sight.scene.nodes.some((node) => node.local && !isUpAndStaying(node))) return wait('');
   if (holderOf(patch) !== sight.scene.node) return watchHolder(patch, sight);
   const move = ownMove(patch, sight);
   // Stop the patch if this node has been waiting for longer than the step may take.
@@ -91,15 +96,15 @@ const runMs = ({order}: Patch): number => order.commandMs + endingMs + order.rea
 function watchHolder(patch: Patch, {scene, ageMs}: PatchSight): PatchMove {
   const name = holderOf(patch);
   const holder = scene.nodes.find((node) => node.name === name);
-  const stopWithoutNewVersion = (found: Surprise): PatchMove => ({
+  const stopWithoutNewVersion = (found: PatchStopReason): PatchMove => ({
     type: 'write',
     patch: {...patch, stop: stopOf(found)},
   });
-  if (holder === undefined || isOlder(holder)) {
-    return stopWithoutNewVersion(surpriseIn(scene, patch.nodes)!);
+  if (holder === undefined || runsTooOldRelease(holder)) {
+    return stopWithoutNewVersion(reasonToStopPatch(scene, patch.nodes)!);
   }
   const limit = formatDuration(readyMs(patch));
-  if (!isHeard(holder)) {
+  if (!isUpAndStaying(holder)) {
     // The holder may be away during the command and the reboot, but only for a limited time.
     const goneMs = patch.step === 'run' ? Math.min(ageMs, holder.stateAgeMs) : ageMs;
     if (goneMs > readyMs(patch)) {
@@ -110,7 +115,7 @@ function watchHolder(patch: Patch, {scene, ageMs}: PatchSight): PatchMove {
     }
     const isExpected = ['run', 'reboot'].includes(patch.step) || holder.state === 'joining';
     if (!isExpected && ageMs > absentMsMin)
-      return stopWithoutNewVersion({reason: 'node', text: absence(holder)});
+      return stopWithoutNewVersion({reason: 'node', text: absenceMessage(holder)});
   }
   const ownMs = patch.step === 'run' ? runMs(patch) : readyMs(patch);
   if (ageMs <= ownMs + endingMs) return wait('');
@@ -132,16 +137,18 @@ function ownMove(patch: Patch, sight: PatchSight): PatchMove {
   if (job.state === 'running') return wait('');
   if (step === 'reboot' && job.state === 'done') return wait('the node has not gone down');
   // Stop for a condition that waiting would not resolve, such as a freeze.
-  const surprise = surpriseIn(scene, patch.nodes);
+  const surprise = reasonToStopPatch(scene, patch.nodes);
   if (surprise !== null) return stop(patch, surprise);
-  const absent = scene.nodes.find((node) => !isHeard(node));
+  const absent = scene.nodes.find((node) => !isUpAndStaying(node));
   if (absent !== undefined) {
     // After its own restart, this node may simply not be receiving heartbeats yet.
     const mayBeOwnRestart = isRebooted || (step === 'run' && job.state === 'done');
     const isGone = !mayBeOwnRestart && absent.state !== 'joining' && ageMs > absentMsMin;
-    return isGone ? stop(patch, {reason: 'node', text: absence(absent)}) : wait(absence(absent));
+    return isGone
+      ? stop(patch, {reason: 'node', text: absenceMessage(absent)})
+      : wait(absenceMessage(absent));
   }
-  if (sight.discord !== null) return wait(sight.discord);
+  if (sight.whyNotAgreed !== null) return wait(sight.whyNotAgreed);
   return isRebooted ? advance(patch, {step: 'undrain'}) : agreedMove(patch, sight);
 }
 
@@ -165,7 +172,7 @@ function agreedMove(patch: Patch, sight: PatchSight): PatchMove {
     why === null ? advance(patch, change) : wait(why);
   switch (patch.step) {
     case 'wait':
-      return advanceUnless(whyNotLeave(scene), {step: 'drain'});
+      return advanceUnless(whyNotDrainable(scene), {step: 'drain'});
     case 'drain':
       if (!isDone) return {type: 'begin'};
       // A drain that is repeated after a restart does not wait for the moves of the first attempt,
@@ -239,10 +246,10 @@ function advance(patch: Patch, change: Partial<Patch>): PatchMove {
 }
 
 /** Returns the decision to halt the patch for this reason, with the command's last output lines. */
-function stop(patch: Patch, found: Surprise, lines: readonly string[] = []): PatchMove {
+function stop(patch: Patch, found: PatchStopReason, lines: readonly string[] = []): PatchMove {
   return advance(patch, {stop: stopOf(found, lines)});
 }
 
-function stopOf({reason, text}: Surprise, lines: readonly string[] = []): PatchStop {
+function stopOf({reason, text}: PatchStopReason, lines: readonly string[] = []): PatchStop {
   return {reason, text: recordLine(text), lines: lines.slice(-stopLinesMax).map(recordLine)};
 }

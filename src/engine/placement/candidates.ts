@@ -8,7 +8,7 @@ import {isDisasterNode} from '../../config/times/sites.ts';
 import {acceptsNoServices, isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
-import {withReady} from './ready-nodes.ts';
+import {bestPreparedNodes} from './ready-nodes.ts';
 import {withClients} from './with-clients.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
 
@@ -68,6 +68,6 @@ export function betterPlaced(engine: Engine, service: ServiceRuntime): PeerRunti
     return peer === undefined ? node === engine.node : isCandidate(engine, service, peer);
   });
   // Prefer the nodes that clients can reach, and among them those that are best prepared.
-  const [first] = withReady(engine, service, withClients(engine, service, able));
+  const [first] = bestPreparedNodes(engine, service, withClients(engine, service, able));
   return first === undefined ? null : (engine.peers.get(first) ?? null);
 }

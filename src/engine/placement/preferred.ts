@@ -14,7 +14,7 @@ import {isAble} from './candidates.ts';
 import {placementOrder} from './placement.ts';
 import {reachOn} from './reach.ts';
 import {lossOn, unreadyText} from './ready-nodes.ts';
-import {unfulfilledOn} from './relations.ts';
+import {softAffinityPenalty} from './relations.ts';
 
 /**
  * Returns the nodes that the service prefers to `node`, the best one first. The result is empty at
@@ -65,7 +65,7 @@ export function whyUnfit(
   if (reach !== 'reachable' && service.reach.word === 'reachable') {
     return `${node} has not reported whether clients can reach it`;
   }
-  const unfulfilled = (on: NodeName): number => unfulfilledOn(engine, placement, on);
+  const unfulfilled = (on: NodeName): number => softAffinityPenalty(engine, placement, on);
   return unfulfilled(node) > unfulfilled(engine.node)
     ? `its soft affinities are better met on ${engine.node} than on ${node}`
     : null;

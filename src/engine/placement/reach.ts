@@ -5,10 +5,10 @@
  * never causes a move.
  *
  * The `word` is `reachable`, `unreachable`, `unknown`, or `left` (unreachable, and handing the
- * service over for that reason). Two flags hold the raw observation behind it: `isOut` is true
- * while clients are cut off for any reason, and `isCut` while the reason is a failed interface.
- * After an interface recovers, both flags are cleared at once, but the `word` stays `unreachable`
- * for a hold-down time.
+ * service over for that reason). Two flags hold the raw observation behind it: `isUnreachableNow`
+ * is true while clients are cut off for any reason, and `isInterfaceDown` while the reason is a
+ * failed interface. After an interface recovers, both flags are cleared at once, but the `word`
+ * stays `unreachable` for a hold-down time.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -31,8 +31,8 @@ export function createReach(): ReachRuntime {
   return {
     word: 'unknown',
     detail: '',
-    isOut: false,
-    isCut: false,
+    isUnreachableNow: false,
+    isInterfaceDown: false,
     sinceMs: null,
     losses: 0,
     lostMs: -Infinity,
@@ -40,7 +40,7 @@ export function createReach(): ReachRuntime {
     heard: new Map(),
     moves: 0,
     movedMs: -Infinity,
-    isLeft: false,
+    isMovingAway: false,
     waiting: null,
     dueMs: null,
   };
@@ -78,10 +78,11 @@ export function tendReach(engine: Engine): void {
 export function tendReachOf(engine: Engine, service: ServiceRuntime): void {
   const {reach, config} = service;
   if ((config.track ?? config.trackChecks) === undefined && reach.word === 'unknown') return;
-  const {word, isOut, isCut} = reach;
+  const {word, isUnreachableNow: isOut, isInterfaceDown: isCut} = reach;
   applyObservation(engine, writable(reach), withChecks(service, seenNow(engine, config.track)));
   if (reach.word !== word) announceService(engine, service);
-  const isSame = reach.word === word && reach.isOut === isOut && reach.isCut === isCut;
+  const isSame =
+    reach.word === word && reach.isUnreachableNow === isOut && reach.isInterfaceDown === isCut;
   if (!isSame) markDirty(engine, service);
 }
 
@@ -97,7 +98,10 @@ function withChecks(service: ServiceRuntime, network: Seen): Seen {
   return track === undefined ? {word: 'reachable', detail: ''} : network;
 }
 
-/** One observation, before the hold-down is applied. `isCut` is set if an interface has failed. */
+/**
+ * One observation, before the hold-down is applied. `isInterfaceDown` is set if an interface has
+ * failed.
+ */
 interface Seen {
   readonly word: Reach;
   readonly detail: string;
@@ -141,10 +145,10 @@ function applyObservation(engine: Engine, reach: ReachRuntime, seen: Seen): void
   const {nowMs} = engine;
   const isOut = seen.word === 'unreachable';
   const isCut = seen.isCut === true;
-  if (isCut && !reach.isCut) noteLoss(engine, reach);
-  if (!isCut && reach.isCut) reach.backMs = nowMs;
-  reach.isCut = isCut;
-  reach.isOut = isOut;
+  if (isCut && !reach.isInterfaceDown) noteLoss(engine, reach);
+  if (!isCut && reach.isInterfaceDown) reach.backMs = nowMs;
+  reach.isInterfaceDown = isCut;
+  reach.isUnreachableNow = isOut;
   const holdDownLeftMs = reach.backMs + holdMs(engine, reach) - nowMs;
   const isHeldDown = seen.word === 'reachable' && holdDownLeftMs > 0;
   reach.word = isHeldDown ? 'unreachable' : seen.word;
@@ -214,7 +218,7 @@ export function awaitClients(
 
 /** Records whether the service is being moved away because clients cannot reach it here. */
 export function noteLeaving({reach}: ServiceRuntime, isLeft: boolean): void {
-  writable(reach).isLeft = isLeft;
+  writable(reach).isMovingAway = isLeft;
 }
 
 /** Counts a move that was made because clients could not reach the service. */

@@ -13,7 +13,7 @@
 
 import type {NodeName} from '../../base/common/ids.ts';
 import {
-  holdsMove,
+  canBlockSwitchover,
   readyWords,
   weakestOf,
   type ReadyClaim,
@@ -59,7 +59,7 @@ export function byScore(service: ServiceRuntime, nodes: readonly NodeName[]): re
  * Returns those of the nodes `able` that are best prepared for a start. For a promotion, these are
  * the ones that share the highest score.
  */
-export function withReady(
+export function bestPreparedNodes(
   engine: Engine,
   service: ServiceRuntime,
   able: readonly NodeName[],
@@ -125,7 +125,7 @@ export function unreadyOn(
     return asks && !isFresh ? {word: 'unknown', detail: 'its check has not ended'} : null;
   }
   // Give the worst of the checks that matter for a switchover as the reason.
-  const why = weakestOf(heardChecks(heard, nowMs).filter(holdsMove));
+  const why = weakestOf(heardChecks(heard, nowMs).filter(canBlockSwitchover));
   return {word, detail: why === null ? null : `${why.about}: ${why.detail}`};
 }
 

@@ -73,12 +73,12 @@ export function presentState(engine: Engine, name: ServiceName, node: NodeName):
 }
 
 /** Returns why relations to other services prevent a start on this node. Null if they do not. */
-export function unmetHere(engine: Engine, service: ServiceRuntime): Cause | null {
+export function whyConstraintsBlockStart(engine: Engine, service: ServiceRuntime): Cause | null {
   const {placement} = service.config;
   if (isPlain(placement)) return null;
   const missing = missingParent(engine, placement);
   if (missing !== null) return cause('parent-down', missing);
-  const apart = unfitFor(engine, service.config, engine.node);
+  const apart = whyAffinityForbids(engine, service.config, engine.node);
   return apart === null ? null : cause('affinity', apart);
 }
 
@@ -118,7 +118,7 @@ export function parentElsewhere({parents}: Placement, to: NodeName): string | nu
  * `node`, or null. `coming` lists services that are about to move to `node` too. They count as up
  * there.
  */
-export function unfitFor(
+export function whyAffinityForbids(
   engine: Engine,
   config: ServiceConfig,
   node: NodeName,
@@ -216,7 +216,7 @@ export function companionsOf(engine: Engine, service: ServiceRuntime): readonly 
  * `soft_affinity` or `soft_anti_affinity` adds 1, and a wish for a standby adds up to 2
  * (`readerRank`).
  */
-export function unfulfilledOn(engine: Engine, placement: Placement, node: NodeName): number {
+export function softAffinityPenalty(engine: Engine, placement: Placement, node: NodeName): number {
   const missing = placement.softAffinity.filter((name) => !isUpState(stateOn(engine, name, node)));
   const beside = placement.softAntiAffinity.filter(
     (name) => !downStates.includes(stateOn(engine, name, node)),
@@ -237,7 +237,7 @@ export function unfulfilledOn(engine: Engine, placement: Placement, node: NodeNa
  * - A stop of only this node's instance of a clone (`instance`) violates `db@node1`. It violates
  *   `db` only if no other instance is up.
  */
-export function neededBy(
+export function whyDependentBlocksStop(
   engine: Engine,
   service: ServiceRuntime,
   {moves, instance = false}: {readonly moves: boolean; readonly instance?: boolean},
@@ -273,7 +273,7 @@ export function placedAmong(
     service: name,
     nodes,
     lastOwner,
-    able: new Map(able.map((node) => [node, unfulfilledOn(engine, placement, node)])),
+    able: new Map(able.map((node) => [node, softAffinityPenalty(engine, placement, node)])),
     loads: loadsOf(engine),
   });
 }
@@ -365,7 +365,7 @@ export function placementText(
 }
 
 /** True if the other node has announced that it is about to start the service. */
-export function isReadyThere(service: ServiceRuntime, peer: PeerRuntime): boolean {
+export function hasPeerAnnouncedStart(service: ServiceRuntime, peer: PeerRuntime): boolean {
   return claimOf(service, peer)?.state === 'START_READY';
 }
 

@@ -23,7 +23,7 @@ export function hasStandby(engine: Engine, name: ServiceName, node: NodeName): b
  * Returns why readers can no longer use this node's standby of the service `name`. Returns null if
  * they can, even if the standby is lagging.
  */
-export function standbyEnd(engine: Engine, name: ServiceName): string | null {
+export function whyStandbyUnusable(engine: Engine, name: ServiceName): string | null {
   const service = engine.byName.get(name);
   if (service?.config.nodes.includes(engine.node) !== true) return 'it has no instance here';
   return service.ready.election?.standby.end ?? null;

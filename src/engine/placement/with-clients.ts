@@ -3,7 +3,7 @@
 import type {NodeName} from '../../base/common/ids.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {reachOn} from './reach.ts';
-import {parentElsewhere, unfitFor} from './relations.ts';
+import {parentElsewhere, whyAffinityForbids} from './relations.ts';
 import type {Engine} from '../../state/state.ts';
 
 /**
@@ -21,7 +21,7 @@ export function withClients(
   const isReached = (node: NodeName): boolean =>
     reachByNode.get(node) === 'reachable' &&
     parentElsewhere(placement, node) === null &&
-    unfitFor(engine, service.config, node) === null;
+    whyAffinityForbids(engine, service.config, node) === null;
   if (!able.some(isReached)) return able;
   return able.filter(
     (node) => reachByNode.get(node) === 'reachable' || reachByNode.get(node) === 'unknown',

@@ -31,7 +31,7 @@ import {isSameMember, memberOf} from './arbiter-member.ts';
 import {noteLeaseHeld} from './last-node.ts';
 import {noteRequestStored, termQuestion} from './lease-request.ts';
 import {shortInArbiter} from '../../ownership/short-lease.ts';
-import {isHeld} from '../../ownership/arbiter.ts';
+import {holdsWitnessLease} from '../../ownership/arbiter.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import type {ArbiterRuntime} from '../../state/own-leases.ts';
 import {markAllDirty, markDirty, type Engine} from '../../state/state.ts';
@@ -294,7 +294,7 @@ export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
     if (arbiter.write.fault === null) engine.ownLease.nextWriteMs = engine.nowMs;
   }
   arbiter.fault = null;
-  const wasHeld = isHeld(engine);
+  const wasHeld = holdsWitnessLease(engine);
   applyResponse(engine, config.arbiter, {question: asked.question, issuedMs, outcome});
   refreshWitnessReceipt(engine, {isAnswered: true});
   reportChange(engine, wasHeld);
@@ -411,7 +411,7 @@ function noteMarkAgainstUs(engine: Engine): void {
 function onRequestFailed(engine: Engine, {fault: kind, detail}: Fault): void {
   const {arbiter, config, nowMs} = engine;
   const isNews = arbiter.fault?.kind !== kind;
-  const wasHeld = isHeld(engine);
+  const wasHeld = holdsWitnessLease(engine);
   arbiter.fault = {kind, detail};
   if (kind === 'foreign') {
     dropLease(engine);
@@ -430,7 +430,7 @@ type Fault = ArbiterOutcome & {readonly ok: false};
 /** Records in the journal and the log that the lease was gained or lost. */
 function reportChange(engine: Engine, wasHeld: boolean): void {
   const {arbiter, config} = engine;
-  const holds = isHeld(engine);
+  const holds = holdsWitnessLease(engine);
   if (holds === wasHeld) return;
   const id = config.arbiter?.id ?? '';
   const detail = arbiter.fault?.detail ?? 'this node has lost its lease';

@@ -93,7 +93,7 @@ function usualMs(calls: readonly Call[]): number {
  * `isOld` is true if the peer runs a release that is too old for that, which is recognized by the
  * missing heartbeat flag `storesClaims`.
  */
-export function lastCalls(
+export function typicalFenceCallTimes(
   engine: Engine,
   {fence, storesClaims, incarnation}: PeerRuntime,
 ): FenceTimes & {readonly isTimed: boolean} {

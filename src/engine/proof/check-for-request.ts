@@ -23,7 +23,7 @@ import type {PeerRuntime} from '../../state/peer.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
 
 /** Begins the check for each peer whose short lease has just expired. */
-export function checkForRequests(engine: Engine): void {
+export function checkForLongLeaseRequests(engine: Engine): void {
   if (!hasShortLease(engine.config)) return;
   for (const peer of engine.peers.values()) {
     if (engine.nowMs < peerCheckDueMs(engine, peer)) continue;
@@ -71,7 +71,7 @@ export function awaitsReports(engine: Engine): boolean {
  * Normally, a peer counts as alive on a disk until its heartbeat there has stayed unchanged for the
  * disk's own timeout. Waiting for that timeout would delay a takeover that is already safe.
  */
-export function giveUpSlots(engine: Engine, peer: PeerRuntime): boolean {
+export function expirePeerOnDisks(engine: Engine, peer: PeerRuntime): boolean {
   if (shortEvidence(engine, peer).short?.onDisks !== true) return false;
   // A track times the peer's heartbeats on one link or disk. `giveUp` ends its timeout now.
   for (const track of engine.peerView.tracksOf(peer.name)) {

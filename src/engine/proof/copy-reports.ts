@@ -15,8 +15,8 @@
  *
  * `service.replica` holds our record and our doubts. Its flag `isUnsure` means that our saved state
  * may have been lost or restored from a backup. In `service.copies`, `sent` is the report that we
- * send (its content is `word`), and `heard` has each peer's last report. `open` lists the replica
- * sets of earlier records on which another node might still base a promotion.
+ * send (its content is `word`), and `heard` has each peer's last report. `earlierQuorums` lists the
+ * replica sets of earlier records on which another node might still base a promotion.
  */
 
 import type {StoredCopies} from '../../arbitration/arbiter.ts';
@@ -65,12 +65,12 @@ export function otherNodes({node}: Engine, {config}: ServiceRuntime): readonly N
 /**
  * Updates the report that this node sends about the service's replicas. Returns true if it changed.
  */
-export function sendCopies(engine: Engine, service: ServiceRuntime): boolean {
+export function updateCopyReport(engine: Engine, service: ServiceRuntime): boolean {
   const {replica, copies, state, config} = service;
   const copying = replica.copyingOf(config);
   if (copying === null) {
     copies.sent = null;
-    copies.isAhead = false;
+    copies.warnsOldPeer = false;
     return false;
   }
   // `follows` says that our instance replicates from the current primary, and `isReloaded` that it
@@ -86,16 +86,16 @@ export function sendCopies(engine: Engine, service: ServiceRuntime): boolean {
   copies.hasPromised ||= word.readsStore === true;
   const starts = state === 'START_READY' || state === 'STARTING';
   // peer 0.4: Such a peer may really run release 0.3, which ignores records. It understands only
-  // one flag, `isAhead`, which says that some replica is not up to date. The flag applies only to
-  // synchronous replication (`isWhole`).
+  // one flag, `warnsOldPeer`, which says that some replica is not up to date. The flag applies only
+  // to synchronous replication (`isSynchronous`).
   const isMisled = (node: NodeName): boolean =>
     !copies.heard.has(node) && (record === null || !isComplete(record, node));
-  const isAhead = copying.isWhole && otherNodes(engine, service).some(isMisled);
+  const isAhead = copying.isSynchronous && otherNodes(engine, service).some(isMisled);
   const {sent} = copies;
   const isSame = sent?.starts === starts && JSON.stringify(sent.word) === JSON.stringify(word);
-  if (isSame && isAhead === copies.isAhead) return false;
+  if (isSame && isAhead === copies.warnsOldPeer) return false;
   copies.sent = {word, starts, sequence: 0, stored: 'no'};
-  copies.isAhead = isAhead;
+  copies.warnsOldPeer = isAhead;
   return true;
 }
 
@@ -170,7 +170,7 @@ export function hearCopies(
   // have been waiting for this report.
   const isSame = JSON.stringify(before.report) === JSON.stringify(report);
   const isSent = promisesToRead(engine, service) === (copies.sent?.word.readsStore === true);
-  if (!isSame || !isSent || before.isInDoubt || copies.open.length > 0 || wasUnsure)
+  if (!isSame || !isSent || before.isInDoubt || copies.earlierQuorums.length > 0 || wasUnsure)
     markDirty(engine, service);
 }
 
@@ -226,12 +226,13 @@ function adoptIfNewer(
   // for which it was part of that majority.
   const isVoter = own === null && isLeasedByMajority(engine.config) && awaitsCopies(service);
   replica.believe({record, isUnsure: replica.isUnsure || ((isNamed || isVoter) && isGap)});
-  copies.open = record.writer === engine.node ? eachAlone(otherNodes(engine, service)) : [];
+  copies.earlierQuorums =
+    record.writer === engine.node ? eachAlone(otherNodes(engine, service)) : [];
   // Repeat the readiness check, because the drivers assess their replicas against the last primary.
   if (!isLive && own?.epoch !== record.epoch) service.ready.dueMs = 0;
   persistChanged(engine, service);
   // Announce the record at once, because the primary waits until this node sends it too.
-  if (sendCopies(engine, service)) announceService(engine, service);
+  if (updateCopyReport(engine, service)) announceService(engine, service);
   markDirty(engine, service);
 }
 
@@ -296,7 +297,7 @@ export function wakeCopies(engine: Engine): void {
 }
 
 /** Triggers an immediate write and read of the heartbeat disks and the witness. */
-export function readStore(engine: Engine): void {
+export function requestStoreRead(engine: Engine): void {
   const {arbiter} = engine;
   engine.readsAgain = true;
   if (arbiter.lease.id !== null && arbiter.fault === null) arbiter.nextMs = engine.nowMs;
@@ -348,7 +349,7 @@ export function lapseCopies(engine: Engine, nodeLease: NodeLease): void {
   // `markedUs` is set if a peer has written a takeover claim against this node in the witness.
   const isMarked = engine.arbiter.markedUs !== null;
   for (const service of engine.services) {
-    if (service.copies.sent === null || !nodeLease.bind(service)) continue;
+    if (service.copies.sent === null || !nodeLease.appliesTo(service)) continue;
     if (isMarked || engine.nowMs >= nodeLease.untilMs(service))
       service.replica.lapse(otherNodes(engine, service), engine.nowMs);
   }

@@ -20,7 +20,7 @@ import type {PowerReport} from '../../failover/types.ts';
 import type {Check} from '../../base/common/readiness.ts';
 import {fencesOf} from '../../state/fences.ts';
 import {isAlive, type FenceTest, type PeerRuntime} from '../../state/peer.ts';
-import {answered} from '../../state/readiness.ts';
+import {withCheckResult} from '../../state/readiness.ts';
 import {heardAgeMs, type Engine} from '../../state/state.ts';
 import {noteCall, timeOwnDevice} from './call-times.ts';
 
@@ -101,7 +101,7 @@ export function onTested(engine: Engine, peer: PeerRuntime, report: PowerReport)
   // A failure does not count yet. It is kept in `doubted` until `confirmFailure` decides.
   test.doubted = report.state === 'on' ? null : {check, atMs: engine.nowMs, reportedOff};
   if (report.state !== 'on') return;
-  test.last = answered(test.last, check, engine.nowMs);
+  test.last = withCheckResult(test.last, check, engine.nowMs);
   test.wasSeenOn = true;
   // The node is alive and its device answers, so an earlier failed fencing no longer matters.
   if (peer.fence.state === 'failed' && !peer.fence.lied) peer.fence.state = 'none';
@@ -119,7 +119,7 @@ function confirmFailure(engine: Engine, peer: PeerRuntime, test: FenceTest): voi
   const {check, atMs, reportedOff} = test.doubted;
   const heardMs = engine.nowMs - (heardAgeMs(engine, peer) ?? Infinity);
   const isHeard = heardMs > atMs + engine.config.timing.delayMs;
-  if (isHeard && isAlive(peer)) test.last = answered(test.last, check, atMs);
+  if (isHeard && isAlive(peer)) test.last = withCheckResult(test.last, check, atMs);
   if (isHeard && reportedOff) {
     test.wasSeenOn = false;
     if (test === peer.fence.power.tests[0]) peer.fence.power.known = null;

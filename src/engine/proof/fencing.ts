@@ -30,7 +30,7 @@ import type {Cause} from '../../base/common/words.ts';
 import {ordersMax} from '../../base/common/limits.ts';
 import {answer, cause, notice, record, reply} from '../../state/emit.ts';
 import {isAlive, type FenceRuntime, type PeerRuntime} from '../../state/peer.ts';
-import {lastCalls} from './call-times.ts';
+import {typicalFenceCallTimes} from './call-times.ts';
 import {planTests, sectionOf} from './fence-test.ts';
 import {createPowerCheck, wasSeenOn, trustedDevices} from './power-check.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
@@ -438,7 +438,7 @@ export function fenceView(engine: Engine, peer: PeerRuntime): FenceView | null {
     ...(dampedMs > 0 && {dampedMs}),
     ...(isBooting(engine, peer) && {isBooting: true as const}),
   };
-  const {callMs, isTimed} = lastCalls(engine, peer);
+  const {callMs, isTimed} = typicalFenceCallTimes(engine, peer);
   const timed = callMs !== undefined && {callMs, isTimed};
   return {state, levels, detail, lied, seenOn, ageMs, ...coming, ...timed};
 }

@@ -49,7 +49,7 @@ import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {dateOf, markDirty, type Engine} from '../../state/state.ts';
 import {onRecovered, recoveredEndMs} from './recovered.ts';
-import {allHeedFreeze, isKnown, isOnMedium, noteSent} from './spared.ts';
+import {allHeedFreeze, isKnown, isOnMedium, noteAnnouncedFreezeOrKeep} from './spared.ts';
 import {isKeepKnown, mayRun} from './watchdog.ts';
 
 /** Returns why the guard would not reset this node, or null if it would. */
@@ -122,7 +122,7 @@ export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void
   const nodeLease = {presumed: reading.nodeLease, proven};
   const ask = longLeaseRequestOf(engine);
   if (isAll) guard.followsLeases = ask !== null;
-  noteSent(engine);
+  noteAnnouncedFreezeOrKeep(engine);
   // Compute the terms. Services with identical terms share one entry in the order.
   const changed = () => [...guard.changed].flatMap((name) => engine.byName.get(name) ?? []);
   const terms: (Term & {readonly services: ServiceName[]})[] = [];
@@ -200,7 +200,7 @@ function updateTerm(
   const {guard} = engine;
   const {name} = service.config;
   // `isBound` is true if the service may run only with a lease.
-  const isBound = nodeLease.presumed.bind(service);
+  const isBound = nodeLease.presumed.appliesTo(service);
   if (isDown(service.state) || service.state === 'START_READY') {
     if (guard.doomed.has(name)) markDirty(engine, service);
     for (const known of [guard.spent, guard.doomed, guard.measured]) known.delete(name);

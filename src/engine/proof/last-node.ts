@@ -33,7 +33,8 @@ export function tendLastLease(engine: Engine): void {
     // Keep the extension while a running service has no ordinary lease. This happens if a peer
     // returns during an outage of the disk or witness, and has not acknowledged our heartbeats yet.
     const ordinary = new NodeLease({...engine, lastLease: null}, 'proven');
-    if (!services.some((one) => !isDown(one.state) && ordinary.isOver(one))) endLastLease(engine);
+    if (!services.some((one) => !isDown(one.state) && ordinary.mustBeginStop(one)))
+      endLastLease(engine);
     return;
   }
   if (engine.lastLease !== null || (config.arbiter === null && config.disks.length === 0)) return;

@@ -13,7 +13,7 @@
 
 import {guardAsksMs, hasShortLease, overdueMs} from '../../config/times/short-lease.ts';
 import type {Frame} from '../../heartbeat/types.ts';
-import {isHeld} from '../../ownership/arbiter.ts';
+import {holdsWitnessLease} from '../../ownership/arbiter.ts';
 import {isLeased} from '../../ownership/node-lease.ts';
 import {isDown} from '../../state/claims.ts';
 import type {OwnLease} from '../../state/own-leases.ts';
@@ -102,7 +102,7 @@ function mediumTrouble(engine: Engine): string | null {
     if (isAsked === true) return 'its guard has asked';
   }
   if (config.arbiter === null) return null;
-  if (!isHeld(engine) || (arbiter.fault ?? arbiter.write.fault) !== null)
+  if (!holdsWitnessLease(engine) || (arbiter.fault ?? arbiter.write.fault) !== null)
     return 'the witness is slow or fails';
   // If our entry in the witness has changed and no longer says "short", the guard has written it.
   const isAsked =

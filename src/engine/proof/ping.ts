@@ -7,7 +7,7 @@ import type {PingConfig} from '../../config/types.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
 import type {Input} from '../../state/types.ts';
 import type {PingView} from '../../state/view.ts';
-import {answering, pingReachable, replyAgeMs} from '../../state/ping.ts';
+import {answeringTargets, pingReachable, replyAgeMs} from '../../state/ping.ts';
 
 /**
  * Stores the results of a round of pings, and re-evaluates all services if this node has gained or
@@ -35,7 +35,7 @@ export function onPinged(engine: Engine, input: Input & {readonly type: 'pinged'
 export function pingView(engine: Engine): PingView | null {
   const config = engine.config.pings.get(engine.node);
   if (config === undefined) return null;
-  const answered = answering(engine, config);
+  const answered = answeringTargets(engine, config);
   return {
     needed: config.needed,
     reachable: answered.length >= config.needed,
@@ -50,7 +50,7 @@ export function pingView(engine: Engine): PingView | null {
 
 /** Returns text for an alarm or a verdict that says how many ping targets answer. */
 export function pingText(engine: Engine, config: PingConfig): string {
-  const count = answering(engine, config).length;
+  const count = answeringTargets(engine, config).length;
   const {targets, needed} = config;
   const counts = `${count} of ${targets.length} ping targets answer, but ${needed} must answer`;
   return engine.ping.fault === null ? counts : `${counts} (${engine.ping.fault})`;

@@ -4,7 +4,7 @@
  * nodes know of the freeze. Until then one of them could take over, so the lease still applies.
  */
 
-import {isWritten} from '../../ownership/deadline.ts';
+import {isReportOnDisks} from '../../ownership/deadline.ts';
 import {isExcludedAsDead} from '../../ownership/quorum.ts';
 import {hasReceivedStates, isDown} from '../../state/claims.ts';
 import {persistChanged} from '../../state/emit.ts';
@@ -17,7 +17,7 @@ import {isMemberWritten} from './arbiter.ts';
  * Notes in `guard.sent` when our heartbeats began to say that this node is frozen, or is shutting
  * down with `--keep` (`isKeep`). The field is null if they say neither.
  */
-export function noteSent(engine: Engine): void {
+export function noteAnnouncedFreezeOrKeep(engine: Engine): void {
   const {guard, facts} = engine;
   const isKeep = engine.leaving === 'keeping';
   if (!isKeep && facts.frozen === null && facts.clusterFrozen === null) guard.sent = null;
@@ -74,5 +74,7 @@ export function isKnown(
  * Returns true if the heartbeat disks or the witness hold what we have announced since `sinceMs`.
  */
 export function isOnMedium(engine: Engine, sinceMs: number): boolean {
-  return isWritten(engine, sinceMs) || (engine.config.arbiter !== null && isMemberWritten(engine));
+  return (
+    isReportOnDisks(engine, sinceMs) || (engine.config.arbiter !== null && isMemberWritten(engine))
+  );
 }

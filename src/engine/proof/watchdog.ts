@@ -117,7 +117,7 @@ function mayOpenDevice(engine: Engine): boolean {
     (service) =>
       !needsP3(service) ||
       !mayRun(engine, service) ||
-      !proven.bind(service) ||
+      !proven.appliesTo(service) ||
       engine.nowMs < proven.untilMs(service),
   );
 }
@@ -245,7 +245,7 @@ function feedOrFence(engine: Engine, nodeLease: NodeLease): void {
   let untilMs = nowMs + watchdog.timeoutMs;
   watchdog.leaseEndsMs = Infinity;
   for (const service of engine.services) {
-    if (!nodeLease.bind(service) || isSpared(service)) continue;
+    if (!nodeLease.appliesTo(service) || isSpared(service)) continue;
     // `isGuarded` means that other nodes rely on the watchdog to end this service, so the watchdog
     // may be fed only until the service's lease expires.
     const isGuarded = needsP3(service) && mayRun(engine, service);
@@ -294,11 +294,11 @@ function fence(engine: Engine, service: ServiceRuntime, endMs: number): void {
       `${overMs} ms ago`,
   );
   const method = (engine.watchdog.config ?? watchdogOf(engine))?.selfFence ?? 'watchdog';
-  endNode(engine, service, {why, method, data: {overMs}});
+  resetThisNode(engine, service, {why, method, data: {overMs}});
 }
 
 /** Resets this node. From now on it sends no heartbeats and does not feed the watchdog. */
-export function endNode(
+export function resetThisNode(
   engine: Engine,
   service: ServiceRuntime,
   end: {

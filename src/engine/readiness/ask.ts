@@ -21,11 +21,11 @@ import {claimsToRun, isDown} from '../../state/claims.ts';
 import {persistChanged} from '../../state/emit.ts';
 import {isUntilCleared} from '../../state/facts.ts';
 import {isAlive} from '../../state/peer.ts';
-import {answered, type Question} from '../../state/readiness.ts';
+import {withCheckResult, type Question} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {isVacant} from '../../base/common/roles.ts';
-import {setMark} from '../service/failed-start.ts';
+import {setFailureMark} from '../service/failed-start.ts';
 
 /**
  * Unless `ready_interval` is set, checks run at this multiple of the monitor interval, which is as
@@ -45,8 +45,16 @@ function intervalMs({config}: ServiceRuntime): number {
  * Returns true if a check may begin now. It may not while the service is active or busy on this
  * node. A service with only one node needs no check, because it has no takeover.
  */
-function mayAsk({state, plan, side, probes, config, retry, ready}: ServiceRuntime): boolean {
-  // `plan` is a running start or stop, and `side` is a running action on only some resources.
+function mayAsk({
+  state,
+  plan,
+  sidePlan: side,
+  probes,
+  config,
+  retry,
+  ready,
+}: ServiceRuntime): boolean {
+  // `plan` is a running start or stop, and `sidePlan` is a running action on only some resources.
   if (!isDown(state) || plan !== null || side !== null || config.removed === true) return false;
   // Do not wait for a running probe while a database has no primary. The promotion needs the
   // answer, and the probe may hang on the failed primary.
@@ -132,7 +140,7 @@ export function onReadyResult(
   for (const {rid, disabled} of service.config.resources) {
     if (disabled) continue;
     const check = input.checks.find(({about}) => about === rid) ?? unanswered(rid);
-    ready.answers.set(rid, answered(ready.answers.get(rid) ?? null, check, engine.nowMs));
+    ready.answers.set(rid, withCheckResult(ready.answers.get(rid) ?? null, check, engine.nowMs));
   }
   ready.beganMs = asked.sinceMs;
   if (ready.election !== undefined) ready.election.measured = asked;
@@ -153,8 +161,8 @@ function clearMarkIfRecovered(
   const {retry} = service;
   if (retry.mark === null || checks.length === 0) return;
   const word = weakestOf(checks)?.word;
-  if (word === 'not-ready') setMark(service, {...retry.mark, isSeen: true});
-  else if (word === undefined && retry.mark.isSeen) setMark(service, null);
+  if (word === 'not-ready') setFailureMark(service, {...retry.mark, isSeen: true});
+  else if (word === undefined && retry.mark.isSeen) setFailureMark(service, null);
   persistChanged(engine, service);
 }
 
@@ -173,7 +181,7 @@ function markEndsMs({retry: {mark}, config}: ServiceRuntime): number {
 /** Clears the failure mark if it has expired, or if the service's recovery elsewhere refutes it. */
 export function expireMark(engine: Engine, service: ServiceRuntime): void {
   if (engine.nowMs < markEndsMs(service) && !hasRecoveredElsewhere(engine, service)) return;
-  setMark(service, null);
+  setFailureMark(service, null);
   persistChanged(engine, service);
 }
 
@@ -189,7 +197,7 @@ function hasRecoveredElsewhere(engine: Engine, service: ServiceRuntime): boolean
   if (runner === null) return false;
   // `sharedWith` remembers the owner on which the check has failed too, until that owner recovers.
   if (service.ready.heard.get(runner)?.claim.hasFailed !== true) return mark.sharedWith === runner;
-  setMark(service, {...mark, sharedWith: runner});
+  setFailureMark(service, {...mark, sharedWith: runner});
   return false;
 }
 

@@ -37,7 +37,7 @@ export function tendBid(engine: Engine, service: ServiceRuntime): void {
   const election = electionOf(engine, service);
   recheckIfRolesChanged(engine, service, election);
   // An operator's start of the service also starts the instances that an operator had stopped.
-  if (service.ordered.kind !== null) {
+  if (service.pendingStart.kind !== null) {
     for (const {rid} of probesOfPart(service, 'instance')) service.held.delete(rid);
   }
   const {bid, bar} = ownBid(engine, service, election);
@@ -81,10 +81,10 @@ function noteFollowing(engine: Engine, service: ServiceRuntime, {roles, measured
 function notePossibleDataLoss(engine: Engine, service: ServiceRuntime, {primary}: Roles): void {
   const {replica, copies, config, freeze} = service;
   const isInstanceDown = probesOfPart(service, 'instance').some(isDead);
-  // `isWatched` means that the instance has run alongside the primary, and has since neither
-  // stopped nor been open to manual changes during a freeze.
-  if (isInstanceDown || (primary === null && freeze !== null)) copies.isWatched = false;
-  else copies.isWatched ||= primary === replica.record?.writer;
+  // `hasRunUninterrupted` means that the instance has run alongside the primary, and has since
+  // neither stopped nor been open to manual changes during a freeze.
+  if (isInstanceDown || (primary === null && freeze !== null)) copies.hasRunUninterrupted = false;
+  else copies.hasRunUninterrupted ||= primary === replica.record?.writer;
   const isPrimary = primary === engine.node;
   // The last primary's instance saves its data when it is stopped, so that stop loses nothing.
   const isLost = isInstanceDown && (isPrimary || replica.record?.writer !== engine.node);
@@ -131,7 +131,7 @@ function recheckIfRolesChanged(engine: Engine, service: ServiceRuntime, election
   const roles = rolesOf(engine, service);
   if (JSON.stringify(roles) === JSON.stringify(election.roles)) return;
   election.roles = roles;
-  const {ready, plan, side} = service;
+  const {ready, plan, sidePlan: side} = service;
   // An answer that changes together with the roles does not count as flapping.
   for (const [rid, known] of ready.answers) ready.answers.set(rid, {...known, faults: []});
   // Skip the check during a promotion or demotion, because it would only delay the one that
@@ -147,7 +147,7 @@ function ownBid(
   service: ServiceRuntime,
   {roles, measured}: Election,
 ): {readonly bid: Bid; readonly bar: string | null} {
-  const {ready, side, held, planCount} = service;
+  const {ready, sidePlan: side, held, planCount} = service;
   const checks = [...ready.answers.values()].map(({check}) => check);
   const sum = checks.reduce((all, {score = 0}) => all + (score > 0 ? Math.floor(score) : 0), 0);
   // A promotion is barred if the instance is down, if it is still a primary (`stray`), or if a

@@ -10,7 +10,7 @@
 import {notChecked, type AgedCheck, type Check} from '../../base/common/readiness.ts';
 import {isPlain, parentOf} from '../../config/options/placement.ts';
 import type {ServiceConfig} from '../../config/types.ts';
-import {unfitFor, upNode} from '../placement/relations.ts';
+import {whyAffinityForbids, upNode} from '../placement/relations.ts';
 import {isDead} from '../resources/dead-resources.ts';
 import {standbyOf} from '../resources/resource-plans.ts';
 import {isUnawaited} from '../service/copy-record.ts';
@@ -26,7 +26,7 @@ const flapsMin = 4;
  * Returns the current results of all checks on whether this node could start the service. It only
  * reads stored results, and runs nothing.
  */
-export function startChecks(engine: Engine, service: ServiceRuntime): readonly AgedCheck[] {
+export function readinessChecksOf(engine: Engine, service: ServiceRuntime): readonly AgedCheck[] {
   return [
     ...stateChecks(engine, service),
     ...standbyChecks(engine, service),
@@ -56,7 +56,7 @@ function stateChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly A
  */
 function standbyChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly AgedCheck[] {
   const standby = standbyOf(service);
-  const {probe, probeAtMs, restarts, held, side, config} = service;
+  const {probe, probeAtMs, restarts, held, sidePlan: side, config} = service;
   if (standby.length === 0 || probe === null) return [];
   const isNeeded = (rid: string): boolean =>
     config.resources.some((one) => one.rid === rid && !one.optional);
@@ -65,8 +65,8 @@ function standbyChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly
     .map(({rid, detail, ailing}) => {
       const found = {about: rid, ageMs: nowMs - (probeAtMs ?? nowMs)};
       const tries = restarts.get(rid)?.count ?? 0;
-      // The first attempt to start it is still running (`side`), so this is no fault yet. `held`
-      // lists the resources that an operator has stopped.
+      // The first attempt to start it is still running (`sidePlan`), so this is no fault yet.
+      // `held` lists the resources that an operator has stopped.
       if (!held.has(rid) && tries === 1 && side !== null) {
         return {...found, word: 'unknown', detail: 'its standby is being started'};
       }
@@ -104,12 +104,12 @@ function resourceChecks({nowMs}: Engine, service: ServiceRuntime): readonly Aged
       if (known === undefined) {
         return {about: rid, word: 'unknown', detail: notChecked, ageMs: 0};
       }
-      return {...believed(known, isOverdue), ageMs: nowMs - known.atMs};
+      return {...effectiveCheckResult(known, isOverdue), ageMs: nowMs - known.atMs};
     });
 }
 
 /** Returns a check's last result, downgraded to `unknown` if it is flapping or overdue. */
-export function believed({check, faults}: Answered, isOverdue: boolean): Check {
+export function effectiveCheckResult({check, faults}: Answered, isOverdue: boolean): Check {
   const {about, word, detail} = check;
   const flaps = faults.filter((one, index) => index > 0 && one !== faults[index - 1]).length;
   if (flaps >= flapsMin) {
@@ -163,7 +163,7 @@ function placementChecks(engine: Engine, {config}: ServiceRuntime): readonly Age
   // Services named in `hard_affinity` are taken over too, so they need not run here yet. Likewise,
   // it is no fault that the primary's node has no standby, and a standby reports its own faults.
   const awaited = [...placement.hardAffinity, ...(placement.hardStandby ?? [])];
-  const barred = unfitFor(engine, config, engine.node, awaited);
+  const barred = whyAffinityForbids(engine, config, engine.node, awaited);
   if (barred !== null) return [{...found, detail: barred}];
   const lost = lostRelative(engine, config);
   return lost === null ? [] : [{...found, detail: lost, isMendedByMove: true}];

@@ -28,7 +28,7 @@ const expectsForMsMax = 60_000;
  * Returns for how long a driver may rely on one expectation, in ms. Expectations are repeated at
  * each heartbeat interval, and this time covers one late repetition.
  */
-export function expectedMs(config: ClusterConfig): number {
+export function expectationLifetimeMs(config: ClusterConfig): number {
   return 2 * config.timing.beatMs + leadMs(config);
 }
 
@@ -43,7 +43,7 @@ function leadMs(config: ClusterConfig): number {
 
 /**
  * Sends an expectation to the service's drivers if a start here is likely, and repeats it while
- * that remains so. An expectation is never withdrawn, but expires after `expectedMs`.
+ * that remains so. An expectation is never withdrawn, but expires after `expectationLifetimeMs`.
  */
 export function tendExpectation(engine: Engine, service: ServiceRuntime): void {
   const {ready, config} = service;
@@ -54,7 +54,7 @@ export function tendExpectation(engine: Engine, service: ServiceRuntime): void {
   if (found === null) ready.expected = null;
   if (found === null || isSent) return;
   ready.expected = {...found, againMs: engine.nowMs + engine.config.timing.beatMs / 2};
-  const forMs = expectedMs(engine.config);
+  const forMs = expectationLifetimeMs(engine.config);
   engine.out.push({type: 'expect-start', service: config.name, forMs, ...found});
 }
 

@@ -29,14 +29,14 @@ import {isOff, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {heardAgeMs, markDirty, type Engine} from '../../state/state.ts';
 import {isBlind} from '../../config/times/fence-seen.ts';
-import {isHeld} from '../../ownership/arbiter.ts';
+import {holdsWitnessLease} from '../../ownership/arbiter.ts';
 import {disqualifiedFor, distrustOf} from '../../ownership/medium-trust.ts';
 import {slotDoubt} from '../../ownership/slot-trust.ts';
 import {sectionOf} from '../proof/fence-test.ts';
 import {pingText} from '../proof/ping.ts';
 import {fencesOf} from '../../state/fences.ts';
 import {pingReachable} from '../../state/ping.ts';
-import {believed} from './checks.ts';
+import {effectiveCheckResult} from './checks.ts';
 
 const passes = ({word}: AgedCheck): boolean => word === 'ready' || word === 'n/a';
 
@@ -247,7 +247,7 @@ function fenceCheck({nowMs}: Engine, {name, fence}: PeerRuntime, device: FenceCo
   if (isBlind(device)) return {...found, word: 'n/a', detail: `${own} has no status to test`};
   const last = fence.power.tests.find((test) => test.device === device)?.last ?? null;
   if (last === null) return {...found, word: 'unknown', detail: `${own} has not answered yet`};
-  return {...believed(last, false), ageMs: nowMs - last.atMs};
+  return {...effectiveCheckResult(last, false), ageMs: nowMs - last.atMs};
 }
 
 /**
@@ -263,7 +263,7 @@ export function arbiterChecks(engine: Engine): readonly AgedCheck[] {
   if (fault !== null && (fault.kind !== 'unreachable' || found.ageMs > ttlMs / 2)) {
     return [{...found, word: 'not-ready', detail: `the witness can not be used: ${fault.detail}`}];
   }
-  if (!isHeld(engine))
+  if (!holdsWitnessLease(engine))
     return [{...found, word: 'unknown', detail: 'it has no lease on the witness yet'}];
   const ageMs = nowMs - write.atMs;
   if (write.fault === null)
@@ -286,7 +286,8 @@ function memberChecks(engine: Engine, peer: PeerRuntime): readonly AgedCheck[] {
     return [{...found, word: 'unknown', detail}];
   }
   // `arbiterChecks` reports a witness that this node cannot use at all.
-  const doubt = arbiter.fault === null && isHeld(engine) ? distrustOf(engine, id, peer) : null;
+  const doubt =
+    arbiter.fault === null && holdsWitnessLease(engine) ? distrustOf(engine, id, peer) : null;
   if (doubt === null) return [];
   const word = disqualifiedFor(engine, id, peer) === null ? 'unknown' : 'not-ready';
   return [{...found, word, detail: `the witness proves nothing: ${doubt}`}];

@@ -12,7 +12,12 @@
 import {isPlain} from '../../config/options/placement.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {saidBy} from '../../base/common/said-by.ts';
-import {holdsMove, readyBitsOf, readyClaimOf, weakestOf} from '../../base/common/readiness.ts';
+import {
+  canBlockSwitchover,
+  readyBitsOf,
+  readyClaimOf,
+  weakestOf,
+} from '../../base/common/readiness.ts';
 import type {AgedCheck, Check, ReadyClaim} from '../../base/common/readiness.ts';
 import {announceService} from '../../state/claims.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -20,7 +25,7 @@ import {markDirty, type Engine} from '../../state/state.ts';
 import {asksOthers, failsSinceStart} from '../service/ailing.ts';
 import {isUnwell} from '../service/failing.ts';
 import {askResources, expireMark} from './ask.ts';
-import {startChecks} from './checks.ts';
+import {readinessChecksOf} from './checks.ts';
 import {tendExpectation} from './expect.ts';
 import {lacksProof} from './proofs.ts';
 import {tendBid} from './bid.ts';
@@ -34,7 +39,7 @@ export function isActiveHere({state}: Pick<ServiceRuntime, 'state'>): boolean {
  * Returns true if a check has found a fault that hinders a takeover by this node but not a
  * switchover to it, such as an outdated rsync replica. Such a check has `isMendedByMove` set.
  */
-export function needsMove(engine: Engine, service: ServiceRuntime): boolean {
+export function isOnlyTakeoverHindered(engine: Engine, service: ServiceRuntime): boolean {
   const hindersOnlyTakeover = ({isMendedByMove}: Check): boolean => isMendedByMove === true;
   const {retry, ready, config} = service;
   // Avoid collecting all checks in the common case. Such a fault can only come from an earlier
@@ -43,7 +48,7 @@ export function needsMove(engine: Engine, service: ServiceRuntime): boolean {
     retry.mark !== null ||
     !isPlain(config.placement) ||
     [...ready.answers.values()].some(({check}) => hindersOnlyTakeover(check));
-  return mayHaveSuchCheck && startChecks(engine, service).some(hindersOnlyTakeover);
+  return mayHaveSuchCheck && readinessChecksOf(engine, service).some(hindersOnlyTakeover);
 }
 
 /** Runs the due checks, and announces this node's readiness for the service if it has changed. */
@@ -57,12 +62,13 @@ export function tendReadiness(engine: Engine, service: ServiceRuntime): void {
   askResources(engine, service);
   // Only a passive node has checks. The active node always reports `ready`.
   const isCandidate = !isActiveHere(service) && config.nodes.length > 1;
-  const checks = isCandidate ? startChecks(engine, service) : [];
+  const checks = isCandidate ? readinessChecksOf(engine, service) : [];
   // The `word` is the worst result among the checks that would also block a switchover.
-  const word = weakestOf(checks.filter(holdsMove))?.word ?? 'ready';
+  const word = weakestOf(checks.filter(canBlockSwitchover))?.word ?? 'ready';
   // `isUnproved`: a fault hinders only a takeover, or the proof for one could not be obtained now,
   // for example because a fence device fails its test.
-  const isUnproved = isCandidate && (needsMove(engine, service) || lacksProof(engine, service));
+  const isUnproved =
+    isCandidate && (isOnlyTakeoverHindered(engine, service) || lacksProof(engine, service));
   // `isFresh`: a peer has requested a new check (at `wantedMs`), and ours began after that request.
   const isFresh = ready.wantedMs !== null && ready.beganMs >= ready.wantedMs;
   // `hasFailed`: the service has failed here earlier, or has been failing here since its start.

@@ -20,7 +20,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {itemOf} from '../inventory/items.ts';
 import {dueMsOf, isRunning} from '../service/check-times.ts';
-import {setMark} from '../service/failed-start.ts';
+import {setFailureMark} from '../service/failed-start.ts';
 import {ranHere} from '../service/machine.ts';
 import {requestProbe} from '../service/plans.ts';
 import {isDead, isUnfit} from './dead-resources.ts';
@@ -135,7 +135,7 @@ function countResult(
   service: ServiceRuntime,
   {resource, seen, before}: Answer,
 ): {readonly failures: number; readonly hangs: boolean} {
-  const isActedOn = service.plan !== null || service.side?.rids.includes(seen.rid) === true;
+  const isActedOn = service.plan !== null || service.sidePlan?.rids.includes(seen.rid) === true;
   if (isActedOn) return {failures: before, hangs: false};
   endAiling(engine, service, resource, seen);
   if (seen.state === 'up' && seen.broken !== true) {
@@ -169,7 +169,7 @@ function endAiling(
   const isUp = seen.state === 'up';
   if (!isUp && (!isDead(seen) || seen.ailing === true)) return;
   if (!service.ailing.delete(seen.rid) || !isUp || !standby || service.ailing.size > 0) return;
-  setMark(service, null);
+  setFailureMark(service, null);
   persistChanged(engine, service);
 }
 

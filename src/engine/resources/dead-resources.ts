@@ -29,10 +29,15 @@ export function isUnfit(probe: ResourceProbe): boolean {
  * Returns the failed resources. It leaves out those that an operator has stopped or removed from
  * the configuration, and those that have not yet reached their `check_failures` threshold.
  */
-export function deadIn(service: ServiceRuntime, probe: ServiceProbe): readonly ResourceProbe[] {
+export function failedResourceProbes(
+  service: ServiceRuntime,
+  probe: ServiceProbe,
+): readonly ResourceProbe[] {
   return probe.resources.filter(
     (one) =>
-      (isDead(one) || isUnfit(one)) && isWanted(service, one.rid) && !isExcused(service, one.rid),
+      (isDead(one) || isUnfit(one)) &&
+      isWanted(service, one.rid) &&
+      !isFailureTolerated(service, one.rid),
   );
 }
 
@@ -50,7 +55,7 @@ export function policyFor({config}: ServiceRuntime, rid: ResourceId): RepairPoli
  * Returns true if a failure is still tolerated, because fewer consecutive checks have failed than
  * `check_failures` requires. A resource that has never been up gets no such tolerance.
  */
-export function isExcused(service: ServiceRuntime, rid: ResourceId): boolean {
+export function isFailureTolerated(service: ServiceRuntime, rid: ResourceId): boolean {
   const {failures = 0, wasUp = false} = service.checks.get(rid) ?? {};
   const hasRun = wasUp || (isRunning(service) && !isNew(service, rid));
   return hasRun && Math.max(1, failures) < policyFor(service, rid).failures;

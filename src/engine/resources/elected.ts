@@ -13,16 +13,16 @@ import {isUnderFreeze} from '../service/moved-by-hand.ts';
 import {cause, notice} from '../../state/emit.ts';
 import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {tryAfterBackoff, those} from './passive-copies.ts';
+import {tryAfterBackoff, resourcesWhere} from './passive-copies.ts';
 import {beginSide, endSide} from './resource-plans.ts';
 
 /**
  * Runs the start action of any address that is merely elected. Called for a service that runs here.
  */
 export function claimElected(engine: Engine, service: ServiceRuntime): void {
-  const {state, plan, side, probes, held, sinceMs} = service;
+  const {state, plan, sidePlan: side, probes, held, sinceMs} = service;
   if (state !== 'STARTED' || probes.isRunning || plan !== null || side !== null) return;
-  const elected = those(service, (one) => one.elected === true && one.state === 'up');
+  const elected = resourcesWhere(service, (one) => one.elected === true && one.state === 'up');
   // Leave out the addresses that an operator has stopped (`held`).
   const rids = elected.filter((rid) => !held.has(rid));
   if (rids.length === 0 || isUnderFreeze(engine, service)) return;
@@ -49,7 +49,7 @@ export function claimEnded(
   const isDone = outcome.kind === 'done';
   const why = cause(isDone ? 'adopted' : 'part-failed', outcome.detail);
   endSide(engine, service, {side, outcome, why});
-  // Success resets the backoff, which is kept in `service.rest`.
-  if (isDone) service.rest = null;
+  // Success resets the backoff, which is kept in `service.replicaBackoff`.
+  if (isDone) service.replicaBackoff = null;
   else notice(engine, 'warning', service, why);
 }

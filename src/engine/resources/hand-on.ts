@@ -15,7 +15,7 @@ import type {Hold} from '../../state/inventory.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {refreshHolds} from '../inventory/holds.ts';
-import {isKeptFrom, itemOf, release} from '../inventory/items.ts';
+import {isHiddenFromSuccessor, itemOf, removeFromInventory} from '../inventory/items.ts';
 import {isUpState} from '../placement/relations.ts';
 import {sendEvent} from '../service/machine.ts';
 import {isUnderFreeze} from '../service/moved-by-hand.ts';
@@ -23,7 +23,7 @@ import {beginSide} from './resource-plans.ts';
 import {pauseAfter} from '../service/retry-pace.ts';
 
 /** Lets each held resource be adopted or stopped, if that is possible now. */
-export function handOn(engine: Engine): void {
+export function transferHeldResources(engine: Engine): void {
   refreshHolds(engine);
   if (engine.holds.length === 0) return;
   for (const hold of engine.holds) {
@@ -33,11 +33,11 @@ export function handOn(engine: Engine): void {
     ];
     // Skip a hold if an action is running for the old service, or if the inventory of what that
     // service has started here (`itemOf`) no longer lists the resource.
-    const isBusy = holder.plan !== null || holder.side !== null || holder.state === 'UNKNOWN';
+    const isBusy = holder.plan !== null || holder.sidePlan !== null || holder.state === 'UNKNOWN';
     if (isBusy || itemOf(holder, hold.rid) === undefined) continue;
     // The new service may adopt the resource if the old one no longer needs it, and no other node
     // runs the new service.
-    const mayAdopt = !isKeptFrom(engine, successor, hold);
+    const mayAdopt = !isHiddenFromSuccessor(engine, successor, hold);
     if (mayAdopt && adopt(engine, hold, {holder, successor})) continue;
     // If an adoption is allowed, wait for the new service's probe before resorting to a stop.
     const isProbing =
@@ -63,7 +63,7 @@ function adopt(
   if (own === undefined || isPort(thing) || !isUpState(successor.state)) return false;
   const to = {service: successor.config.name, rid: own.resource.rid};
   engine.out.push({type: 'adopt', from: {service: holder.config.name, rid}, to});
-  release(engine, holder, ({resource}) => resource.rid === rid);
+  removeFromInventory(engine, holder, ({resource}) => resource.rid === rid);
   persistChanged(engine, holder);
   const why = cause('adopted', `${to.service} adopted ${rid}`);
   notice(engine, 'info', holder, why);

@@ -10,7 +10,7 @@ import type {ServiceState} from '../../base/common/words.ts';
 import {claimsToRun} from '../../state/claims.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {FaultKind, ResourceFault, ServiceRuntime} from '../../state/service.ts';
-import {isDead, isExcused, isUnfit, isWanted, policyFor} from './dead-resources.ts';
+import {isDead, isFailureTolerated, isUnfit, isWanted, policyFor} from './dead-resources.ts';
 import {isBeingLocated} from '../service/moved-by-hand.ts';
 import type {Engine} from '../../state/state.ts';
 
@@ -26,7 +26,7 @@ export const unansweredProbes = 3;
  */
 export function noteHealth(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
   // Do nothing while the service is being repaired or stopped. The next probe shows the result.
-  if (service.plan !== null || service.side?.purpose === 'address') return;
+  if (service.plan !== null || service.sidePlan?.purpose === 'address') return;
   // An operator may have moved a frozen service by hand. Until the other nodes have probed it, a
   // new fault is only a note.
   const mayBeMoved = isBeingLocated(engine, service, probe);
@@ -109,7 +109,8 @@ function severityOf(
   // A failure is only a note below the `check_failures` threshold, or while other probes are
   // awaited, unless another node has taken the resource (`lost`).
   const isLost = seen?.lost === true;
-  const isTolerated = isExcused(service, rid) || service.waiting?.reason === 'waiting-for-probe';
+  const isTolerated =
+    isFailureTolerated(service, rid) || service.waiting?.reason === 'waiting-for-probe';
   if (kind === 'broken' && !isLost && isTolerated) return 'note';
   // Most faults of a frozen service are only warnings, because an operator is looking after it. A
   // broken resource stays critical, because a freeze does not mean that the service should be down.

@@ -6,7 +6,7 @@
  * other resources count as stopped by the operator.
  *
  * `service.held` lists the resources that an operator has stopped. `service.plan` is a running
- * action on the whole service, and `service.side` one on individual resources. An *order* is a
+ * action on the whole service, and `service.sidePlan` one on individual resources. An *order* is a
  * command whose client is waiting for the result, and `asked` identifies that client.
  */
 
@@ -261,7 +261,7 @@ function runsHere({state}: ServiceRuntime): boolean {
 }
 
 /** Returns a message if another action is in the way of a new command, and otherwise null. */
-function busyText({config, plan, side}: ServiceRuntime): string | null {
+function busyText({config, plan, sidePlan: side}: ServiceRuntime): string | null {
   if (plan !== null) return `${config.name}: a ${plan.kind} is in progress`;
   if (side?.purpose !== 'part') return null;
   return `${config.name}: a ${side.kind} of ${side.rids.join(', ')} is in progress`;

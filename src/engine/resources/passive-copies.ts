@@ -6,7 +6,7 @@
  *   the replica as outdated, so that nobody starts the service on it by mistake.
  *
  * The same stop action also demotes a primary that is found on a passive node (stray-primary.ts).
- * The code calls this action `rest`, and `service.rest` holds its backoff.
+ * The code calls this action `replicaBackoff`, and `service.replicaBackoff` holds its backoff.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -38,12 +38,12 @@ interface NeededStop {
  * Called for a service that does not run here and is not frozen. Retries with growing pauses.
  */
 export function tendPassiveReplicas(engine: Engine, service: ServiceRuntime): void {
-  const {probe, plan, side, probes} = service;
+  const {probe, plan, sidePlan: side, probes} = service;
   if (probe === null || probes.isRunning || plan !== null || side !== null) return;
   const stray = strayPrimary(engine, service);
   const neededStop = stray ?? unconfiguredReplicas(service) ?? outdatedReplicas(engine, service);
   if (neededStop === null) {
-    service.rest = null;
+    service.replicaBackoff = null;
     return;
   }
   if (!tryAfterBackoff(engine, service)) return;
@@ -58,14 +58,14 @@ export function tendPassiveReplicas(engine: Engine, service: ServiceRuntime): vo
  * Otherwise schedules a probe for the end of the backoff.
  */
 export function tryAfterBackoff(engine: Engine, service: ServiceRuntime): boolean {
-  const {rest} = service;
+  const {replicaBackoff: rest} = service;
   if (rest !== null && rest.nextMs > engine.nowMs) {
     service.probes.planBy(rest.nextMs);
     return false;
   }
   const tries = (rest?.tries ?? 0) + 1;
   const pauseMs = backoff(retryMsMin, tries - 1, retryMsMax);
-  service.rest = {tries, nextMs: engine.nowMs + pauseMs};
+  service.replicaBackoff = {tries, nextMs: engine.nowMs + pauseMs};
   return true;
 }
 
@@ -83,7 +83,7 @@ export function restEnded(
 
 /** Finds local replicas that are not set up for the passive role, for example after a boot. */
 function unconfiguredReplicas(service: ServiceRuntime): NeededStop | null {
-  const rids = those(service, ({adrift}) => adrift === true);
+  const rids = resourcesWhere(service, ({adrift}) => adrift === true);
   if (rids.length === 0) return null;
   const detail = `setting up ${rids.join(', ')} as a passive replica again`;
   return {rids, stale: false, why: cause('rest-ordered', detail)};
@@ -97,7 +97,7 @@ function unconfiguredReplicas(service: ServiceRuntime): NeededStop | null {
  */
 function outdatedReplicas(engine: Engine, service: ServiceRuntime): NeededStop | null {
   // `severed` means disconnected, and `severedMs` is when a probe first found that.
-  const rids = those(service, ({severed}) => severed === true);
+  const rids = resourcesWhere(service, ({severed}) => severed === true);
   if (rids.length === 0) {
     service.severedMs = null;
     return null;
@@ -120,7 +120,7 @@ function outdatedReplicas(engine: Engine, service: ServiceRuntime): NeededStop |
 }
 
 /** Returns the enabled resources whose last probe result satisfies `isMeant`. */
-export function those(
+export function resourcesWhere(
   {probe, config}: ServiceRuntime,
   isMeant: (resource: ResourceProbe) => boolean,
 ): readonly ResourceId[] {

@@ -93,11 +93,11 @@ function removedIn(service: ServiceRuntime, probe: ServiceProbe): readonly Resou
 }
 
 /**
- * Cancels a running restoration (`service.side`) if the service has stopped or was frozen. The
+ * Cancels a running restoration (`service.sidePlan`) if the service has stopped or was frozen. The
  * action can run for a long time, because it waits for its network interface.
  */
 export function tendRestoring(engine: Engine, service: ServiceRuntime): void {
-  if (service.side?.purpose !== 'address') return;
+  if (service.sidePlan?.purpose !== 'address') return;
   if (service.state !== 'STARTED' || frozenBy(engine, service) !== null) abortSide(engine, service);
 }
 

@@ -28,11 +28,11 @@ import {awaitOtherProbes} from '../service/moved-by-hand.ts';
 import {withdrawStart} from '../service/orders.ts';
 import {startPlan} from '../service/plans.ts';
 import {dateOf, type Engine} from '../../state/state.ts';
-import {endNode} from '../proof/watchdog.ts';
+import {resetThisNode} from '../proof/watchdog.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {Ailing, ServiceRuntime} from '../../state/service.ts';
 import {nextRestartMs, noteAiling, reasonToStay} from '../service/ailing.ts';
-import {isNew, isUnfit, deadIn, policyFor} from './dead-resources.ts';
+import {isNew, isUnfit, failedResourceProbes, policyFor} from './dead-resources.ts';
 import {setFreeze} from '../../ownership/epoch.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
 import {no} from '../../ownership/refusal.ts';
@@ -97,7 +97,7 @@ interface FailedResource {
  * that.
  */
 export function onResourceDown(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
-  const detail = deadIn(service, probe)
+  const detail = failedResourceProbes(service, probe)
     .map((one) => `${one.rid}: ${one.detail}`)
     .join('; ');
   const {clusterFrozen, frozen} = engine.facts;
@@ -337,7 +337,7 @@ function failedResourcesOf(
   service: ServiceRuntime,
   probe: ServiceProbe,
 ): readonly FailedResource[] {
-  const dead = deadIn(service, probe);
+  const dead = failedResourceProbes(service, probe);
   // The probe found the service down, but named no failed resource. `all` stands for the whole
   // service.
   if (dead.length === 0) return [repairStateOf(engine, service, resourceId('all'))];
@@ -436,7 +436,7 @@ function resetOwnNode(
   }
   const why = cause('monitor-reboot', `${detail}; monitor_action = ${action}`);
   notice(engine, 'alarm', service, why);
-  endNode(engine, service, {
+  resetThisNode(engine, service, {
     why,
     method: action === 'crash' ? 'sysrq' : 'reboot',
     data: {action, successor: successor.name},

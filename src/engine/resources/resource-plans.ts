@@ -48,7 +48,7 @@ export interface SideOrder extends Pick<SidePlan, 'kind' | 'purpose' | 'rids' | 
 
 /**
  * Begins a start or stop of selected resources of a service. Returns an error if no plan can be
- * built. A service tracks only one such action (`service.side`), so if an earlier one is still
+ * built. A service tracks only one such action (`service.sidePlan`), so if an earlier one is still
  * running, its result will be ignored.
  */
 export function beginSide(
@@ -81,7 +81,7 @@ export function beginSide(
   const plan = spareShared(engine, service, built.value);
   const {id, budgetMs} = plan;
   const running = {id, startedMs: engine.nowMs, budgetMs, repair: false, aborted: false};
-  service.side = {...side, ...running};
+  service.sidePlan = {...side, ...running};
   if (side.purpose !== 'rest') notePlan(engine, service, plan);
   persistChanged(engine, service);
   runPlan(engine, service, {plan, permit, why, data: {purpose: side.purpose}});
@@ -103,7 +103,7 @@ export function closeOrder(engine: Engine, order: SidePlan['order'], final: Answ
  */
 export function endSide(engine: Engine, service: ServiceRuntime, ended: SideEnd): void {
   const {side, outcome, why} = ended;
-  service.side = null;
+  service.sidePlan = null;
   service.progress = null;
   record(engine, {
     kind: 'plan-end',

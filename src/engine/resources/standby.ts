@@ -8,7 +8,7 @@
  * or when another node has started the service, because a database replica may need a running
  * primary.
  *
- * `service.plan` is a running action on the whole service, and `service.side` one on individual
+ * `service.plan` is a running action on the whole service, and `service.sidePlan` one on individual
  * resources. `service.held` lists the resources that an operator has stopped.
  */
 
@@ -25,7 +25,7 @@ import {countRestart, restartsOf} from './repair.ts';
 import {beginSide, closeOrder, endSide, standbyOf} from './resource-plans.ts';
 import type {Engine} from '../../state/state.ts';
 import {isAlive} from '../../state/peer.ts';
-import {isDead, isExcused, isWanted, policyFor} from './dead-resources.ts';
+import {isDead, isFailureTolerated, isWanted, policyFor} from './dead-resources.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
 import {Reading} from '../../ownership/evidence.ts';
@@ -39,7 +39,7 @@ import {pauseAfter} from '../service/retry-pace.ts';
  */
 export function keepStandby(engine: Engine, service: ServiceRuntime): void {
   const standby = standbyOf(service);
-  const {probe, plan, side, probes} = service;
+  const {probe, plan, sidePlan: side, probes} = service;
   if (standby.length === 0 || probe === null || probes.isRunning || plan !== null || side !== null)
     return;
   // Start nothing if, for example, the service is frozen or this node is drained.
@@ -49,8 +49,9 @@ export function keepStandby(engine: Engine, service: ServiceRuntime): void {
   for (const one of probe.resources) {
     if (!standby.includes(one.rid) || !isWanted(service, one.rid)) continue;
     // Skip a resource that has not failed, or has not yet failed `check_failures` checks
-    // (`isExcused`).
-    if (!isDead(one) || isExcused(service, one.rid) || isIgnored(service, one.rid)) continue;
+    // (`isFailureTolerated`).
+    if (!isDead(one) || isFailureTolerated(service, one.rid) || isIgnored(service, one.rid))
+      continue;
     const dueMs = nextTryMs(engine, service, one.rid);
     if (dueMs <= engine.nowMs) due.push(one.rid);
     else service.probes.planBy(dueMs);
@@ -162,7 +163,7 @@ function settleRunningAction(
   service: ServiceRuntime,
   standby: readonly ResourceId[],
 ): void {
-  const {side, config} = service;
+  const {sidePlan: side, config} = service;
   if (side === null) return;
   const [part, follows] = [side.rids.join(', '), `${standby.join(', ')} will be stopped next`];
   if (side.kind === 'start') abortSide(engine, service);

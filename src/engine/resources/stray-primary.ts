@@ -31,8 +31,8 @@ export function probesOfPart(
 
 /**
  * Returns the stray primaries of a service that does not run here, or null if there are none. It
- * also returns null during a freeze and just after one (`isThawed`), because an operator may have
- * moved the primary on purpose.
+ * also returns null during a freeze and just after one (`isAfterLift`), because an operator may
+ * have moved the primary on purpose.
  */
 export function strayPrimary(
   engine: Engine,
@@ -41,7 +41,8 @@ export function strayPrimary(
   const rids = probesOfPart(service, 'primary').flatMap(({rid, state}) =>
     state === 'up' ? [rid] : [],
   );
-  if (rids.length === 0 || isUnderFreeze(engine, service) || service.reprobe.isThawed) return null;
+  if (rids.length === 0 || isUnderFreeze(engine, service) || service.reprobe.isAfterLift)
+    return null;
   const detail = `${rids.join(', ')} is up on ${engine.node}, which does not own the service`;
   return {rids, why: cause('stray-primary', `${detail}; demoting it`)};
 }
@@ -51,7 +52,7 @@ export function strayPrimary(
  * being stopped, or if the decision must wait for the peers' first heartbeats. If it is the only
  * primary in the cluster, it is left to be adopted like any other running service.
  */
-export function takeStray(engine: Engine, service: ServiceRuntime): boolean {
+export function handleStrayPrimaryAtStartup(engine: Engine, service: ServiceRuntime): boolean {
   const stray = strayPrimary(engine, service);
   if (stray === null || wasStartedHere(engine, service)) return false;
   // If no other node runs the service, wait for peers that have not reported yet (`joining`). Then

@@ -10,7 +10,7 @@
  * In `lease.suspension`, `givenUpBy` is set once this daemon has asked the guard to kill the
  * processes, and `endedBy` once the guard has killed them. Both hold the reason. Like
  * `tendSuspension`, the helper functions return true if the service is still suspended.
- * `service.side` is a running action on individual resources.
+ * `service.sidePlan` is a running action on individual resources.
  */
 
 import type {Cause, ServiceState} from '../../base/common/words.ts';
@@ -56,7 +56,7 @@ export function tendSuspension(engine: Engine, service: ServiceRuntime, reading:
   service.waitUntilMs = engine.nowMs + engine.config.timing.beatMs;
   // Wait until the drivers have told the guard which processes belong to the service, because a
   // newly started guard cannot resume them before that.
-  if (service.side !== null || !engine.guard.measured.has(service.config.name)) return true;
+  if (service.sidePlan !== null || !engine.guard.measured.has(service.config.name)) return true;
   const request = new StartRequest(engine, service, reading);
   const permit = sendResume(request, resumed);
   if (permit !== null) return resume(engine, service, permit);
@@ -72,7 +72,7 @@ export function tendSuspension(engine: Engine, service: ServiceRuntime, reading:
  * This happens if the guard died before it could record the suspension, and nothing would ever
  * resume the processes. Returns true if a stop has begun.
  */
-export function stopForgotten(
+export function stopIfLeftSuspended(
   engine: Engine,
   service: ServiceRuntime,
   probe: ServiceProbe,

@@ -3,16 +3,16 @@
  * runs. If its constraints no longer allow a service on this node, the service is stopped here. The
  * normal start rules then start it on a node where the constraints are met.
  *
- * A constraint can also name a standby, as in `hard_affinity = db:standby`. `standbyEnd` returns
- * why this node's standby of such a service is no longer usable, or null if it is usable.
+ * A constraint can also name a standby, as in `hard_affinity = db:standby`. `whyStandbyUnusable`
+ * returns why this node's standby of such a service is no longer usable, or null if it is usable.
  */
 
 import {isPlain} from '../../config/options/placement.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {reachOn} from '../placement/reach.ts';
 import {readyOn} from '../placement/ready-nodes.ts';
-import {isUpState, parentElsewhere, stateOn, unfulfilledOn} from '../placement/relations.ts';
-import {hasStandby, readerRank, standbyEnd} from '../placement/standbys.ts';
+import {isUpState, parentElsewhere, stateOn, softAffinityPenalty} from '../placement/relations.ts';
+import {hasStandby, readerRank, whyStandbyUnusable} from '../placement/standbys.ts';
 import {cause, notice} from '../../state/emit.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -62,9 +62,9 @@ function probeLater({nowMs, config}: Engine, service: ServiceRuntime): void {
  */
 function moveTowardsStandby(engine: Engine, service: ServiceRuntime): void {
   const {placement, flex} = service.config;
-  const name = placement.softStandby?.find((one) => standbyEnd(engine, one) !== null);
+  const name = placement.softStandby?.find((one) => whyStandbyUnusable(engine, one) !== null);
   if (name === undefined || flex !== undefined) return;
-  const costOn = (node: NodeName): number => unfulfilledOn(engine, placement, node);
+  const costOn = (node: NodeName): number => softAffinityPenalty(engine, placement, node);
   // A node is better only if it violates fewer soft constraints, and also has a better instance to
   // read from. `readerRank` is lowest for a standby, followed by the primary.
   const better = targetsOf(engine, service, null)
@@ -85,7 +85,7 @@ function moveTowardsStandby(engine: Engine, service: ServiceRuntime): void {
   );
   if (to === undefined) return;
   const role = hasStandby(engine, name, to) ? 'a standby' : 'the primary';
-  const here = `${name} has no standby on ${engine.node} (${standbyEnd(engine, name)})`;
+  const here = `${name} has no standby on ${engine.node} (${whyStandbyUnusable(engine, name)})`;
   const why = cause('affinity', `${here}; moving the service to ${role} on ${to}`);
   notice(engine, 'info', service, why);
   moveAway(engine, service, {to, why, order: null});
@@ -130,7 +130,7 @@ function missingRequiredService(engine: Engine, {config}: ServiceRuntime): Broke
     ['STOPPING', 'STOPPED', 'FROZEN_STOP', 'START_FAILED'].includes(stateHere(engine, name)),
   );
   const hasPendingStart = (name: ServiceName): boolean =>
-    (engine.byName.get(name)?.ordered.kind ?? null) !== null;
+    (engine.byName.get(name)?.pendingStart.kind ?? null) !== null;
   const name = gone.find((one) => !hasPendingStart(one)) ?? gone[0];
   if (name === undefined) return null;
   const detail = `hard_affinity requires ${name} on the same node, but ${isNow(engine, name)}`;
@@ -139,10 +139,12 @@ function missingRequiredService(engine: Engine, {config}: ServiceRuntime): Broke
 
 /** Returns the violation if `hard_affinity` requires a standby that this node no longer has. */
 function missingStandby(engine: Engine, {config}: ServiceRuntime): BrokenRule | null {
-  const name = config.placement.hardStandby?.find((one) => standbyEnd(engine, one) !== null);
+  const name = config.placement.hardStandby?.find(
+    (one) => whyStandbyUnusable(engine, one) !== null,
+  );
   if (name === undefined) return null;
   const rule = `hard_affinity requires a standby of ${name} on the same node`;
-  return {detail: `${rule}, but ${standbyEnd(engine, name)}`, mayMend: false};
+  return {detail: `${rule}, but ${whyStandbyUnusable(engine, name)}`, mayMend: false};
 }
 
 /**

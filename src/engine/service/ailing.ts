@@ -45,7 +45,7 @@ export function toleratesAiling(
 ): boolean {
   if (hasRoles(service.config)) return false;
   if (isRepair) return true;
-  const isOrdered = service.ordered.kind !== null || handedBy(engine, service) !== null;
+  const isOrdered = service.pendingStart.kind !== null || handedBy(engine, service) !== null;
   return !isOrdered && betterNodes(engine, service, true).length === 0;
 }
 

@@ -41,7 +41,14 @@ import {fencesOf, isInFenceCooldown} from '../../state/fences.ts';
 import {isFrozenPeer} from '../../ownership/orders-rule.ts';
 import {requestTakeoverClaim} from '../../ownership/arbiter.ts';
 import {isBooting, switchOn} from '../proof/switch-on.ts';
-import {holds, lastOffMs, peerMayFenceUs, turnEndsMs, turnMs, turnsOf} from './fence-turn.ts';
+import {
+  isStartedOrStarting,
+  lastOffMs,
+  peerMayFenceUs,
+  turnEndsMs,
+  turnMs,
+  turnsOf,
+} from './fence-turn.ts';
 import type {Cause} from '../../base/common/words.ts';
 
 const retryMs = 30_000;
@@ -141,10 +148,10 @@ function mayFence(engine: Engine, peer: PeerRuntime): boolean {
 
 /**
  * Returns true if the service can fail over automatically between this node and the peer. Across
- * sites, that is so only while an operator's start command is pending here (`ordered`).
+ * sites, that is so only while an operator's start command is pending here (`pendingStart`).
  */
 function failsOverBetween({node}: Engine, service: ServiceRuntime, {name}: PeerRuntime): boolean {
-  const {config, ordered, freeze} = service;
+  const {config, pendingStart: ordered, freeze} = service;
   if (ordered.kind === null && isAcross(config, node, name)) return false;
   return config.nodes.includes(name) && freeze === null && config.orchestrate === 'ha';
 }
@@ -181,9 +188,11 @@ function whyFenceUnreachable(engine: Engine, {service, peer, reading}: FencingCa
   // If the verdict is to wait for the peer's lease in the etcd witness, write a takeover claim
   // there. The witness accepts the claim as soon as that lease has expired, so this node learns of
   // the expiry sooner than at its own next lease renewal.
-  if (found.reason === 'arbiter-wait' && holds(service)) requestTakeoverClaim(engine, peer);
+  if (found.reason === 'arbiter-wait' && isStartedOrStarting(service))
+    requestTakeoverClaim(engine, peer);
   if (decision !== 'fence' && found.reason !== 'fence-failed') return null;
-  if (holds(service)) return `is silent and might start ${name}, which already runs here`;
+  if (isStartedOrStarting(service))
+    return `is silent and might start ${name}, which already runs here`;
   const waits = isWaitingFor(engine, service, ['fencing', 'fence-failed', 'fenced-recently']);
   return waits
     ? `is silent, and ${name} can not start here until ${peer.name} is known to be off`

@@ -33,8 +33,8 @@ export function dueMsOf(service: ServiceRuntime, resource: ResourceConfig): numb
   const intervalMs = resource.disabled ? 0 : checkIntervalMs(service, resource);
   const last = service.checks.get(resource.rid);
   const isResultWanted = service.ready.wantedMs !== null;
-  // `side` is a running action on individual resources.
-  const needsCloseWatch = service.side === null && (isResultWanted || last?.isAiling === true);
+  // `sidePlan` is a running action on individual resources.
+  const needsCloseWatch = service.sidePlan === null && (isResultWanted || last?.isAiling === true);
   const isCheckedWhilePassive =
     resource.standby &&
     (intervalMs !== config.monitorMs || needsCloseWatch) &&

@@ -130,7 +130,7 @@ export function awaitChildren(engine: Engine, service: ServiceRuntime, review: R
       `its child ${awaited.name} on ${awaited.node} stops first`,
     );
     service.waitUntilMs = waitEndMsOf(awaited);
-    const leaseMs = nodeLease.bind(service) ? nodeLease.stopBeginsMs(service) : Infinity;
+    const leaseMs = nodeLease.appliesTo(service) ? nodeLease.stopBeginsMs(service) : Infinity;
     service.relativesDueMs = Math.min(leaseMs, nowMs + engine.config.timing.beatMs);
     if (service.probes.dueMs <= nowMs) requestProbe(engine, service);
     return;
@@ -155,7 +155,7 @@ function whyUnsafeToWait(
 ): string | null {
   // A service is `doomed` once the guard has begun to stop or kill it.
   const isDoomed = engine.guard.doomed.has(service.config.name);
-  if (leaseLost || isDoomed || reading.nodeLease.isOver(service)) return 'its lease ends';
+  if (leaseLost || isDoomed || reading.nodeLease.mustBeginStop(service)) return 'its lease ends';
   if (findRival(engine, service) !== null) return 'another node runs it too';
   const isLost = service.probe?.resources.some(({lost}) => lost === true) === true;
   return isLost ? 'another node has taken one of its resources' : null;
@@ -203,7 +203,8 @@ function awaitedChildren(
  */
 function childState(engine: Engine, {child}: Tie, node: NodeName): ServiceState {
   const state = presentState(engine, child.name, node);
-  const isAboutToMove = state === 'STARTED' && node === engine.node && awaitsItsMove(engine, child);
+  const isAboutToMove =
+    state === 'STARTED' && node === engine.node && isQueuedInGroupMove(engine, child);
   return isAboutToMove ? 'STOPPING' : state;
 }
 
@@ -211,7 +212,7 @@ function childState(engine: Engine, {child}: Tie, node: NodeName): ServiceState 
  * Returns true if the named service belongs to a group move whose main service has not begun to
  * stop yet. That move stops the group's services in the right order by itself (companions.ts).
  */
-export function awaitsItsMove({moves}: Engine, {name}: Tie['child']): boolean {
+export function isQueuedInGroupMove({moves}: Engine, {name}: Tie['child']): boolean {
   return moves.some(({first, along, isHanded}) => !isHanded && [first, ...along].includes(name));
 }
 

@@ -64,7 +64,7 @@ function continueMove(engine: Engine, move: GroupMove): boolean {
   // failed.
   if (first.handTo !== 0) return true;
   const runner = runnerOf(engine, first);
-  const isInTransit = first.ordered.kind !== null || isOnItsWay(engine, first);
+  const isInTransit = first.pendingStart.kind !== null || isOnItsWay(engine, first);
   if (runner === null && isInTransit) return true;
   if (runner !== move.to) {
     for (const one of along) {

@@ -7,7 +7,7 @@
  *
  * This file turns the reports of the replication resources (the `feeds`) into new records. It also
  * decides when the driver may stop waiting for a replica. That is safe only when no node can be
- * promoted under an older record, so such older records are tracked in `copies.open`.
+ * promoted under an older record, so such older records are tracked in `copies.earlierQuorums`.
  *
  * There are four kinds of replication:
  * - `awaited`: commits wait for the replicas until the driver is told otherwise, as in PostgreSQL.
@@ -15,7 +15,7 @@
  * - `agent`: a promotable OCF agent replicates asynchronously.
  * - `scheduled`: periodic transfers, such as rsync, update the replicas.
  *
- * The first two kinds are synchronous, which the code calls `isWhole`.
+ * The first two kinds are synchronous, which the code calls `isSynchronous`.
  *
  * Each node announces the newest record that it knows in its heartbeats (`copies.heard` holds those
  * of the peers). The record is also *stored* on the heartbeat disks and in the witness, where a
@@ -46,9 +46,9 @@ import {
   eachAlone,
   noteStored,
   otherNodes,
-  readStore,
+  requestStoreRead,
   runs,
-  sendCopies,
+  updateCopyReport,
 } from '../proof/copy-reports.ts';
 
 /** The quorum that names no replica. */
@@ -72,11 +72,13 @@ export function isUnawaited(service: ServiceRuntime, node: NodeName): boolean {
  */
 export function lacksCopy(service: ServiceRuntime, to: NodeName | null = null): boolean {
   const {replica, copies, state} = service;
-  if (copyingOf(service)?.isWhole !== true || (to !== null && isUnawaited(service, to)))
+  if (copyingOf(service)?.isSynchronous !== true || (to !== null && isUnawaited(service, to)))
     return false;
-  // `isCut` means that replication was just interrupted, with an effect that is not known yet. On a
-  // passive node, `ahead` is the last primary if the local replica is behind it.
-  return copies.isCut || (runs(state) ? replica.record?.acks === 0 : replica.ahead !== null);
+  // `isInterrupted` means that replication was just interrupted, with an effect that is not known
+  // yet. On a passive node, `ahead` is the last primary if the local replica is behind it.
+  return (
+    copies.isInterrupted || (runs(state) ? replica.record?.acks === 0 : replica.ahead !== null)
+  );
 }
 
 /**
@@ -84,7 +86,7 @@ export function lacksCopy(service: ServiceRuntime, to: NodeName | null = null): 
  * synchronous is not yet in the record.
  */
 export function awaitsCopy(engine: Engine, service: ServiceRuntime): boolean {
-  if (!runs(service.state) || copyingOf(service)?.isWhole !== true) return false;
+  if (!runs(service.state) || copyingOf(service)?.isSynchronous !== true) return false;
   const isMissingFromRecord = (node: NodeName): boolean =>
     isReachable(engine, node) && service.replica.record?.copies.includes(node) !== true;
   return otherNodes(engine, service).some(
@@ -104,7 +106,8 @@ export function recordToSend(
 ): Pick<Grounds, 'record' | 'alone'> {
   const {record} = service.replica;
   const isOwn = runs(service.state) && record?.writer === engine.node;
-  if (!isOwn || copyingOf(service)?.kind !== 'awaited' || service.copies.open.length > 0) return {};
+  if (!isOwn || copyingOf(service)?.kind !== 'awaited' || service.copies.earlierQuorums.length > 0)
+    return {};
   return {record, ...(record.acks === 0 && {alone: true})};
 }
 
@@ -113,7 +116,7 @@ export function recordToSend(
  * object for any other service.
  */
 export function firstRecord(engine: Engine, service: ServiceRuntime): Pick<Grounds, 'record'> {
-  if (copyingOf(service)?.isWhole !== true) return {};
+  if (copyingOf(service)?.isSynchronous !== true) return {};
   return {record: buildFirstRecord(engine, service)};
 }
 
@@ -142,11 +145,11 @@ function upToDatePeers(engine: Engine, service: ServiceRuntime): readonly NodeNa
   if (record === null || record.isBlank === true) return kind === 'mirror' ? living : [];
   const isOwn = record.writer === engine.node;
   // A forced start on an outdated replica begins a new history, which no other replica has.
-  if (service.ordered.isForced && !isComplete(record, engine.node)) return [];
+  if (service.pendingStart.isForced && !isComplete(record, engine.node)) return [];
   // After a switchover with scheduled transfers, the final transfer has updated every replica. This
   // does not hold for an agent's standbys, which must first attach to the new primary.
   const isHandedOver = kind === 'scheduled' && living.includes(record.writer);
-  if (!isOwn && !isHandedOver && !copyingOf(service)!.isWhole) return [];
+  if (!isOwn && !isHandedOver && !copyingOf(service)!.isSynchronous) return [];
   return living.filter((node) => isComplete(record, node));
 }
 
@@ -183,11 +186,15 @@ export function noteCopyStep(service: ServiceRuntime, {rid, action, phase}: Plan
  * Restores the previous record after a start that failed before it could write any data, because
  * such a start has left all replicas unchanged.
  */
-export function endStart(engine: Engine, service: ServiceRuntime, outcome: PlanOutcome): void {
+export function restoreRecordAfterFailedStart(
+  engine: Engine,
+  service: ServiceRuntime,
+  outcome: PlanOutcome,
+): void {
   const {start} = service.copies;
   const copying = copyingOf(service);
   if (start === null || copying === null || outcome.kind === 'done') return;
-  if (!copying.isWhole && copying.kind !== 'agent') return;
+  if (!copying.isSynchronous && copying.kind !== 'agent') return;
   // Go on only if the start was completely undone (`clean`), and wrote nothing: it never got that
   // far, it changed no data (`untouched`), or all replication resources refused it.
   const isRefused = copying.feeds.every(({rid}) => outcome.refusedBy?.includes(rid));
@@ -223,14 +230,14 @@ export function noteReports(engine: Engine, service: ServiceRuntime, probe: Serv
 }
 
 /**
- * Clears `isCut`, the flag for interrupted replication, once a probe has shown the effect of the
- * interruption. A mirror reports `unknown` while its writes are blocked on a lost replica, and such
- * a probe leaves the flag set.
+ * Clears `isInterrupted`, the flag for interrupted replication, once a probe has shown the effect
+ * of the interruption. A mirror reports `unknown` while its writes are blocked on a lost replica,
+ * and such a probe leaves the flag set.
  */
-export function endCut(service: ServiceRuntime, {resources}: ServiceProbe): void {
+export function clearReplicationCut(service: ServiceRuntime, {resources}: ServiceProbe): void {
   const isUnclear = ({rid, kind}: Feed): boolean =>
     kind === 'mirror' && resources.some((one) => one.rid === rid && one.state === 'unknown');
-  service.copies.isCut &&= copyingOf(service)?.feeds.some(isUnclear) === true;
+  service.copies.isInterrupted &&= copyingOf(service)?.feeds.some(isUnclear) === true;
 }
 
 /** Notes that a scheduled transfer from this node has succeeded, so its target is up to date. */
@@ -252,7 +259,7 @@ export function tendRecord(engine: Engine, service: ServiceRuntime): boolean {
   const copying = copyingOf(service);
   const {copies} = service;
   if (copying !== null) settleDoubts(engine, service);
-  const wasOpen = copies.open.length > 0;
+  const wasOpen = copies.earlierQuorums.length > 0;
   const before = service.replica.record;
   if (isDown(service.state)) copies.start = null;
   // A stop runs one final scheduled transfer, which must be recorded too.
@@ -270,7 +277,7 @@ export function tendRecord(engine: Engine, service: ServiceRuntime): boolean {
   if (!isWriter) return false;
   closeOldRecords(engine, service);
   const isWeaker = before !== null && !implies(service.replica.record!, before);
-  return copying.kind === 'awaited' && copies.open.length === 0 && (wasOpen || isWeaker);
+  return copying.kind === 'awaited' && copies.earlierQuorums.length === 0 && (wasOpen || isWeaker);
 }
 
 /**
@@ -278,14 +285,17 @@ export function tendRecord(engine: Engine, service: ServiceRuntime): boolean {
  * the record to be stored, the heartbeat disks and the witness are also accessed at once.
  */
 function sendRecord(engine: Engine, service: ServiceRuntime): void {
-  if (!sendCopies(engine, service)) return;
+  if (!updateCopyReport(engine, service)) return;
   announceService(engine, service);
   const isAwaited =
     service.state === 'START_READY' || service.replica.record?.writer === engine.node;
-  if (isAwaited) readStore(engine);
+  if (isAwaited) requestStoreRead(engine);
 }
 
-/** Adopts, saves and announces a new record. `open` lists the older quorums that still matter. */
+/**
+ * Adopts, saves and announces a new record. `earlierQuorums` lists the older quorums that still
+ * matter.
+ */
 function publish(
   engine: Engine,
   service: ServiceRuntime,
@@ -293,7 +303,7 @@ function publish(
   open: readonly Quorum[],
 ): void {
   service.replica.believe({record, isUnsure: false});
-  service.copies.open = copyingOf(service)?.kind === 'mirror' ? [] : open;
+  service.copies.earlierQuorums = copyingOf(service)?.kind === 'mirror' ? [] : open;
   persistChanged(engine, service);
   sendRecord(engine, service);
 }
@@ -321,7 +331,7 @@ function updateRecord(engine: Engine, service: ServiceRuntime, copying: Copying)
     // which each replica may consider itself up to date (`eachAlone`).
     const replaced = isNewRun || record.version === 0 ? eachAlone(others) : [record];
     const open = [
-      ...copies.open.filter((one) => !isSameQuorum(one, replaced[0] ?? one)),
+      ...copies.earlierQuorums.filter((one) => !isSameQuorum(one, replaced[0] ?? one)),
       ...replaced,
     ];
     const version = nextVersion(service);
@@ -330,7 +340,7 @@ function updateRecord(engine: Engine, service: ServiceRuntime, copying: Copying)
   // If this daemon started the primary and still holds its lease, no other primary can be newer. So
   // drop any suspicion that this node has missed a start elsewhere.
   const isSure = owner && !service.announcement.isFound && service.lease.suspension === null;
-  if (isSure && replica.mayHaveMissed() && !new NodeLease(engine).isOver(service))
+  if (isSure && replica.mayHaveMissed() && !new NodeLease(engine).mustBeginStop(service))
     replica.hearWriter();
   return true;
 }
@@ -377,7 +387,10 @@ function mayHaveNewerPrimary(engine: Engine, service: ServiceRuntime): boolean {
   // The guard, which enforces the lease, has suspended the service or has begun to stop it.
   const isEnded = service.lease.suspension !== null || guard.doomed.has(service.config.name);
   const wasJustStalled = nowMs < guard.trustedMs + config.timing.deadMs;
-  return nodeLease.isOver(service) || (nodeLease.bind(service) && (isEnded || wasJustStalled));
+  return (
+    nodeLease.mustBeginStop(service) ||
+    (nodeLease.appliesTo(service) && (isEnded || wasJustStalled))
+  );
 }
 
 /**
@@ -440,10 +453,13 @@ function intersectQuorums(reports: readonly Quorum[]): Quorum {
   return allOf(reports[0]!.copies.filter(has));
 }
 
-/** Removes from `copies.open` the older records under which no node can be promoted any more. */
+/**
+ * Removes from `copies.earlierQuorums` the older records under which no node can be promoted any
+ * more.
+ */
 function closeOldRecords(engine: Engine, service: ServiceRuntime): void {
   const {copies, replica} = service;
-  if (copies.open.length === 0) return;
+  if (copies.earlierQuorums.length === 0) return;
   const record = replica.record!;
   const peers = [...engine.peers.values()];
   const announcesRecord = ({name}: PeerRuntime): boolean => {
@@ -458,7 +474,7 @@ function closeOldRecords(engine: Engine, service: ServiceRuntime): void {
       : copies.sent?.stored === 'yes') &&
     // The stored record counts only while this node holds its lease, because a delayed write may
     // have reached the disk or witness after a takeover.
-    !new NodeLease(engine).isOver(service);
+    !new NodeLease(engine).mustBeginStop(service);
   const knowsRecord = (peer: PeerRuntime): boolean => {
     // A node that is down will return with a new daemon, which promotes nothing until it has
     // received this node's record.
@@ -468,8 +484,9 @@ function closeOldRecords(engine: Engine, service: ServiceRuntime): void {
     if (copies.heard.has(peer.name))
       return (isStored && hasPromisedToRead(engine, service, peer)) || announcesRecord(peer);
     // peer 0.4: Such a peer may really run release 0.3, which ignores records. It learns that its
-    // replica is behind only from the flag `isAhead`.
-    const isSent = copies.isAhead && hasReceivedStates(engine, peer, copies.sent?.sequence ?? 0);
+    // replica is behind only from the flag `warnsOldPeer`.
+    const isSent =
+      copies.warnsOldPeer && hasReceivedStates(engine, peer, copies.sent?.sequence ?? 0);
     return isComplete(record, peer.name) || (isAlive(peer) && isSent);
   };
   // An older record stays open if it is not implied by the new one, and an unaware node could be
@@ -481,8 +498,10 @@ function closeOldRecords(engine: Engine, service: ServiceRuntime): void {
   const mayAllowPromotion = (one: Quorum): boolean =>
     unaware.some((name) => one.copies.includes(name)) &&
     isCoveredBy(one, [...unaware, ...downNodes]);
-  copies.open = copies.open.filter((one) => !implies(record, one) && mayAllowPromotion(one));
-  if (copies.open.length === 0) persistChanged(engine, service);
+  copies.earlierQuorums = copies.earlierQuorums.filter(
+    (one) => !implies(record, one) && mayAllowPromotion(one),
+  );
+  if (copies.earlierQuorums.length === 0) persistChanged(engine, service);
 }
 
 /** Returns true if `node` is a peer whose heartbeats arrive. */

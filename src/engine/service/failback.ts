@@ -302,7 +302,7 @@ function hasLeftOnPurpose(service: ServiceRuntime, peer: PeerRuntime): boolean {
 function isOperatorsChoice(engine: Engine, service: ServiceRuntime): boolean {
   const preferred = preferredPeers(engine, service);
   // The operator has run `ha start` or `ha takeover` for this node.
-  if (service.ordered.isExplicit) {
+  if (service.pendingStart.isExplicit) {
     return preferred.some(
       (peer) =>
         isAlive(peer) &&

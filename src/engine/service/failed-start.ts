@@ -43,7 +43,7 @@ export function countOff(engine: Engine, {config}: ServiceRuntime): number {
 
 /**
  * Updates `service.retry` when the service changes its state. Call this before the transition
- * clears the operator's pending command (`service.ordered`), which is read here.
+ * clears the operator's pending command (`service.pendingStart`), which is read here.
  */
 export function noteRetry(
   engine: Engine,
@@ -60,27 +60,30 @@ export function noteRetry(
   retry.stop = to === 'STOP_FAILED' ? failedStop(service) : null;
   if (to === 'STARTED') retry.obstacle = retry.mark = null;
   if (cause.reason === 'failure-forgotten') retry.mark = null;
-  // The result of the last action (see `noteEnded`) has now been used.
-  if (to !== 'STARTING') retry.ended = null;
+  // The result of the last action (see `noteActionResult`) has now been used.
+  if (to !== 'STARTING') retry.lastActionResult = null;
   else retry.offCount = countOff(engine, service);
-  // `isLost` means that another node has taken the reservation of the service's disks.
-  if (to !== 'START_FAILED') retry.isLost = cause.reason === 'reservation-lost';
+  // `hasLostDisks` means that another node has taken the reservation of the service's disks.
+  if (to !== 'START_FAILED') retry.hasLostDisks = cause.reason === 'reservation-lost';
 }
 
 /**
- * Stores in `retry.ended` when a finished action began, and which resources refused it, if any.
- * Call this before the service changes its state, so that `noteRetry` can use the result. Pass null
- * if the action only restarted some failed resources of a running service.
+ * Stores in `retry.lastActionResult` when a finished action began, and which resources refused it,
+ * if any. Call this before the service changes its state, so that `noteRetry` can use the result.
+ * Pass null if the action only restarted some failed resources of a running service.
  */
-export function noteEnded({retry}: ServiceRuntime, ended: RetryRuntime['ended']): void {
-  writable(retry).ended = ended;
+export function noteActionResult(
+  {retry}: ServiceRuntime,
+  ended: RetryRuntime['lastActionResult'],
+): void {
+  writable(retry).lastActionResult = ended;
 }
 
 /**
  * Sets or clears the failure mark, which says that the service has failed on this node and that
  * nothing has shown the cause to be gone. While it is set, this node reports itself as not ready.
  */
-export function setMark({retry}: ServiceRuntime, mark: RetryRuntime['mark']): void {
+export function setFailureMark({retry}: ServiceRuntime, mark: RetryRuntime['mark']): void {
   writable(retry).mark = mark;
 }
 
@@ -88,17 +91,17 @@ export function setMark({retry}: ServiceRuntime, mark: RetryRuntime['mark']): vo
  * Creates the entry for a failed stop. If the stop was part of a switchover or a restart, the entry
  * remembers that (`successor` is the target node), so that the operation can continue later.
  */
-function failedStop({config, handTo, ordered}: ServiceRuntime): FailedStop {
+function failedStop({config, handTo, pendingStart: ordered}: ServiceRuntime): FailedStop {
   const goal = {successor: config.nodes[handTo - 1] ?? null, isRestart: ordered.kind === 'restart'};
   return {...goal, tries: 0, nextMs: null, left: null, isDue: false};
 }
 
 /** Records why the service entered START_FAILED, and schedules the retry. */
 function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceState): void {
-  const {config, ordered} = service;
+  const {config, pendingStart: ordered} = service;
   const retry = writable(service.retry);
   const {nowMs} = engine;
-  const {ended, failures, obstacle} = retry;
+  const {lastActionResult: ended, failures, obstacle} = retry;
   // First case: resources refused the start. Record the obstacle, but count no failure.
   const refusedBy = ended?.refusedBy ?? [];
   if (refusedBy.length > 0) {
@@ -136,7 +139,7 @@ function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceS
     // kept running and only failed its health check (ailing.ts), which may not be this node's
     // fault.
     const hasEnded = service.ailing.size === 0;
-    if (!retry.isLost)
+    if (!retry.hasLostDisks)
       retry.mark = {detail: service.cause.detail, sinceMs: nowMs, isSeen, hasEnded};
     const sinceMs = ended?.beganMs ?? nowMs;
     const counted = afterFailure(failures, {nowMs, sinceMs, mayStay}, config);
@@ -145,7 +148,7 @@ function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceS
     // - Somebody outside the cluster's control has taken the reservation of the service's disks. A
     //   start would take the disks away again.
     const isLatched =
-      (from === 'STOP_FAILED' && engine.config.stopFailed === 'latch') || retry.isLost;
+      (from === 'STOP_FAILED' && engine.config.stopFailed === 'latch') || retry.hasLostDisks;
     retry.failures = isLatched ? {...counted, nextMs: null} : counted;
   }
 }
@@ -155,21 +158,29 @@ function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceS
  * changed, because the change may have corrected the fault. `before` holds the previous retry
  * settings. Does nothing if the failure is one that an operator has to clear.
  */
-export function reconsider({nowMs}: Engine, service: ServiceRuntime, before: Pace): void {
+export function makeRetryDue({nowMs}: Engine, service: ServiceRuntime, before: Pace): void {
   const {retry, config, state} = service;
   const {failures} = retry;
   if (state !== 'START_FAILED' || failures === null || isUntilCleared(config)) return;
   // A null `nextMs` means that no retry is scheduled. If only the old settings caused that, it no
   // longer applies.
   const waitsForOperator = failures.nextMs === null && !isUntilCleared(before);
-  if (!waitsForOperator && !retry.isLost) writable(retry).failures = {...failures, nextMs: nowMs};
+  if (!waitsForOperator && !retry.hasLostDisks)
+    writable(retry).failures = {...failures, nextMs: nowMs};
 }
 
 /** Restores a service's retry state from the data that the previous daemon saved. */
 export function createRetry({tries, marked}: ServiceFacts, nowMs: number): RetryRuntime {
   const detail = 'before this daemon started';
   const mark = marked === true ? {detail, sinceMs: nowMs, isSeen: false} : null;
-  const common = {mark, stop: null, obstacle: null, ended: null, isLost: false, offCount: 0};
+  const common = {
+    mark,
+    stop: null,
+    obstacle: null,
+    lastActionResult: null,
+    hasLostDisks: false,
+    offCount: 0,
+  };
   if (tries === undefined) return {failures: null, ...common};
   const {count, pauses, latched} = tries;
   return {failures: {count, pauses, nextMs: latched === true ? null : nowMs}, ...common};

@@ -60,8 +60,8 @@ function mayRepeat(engine: Engine, service: ServiceRuntime, {resources}: Service
   const {config, leaving, storageFault} = engine;
   if (config.stopFailed === 'latch' || isUnderFreeze(engine, service)) return false;
   const isStuck = resources.some(({lingering}) => lingering === true);
-  // `side` is a running action on individual resources.
-  return !isStuck && service.side === null && leaving === 'no' && storageFault === null;
+  // `sidePlan` is a running action on individual resources.
+  return !isStuck && service.sidePlan === null && leaving === 'no' && storageFault === null;
 }
 
 /**
@@ -88,5 +88,5 @@ function continueOperation(
   // Start the service here again if this was a restart, or if the switchover has become impossible
   // and no node would start the service automatically.
   else if (isRestart || (peer !== undefined && orchestrate !== 'ha'))
-    service.ordered.give('restart');
+    service.pendingStart.give('restart');
 }

@@ -113,7 +113,7 @@ export function turnsOf(engine: Engine, peer: PeerRuntime): 0 | 1 | 2 {
   const ranThere = (service: ServiceRuntime): boolean => isActive(claimOf(service, peer)?.state);
   const ownWeight = totalWeight(
     shared,
-    (service) => holds(service) && hasAcknowledged(service, peer),
+    (service) => isStartedOrStarting(service) && hasAcknowledged(service, peer),
   );
   const peerWeight = totalWeight(shared, ranThere);
   const isEarlier = config.nodes.indexOf(node) < config.nodes.indexOf(peer.name);
@@ -130,7 +130,7 @@ export function turnsOf(engine: Engine, peer: PeerRuntime): 0 | 1 | 2 {
 }
 
 /** Returns true if the service is running or starting on this node. */
-export function holds({state}: ServiceRuntime): boolean {
+export function isStartedOrStarting({state}: ServiceRuntime): boolean {
   return state === 'STARTED' || state === 'STARTING';
 }
 

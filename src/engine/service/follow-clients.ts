@@ -4,9 +4,9 @@
  * reach another node of the service. This waiting time doubles after each such move. The service
  * moves back only with `failback = auto`.
  *
- * `service.reach` describes the clients' access to this node. `isOut` is true while the access is
- * down, and `sinceMs` is since when this node has reported it as down. The report outlasts a short
- * recovery.
+ * `service.reach` describes the clients' access to this node. `isUnreachableNow` is true while the
+ * access is down, and `sinceMs` is since when this node has reported it as down. The report
+ * outlasts a short recovery.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -57,7 +57,7 @@ export function followClients(engine: Engine, service: ServiceRuntime): void {
   }
   // The move is due. But if the clients' connection to this node comes and goes, move only at a
   // moment when it is down, so that the move interrupts no client.
-  if (reach.isOut) move(engine, service, target);
+  if (reach.isUnreachableNow) move(engine, service, target);
 }
 
 /**

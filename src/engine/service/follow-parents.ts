@@ -13,11 +13,11 @@ import {forbidden} from '../../ownership/own-conditions.ts';
 import {passOthers} from '../../ownership/instance.ts';
 import {parentState} from '../placement/parent-state.ts';
 import {stopsChild} from '../placement/parents-down.ts';
-import {unmetHere, upNode} from '../placement/relations.ts';
+import {whyConstraintsBlockStart, upNode} from '../placement/relations.ts';
 import {cause, notice} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {awaitsItsMove, obeysStopOrdering} from './children-first.ts';
+import {isQueuedInGroupMove, obeysStopOrdering} from './children-first.ts';
 import {sendEvent} from './machine.ts';
 import {abortPlan} from './plans.ts';
 
@@ -34,7 +34,9 @@ export function followParents(engine: Engine, service: ServiceRuntime, reading: 
     const parent = parentState(engine, tie, {on: engine.node, reading});
     if (parent === 'up') continue;
     const mayStopNow =
-      freeze === null && obeysStopOrdering(engine, engine.node) && !awaitsItsMove(engine, config);
+      freeze === null &&
+      obeysStopOrdering(engine, engine.node) &&
+      !isQueuedInGroupMove(engine, config);
     if (parent === 'unknown' || !mayStopNow) {
       // Check again after one heartbeat interval. A timer is needed because the parent can become
       // known to be down without any state change, for example when its node's lease expires.
@@ -68,9 +70,9 @@ export function resumeChild(engine: Engine, service: ServiceRuntime, reading: Re
     service.resumes = false;
     return;
   }
-  if ((unmetHere(engine, service) ?? forbidden(engine, service)) !== null) return;
+  if ((whyConstraintsBlockStart(engine, service) ?? forbidden(engine, service)) !== null) return;
   // Request the start if the other nodes' states allow it. Otherwise check again soon.
   if (passOthers({engine, service, reading}).ok)
-    service.ordered.give(service.ordered.kind ?? 'restart');
+    service.pendingStart.give(service.pendingStart.kind ?? 'restart');
   else service.relativesDueMs = engine.nowMs + engine.config.timing.beatMs;
 }

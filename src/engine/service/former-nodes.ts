@@ -16,7 +16,7 @@ import {activeStates} from '../../base/common/words.ts';
  * Recomputes `config.nodes` of a service: the nodes in the configuration file (`listed`), followed
  * by removed nodes that may still run the service. Called before each decision about the service.
  */
-export function keepHolders(engine: Engine, service: ServiceRuntime): void {
+export function keepFormerNodes(engine: Engine, service: ServiceRuntime): void {
   const {config, listed} = service;
   const {nodes} = engine.config;
   if (config.nodes === listed && nodes.every((node) => listed.includes(node))) return;

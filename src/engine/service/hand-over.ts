@@ -18,11 +18,11 @@ import {unprovenPeers} from '../../ownership/pass-peers.ts';
 import {
   companionsOf,
   isUpState,
-  neededBy,
+  whyDependentBlocksStop,
   placedNodes,
   rivalFor,
   stateOn,
-  unfitFor,
+  whyAffinityForbids,
 } from '../placement/relations.ts';
 import {answer} from '../../state/emit.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
@@ -54,7 +54,7 @@ export function handOver(engine: Engine, service: ServiceRuntime, target: number
  */
 export function withdrawHandOver(engine: Engine, service: ServiceRuntime): void {
   if (service.handTo === 0) return;
-  service.ordered.give('restart');
+  service.pendingStart.give('restart');
   endHandOver(engine, service);
 }
 
@@ -179,12 +179,12 @@ export function firstObstacle(
     if (service !== group[0]) {
       if (service.state !== 'STARTED') return `${beside} is ${service.state} here`;
       if (!nodes.includes(peer.name)) return `${beside} is not configured for ${peer.name}`;
-      const needed = neededBy(engine, service, {moves: true});
+      const needed = whyDependentBlocksStop(engine, service, {moves: true});
       if (needed !== null) return needed;
       if (lacksCopy(service, peer.name)) return `${beside} has data here that ${peer.name} lacks`;
     }
     const why =
-      unfitFor(engine, service.config, peer.name, coming) ??
+      whyAffinityForbids(engine, service.config, peer.name, coming) ??
       whyStartRefused(engine, service, peer.name);
     if (why !== null) return why;
     if (!isAble(engine, service, peer)) return whyNoCandidate(service, peer);

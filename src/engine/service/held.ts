@@ -3,7 +3,7 @@
  * failback or because clients cannot reach this node.
  */
 
-import {neededBy} from '../placement/relations.ts';
+import {whyDependentBlocksStop} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {stopRefusal} from './stop-conditions.ts';
@@ -27,22 +27,35 @@ export function whyNoAutomaticMove(engine: Engine, service: ServiceRuntime): str
   if (service.freeze !== null) return `${name} is frozen`;
   if (service.held.size > 0) return `an operator has stopped ${[...service.held].join(', ')}`;
   // Finally, a dependent service or a `stop_requires` condition may forbid the stop.
-  return neededBy(engine, service, {moves: true}) ?? stopRefusal(service, false)?.text ?? null;
+  return (
+    whyDependentBlocksStop(engine, service, {moves: true}) ??
+    stopRefusal(service, false)?.text ??
+    null
+  );
 }
 
 /**
  * Returns true if a command, action or move is in progress, so that an automatic move must wait.
  */
 export function isBusy({orders, moves}: Engine, service: ServiceRuntime): boolean {
-  const {plan, side, ordered, handTo, leftover, freezeAfterStart, dual} = service;
+  const {
+    plan,
+    sidePlan: side,
+    pendingStart: ordered,
+    handTo,
+    leftover,
+    freezeAfterStart,
+    dual,
+  } = service;
   const hasOpenCommand = [...orders.values()].some(
     (order) => order.service === service.config.name,
   );
   const isStartingOrStopping = plan !== null && !plan.repair;
-  // `side` is an action on individual resources. The re-adding of an IP address does not count,
+  // `sidePlan` is an action on individual resources. The re-adding of an IP address does not count,
   // because it may wait indefinitely for an interface that stays down.
   const hasSideAction = side !== null && side.purpose !== 'address';
-  // `ordered` is an operator's pending start, and `leftover` is an action of the previous daemon.
+  // `pendingStart` is an operator's pending start, and `leftover` is an action of the previous
+  // daemon.
   const isActive =
     isStartingOrStopping || hasSideAction || ordered.kind !== null || leftover !== null;
   // A freeze is pending, there is a split brain (`dual`), or a switchover has begun (`handTo`).

@@ -127,7 +127,7 @@ function warn(
  * Returns why the service is not probed yet: an action of the previous daemon may still run. Null
  * if there is no such action.
  */
-export function waitsForLeftover(service: ServiceRuntime): Cause | null {
+export function whyLeftoverBlocksProbe(service: ServiceRuntime): Cause | null {
   const {leftover} = service;
   if (leftover === null) return null;
   const text =

@@ -155,7 +155,7 @@ function applyTransition(
   if (from === 'STOPPING' && to !== 'STOP_FAILED') service.stopAll = false;
   if (isDown(to) && from !== 'UNKNOWN') forgetOperatorStops(service);
   // The service is up, so any pending request to start it is fulfilled.
-  if (to === 'STARTED') service.ordered.end();
+  if (to === 'STARTED') service.pendingStart.end();
   if (to === 'STARTED' && from === 'STARTING') {
     service.restarts.clear();
     // To prevent flapping, this node waits for `dampingMs` after a takeover before it takes the

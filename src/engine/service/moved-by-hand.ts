@@ -13,14 +13,14 @@ import type {Cause} from '../../base/common/words.ts';
 import {claimsToRun} from '../../state/claims.ts';
 import {cause, notice} from '../../state/emit.ts';
 import {isRunning} from './check-times.ts';
-import {ask} from './probe-freshness.ts';
+import {askAllToProbe} from './probe-freshness.ts';
 import {sendEvent} from './machine.ts';
 import {runnerOf} from './orders.ts';
 import {owesStop, wasStartedHere} from './owed-stop.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
-import {awaitedProbe, hasProbed} from '../../ownership/fresh-probe.ts';
+import {refuseUntilPeerProbe, hasProbed} from '../../ownership/fresh-probe.ts';
 import type {Refusal} from '../../ownership/refusal.ts';
 import {livingPeers} from '../../ownership/start-request.ts';
 import {takeOwnership} from '../../ownership/epoch.ts';
@@ -51,7 +51,7 @@ export function onFoundRunning(engine: Engine, service: ServiceRuntime): void {
   if (service.state === 'START_READY') sendEvent(engine, service, {type: 'yield', cause: why});
   // If no peer runs the service, this node becomes its owner. Otherwise all nodes must probe it.
   if (other === undefined) takeOwnership(service);
-  else ask(engine, service);
+  else askAllToProbe(engine, service);
   sendEvent(engine, service, {type: 'probe.done', probed: 'up', cause: why});
 }
 
@@ -61,7 +61,7 @@ export function onFoundRunning(engine: Engine, service: ServiceRuntime): void {
  * that it runs the service. Both results must come from probes that began after the last probe
  * request (probe-freshness.ts).
  */
-export function leaveMoved(engine: Engine, service: ServiceRuntime): void {
+export function handleMovedAway(engine: Engine, service: ServiceRuntime): void {
   const {state, plan, probe, reprobe} = service;
   if (state !== 'STARTED' && state !== 'FROZEN_START') return;
   if (plan !== null || reprobe.owed !== null || probe === null || !isDownForSure(probe)) return;
@@ -83,13 +83,13 @@ export function leaveMoved(engine: Engine, service: ServiceRuntime): void {
  * certain that the service is down, this function runs its stop commands if necessary, lets it
  * become STOPPED, and returns true. It can then be started as usual if no other node runs it.
  */
-export function isFoundStopped(
+export function handleStopDuringFreeze(
   engine: Engine,
   service: ServiceRuntime,
   probe: ServiceProbe,
 ): boolean {
-  // `isThawed` is true from the end of a freeze until the probe that follows it.
-  if (!service.reprobe.isThawed || isUnderFreeze(engine, service) || !isDownForSure(probe))
+  // `isAfterLift` is true from the end of a freeze until the probe that follows it.
+  if (!service.reprobe.isAfterLift || isUnderFreeze(engine, service) || !isDownForSure(probe))
     return false;
   const why = cause('found-stopped', 'the service was found stopped here after the freeze ended');
   return markStopped(engine, service, {why, mayStop: true});
@@ -111,7 +111,7 @@ export function awaitOtherProbes(
   askWhereItIs(engine, service);
   // Only peers whose answer is not yet overdue are waited for. After that timeout a move may
   // proceed, but the start rules still require the answers for a restart on this node.
-  const awaited = others.map((peer) => awaitedProbe(engine, service, peer));
+  const awaited = others.map((peer) => refuseUntilPeerProbe(engine, service, peer));
   return awaited.find((one) => one?.waitMs != null) ?? null;
 }
 
@@ -139,7 +139,8 @@ export function isBeingLocated(
  * The service is not started again until they have answered.
  */
 export function askWhereItIs(engine: Engine, service: ServiceRuntime): void {
-  if (service.config.flex === undefined && !service.reprobe.isAskedSinceUp) ask(engine, service);
+  if (service.config.flex === undefined && !service.reprobe.isAskedSinceUp)
+    askAllToProbe(engine, service);
 }
 
 /**

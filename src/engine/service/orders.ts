@@ -6,9 +6,9 @@
  * An `Order` in this file is such a command in progress. The stored cluster-wide directives, which
  * are also called orders, are handled in engine/orders.
  *
- * `service.ordered` is something else: the pending request to start the service on this node, which
- * such a command may have made. A `claim` is a peer's report about the service, and `flex` is set
- * for a clone.
+ * `service.pendingStart` is something else: the pending request to start the service on this node,
+ * which such a command may have made. A `claim` is a peer's report about the service, and `flex` is
+ * set for a clone.
  */
 
 import {isDisasterNode} from '../../config/times/sites.ts';
@@ -96,7 +96,7 @@ export function openOrder(
  */
 export function withdrawStart(service: ServiceRuntime): void {
   service.resumes = false;
-  service.ordered.end();
+  service.pendingStart.end();
   service.freezeAfterStart = null;
 }
 
@@ -177,7 +177,7 @@ function startOutcome(engine: Engine, service: ServiceRuntime, order: Order): An
   const name = order.service;
   if (state === 'STARTED' || state === 'FROZEN_START') {
     // A restart has not stopped the service yet, or `ha freeze-start` has not frozen it yet.
-    if (service.ordered.kind === 'restart' || service.freezeAfterStart !== null) return null;
+    if (service.pendingStart.kind === 'restart' || service.freezeAfterStart !== null) return null;
     const left = order.verb === 'restart' ? leftByRestart(engine, service) : '';
     return answer(exitCodes.done, `${name} is ${state} on ${engine.node}${left}`);
   }
@@ -189,7 +189,7 @@ function startOutcome(engine: Engine, service: ServiceRuntime, order: Order): An
   if (service.config.removed === true && !activeStates.includes(state)) {
     return answer(exitCodes.noProof, `${name} is not started: ${removed.cause.detail}`);
   }
-  if (state === 'FROZEN_STOP' || (state === 'STOPPED' && service.ordered.kind === null)) {
+  if (state === 'FROZEN_STOP' || (state === 'STOPPED' && service.pendingStart.kind === null)) {
     const exit = state === 'STOPPED' ? exitCodes.failed : exitCodes.frozen;
     return answer(
       exit,
@@ -229,7 +229,7 @@ export function stopOutcome(
   order: Pick<Order, 'service' | 'startedMs'>,
 ): Answer | null {
   const {state} = service;
-  if (service.side?.kind === 'stop') return null;
+  if (service.sidePlan?.kind === 'stop') return null;
   if (state === 'STOPPED' || state === 'FROZEN_STOP' || state === 'START_FAILED') {
     const what = service.config.flex === undefined ? '' : 'the instance of ';
     return answer(exitCodes.done, `${what}${order.service} is ${state}`);
@@ -336,11 +336,11 @@ function restartAfterFailedSwitch(
   service: ServiceRuntime,
   order: Order,
 ): Answer | null {
-  const {config, ordered, waiting} = service;
+  const {config, pendingStart: ordered, waiting} = service;
   const ranLastAtRecoverySite = service.owner && isDisasterNode(config, engine.node);
   if (config.orchestrate === 'ha' && !ranLastAtRecoverySite) return null;
   if (ordered.kind === null) {
-    service.ordered.give('start');
+    service.pendingStart.give('start');
     markDirty(engine, service);
     return null;
   }

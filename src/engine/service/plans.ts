@@ -19,7 +19,7 @@ import {recoveryGrounds} from './permits.ts';
 import {wasStartedHere} from './owed-stop.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {beginRecord, firstRecord, recordToSend} from './copy-record.ts';
-import {lacksWatchdog} from '../../ownership/watchdog-rule.ts';
+import {whyWatchdogMissing} from '../../ownership/watchdog-rule.ts';
 import {assert} from '../../base/common/assert.ts';
 import type {Permit} from '../../ownership/permit.ts';
 import {rolesToSend} from '../../state/roles.ts';
@@ -62,7 +62,7 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
   const isStart = intent.type === 'start' && !repair;
   // The `grounds` tell the drivers on which proof the start relies.
   const grounds = isStart ? service.startGrounds : {};
-  const watchdogFault = isStart ? lacksWatchdog(engine, service) : null;
+  const watchdogFault = isStart ? whyWatchdogMissing(engine, service) : null;
   if (watchdogFault !== null) {
     persistChanged(engine, service);
     engine.internal.push({
@@ -128,7 +128,7 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
  * only to that one start, not to a later repair or automatic start.
  */
 function isForced(service: ServiceRuntime, {type}: Action, repair: boolean): boolean {
-  return type === 'start' && !repair && service.ordered.isForced;
+  return type === 'start' && !repair && service.pendingStart.isForced;
 }
 
 /**
@@ -147,7 +147,7 @@ function extentOf(
   const all = config.resources.filter(({starts}) => starts).map(({rid}) => rid);
   if (intent.permit.scope !== 'repair') {
     held.clear();
-    const {part} = service.ordered;
+    const {part} = service.pendingStart;
     const left = part === null ? [] : all.filter((rid) => !part.has(rid));
     for (const rid of left) held.add(rid);
   }
@@ -171,7 +171,7 @@ export function failedIn({probe, checks}: ServiceRuntime): Pick<PlanIntent, 'bro
  */
 function extentOfStop(engine: Engine, service: ServiceRuntime): Pick<PlanIntent, 'rids' | 'force'> {
   const force = service.stopAll || engine.leaving === 'stopping';
-  if (force || service.ordered.kind !== 'restart') return {force};
+  if (force || service.pendingStart.kind !== 'restart') return {force};
   const stopped = service.config.resources.filter(({standby, part}) => !standby || part);
   return {force: true, rids: new Set(stopped.map(({rid}) => rid))};
 }
@@ -232,9 +232,9 @@ export function runPlan(
  * service, which begins once the side action has ended.
  */
 export function abortSide(engine: Engine, service: ServiceRuntime): void {
-  const {side} = service;
+  const {sidePlan: side} = service;
   if (side === null || side.aborted) return;
-  service.side = {...side, aborted: true};
+  service.sidePlan = {...side, aborted: true};
   engine.out.push({type: 'abort-plan', plan: side.id, service: service.config.name});
 }
 

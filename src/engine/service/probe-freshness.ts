@@ -27,12 +27,12 @@ const againMs = 5_000;
  * Call this when a freeze or drain has ended here, or a failure was cleared. All nodes are then
  * asked to probe the service again.
  */
-export function noteLift(engine: Engine, service: ServiceRuntime): void {
-  ask(engine, service, {isLift: true});
+export function noteFreezeEnded(engine: Engine, service: ServiceRuntime): void {
+  askAllToProbe(engine, service, {isLift: true});
 }
 
 /** Asks every node for a new probe. The request needs no answer from the `excused` nodes. */
-export function ask(
+export function askAllToProbe(
   engine: Engine,
   service: ServiceRuntime,
   {isLift = false, excused = []}: {isLift?: boolean; excused?: readonly NodeName[]} = {},
@@ -100,7 +100,7 @@ export function hearProbeRequests(
   // changed.
   const news = reprobe.hearRequest(peer.name, numberOf(claim.looks, peer.hash), engine.nowMs);
   if (news !== null) announceRequests(engine, service);
-  if (news === 'lift') ask(engine, service);
+  if (news === 'lift') askAllToProbe(engine, service);
   else if (news === 'asked') discardProbe(engine, service);
   // Then check whether the peer has answered our request.
   if (reprobe.hasProbed(peer.name) || heard === 0) return;

@@ -5,7 +5,7 @@
  * file also composes the reason for the journal.
  *
  * A function here returns a `Refusal` to delay the start, or null to let it proceed.
- * `service.ordered` is an operator's pending start command, and `flex` is set for a clone.
+ * `service.pendingStart` is an operator's pending start command, and `flex` is set for a clone.
  */
 
 import {isByOrder} from '../../config/options/placement.ts';
@@ -14,11 +14,11 @@ import type {Cause} from '../../base/common/words.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {cause} from '../../state/emit.ts';
 import type {Reading} from '../../ownership/evidence.ts';
-import {placementText, unmetHere, upNode} from '../placement/relations.ts';
+import {placementText, whyConstraintsBlockStart, upNode} from '../placement/relations.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {awaitsOrder} from '../../ownership/other-site.ts';
-import {ranking, orderNow} from './rank.ts';
+import {refuseAutomaticSiteStart} from '../../ownership/other-site.ts';
+import {refuseIfOtherNodeFirst, orderNow} from './rank.ts';
 import {no, type Over, type Refusal, ours} from '../../ownership/refusal.ts';
 import {lastOwner, handedBy} from '../../ownership/epoch.ts';
 import {StartRequest, type Preferences, livingPeers} from '../../ownership/start-request.ts';
@@ -47,14 +47,14 @@ import {isAlive, acceptsNoServices} from '../../state/peer.ts';
 export const preferences: Preferences = {
   wanted: ({engine, service}) => notOrchestrated(engine, service) ?? awaitNewConfig(engine),
   fits: ({engine, service}) => {
-    const why = unmetHere(engine, service);
+    const why = whyConstraintsBlockStart(engine, service);
     if (why === null) return trackRefusal(service) ?? roleRefusal(service);
     return {ok: false, cause: why, waitMs: null, exit: exitCodes.unsafe};
   },
   undamped: ({engine, service, over}) => damping(engine, service, over),
   first: ({engine, service}) =>
     electionRefusal(engine, service) ??
-    ranking(engine, service) ??
+    refuseIfOtherNodeFirst(engine, service) ??
     awaitTakeoverCheck(engine, service),
   room: ({engine, service}) => awaitSoftParents(engine, service) ?? makeRoom(engine, service),
 };
@@ -77,7 +77,7 @@ export function proposeStart(
   sendProposal(request, (to) => {
     // `over` holds the verdicts on the unreachable peers that the start relies on.
     const {over} = request;
-    const isAgreed = to === 'STARTING' && over.length === 0 && service.ordered.kind === null;
+    const isAgreed = to === 'STARTING' && over.length === 0 && service.pendingStart.kind === null;
     return isAgreed
       ? reasonForAgreedStart(engine, service)
       : reasonToStart(engine, service, weakest(over));
@@ -111,8 +111,8 @@ function reasonForAgreedStart(engine: Engine, service: ServiceRuntime): Cause {
  * node counts as an operator's command.
  */
 function notOrchestrated(engine: Engine, service: ServiceRuntime): Refusal | null {
-  if (service.ordered.kind !== null || handedBy(engine, service) !== null) return null;
-  const otherSite = awaitsOrder(engine, service);
+  if (service.pendingStart.kind !== null || handedBy(engine, service) !== null) return null;
+  const otherSite = refuseAutomaticSiteStart(engine, service);
   if (otherSite !== null) return otherSite;
   const {orchestrate} = service.config;
   if (orchestrate === 'ha') return null;
@@ -149,7 +149,7 @@ export function isDamped({config}: Engine, proof: ProofClass): boolean {
  */
 function damping(engine: Engine, service: ServiceRuntime, over: readonly Over[]): Refusal | null {
   const windowMs = engine.config.timing.dampingMs;
-  if (service.ordered.kind !== null || service.takenOverAtMs === null || windowMs === 0)
+  if (service.pendingStart.kind !== null || service.takenOverAtMs === null || windowMs === 0)
     return null;
   // This node was the last to start the service, so starting it again is not a takeover.
   if (service.owner) return null;
@@ -173,10 +173,10 @@ function damping(engine: Engine, service: ServiceRuntime, over: readonly Over[])
  * Returns the reason for a start. `verdict` is the proof for a takeover, or null if there is none.
  */
 function reasonToStart(engine: Engine, service: ServiceRuntime, verdict: Verdict | null): Cause {
-  if (service.ordered.kind === 'restart' && service.resumes === true) {
+  if (service.pendingStart.kind === 'restart' && service.resumes === true) {
     return cause('last-owner', 'it was stopped here without an order, and comes back');
   }
-  if (service.ordered.kind !== null) return cause('operator-order', 'ordered by an operator');
+  if (service.pendingStart.kind !== null) return cause('operator-order', 'ordered by an operator');
   if (verdict !== null) return verdict.cause;
   const handed = handedBy(engine, service);
   const {flex} = service.config;
@@ -204,7 +204,7 @@ function reasonToStart(engine: Engine, service: ServiceRuntime, verdict: Verdict
  * highest score (placement/ready-nodes.ts). This function can only delay a promotion.
  */
 function electionRefusal(engine: Engine, service: ServiceRuntime): Refusal | null {
-  const {ready, ordered, state, handTo} = service;
+  const {ready, pendingStart: ordered, state, handTo} = service;
   const {election} = ready;
   if (election === undefined || handTo !== 0 || ordered.isForced) return null;
   if (election.bids.get(engine.node)?.isFinal !== true) {

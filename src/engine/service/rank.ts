@@ -7,8 +7,13 @@ import {isByOrder} from '../../config/options/placement.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {betterPlaced, firstByOrder, isCandidate} from '../placement/candidates.ts';
-import {isReadyThere, placedAmong, placementText, unfitFor} from '../placement/relations.ts';
-import {withReady} from '../placement/ready-nodes.ts';
+import {
+  hasPeerAnnouncedStart,
+  placedAmong,
+  placementText,
+  whyAffinityForbids,
+} from '../placement/relations.ts';
+import {bestPreparedNodes} from '../placement/ready-nodes.ts';
 import {withClients} from '../placement/with-clients.ts';
 import {cause} from '../../state/emit.ts';
 import {isAlive} from '../../state/peer.ts';
@@ -27,7 +32,7 @@ import {lastOwner} from '../../ownership/epoch.ts';
  * - Otherwise the placement policy decides. By default, the node that ran the service last comes
  *   first, then the order of `nodes`.
  */
-export function ranking(engine: Engine, service: ServiceRuntime): Refusal | null {
+export function refuseIfOtherNodeFirst(engine: Engine, service: ServiceRuntime): Refusal | null {
   if (service.handTo !== 0) {
     return no(
       'hand-over-pending',
@@ -47,13 +52,13 @@ export function ranking(engine: Engine, service: ServiceRuntime): Refusal | null
     );
   }
   // `outrun` is an earlier node in `nodes` that has already announced its start.
-  const outrun = firstByOrder(engine, service, (peer) => isReadyThere(service, peer));
+  const outrun = firstByOrder(engine, service, (peer) => hasPeerAnnouncedStart(service, peer));
   if (outrun !== null)
     return no(
       'better-placed-peer',
       `${outrun.name} has priority and is about to start the service`,
     );
-  if (service.ordered.kind !== null) return null;
+  if (service.pendingStart.kind !== null) return null;
   if (!isByOrder(service.config.placement)) return placementRefusal(engine, service);
   const better = betterPlaced(engine, service);
   return better === null
@@ -102,11 +107,11 @@ export function orderNow(engine: Engine, service: ServiceRuntime): readonly Node
     return isCandidate(engine, service, peer) && isFit(engine, service, node);
   });
   // Prefer the nodes that clients can reach and that report themselves as ready.
-  const preferred = withReady(engine, service, withClients(engine, service, able));
+  const preferred = bestPreparedNodes(engine, service, withClients(engine, service, able));
   return placedAmong(engine, service, {able: preferred, lastOwner: lastOwner(engine, service)});
 }
 
 /** Returns true if the service's hard constraints allow it to run on `node`. */
 function isFit(engine: Engine, service: ServiceRuntime, node: NodeName): boolean {
-  return unfitFor(engine, service.config, node) === null;
+  return whyAffinityForbids(engine, service.config, node) === null;
 }

@@ -21,7 +21,7 @@ import type {ServiceRuntime, StartedAs} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {noFacts} from '../../state/facts.ts';
 import {setInventory} from '../inventory/items.ts';
-import {followName} from '../inventory/new-files.ts';
+import {renameInventory} from '../inventory/new-files.ts';
 
 /**
  * Gives `service` the name and configuration `next`, and saves the change. The caller must also
@@ -39,7 +39,7 @@ export function renameService(engine: Engine, service: ServiceRuntime, next: Ser
   engine.byName.delete(from);
   engine.byHash.delete(service.hash);
   service.config = {...next, nodes: [...new Set([...next.nodes, ...service.config.nodes])]};
-  followName(engine, service, {from, next});
+  renameInventory(engine, service, {from, next});
   service.hash = hashName(to);
   service.listed = next.nodes;
   service.sent = null;
@@ -139,7 +139,8 @@ export function settleName(engine: Engine, service: ServiceRuntime): void {
   if (service.startedAs === null) return;
   const {state, config, probe} = service;
   if (!isDown(state) && state !== 'START_READY') return;
-  if ((service.plan ?? service.side ?? service.leftover ?? service.interrupted) !== null) return;
+  if ((service.plan ?? service.sidePlan ?? service.leftover ?? service.interrupted) !== null)
+    return;
   // Standby resources run even while the service is down, and may still use the old name.
   const standby = config.resources.filter((one) => one.standby && foundByName.test(one.type));
   const stateOf = (rid: string) => probe?.resources.find((one) => one.rid === rid)?.state;
@@ -163,7 +164,7 @@ function serviceUsingName(engine: Engine, service: ServiceRuntime): ServiceRunti
 /**
  * Gives a new service a temporary name on this host if a renamed service still runs under its name,
  * so that neither of them probes or stops the other. A reload with such a conflict is refused by
- * `takenName`, but a daemon can still start with such a configuration.
+ * `findNameConflict`, but a daemon can still start with such a configuration.
  */
 export function avoidTakenName(engine: Engine, service: ServiceRuntime): void {
   if (service.startedAs !== null || serviceUsingName(engine, service) === undefined) return;
@@ -180,7 +181,10 @@ export function avoidTakenName(engine: Engine, service: ServiceRuntime): void {
  * Checks that the new service names in `config` are free on this node. Returns a description of the
  * first conflict and advice for the operator, or null if there is no conflict.
  */
-export function takenName(engine: Engine, config: ClusterConfig): readonly [string, string] | null {
+export function findNameConflict(
+  engine: Engine,
+  config: ClusterConfig,
+): readonly [string, string] | null {
   const renames = renamesBetween(engine.config, config);
   for (const {name} of config.services) {
     const from = renames.find(({to}) => to === name)?.from;

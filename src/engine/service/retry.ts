@@ -36,9 +36,9 @@ export function tendRetry(engine: Engine, service: ServiceRuntime): void {
   const {obstacle, failures} = retry;
   const hasNews = isAnotherOff(engine, service);
   const refused = forbidden(engine, service);
-  if (refused !== null) wait(service, refused.cause, engine.nowMs + checkMs);
+  if (refused !== null) setWaitReason(service, refused.cause, engine.nowMs + checkMs);
   else if (!isClearedAutomatically(service) && !runsElsewhere(engine, service))
-    wait(service, null, null);
+    setWaitReason(service, null, null);
   else if (obstacle !== null) tendObstacle(engine, service, {obstacle, hasNews});
   else if (hasLostDisks(engine, service) && runnerOf(engine, service) !== null) {
     clear(
@@ -49,11 +49,11 @@ export function tendRetry(engine: Engine, service: ServiceRuntime): void {
         'the failure is cleared, because another node now runs the service and holds its disks',
       ),
     );
-  } else if (failures === null || failures.nextMs === null) wait(service, null, null);
+  } else if (failures === null || failures.nextMs === null) setWaitReason(service, null, null);
   else if (hasNews || engine.nowMs >= failures.nextMs) tryAgain(engine, service);
   else {
     const why = cause('start-paused', `it failed here ${timesText(failures.count)}`);
-    wait(service, why, failures.nextMs);
+    setWaitReason(service, why, failures.nextMs);
   }
 }
 
@@ -94,7 +94,7 @@ function tendObstacle(
         service,
         cause('possible-again', `the start is no longer blocked (previous cause: ${detail})`),
       );
-    } else wait(service, waits, sinceMs + pauseMs);
+    } else setWaitReason(service, waits, sinceMs + pauseMs);
     return;
   }
   // The obstacle is still there. Check again if the interval has passed or a probe has run since.
@@ -102,11 +102,11 @@ function tendObstacle(
   if (!isDue || isAsked) {
     // If a check for the obstacle is still running (`isAsked`), do not begin a second one. This
     // cannot block forever, because even a check that fails returns a result.
-    return wait(service, waits, isAsked ? nowMs + checkMs : obstacle.nextCheckMs);
+    return setWaitReason(service, waits, isAsked ? nowMs + checkMs : obstacle.nextCheckMs);
   }
   const nextCheckMs = nowMs + checkMs;
   writable(retry).obstacle = {...obstacle, isAsked: true, nextCheckMs, probeAtMs};
-  wait(service, waits, nextCheckMs);
+  setWaitReason(service, waits, nextCheckMs);
 }
 
 /** Clears START_FAILED because the pause before the retry has ended. */
@@ -161,17 +161,21 @@ function timesText(count: number): string {
 }
 
 /** Records why the service is waiting, and when it must be evaluated again. */
-export function wait(service: ServiceRuntime, why: Cause | null, untilMs: number | null): void {
+export function setWaitReason(
+  service: ServiceRuntime,
+  why: Cause | null,
+  untilMs: number | null,
+): void {
   service.waiting = why;
   service.waitUntilMs = untilMs;
 }
 
 /**
- * Returns true if the service failed because another node took its disk reservation. `isLost` is
- * not saved, so after a restart the daemon sees only that the failure waits for an operator. It
+ * Returns true if the service failed because another node took its disk reservation. `hasLostDisks`
+ * is not saved, so after a restart the daemon sees only that the failure waits for an operator. It
  * then infers a lost reservation, unless the configuration explains that wait.
  */
 function hasLostDisks({config: {stopFailed}}: Engine, {retry, config}: ServiceRuntime): boolean {
   const isLatched = retry.failures?.nextMs === null && !isUntilCleared(config);
-  return retry.isLost || (isLatched && stopFailed !== 'latch');
+  return retry.hasLostDisks || (isLatched && stopFailed !== 'latch');
 }

@@ -6,7 +6,7 @@
 
 import type {Role} from '../../config/options/role-commands.ts';
 import {frozenBy} from '../../ownership/own-conditions.ts';
-import {unlearnedOrders} from '../../ownership/orders-rule.ts';
+import {refuseIfDirectivesMissing} from '../../ownership/orders-rule.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';
 import {cause, notice} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -43,7 +43,7 @@ function roleWithPendingHook(engine: Engine, service: ServiceRuntime): Role | nu
   if (config.on === undefined || config.removed === true) return null;
   if (state !== 'STOPPED' && state !== 'START_FAILED') return null;
   if (!listed.includes(engine.node)) return null;
-  if ((frozenBy(engine, service) ?? unlearnedOrders(engine)) !== null) return null;
+  if ((frozenBy(engine, service) ?? refuseIfDirectivesMissing(engine)) !== null) return null;
   const role = roleOf(engine, service);
   return role === tracking.role ? null : role;
 }
@@ -56,8 +56,8 @@ function roleWithPendingHook(engine: Engine, service: ServiceRuntime): Role | nu
 function roleOf({leaving}: Engine, service: ServiceRuntime): Role | null {
   if (leaving !== 'no') return leaving === 'stopping' ? 'shutdown' : null;
   const {state, reach} = service;
-  // `reach.isCut` means that a network interface that clients use has failed.
-  const isFaulty = reach.isCut || trackFault(service, 'required') !== null;
+  // `reach.isInterfaceDown` means that a network interface that clients use has failed.
+  const isFaulty = reach.isInterfaceDown || trackFault(service, 'required') !== null;
   if (isFaulty || state === 'START_FAILED') return 'fault';
   return unansweredCheck(service, 'required') === null ? 'passive' : null;
 }

@@ -54,7 +54,7 @@ function mayHaveLostClients(
   const silent = [...peers.values()].filter(({state}) => state === 'silent');
   const isOutnumbered = 2 * silent.length > peers.size + 1;
   const lacksLease = leasesOf(config).length > 0 && nowMs >= nodeLease.stopBeginsMs(service);
-  const isCut = own.isolated || own.pingReachable === false || service.reach.isOut;
+  const isCut = own.isolated || own.pingReachable === false || service.reach.isUnreachableNow;
   return wasPaused || isOutnumbered || lacksLease || isCut;
 }
 

@@ -14,14 +14,14 @@
 import {hasRoles} from '../../base/common/roles.ts';
 import {lateBeats} from '../../config/times/fence-time.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
-import {hasProbed, owedProbe} from '../../ownership/fresh-probe.ts';
+import {hasProbed, refuseUntilOwnProbe} from '../../ownership/fresh-probe.ts';
 import type {Refusal} from '../../ownership/refusal.ts';
 import {livingPeers} from '../../ownership/start-request.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {requestProbe} from './plans.ts';
-import {ask} from './probe-freshness.ts';
+import {askAllToProbe} from './probe-freshness.ts';
 
 /** For how many dead times a completed check is valid. */
 const validDeadTimes = 2;
@@ -62,7 +62,7 @@ export function awaitTakeoverCheck(engine: Engine, service: ServiceRuntime): Ref
   const untilMs = service.reprobe.takeoverCheck;
   if (owner === null || untilMs === 'open' || (untilMs ?? -Infinity) >= engine.nowMs) return null;
   beginTakeoverCheck(engine, service, owner);
-  return owedProbe(service);
+  return refuseUntilOwnProbe(service);
 }
 
 /** Asks the surviving nodes to probe the service. */
@@ -75,7 +75,7 @@ function beginTakeoverCheck(engine: Engine, service: ServiceRuntime, owner: Peer
     const excused = [...engine.peers.values()]
       .filter((peer) => !others.includes(peer) && hasProbed(service, peer))
       .map(({name}) => name);
-    ask(engine, service, {excused});
+    askAllToProbe(engine, service, {excused});
   } else if (isAlive(owner)) {
     // A sole survivor cannot cause a split brain, so its start does not wait for this probe. If the
     // result comes in time, a service that runs here is adopted instead of being started again.

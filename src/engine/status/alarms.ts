@@ -13,7 +13,7 @@ import {alarmOf, alarms, type Alarm} from '../../base/common/problem-codes.ts';
 import {doubleText} from '../../config/service/claims.ts';
 import {rivalriesOf} from '../../config/service/rivals.ts';
 import {healthOf, isToBlame} from './link-losses.ts';
-import {isHeld} from '../../ownership/arbiter.ts';
+import {holdsWitnessLease} from '../../ownership/arbiter.ts';
 import {removalAlarms} from '../resources/removed-addresses.ts';
 import {healthAlarms, roleAlarms} from './health-alarms.ts';
 import {turnedAwayText} from '../../ownership/listening.ts';
@@ -188,11 +188,12 @@ function arbiterAlarm(engine: Engine): Alarm | null {
   const {arbiter, config, nowMs} = engine;
   if (config.arbiter === null) return null;
   const {ttlMs} = config.arbiter;
-  // `bornMs` is when this daemon began to use the witness, and `isHeld` is true while this node has
-  // a lease there.
+  // `bornMs` is when this daemon began to use the witness, and `holdsWitnessLease` is true while
+  // this node has a lease there.
   const {fault, answeredMs, bornMs} = arbiter;
   const isLasting = nowMs - (answeredMs ?? bornMs) > ttlMs / 2;
-  const isLeaseAlarmDue = fault === null ? !isHeld(engine) && nowMs - bornMs > ttlMs : isLasting;
+  const isLeaseAlarmDue =
+    fault === null ? !holdsWitnessLease(engine) && nowMs - bornMs > ttlMs : isLasting;
   const failed = (text: string) =>
     alarmOf('ARBITER_FAILED', text, ['ha witness check', 'ha check']);
   // The lease gives no reason for an alarm yet, but the witness may be refusing writes.

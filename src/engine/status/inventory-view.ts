@@ -32,10 +32,12 @@ export function olderViews(engine: Engine, service: ServiceRuntime): readonly Ol
     const wasStopAttempted = engine.holds.some(
       (one) => one.holder === service.config.name && one.rid === rid && one.stops !== undefined,
     );
-    // `side` is a running action on individual resources. If there is none, the attempted stop has
-    // ended without releasing the resource.
+    // `sidePlan` is a running action on individual resources. If there is none, the attempted stop
+    // has ended without releasing the resource.
     const failed =
-      wasStopAttempted && service.side === null ? '; that stop has failed, and is repeated' : '';
+      wasStopAttempted && service.sidePlan === null
+        ? '; that stop has failed, and is repeated'
+        : '';
     return [{rid, why: older, detail: `${details[older]}${failed}${waits}`}];
   });
 }
@@ -82,8 +84,9 @@ export function heldByView(
  * while a stop is running, because that stop may be part of the restart.
  */
 export function restartAlarm(engine: Engine, service: ServiceRuntime): Alarm | null {
-  // `plan` is a running start or stop of the whole service, and `side` one of individual resources.
-  const {config, probe, plan, side} = service;
+  // `plan` is a running start or stop of the whole service, and `sidePlan` one of individual
+  // resources.
+  const {config, probe, plan, sidePlan: side} = service;
   const rids = differingRids(service);
   if (rids.length === 0 || config.removed === true || (plan ?? side)?.kind === 'stop') return null;
   const {name} = config;

@@ -7,11 +7,11 @@
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
-import {holdsMove, weakestOf, type AgedCheck} from '../../base/common/readiness.ts';
+import {canBlockSwitchover, weakestOf, type AgedCheck} from '../../base/common/readiness.ts';
 import {readyOn} from '../placement/ready-nodes.ts';
-import {startChecks} from '../readiness/checks.ts';
+import {readinessChecksOf} from '../readiness/checks.ts';
 import {lacksProof, meansAgainst, proofChecks} from '../readiness/proofs.ts';
-import {isActiveHere, needsMove} from '../readiness/report.ts';
+import {isActiveHere, isOnlyTakeoverHindered} from '../readiness/report.ts';
 import {isAlive} from '../../state/peer.ts';
 import {heardChecks} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -43,7 +43,9 @@ export function readinessView(
   const lacksProofHere =
     peer === undefined && lacksProof(engine, service, (one) => meansAgainst(engine, one));
   const isTakeoverHindered =
-    peer === undefined ? lacksProofHere || needsMove(engine, service) : claim.isUnproved;
+    peer === undefined
+      ? lacksProofHere || isOnlyTakeoverHindered(engine, service)
+      : claim.isUnproved;
   const {beganMs} = service.ready;
   const age = peer === undefined && beganMs > -Infinity && {ageMs: engine.nowMs - beganMs};
   if (startWord === 'ready' && !isTakeoverHindered && !inFull) {
@@ -54,7 +56,7 @@ export function readinessView(
   const heard = service.ready.heard.get(node);
   const checks =
     heard === undefined
-      ? [...startChecks(engine, service), ...proofChecks(engine, service)]
+      ? [...readinessChecksOf(engine, service), ...proofChecks(engine, service)]
       : heardChecks(heard, engine.nowMs).filter((one) => !isRoleCheck(one));
   // A failed check of one proof does not count if another proof can replace it. Only the node
   // itself knows that for sure, so for a peer it is inferred from the peer's report.
@@ -63,7 +65,8 @@ export function readinessView(
   const counted = checks.filter(({isProof}) => proofsCount || isProof !== true);
   const why = weakestOf(counted);
   // The overall result is the worse of `startWord` and the checks on which only a takeover depends.
-  const hindrance = weakestOf(counted.filter((one) => !holdsMove(one)))?.word ?? 'not-ready';
+  const hindrance =
+    weakestOf(counted.filter((one) => !canBlockSwitchover(one)))?.word ?? 'not-ready';
   const word =
     weakestOf([{word: startWord}, {word: isTakeoverHindered ? hindrance : 'ready'}])?.word ??
     'ready';

@@ -17,7 +17,7 @@ import {Reading} from '../../ownership/evidence.ts';
 import {unprovenPeers} from '../../ownership/pass-peers.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
 import {isUnguarded, meansAgainst, takeoverWith} from '../readiness/proofs.ts';
-import {isActiveHere, needsMove} from '../readiness/report.ts';
+import {isActiveHere, isOnlyTakeoverHindered} from '../readiness/report.ts';
 import {isDamped} from '../service/propose-start.ts';
 import {claimsToRun} from '../../state/claims.ts';
 import {fenceCooldownMs} from '../../state/fences.ts';
@@ -26,7 +26,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import type {ServiceView, TakeoverView} from '../../state/view.ts';
 import {traitsOf} from '../../drivers/traits.ts';
-import {lastCalls} from '../proof/call-times.ts';
+import {typicalFenceCallTimes} from '../proof/call-times.ts';
 import {turnsOf} from '../service/fence-turn.ts';
 import {allMeans, type FenceTimes, type Means, type Takeover} from '../../config/times/takeover.ts';
 
@@ -118,7 +118,7 @@ type Fencings = readonly [FenceTimes, FenceTimes];
  */
 function fencingWith(engine: Engine, peer: PeerRuntime): Fencings {
   if (engine.config.fences.length === 0) return [{}, {}];
-  const [calls, turns] = [lastCalls(engine, peer), turnsOf(engine, peer)];
+  const [calls, turns] = [typicalFenceCallTimes(engine, peer), turnsOf(engine, peer)];
   return [
     {...calls, node: peer.name, by: engine.node, turns},
     {...calls, node: engine.node, by: peer.name, turns: turns === 0 ? 1 : 0},
@@ -186,7 +186,7 @@ function forecastOf(engine: Engine, service: ServiceRuntime, known: Known): Fore
   if (isActiveHere(service) && reported.length > 0 && reported.every(Boolean)) return null;
   // If this node could not take over, assume working means, provided that some passive peer reports
   // that it could.
-  if (own === null || (owner !== undefined && needsMove(engine, service))) {
+  if (own === null || (owner !== undefined && isOnlyTakeoverHindered(engine, service))) {
     const takeover = takeoverWith(engine, config, {means: allMeans, unguarded, fencing, isShort});
     return takeover !== null && reported.includes(false) ? {takeover, damping: null} : null;
   }

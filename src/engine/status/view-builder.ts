@@ -55,7 +55,7 @@ import {byAddition} from '../../base/common/proof.ts';
 import {countInstances} from '../../state/instances.ts';
 import {roleView} from './role-view.ts';
 import type {ArbiterRow} from '../../arbitration/arbiter.ts';
-import {isHeld} from '../../ownership/arbiter.ts';
+import {holdsWitnessLease} from '../../ownership/arbiter.ts';
 import type {ArbiterView} from '../../state/view.ts';
 import {parentsDownOf} from '../placement/parents-down.ts';
 import {preferredTo} from '../placement/preferred.ts';
@@ -377,9 +377,9 @@ function instanceView(engine: Engine, service: ServiceRuntime, node: NodeName): 
 function localView(engine: Engine, service: ServiceRuntime): LocalInstanceView {
   const {nowMs} = engine;
   const {probe} = service;
-  // The running action is for the whole service (`plan`) or for individual resources (`side`).
+  // The running action is for the whole service (`plan`) or for individual resources (`sidePlan`).
   // `older` lists the resources that run with outdated settings.
-  const plan = service.plan ?? service.side;
+  const plan = service.plan ?? service.sidePlan;
   const older = olderViews(engine, service);
   const repairs = repairViews(engine, service);
   const untilMs = service.waiting === null ? service.reach.dueMs : service.waitUntilMs;
@@ -464,7 +464,7 @@ function arbiterView(engine: Engine): ArbiterView | null {
   const {arbiter, config, nowMs} = engine;
   if (config.arbiter === null) return null;
   const {fault, answeredMs, lease, revision} = arbiter;
-  const holds = isHeld(engine);
+  const holds = holdsWitnessLease(engine);
   return {
     id: config.arbiter.id,
     state: fault !== null ? 'failed' : holds ? 'held' : 'none',

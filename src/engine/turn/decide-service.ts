@@ -16,18 +16,18 @@ import {followParents, resumeChild} from '../service/follow-parents.ts';
 import {conflictDueMs, resolveConflict} from '../service/conflict.ts';
 import {cause, notice} from '../../state/emit.ts';
 import type {Reading} from '../../ownership/evidence.ts';
-import {waitsForLeftover} from '../service/leftovers.ts';
+import {whyLeftoverBlocksProbe} from '../service/leftovers.ts';
 import {tendFailback} from '../service/failback.ts';
 import {followClients} from '../service/follow-clients.ts';
 import {endHandOver, withdrawHandOver} from '../service/hand-over.ts';
-import {keepHolders} from '../service/former-nodes.ts';
+import {keepFormerNodes} from '../service/former-nodes.ts';
 import {reprobeDueMs, tendReprobe} from '../service/probe-freshness.ts';
 import {tendTakeoverCheck} from '../service/takeover-check.ts';
 import {sendEvent} from '../service/machine.ts';
 import {runnerOf, settleOrders} from '../service/orders.ts';
-import {leaveMoved} from '../service/moved-by-hand.ts';
+import {handleMovedAway} from '../service/moved-by-hand.ts';
 import {abortPlan, probeAgain, requestProbe} from '../service/plans.ts';
-import {tendRetry, wait} from '../service/retry.ts';
+import {tendRetry, setWaitReason} from '../service/retry.ts';
 import {probeDue, unclearDetail} from './probes.ts';
 import {fallBack} from '../resources/repair.ts';
 import {claimElected} from '../resources/elected.ts';
@@ -55,7 +55,7 @@ import {tendBid} from '../readiness/bid.ts';
 import {isBarredOn} from '../placement/ready-nodes.ts';
 import {awaitClients} from '../placement/reach.ts';
 import {nextCheckMs} from '../service/check-times.ts';
-import {readStore} from '../proof/copy-reports.ts';
+import {requestStoreRead} from '../proof/copy-reports.ts';
 import {tendRecord} from '../service/copy-record.ts';
 
 /** Evaluates the service once. `reading` caches this step's view of the leases and the peers. */
@@ -70,10 +70,10 @@ export function reviewService(engine: Engine, service: ServiceRuntime, reading: 
   settleName(engine, service);
   obeyOrders(engine, service);
   noteSpared(engine, service);
-  keepHolders(engine, service);
+  keepFormerNodes(engine, service);
   tendTakeoverCheck(engine, service);
   tendReprobe(engine, service);
-  leaveMoved(engine, service);
+  handleMovedAway(engine, service);
   tendChecks(engine, service);
   tendRole(engine, service);
   if (tendRecord(engine, service) && service.plan === null) probeAgain(engine, service);
@@ -101,7 +101,7 @@ export function reviewService(engine: Engine, service: ServiceRuntime, reading: 
       // Undo the running start if this node has lost the lease for the service. A start that was
       // already aborted needs nothing more.
       if (service.plan?.aborted === true) break;
-      if (leaseLost || reading.nodeLease.isOver(service))
+      if (leaseLost || reading.nodeLease.mustBeginStop(service))
         stopForLostLease(engine, service, {leaseLost, reading});
       followParents(engine, service, reading);
       break;
@@ -167,15 +167,15 @@ function reviewUnknown(engine: Engine, service: ServiceRuntime, reading: Reading
   // processes of the previous daemon's action (a leftover) are still running.
   const isHidden = probe !== null && isAwaitingThing(engine, service, probe);
   const hidden = isHidden ? refuseIfResourceHeld({engine, service, reading})!.cause : null;
-  const left = waitsForLeftover(service) ?? hidden;
-  if (left !== null) return wait(service, left, null);
+  const left = whyLeftoverBlocksProbe(service) ?? hidden;
+  if (left !== null) return setWaitReason(service, left, null);
   const detail =
     interrupted !== null
       ? `a ${interrupted.kind} action of the previous daemon may still be running`
       : probe === null
         ? 'its resources have not been checked yet'
         : unclearDetail(probe);
-  wait(service, cause('waiting-for-probe', detail), null);
+  setWaitReason(service, cause('waiting-for-probe', detail), null);
 }
 
 /** Proposes the start of a stopped service, and records the reason if it has to wait. */
@@ -200,8 +200,8 @@ function reviewStopped(engine: Engine, service: ServiceRuntime, reading: Reading
   const isOver = untilMs === null && service.waitUntilMs !== null;
   if (isOver && refusal.cause.reason === 'disk-wait') engine.readsAgain = true;
   if (refusal.cause.reason === 'copy-unheard' && service.waiting?.reason !== 'copy-unheard')
-    readStore(engine);
-  wait(service, refusal.cause, untilMs);
+    requestStoreRead(engine);
+  setWaitReason(service, refusal.cause, untilMs);
 }
 
 /**
@@ -210,7 +210,8 @@ function reviewStopped(engine: Engine, service: ServiceRuntime, reading: Reading
  */
 function reviewReady(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   const refusal = proposeHere(engine, service, reading);
-  if (refusal !== null && service.state === 'START_READY') wait(service, refusal.cause, null);
+  if (refusal !== null && service.state === 'START_READY')
+    setWaitReason(service, refusal.cause, null);
 }
 
 /**
@@ -233,7 +234,7 @@ function freezeOnceStarted(engine: Engine, service: ServiceRuntime): void {
  */
 function mustStop(engine: Engine, service: ServiceRuntime, {leaseLost, reading}: Review): boolean {
   if (service.lease.isSpared || willSuspend(engine, service)) return false;
-  return leaseLost || reading.nodeLease.isOver(service);
+  return leaseLost || reading.nodeLease.mustBeginStop(service);
 }
 
 /**
@@ -320,6 +321,6 @@ export function serviceDueMs(
   // A service that runs on a lease must also be evaluated when its stop has to begin.
   const needsLease =
     (service.state === 'STARTED' && !service.lease.isSpared) || service.state === 'STARTING';
-  if (!needsLease || service.plan?.aborted === true || !nodeLease.bind(service)) return due;
+  if (!needsLease || service.plan?.aborted === true || !nodeLease.appliesTo(service)) return due;
   return willSuspend(engine, service) ? due : Math.min(due, nodeLease.stopBeginsMs(service));
 }

@@ -8,7 +8,7 @@ import {cause, notice, record} from '../../state/emit.ts';
 import {markAllDirty, markDirty, type Engine} from '../../state/state.ts';
 import type {DiskAccess} from '../../state/medium-trust.ts';
 import {checkDiskAccess} from '../media/disk-access.ts';
-import {giveUpSlots} from '../proof/check-for-request.ts';
+import {expirePeerOnDisks} from '../proof/check-for-request.ts';
 import {wakeCopies} from '../proof/copy-reports.ts';
 import {noteSlotWritten} from '../proof/last-node.ts';
 import {refreshPeer} from './peers.ts';
@@ -61,7 +61,7 @@ function wakeServicesAwaitingDisk(engine: Engine): void {
   for (const peer of engine.peers.values()) {
     // Update the peer's state if this read may end its dead time early. That is so if its short
     // lease is over, or if a fence device has reported it as off (`isUnheard`).
-    if (giveUpSlots(engine, peer) || peer.fence.isUnheard) refreshPeer(engine, peer);
+    if (expirePeerOnDisks(engine, peer) || peer.fence.isUnheard) refreshPeer(engine, peer);
   }
   for (const service of engine.services) {
     const reason = service.waiting?.reason;

@@ -2,8 +2,8 @@
  * Handles the progress and the results of actions (*plans*), which start or stop a service's
  * resources, and passes the results to the service's state machine.
  *
- * `service.plan` is the running action for the whole service, and `service.side` one for individual
- * resources. `engine.orders` holds the operator commands that are waiting for a result.
+ * `service.plan` is the running action for the whole service, and `service.sidePlan` one for
+ * individual resources. `engine.orders` holds the operator commands that are waiting for a result.
  */
 
 import {mergeProbes} from '../../failover/merge-probes.ts';
@@ -24,15 +24,15 @@ import {restEnded} from '../resources/passive-copies.ts';
 import {standbyEnded} from '../resources/standby.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
-import {noteEnded} from '../service/failed-start.ts';
+import {noteActionResult} from '../service/failed-start.ts';
 import {notePlanEnd} from '../inventory/items.ts';
-import {endStart, noteCopyStep} from '../service/copy-record.ts';
+import {restoreRecordAfterFailedStart, noteCopyStep} from '../service/copy-record.ts';
 
 /** Handles the progress of one step, by recording it and showing it to the waiting clients. */
 export function onPlanProgress(engine: Engine, {seen, ...progress}: PlanProgress): void {
   const service = engine.byName.get(progress.service);
   if (service === undefined) return;
-  if (service.plan?.id !== progress.plan && service.side?.id !== progress.plan) return;
+  if (service.plan?.id !== progress.plan && service.sidePlan?.id !== progress.plan) return;
   service.progress = progress;
   noteCopyStep(service, progress);
   // `seen` is the state in which the step has found its resource. `ailing` means that the program
@@ -93,14 +93,14 @@ export function onPlanResult(
 ): void {
   const service = engine.byName.get(input.service);
   if (service !== undefined) notePlanEnd(engine, service, input);
-  if (service?.side?.id === input.plan) {
+  if (service?.sidePlan?.id === input.plan) {
     // Pass the result of an action on individual resources to the module that began it.
-    const ended = {side: service.side, outcome: input.outcome};
-    if (service.side.purpose === 'part') partEnded(engine, service, ended);
-    else if (service.side.purpose === 'rest') restEnded(engine, service, ended);
-    else if (service.side.purpose === 'claim') claimEnded(engine, service, ended);
-    else if (service.side.purpose === 'resume') resumeEnded(engine, service, ended);
-    else if (service.side.purpose === 'address') restoringEnded(engine, service, ended);
+    const ended = {side: service.sidePlan, outcome: input.outcome};
+    if (service.sidePlan.purpose === 'part') partEnded(engine, service, ended);
+    else if (service.sidePlan.purpose === 'rest') restEnded(engine, service, ended);
+    else if (service.sidePlan.purpose === 'claim') claimEnded(engine, service, ended);
+    else if (service.sidePlan.purpose === 'resume') resumeEnded(engine, service, ended);
+    else if (service.sidePlan.purpose === 'address') restoringEnded(engine, service, ended);
     else standbyEnded(engine, service, ended);
     return;
   }
@@ -110,8 +110,9 @@ export function onPlanResult(
   service.plan = null;
   service.progress = null;
   const refusedBy = running.repair ? [] : refusedIn(service, outcome);
-  noteEnded(service, running.repair ? null : {beganMs: running.startedMs, refusedBy});
-  if (running.kind === 'start' && !running.repair) endStart(engine, service, outcome);
+  noteActionResult(service, running.repair ? null : {beganMs: running.startedMs, refusedBy});
+  if (running.kind === 'start' && !running.repair)
+    restoreRecordAfterFailedStart(engine, service, outcome);
   const event = eventOf(running.kind, outcome, refusedBy.length > 0);
   record(engine, {
     kind: 'plan-end',

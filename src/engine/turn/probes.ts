@@ -7,7 +7,7 @@
  * counts as started here. If a resource is down, either the resource is restarted or the service is
  * stopped here. An inconclusive probe never starts anything.
  *
- * `service.plan` is a running start or stop of the whole service, and `service.side` one of
+ * `service.plan` is a running start or stop of the whole service, and `service.sidePlan` one of
  * individual resources. `service.interrupted` is an action that the previous daemon did not
  * complete. A probe is `verifiable` if the resources can be checked at all, and `partial` if some
  * are up and some down.
@@ -17,7 +17,7 @@ import {isDisasterNode} from '../../config/times/sites.ts';
 import {countsAtAll, isUnproven} from '../../failover/merge-probes.ts';
 import type {ResourceProbe, ServiceProbe} from '../../failover/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
-import {awaitsCopy, endCut, noteReports, tendRecord} from '../service/copy-record.ts';
+import {awaitsCopy, clearReplicationCut, noteReports, tendRecord} from '../service/copy-record.ts';
 import {cause, notice} from '../../state/emit.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {noteHealth} from '../resources/health.ts';
@@ -27,17 +27,17 @@ import {ranHere, sendEvent} from '../service/machine.ts';
 import {isRunning, unclearProbeMs} from '../service/check-times.ts';
 import {checkDue, noteChecks} from '../resources/checks.ts';
 import {isAlive} from '../../state/peer.ts';
-import {deadIn, isUnfit} from '../resources/dead-resources.ts';
+import {failedResourceProbes, isUnfit} from '../resources/dead-resources.ts';
 import {passPeers} from '../../ownership/pass-peers.ts';
 import {passOthers} from '../../ownership/instance.ts';
 import {requestProbe} from '../service/plans.ts';
 import {isAwaitingThing, noteProbe} from '../inventory/items.ts';
 import {withoutShared} from '../inventory/shared.ts';
 import {heldCause} from '../resources/parts.ts';
-import {stopForgotten} from '../resources/suspension.ts';
+import {stopIfLeftSuspended} from '../resources/suspension.ts';
 import {
   askWhereItIs,
-  isFoundStopped,
+  handleStopDuringFreeze,
   isUnderFreeze,
   onFoundRunning,
   stopRemains,
@@ -52,7 +52,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {isReviewing} from './stall.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {frozenOf} from '../../state/facts.ts';
-import {strayPrimary, takeStray} from '../resources/stray-primary.ts';
+import {strayPrimary, handleStrayPrimaryAtStartup} from '../resources/stray-primary.ts';
 import {hasRoles} from '../../base/common/roles.ts';
 import {activeStates, type Cause, type ProbeState} from '../../base/common/words.ts';
 
@@ -109,16 +109,16 @@ export function onProbeResult(
   service.probeAtMs = engine.nowMs;
   const resting = !isRunning(service);
   if (isWhole || !service.probes.isPlanned) service.probes.planAt(nextProbe(engine, service));
-  if (isWhole && !isOld) endCut(service, probe);
-  // After an interruption of the replication (`isCut`), or while the replicas on other nodes may be
-  // out of date, those nodes cannot start the service. Probe again soon, so that we can tell them
-  // quickly when their replicas have caught up.
-  if (service.copies.isCut || awaitsCopy(engine, service)) {
+  if (isWhole && !isOld) clearReplicationCut(service, probe);
+  // After an interruption of the replication (`isInterrupted`), or while the replicas on other
+  // nodes may be out of date, those nodes cannot start the service. Probe again soon, so that we
+  // can tell them quickly when their replicas have caught up.
+  if (service.copies.isInterrupted || awaitsCopy(engine, service)) {
     service.probes.planBy(engine.nowMs + lackingProbeMs);
   }
   markDirty(engine, service);
   if (service.plan !== null) return;
-  if (['part', 'resume', 'address'].includes(service.side?.purpose ?? '')) {
+  if (['part', 'resume', 'address'].includes(service.sidePlan?.purpose ?? '')) {
     // Some resources are being started or stopped right now, so the probe result is unreliable.
     // Only check for the urgent case that another node has taken a resource, such as a disk.
     if (service.state === 'STARTED') onResourceLost(engine, service, probe);
@@ -126,7 +126,7 @@ export function onProbeResult(
   }
   // Ignore the result while a standby instance is being started. Some servers come up as a primary
   // and are demoted later in the start, so they would look like a second primary.
-  if (service.side !== null && resting && hasRoles(config)) return;
+  if (service.sidePlan !== null && resting && hasRoles(config)) return;
   if (isWhole || !resting) judgeProbe(engine, service, probe);
   noteHealth(engine, service, probe);
   if (isWhole && showsState(engine, service, probe)) noteReprobed(engine, service);
@@ -160,8 +160,8 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
       if (isAwaitingThing(engine, service, probe)) return;
       if (mayStillChange(engine, service, probe)) return;
       if (finishInterrupted(engine, service, probe)) return;
-      if (takeStray(engine, service)) return;
-      if (stopForgotten(engine, service, probe)) return;
+      if (handleStrayPrimaryAtStartup(engine, service)) return;
+      if (stopIfLeftSuspended(engine, service, probe)) return;
       if (resolveBrokenResources(engine, service, probe)) return;
       if (stopIfStopIsOwed(engine, service, probe)) return;
       if (stopRemains(engine, service, probe)) return;
@@ -174,7 +174,7 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
       return;
     case 'STARTED':
       if (onResourceLost(engine, service, probe)) return;
-      if (isFoundStopped(engine, service, probe)) return;
+      if (handleStopDuringFreeze(engine, service, probe)) return;
       if (probe.state !== 'down') service.reprobe.noteUp();
       // An adopted service (`isFound`) counts as properly started once no peer can be running it.
       if (service.announcement.isFound)
@@ -219,7 +219,7 @@ function isKnownToAll(engine: Engine, service: ServiceRuntime): boolean {
  * never repaired, because it may be working.
  */
 function needsRepair(service: ServiceRuntime, probe: ServiceProbe, believed: ProbeState): boolean {
-  const dead = deadIn(service, probe);
+  const dead = failedResourceProbes(service, probe);
   // A resource that an operator has stopped needs no repair, so `dead` leaves it out. If no other
   // resource is down, there is nothing to repair.
   if (!probe.verifiable || (dead.length === 0 && probe.resources.length > 0)) return false;
@@ -279,7 +279,7 @@ function resolveBrokenResources(
   const isOwn = ranHere(engine, service) || (isAdopted && service.epoch === 0);
   // In a partly running service of ours, a resource that is down has failed, unless an operator may
   // have moved it.
-  const isDue = isOwn || (isAdopted && deadIn(service, probe).length > 0);
+  const isDue = isOwn || (isAdopted && failedResourceProbes(service, probe).length > 0);
   const countsDownAsBroken = probe.partial && isDue && !mayBeMoved(engine, service);
   const broken = asked.filter(
     (one) => one.broken === true || (countsDownAsBroken && one.state === 'down'),
@@ -325,7 +325,7 @@ function isAdoptedAlone(engine: Engine, service: ServiceRuntime): boolean {
 function mayBeMoved(engine: Engine, service: ServiceRuntime): boolean {
   if (runnerOf(engine, service) !== null) return true;
   return (
-    service.reprobe.isThawed && !passOthers({engine, service, reading: new Reading(engine)}).ok
+    service.reprobe.isAfterLift && !passOthers({engine, service, reading: new Reading(engine)}).ok
   );
 }
 

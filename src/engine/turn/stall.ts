@@ -56,8 +56,8 @@ export function onDrained(engine: Engine): void {
     // guard's deadline has passed, because a start must never continue past its deadline. That
     // deadline does not apply if all other nodes are off (`isAlone`).
     const hasLapsed = !isAlone && engine.nowMs >= (deadlines.get(service.config.name) ?? Infinity);
-    const isLate = service.plan !== null && hasLapsed && nodeLease.bind(service);
-    service.lease.noteLost(isLate || nodeLease.isOver(service));
+    const isLate = service.plan !== null && hasLapsed && nodeLease.appliesTo(service);
+    service.lease.noteLost(isLate || nodeLease.mustBeginStop(service));
   }
   markAllDirty(engine);
   engine.reviewLeft = engine.dirty.length;

@@ -9,7 +9,7 @@ import {formatAge} from '../../base/common/duration.ts';
 import {plural} from '../../base/common/plural.ts';
 import {evidenceWords} from '../../base/common/proof.ts';
 import {
-  holdsMove,
+  canBlockSwitchover,
   notChecked,
   readyWords,
   weakestOf,
@@ -72,7 +72,9 @@ function unreadyFor(service: ServiceView, able: ReadonlySet<string>): readonly U
     // A proof that is worse than the word is replaced by another one.
     const isReplaced = (one: AgedCheck) => one.isProof === true && byWord(one, {word}) < 0;
     const checks = (instance.readiness?.checks ?? [])
-      .filter((one) => weakestOf([one]) !== null && (isHeir ? !isReplaced(one) : holdsMove(one)))
+      .filter(
+        (one) => weakestOf([one]) !== null && (isHeir ? !isReplaced(one) : canBlockSwitchover(one)),
+      )
       .map(asOfNow)
       .sort(byWord);
     // The word may be newer than the texts.

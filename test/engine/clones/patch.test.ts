@@ -1,7 +1,11 @@
 /** What `ha patch` waits for, and refuses, with a clone. */
 
 import {expect, it} from 'vitest';
-import {patchRefusal, whyNotBack, whyNotLeave} from '../../../src/engine/orders/patch-obstacles.ts';
+import {
+  patchRefusal,
+  whyNotBack,
+  whyNotDrainable,
+} from '../../../src/engine/orders/patch-obstacles.ts';
 import type {ServiceView} from '../../../src/state/view.ts';
 import {sceneOf, type Given} from '../orders/patch-scene.ts';
 
@@ -28,8 +32,8 @@ it.each([
 );
 
 it('waits for a spare that is not ready, and not for the other instances', () => {
-  expect(whyNotLeave(scene('b', [2, 2], 'not-ready'))).toContain('web');
-  expect(whyNotLeave(scene('b', [2, 3], 'STARTED'))).toBeNull();
+  expect(whyNotDrainable(scene('b', [2, 2], 'not-ready'))).toContain('web');
+  expect(whyNotDrainable(scene('b', [2, 3], 'STARTED'))).toBeNull();
 });
 
 it('takes a node as back when no instance is missing', () => {

@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest';
 import {serviceName} from '../../../src/base/common/ids.ts';
 import {serviceChanges} from '../../../src/daemon/apply/service-changes.ts';
 import type {ClusterConfig} from '../../../src/config/types.ts';
-import {olderUnder} from '../../../src/engine/inventory/differences.ts';
+import {resourcesOutdatedBy} from '../../../src/engine/inventory/differences.ts';
 import {view} from '../../../src/engine/index.ts';
 import {naming} from '../../naming.ts';
 import {part} from '../resources/bench.ts';
@@ -26,7 +26,7 @@ function typeOn(host: Host, line: string): void {
 /** What `ha apply` says, after it has asked both nodes. */
 function applied({one, two}: Pair, old: ClusterConfig, next: ClusterConfig): string {
   const isUp = (node: string, resource: string): boolean =>
-    olderUnder((node === node1 ? one : two).desk.engine, next).includes(resource);
+    resourcesOutdatedBy((node === node1 ? one : two).desk.engine, next).includes(resource);
   const running = () => new Map([[serviceName('shop'), node1]]);
   const ports = {config: () => old, running, frozen: () => new Set<never>(), isUp};
   return serviceChanges(ports, next, ['shop.conf'])[0]!.text;

@@ -41,7 +41,7 @@ const silent = (name: string, stateAgeMs = 1e9) => ({
 });
 
 function moveOf(step: Patch['step'], given: Case) {
-  const own = {life: 'life', bootId: 'boot', ageMs: 0, discord: null, isChecked: () => true};
+  const own = {life: 'life', bootId: 'boot', ageMs: 0, whyNotAgreed: null, isChecked: () => true};
   const sight = {...own, job: {state: 'none'} as const, scene: scene(given), ...given};
   return nextMove({...first, step, ...given.patch}, sight);
 }
@@ -88,7 +88,7 @@ describe('the node whose turn it is', () => {
     ['sees a new node', 'wait', {nodes: {a: {}, b: {}, c: {}}}, 'stop: node'],
     ['does not hear a node at first', 'wait', silent('b'), 'wait'],
     ['does not hear a node', 'wait', {...silent('b'), ageMs: 11_000}, 'stop: node'],
-    ['is not agreed with', 'wait', {discord: 'no'}, 'wait'],
+    ['is not agreed with', 'wait', {whyNotAgreed: 'no'}, 'wait'],
     ['is to drain', 'drain', {}, 'begin'],
     ['drains', 'drain', running, 'wait'],
     ['drains too long', 'drain', {...running, ...late}, 'stop: late'],
@@ -102,7 +102,7 @@ describe('the node whose turn it is', () => {
       'wait',
     ],
     ['is to run the command', 'run', drained, 'begin'],
-    ['is to run it, but is not agreed with', 'run', {...drained, discord: 'no'}, 'wait'],
+    ['is to run it, but is not agreed with', 'run', {...drained, whyNotAgreed: 'no'}, 'wait'],
     ['is to run it, but was undrained', 'run', {}, 'stop: drain'],
     ['was restarted before it', 'run', {...drained, life: 'next'}, 'stop: command'],
     ['was restarted by it', 'run', {...running, life: 'next', ...late}, 'wait'],
@@ -112,7 +112,7 @@ describe('the node whose turn it is', () => {
     ['finds it failed, even alone', 'run', {...failed, ...silent('b')}, 'stop: command'],
     ['never sees it end', 'run', {...running, ageMs: 2 * commandMs}, 'stop: late'],
     ['is to reboot', 'reboot', drained, 'begin'],
-    ['is to reboot, but is not agreed with', 'reboot', {...drained, discord: 'no'}, 'wait'],
+    ['is to reboot, but is not agreed with', 'reboot', {...drained, whyNotAgreed: 'no'}, 'wait'],
     [
       'is to reboot with a service',
       'reboot',

@@ -4,7 +4,11 @@ import {beforeEach, describe, expect, it} from 'vitest';
 import type {ArbiterOutcome, ArbiterRow} from '../../../src/arbitration/arbiter.ts';
 import type {ArbiterConfig} from '../../../src/config/types.ts';
 import {arbiterChecks} from '../../../src/engine/readiness/proofs.ts';
-import {isHeld, markOf, requestTakeoverClaim} from '../../../src/ownership/arbiter.ts';
+import {
+  holdsWitnessLease,
+  takeoverClaimAgainst,
+  requestTakeoverClaim,
+} from '../../../src/ownership/arbiter.ts';
 import {Desk, clusterConfig, exchange, node1, node2} from '../rig.ts';
 import {naming} from '../../naming.ts';
 
@@ -67,7 +71,7 @@ function holding(): void {
   answer(); // what is there
   desk.runUntil(desk.nowMs + 10);
   answer(); // our lease
-  expect(isHeld(desk.engine)).toBe(true);
+  expect(holdsWitnessLease(desk.engine)).toBe(true);
 }
 
 /** The mark against node1 is asked for, and under way. */
@@ -82,7 +86,7 @@ function asksForMark(): void {
   expect(desk.engine.arbiter.asked?.question.kind).toBe('mark');
 }
 
-const mark = (): unknown => markOf(desk.engine, node1);
+const mark = (): unknown => takeoverClaimAgainst(desk.engine, node1);
 
 describe('an arbiter', () => {
   it('gives no lease and no proof once its cluster id has changed', () => {
@@ -92,7 +96,7 @@ describe('an arbiter', () => {
     expect(mark()).not.toBeNull();
     desk.runUntil(desk.nowMs + 3_000);
     answer({clusterId: '8'});
-    expect(isHeld(desk.engine)).toBe(false);
+    expect(holdsWitnessLease(desk.engine)).toBe(false);
     expect(mark()).toBeNull();
     expect(desk.engine.arbiter.fault?.kind).toBe('foreign');
   });
@@ -101,16 +105,16 @@ describe('an arbiter', () => {
     holding();
     desk.runUntil(desk.nowMs + 3_000);
     answer({revision: 4});
-    expect(isHeld(desk.engine)).toBe(false);
+    expect(holdsWitnessLease(desk.engine)).toBe(false);
     expect(desk.engine.arbiter.fault).toEqual({kind: 'foreign', detail: naming('revision', 5, 4)});
   });
 
   it('that does not answer leaves the lease to run out by our own clock', () => {
     holding();
     desk.runUntil(desk.nowMs + 9_000);
-    expect(isHeld(desk.engine)).toBe(true);
+    expect(holdsWitnessLease(desk.engine)).toBe(true);
     desk.runUntil(desk.nowMs + 1_500);
-    expect(isHeld(desk.engine)).toBe(false);
+    expect(holdsWitnessLease(desk.engine)).toBe(false);
   });
 
   it('counts a lease from when it was asked for, not from the answer', () => {
@@ -119,7 +123,7 @@ describe('an arbiter', () => {
     desk.runUntil(issuedMs + 3_000);
     answer({}, issuedMs);
     desk.runUntil(issuedMs + 10_100);
-    expect(isHeld(desk.engine)).toBe(false);
+    expect(holdsWitnessLease(desk.engine)).toBe(false);
   });
 });
 
@@ -144,7 +148,7 @@ describe('the test of a write', () => {
   it('that is refused raises an alarm, but keeps the lease', () => {
     holding();
     renewals(4, {writeFault: {isRefused: true, detail: 'database space exceeded'}});
-    expect([words(), isHeld(desk.engine)]).toEqual([['not-ready'], true]);
+    expect([words(), holdsWitnessLease(desk.engine)]).toEqual([['not-ready'], true]);
     expect(desk.alarms()).toContain('ARBITER_FAILED');
     renewals(2);
     expect(words()).toEqual(['ready']);
@@ -218,7 +222,7 @@ describe('a node that leaves', () => {
   it('gives its lease back before it says goodbye, and asks for none again', () => {
     leaves();
     expect(asked()).toBe('release');
-    expect(isHeld(desk.engine)).toBe(false);
+    expect(holdsWitnessLease(desk.engine)).toBe(false);
     expect(desk.take().filter((line) => /^(reply|exit)/.test(line))).toEqual([]);
     answer({done: true});
     desk.runUntil(desk.nowMs + 1_000);
@@ -234,7 +238,7 @@ describe('a node that leaves', () => {
   it('keeps its lease where it keeps its services', () => {
     leaves({keep: true});
     expect(asked()).not.toBe('release');
-    expect(isHeld(desk.engine)).toBe(true);
+    expect(holdsWitnessLease(desk.engine)).toBe(true);
   });
 });
 

@@ -1,15 +1,15 @@
 /** What a forecast takes for the time of a call of a fence device. */
 
 import {expect, test} from 'vitest';
-import {lastCalls} from '../../../src/engine/proof/call-times.ts';
+import {typicalFenceCallTimes} from '../../../src/engine/proof/call-times.ts';
 import type {PeerRuntime} from '../../../src/state/peer.ts';
 import type {Engine} from '../../../src/state/state.ts';
 
-function forecastAfter(timesMs: readonly number[]): ReturnType<typeof lastCalls> {
+function forecastAfter(timesMs: readonly number[]): ReturnType<typeof typicalFenceCallTimes> {
   const calls = timesMs.map((tookMs, askedMs) => ({askedMs, tookMs}));
   const engine = {ownDevice: {calls}};
   const peer = {fence: {power: {calls}}, storesClaims: true, incarnation: 1};
-  return lastCalls(engine as Engine, peer as PeerRuntime);
+  return typicalFenceCallTimes(engine as Engine, peer as PeerRuntime);
 }
 
 test('one slow call changes no forecast, but a device that stays slow does', () => {

@@ -152,10 +152,10 @@ describe('an order about a part', () => {
   it('gives way to a stop of the service', () => {
     const {desk, plans} = running({a: {}, b: {}});
     desk.command({verb: 'stop', service: web, select: part('b')});
-    const side = desk.engine.services[0]!.side!.id;
+    const side = desk.engine.services[0]!.sidePlan!.id;
     desk.command({verb: 'stop', service: web});
     expect(plans()).toEqual(['stop b', 'stop b a']);
-    const aborted = desk.engine.services[0]!.side;
+    const aborted = desk.engine.services[0]!.sidePlan;
     expect(aborted).toMatchObject({id: side, aborted: true});
   });
 

@@ -35,7 +35,7 @@ describe('what is standby', () => {
     const times: number[] = [];
     while (times.length < 5 && desk.nowMs < 600_000) {
       if (service.probes.isRunning) see('');
-      if (service.side === null) desk.runUntil(desk.nowMs + 1_000);
+      if (service.sidePlan === null) desk.runUntil(desk.nowMs + 1_000);
       else {
         times.push(desk.nowMs);
         desk.finish('failed');
@@ -54,7 +54,7 @@ describe('what is standby', () => {
     const {desk, see, plans} = rest(both);
     for (const _ of [1, 2, 3]) {
       see('');
-      if (desk.engine.services[0]!.side !== null) desk.finish('failed');
+      if (desk.engine.services[0]!.sidePlan !== null) desk.finish('failed');
     }
     expect(plans()).toEqual(['start s', 'start s']);
     desk.command({verb: 'clear', service: web, confirmStopped: false});
@@ -75,7 +75,7 @@ describe('what is standby', () => {
       });
       desk.give({type: 'probe-result', service: web, probe: mergeProbes(states, resources)});
     };
-    const tries = (): boolean => passive.engine.services[0]!.side !== null;
+    const tries = (): boolean => passive.engine.services[0]!.sidePlan !== null;
     const fail = (): void => {
       see(passive, '');
       expect(tries()).toBe(true);
@@ -150,7 +150,7 @@ describe('what is standby', () => {
     desk.command({verb: 'start', service: web, select: part('s')});
     expect(plans()).toEqual(['stop s', 'start s']);
     replies();
-    const {id} = desk.engine.services[0]!.side!;
+    const {id} = desk.engine.services[0]!.sidePlan!;
     desk.command(command);
     expect(desk.effects).toContainEqual({type: 'abort-plan', plan: id, service: web});
     expect(plans()).toEqual(['stop s']);

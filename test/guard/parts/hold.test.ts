@@ -79,7 +79,7 @@ describe('the daemon', () => {
     [noKillTarget, {...program, isWhole: false}, ['8000 kill', '8400 reset a']],
   ])('may still better a kill target during the stop', (before, after, lines) => {
     const {guard, later} = at(5_000, {}, {}, {a: before, b: program});
-    guard.killTarget(web, {a: after});
+    guard.setKillTargets(web, {a: after});
     expect(later()).toEqual(lines);
   });
 

@@ -53,13 +53,13 @@ describe('the kill targets', () => {
   it('are unknown until the drivers answer, and are told once', () => {
     const {book, told, questions, hold, answer} = site();
     hold({services: [web, serviceName('gone')]});
-    book.repeat();
+    book.resendAll();
     hold();
     answer(program, null);
-    book.again();
+    book.measureNext();
     answer(null);
     expect([told, questions]).toEqual([['a- b- ?', 'a+ b-'], []]);
-    book.repeat();
+    book.resendAll();
     expect(told.slice(2)).toEqual(['a+ b-']);
   });
 
@@ -80,8 +80,8 @@ describe('the kill targets', () => {
 
   it('come from the last question only, and from none of a released service', () => {
     const {book, told, questions, hold, answer} = measured();
-    book.again();
-    book.again();
+    book.measureNext();
+    book.measureNext();
     questions.shift()!.done([noKillTarget, noKillTarget]);
     book.follow(orderAt(0, null));
     answer(noKillTarget, program);
@@ -123,7 +123,7 @@ describe('the kill targets', () => {
     const {book, questions, hold} = site();
     hold({services: Array.from({length: 40}, (_, index) => serviceName(`s${index}`))});
     questions.length = 0;
-    book.again();
+    book.measureNext();
     expect(questions.map(({name}) => name)).toEqual(
       Array.from({length: 32}, (_, index) => `s${index + 1}`),
     );
@@ -149,7 +149,7 @@ it.each([
     const {book, hold, answer, questions} = site(withResources(resource, {type: 'ip'}));
     hold();
     answer(found, address);
-    book.again();
+    book.measureNext();
     expect([book.mayChange, questions.length]).toEqual([mayChange, Number(mayChange)]);
   },
 );

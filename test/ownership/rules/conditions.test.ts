@@ -2,11 +2,15 @@
 
 import {resourceId} from '../../../src/base/common/ids.ts';
 import type {Claim} from '../../../src/config/service/rivals.ts';
-import {forbidden, unsteady, withoutLease} from '../../../src/ownership/own-conditions.ts';
+import {
+  forbidden,
+  refuseIfLeaseFlaps,
+  refuseWithoutLease,
+} from '../../../src/ownership/own-conditions.ts';
 import {rivalsYield, unrivalled, unshared} from '../../../src/ownership/rival-services.ts';
 import {findRival, outranks} from '../../../src/ownership/rival.ts';
 import {refuseIfResourceHeld} from '../../../src/ownership/things-free.ts';
-import {awaitsWatchdog, lacksWatchdog} from '../../../src/ownership/watchdog-rule.ts';
+import {whyAwaitWatchdog, whyWatchdogMissing} from '../../../src/ownership/watchdog-rule.ts';
 import type {HoldElsewhere} from '../../../src/state/inventory.ts';
 import {cases, db, node1, node2, node3, node4, now, web, type Scene, type Twist} from './scene.ts';
 import {
@@ -48,11 +52,16 @@ cases('a start is forbidden', (s) => forbidden(s.engine, s.service), [], {
   'beside a twin': ['duplicate-node', own({duplicateNode: true})],
 });
 
-cases('a start lacks a lease', (s) => withoutLease(s.engine, s.service, s.reading.nodeLease), [], {
-  'not by default': [null],
-  'if all have ended': ['no-right', broken(), silent()],
-  'if it is noted as lost': ['no-right', (s) => s.service.lease.noteLost(true)],
-});
+cases(
+  'a start lacks a lease',
+  (s) => refuseWithoutLease(s.engine, s.service, s.reading.nodeLease),
+  [],
+  {
+    'not by default': [null],
+    'if all have ended': ['no-right', broken(), silent()],
+    'if it is noted as lost': ['no-right', (s) => s.service.lease.noteLost(true)],
+  },
+);
 
 const flapped =
   (ms: number): Twist =>
@@ -62,7 +71,7 @@ const flapped =
 
 cases(
   'a lease that has flapped delays a start',
-  (s) => unsteady(s.engine, s.service, s.reading.nodeLease),
+  (s) => refuseIfLeaseFlaps(s.engine, s.service, s.reading.nodeLease),
   [],
   {
     'for four dead times': ['no-right', flapped(19_000)],
@@ -77,7 +86,7 @@ const guarded: Twist = {watchdogMs: 5_000, web: {serviceClass: 'data'}};
 const automatic: Twist = ({engine}) =>
   Object.assign(engine.config.watchdogs.get(node1)!, {mode: 'automatic'});
 
-cases('a start waits for the watchdog', (s) => awaitsWatchdog(s.engine, s.service), guarded, {
+cases('a start waits for the watchdog', (s) => whyAwaitWatchdog(s.engine, s.service), guarded, {
   'until it is armed': ['watchdog-arming'],
   'no longer': [null, watchdog({state: 'armed'})],
   'not if it has failed': [null, watchdog({state: 'failed'})],
@@ -86,7 +95,7 @@ cases('a start waits for the watchdog', (s) => awaitsWatchdog(s.engine, s.servic
   'not on the only node': [null, {web: {nodes: [1]}}],
 });
 
-cases('a start lacks the watchdog', (s) => lacksWatchdog(s.engine, s.service), guarded, {
+cases('a start lacks the watchdog', (s) => whyWatchdogMissing(s.engine, s.service), guarded, {
   'that is required': ['watchdog-required', watchdog({detail: 'as told'})],
   'not once it is armed': [null, watchdog({state: 'armed'})],
   'not if it is automatic': [null, automatic],
@@ -220,7 +229,7 @@ cases('a shared thing may come back', unshared, sharing(), {
   'if the rival is down': [null],
   'not if it runs on the peer': ['claimed-twice', dbSays('STARTED'), probed('down')],
   'if it has never gone': [null, dbSays('STARTED'), probed('up')],
-  'not while the rival is busy here': ['claimed-twice', dbHere({side: {}})],
+  'not while the rival is busy here': ['claimed-twice', dbHere({sidePlan: {}})],
   'beside a silent peer that had stopped it': [null, diskless, silent()],
   'beside a peer that has not reported it': [null, (s) => s.peer.claims.delete(db)],
   'not if the service was found running': ['peer-not-proven-dead', diskless, silent(), found],

@@ -102,7 +102,7 @@ cases(
     'lacks only what was not confirmed if it was watched': [
       null,
       bid(node2, 5),
-      copies({isWatched: true}),
+      copies({hasRunUninterrupted: true}),
     ],
     'is not compared by an agent': [null, bid(node2, 5), copying('agent')],
     'waits for its own position': [waits, bid(node1, 9, pending), bid(node2, 4)],
@@ -171,7 +171,7 @@ cases('a silent node that was never heard', doubt, [awaited, silent()], {
     unheard,
     copying('agent'),
     alone,
-    copies({open: [recordOf(node1, [])]}),
+    copies({earlierQuorums: [recordOf(node1, [])]}),
     neverHeard(),
   ],
   'can if the agent had a standby': [
@@ -348,7 +348,7 @@ cases('a node has forgotten', (s) => hasForgotten(s.engine, s.service, node2), [
   'if it may not know that': [
     true,
     alone,
-    copies({open: [recordOf(node1, [])]}),
+    copies({earlierQuorums: [recordOf(node1, [])]}),
     reports({record: null}),
   ],
 });

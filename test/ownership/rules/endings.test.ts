@@ -72,7 +72,7 @@ describe('a confirmation', () => {
     [{}, ''],
   ])('of a new node counts it out only without leases', (files, bootId) => {
     const {engine, peer: other} = sceneOf(files);
-    endings.awaitJoin(engine, other);
+    endings.confirmDeadUntilJoined(engine, other);
     expect(other.confirmedDead).toMatchObject({node: node2, incarnation: 0, bootId});
   });
 
@@ -209,7 +209,7 @@ cases('the last report is a goodbye', (s) => endings.endsWithCleanShutdown(s.eng
 });
 
 const isOutdated = ({engine, peer: other, service}: Scene) =>
-  endings.isOutdated(engine, other, service.config.serviceClass);
+  endings.isEndingOutdated(engine, other, service.config.serviceClass);
 const added = peer({confirmedDead: {by: byAddition, bootId: ''}});
 
 cases('an end may be outdated', isOutdated, [], {

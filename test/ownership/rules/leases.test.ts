@@ -3,7 +3,7 @@
 import {expect} from 'vitest';
 import {diskId} from '../../../src/base/common/ids.ts';
 import {hasMedium, isAlone, confirmationsReplaceLease} from '../../../src/ownership/alone.ts';
-import {addressesEndMs, deadlineOf, isWritten} from '../../../src/ownership/deadline.ts';
+import {addressesEndMs, deadlineOf, isReportOnDisks} from '../../../src/ownership/deadline.ts';
 import {contenders, isLeased, leasesLeft, mayAttestP3} from '../../../src/ownership/node-lease.ts';
 import {NodeLease, type LeaseBasis} from '../../../src/ownership/node-lease.ts';
 import {ArbiterLease} from '../../../src/state/arbiter-lease.ts';
@@ -160,7 +160,7 @@ cases('the stamp of the leases', ({reading}) => reading.nodeLease.stamp, [], {
   'leaves out one that has no end': [104_800, diskless],
 });
 
-cases('the time to stop has come', (s) => s.reading.nodeLease.isOver(s.service), silent(), {
+cases('the time to stop has come', (s) => s.reading.nodeLease.mustBeginStop(s.service), silent(), {
   'when the reserve begins': [true, written(5_000)],
   'not before': [false, written(4_999)],
   'never for a service without a lease': [false, broken(), {web: {serviceClass: 'address'}}],
@@ -168,7 +168,7 @@ cases('the time to stop has come', (s) => s.reading.nodeLease.isOver(s.service),
 
 const binds = ({engine, service, reading}: Scene) => [
   isLeased(engine, service),
-  reading.nodeLease.bind(service),
+  reading.nodeLease.appliesTo(service),
 ];
 const data = {web: {serviceClass: 'data'}} as const;
 
@@ -239,13 +239,18 @@ cases('the addresses go', addressesEnd, diskless, {
   'not if the service does not fail over': [null, {web: {orchestrate: 'start'}}],
 });
 
-cases('the disks carry a report of 3 s ago', ({engine}) => isWritten(engine, ago(3_000)), [], {
-  'if a write began half an interval later': [true, written(2_000)],
-  'not if it began earlier': [false, written(2_001)],
-  'not on one of two': [false, written(100, 5_000)],
-  'on two of three': [true, written(5_000, 100, 100)],
-  'not on a disk that is not in use': [false, own({media: []})],
-});
+cases(
+  'the disks carry a report of 3 s ago',
+  ({engine}) => isReportOnDisks(engine, ago(3_000)),
+  [],
+  {
+    'if a write began half an interval later': [true, written(2_000)],
+    'not if it began earlier': [false, written(2_001)],
+    'not on one of two': [false, written(100, 5_000)],
+    'on two of three': [true, written(5_000, 100, 100)],
+    'not on a disk that is not in use': [false, own({media: []})],
+  },
+);
 
 cases('this node has a medium', ({engine}) => hasMedium(engine), [], {
   'with a disk': [true],

@@ -1,11 +1,15 @@
 /** What the other nodes have against a start on this one. */
 
 import {expect, it} from 'vitest';
-import {awaitedProbe, owedProbe, remainingProbeWaitMs} from '../../../src/ownership/fresh-probe.ts';
-import {instanceAcknowledged, passOthers} from '../../../src/ownership/instance.ts';
+import {
+  refuseUntilPeerProbe,
+  refuseUntilOwnProbe,
+  remainingProbeWaitMs,
+} from '../../../src/ownership/fresh-probe.ts';
+import {refuseUnacknowledgedInstance, passOthers} from '../../../src/ownership/instance.ts';
 import {refuseIfConfigMayBeStale} from '../../../src/ownership/listening.ts';
 import {isFrozenThere} from '../../../src/ownership/orders-rule.ts';
-import {awaitsOrder, epochsUnheard} from '../../../src/ownership/other-site.ts';
+import {refuseAutomaticSiteStart, epochsUnheard} from '../../../src/ownership/other-site.ts';
 import {unprovenPeers} from '../../../src/ownership/pass-peers.ts';
 import {Holders} from '../../../src/state/holders.ts';
 import {mergeRows} from '../../../src/state/order-record.ts';
@@ -187,7 +191,7 @@ const unheard = peer({heardThisLife: false});
 
 cases(
   'a start needs an order',
-  (s) => awaitsOrder(s.engine, s.service),
+  (s) => refuseAutomaticSiteStart(s.engine, s.service),
   {web: {drp: [2]}},
   {
     'not at the main site': [null],
@@ -326,7 +330,7 @@ cases('an instance that may outlast its node', passed, [clone(1), outlasts], {
 
 const late = peer({ackSequence: 99}, node1);
 
-cases('an instance has the consent', instanceAcknowledged, clone(2), {
+cases('an instance has the consent', refuseUnacknowledgedInstance, clone(2), {
   'beside one other start': [null, says('START_READY', node3)],
   'not beside two': ['unacknowledged', says('START_READY', node1), says('START_READY', node3)],
   'not beside a start and an instance': [
@@ -339,10 +343,15 @@ cases('an instance has the consent', instanceAcknowledged, clone(2), {
   'without a silent node': [null, late, silent(node1), peer({proven: true}, node1)],
 });
 
-cases('a probe', (s) => owedProbe(s.service) ?? awaitedProbe(s.engine, s.service, s.peer), [], {
-  'is not awaited by default': [null],
-  'of this node is awaited after a freeze': ['waiting-for-probe', owesProbe()],
-});
+cases(
+  'a probe',
+  (s) => refuseUntilOwnProbe(s.service) ?? refuseUntilPeerProbe(s.engine, s.service, s.peer),
+  [],
+  {
+    'is not awaited by default': [null],
+    'of this node is awaited after a freeze': ['waiting-for-probe', owesProbe()],
+  },
+);
 
 it('the request of a peer for a probe renews the patience', () => {
   const {engine, service} = sceneOf(asked(9_000));

@@ -121,7 +121,7 @@ export const stalled: Twist = ({engine}) =>
 export const ordered =
   (kind: 'start' | 'takeover' | 'restart' = 'start', isForced = false): Twist =>
   ({service}) =>
-    service.ordered.give(kind, {isForced, part: null});
+    service.pendingStart.give(kind, {isForced, part: null});
 export const found: Twist = ({service}) => service.announcement.noteFound(true);
 /** This node has asked the others for a probe, and has made its own. */
 export const asked =

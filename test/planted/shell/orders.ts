@@ -22,8 +22,8 @@ export const orders: readonly Defect[] = [
   {
     name: 'an order is no operator where takeover = manual waits for one',
     file: 'ownership/evidence.ts',
-    find: "ordered.isExplicit ? 'proven' : config.takeover",
-    replace: 'ordered.isExplicit ? config.takeover : config.takeover',
+    find: "pendingStart.isExplicit ? 'proven' : config.takeover",
+    replace: 'pendingStart.isExplicit ? config.takeover : config.takeover',
     by: {scenario: 'manual-takeover'},
   },
   {
