@@ -14,24 +14,26 @@ export interface ChangeRuntime {
   /** The new configuration that is waiting to be activated, or null. */
   proposal: Proposal | null;
   /**
-   * The configuration that was active before this daemon started with different files. Null as soon
-   * as this node can no longer return to it.
+   * The previous daemon's configuration, if this daemon has started with different files. Null as
+   * soon as this node can no longer return to that configuration.
    */
   former: ClusterConfig | null;
   /**
-   * True if every node that has not reported to this daemon yet is assumed to have a different
-   * configuration.
+   * True if a peer is assumed to use a different configuration until it reports its own. This is
+   * set when the daemon falls back to its last accepted configuration, because the newer files have
+   * an error: a peer may have booted with those files. The next reload clears it.
    */
   doubtsUnheard: boolean;
   /**
-   * The nodes that had the same configuration as this node when its previous daemon exited. If one
-   * of them has a different configuration now, that one is newer. Empty once this node has changed
-   * its own configuration.
+   * The peers that had the same configuration as this node when our previous daemon exited. If such
+   * a peer now reports a different configuration, it has changed in our absence, so its
+   * configuration is the newer one. Empty once this node has changed its own configuration.
    */
   inStep: readonly NodeName[];
   /**
-   * True if the machine has just booted, which is assumed unless an earlier daemon has started or
-   * stopped a service since the boot.
+   * True if the saved state shows no start or stop of a service since the machine booted. The
+   * network may then still be coming up, so the daemon waits longer for the peers to report their
+   * configuration.
    */
   readonly hasBooted: boolean;
   /** When the daemon was last asked to activate a configuration. */
@@ -46,12 +48,14 @@ export interface ChangeRuntime {
 /** A configuration that this node has loaded, but that is not active yet. */
 export interface Proposal {
   config: ClusterConfig;
+  /** When this node loaded the configuration. */
   readonly sinceMs: number;
   /** True if the daemon found these files when it started. */
   readonly isFromStart: boolean;
   /**
-   * When this node or another one last loaded different files. Reports from before that time do not
-   * count.
+   * A peer's report counts towards the decision only if it arrived at or after this time. Otherwise
+   * the change could be decided with a node that has just died. It starts as `sinceMs`, and is
+   * reset when a peer proposes different files before this node has decided.
    */
   newsMs: number;
   /**
@@ -73,6 +77,7 @@ export interface ConfigReport {
   /** The start number of the node's daemon. With `sequence`, it identifies the heartbeat. */
   readonly incarnation: number;
   readonly sequence: number;
+  /** When the report arrived. */
   readonly atMs: number;
   /** Since when the node has been reporting its current `proposal`, which may be null. */
   readonly sinceMs: number;
@@ -82,6 +87,7 @@ export interface ConfigReport {
   readonly besideMs: number;
   /** The checksum of the node's active configuration. */
   readonly digest: string;
+  /** The configuration that the node wants to activate, and the step that it has reached. */
   readonly proposal: ProposalReport | null;
   /** True if the node has decided for its proposal, perhaps before its daemon was restarted. */
   readonly hasDecided: boolean;

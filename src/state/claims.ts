@@ -50,11 +50,14 @@ export function isSameSent(left: Sent, right: Sent): boolean {
  */
 export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim {
   const {sent} = service;
-  // Collect the fields that the checksum does not cover (see `ServiceClaim`). `looks` holds the
-  // probe requests and answers, `reach` whether clients can reach this node, `ready` whether it
-  // could take the service over, `bid` its score for a promotion, and `copy` its replication
-  // report. `keeps` tells the peers that release 0.3 has never managed this service, which affects
-  // the default of `parents_down`.
+  // Collect the fields that the checksum does not cover (see `ServiceClaim`):
+  // - `looks`: the probe requests and answers.
+  // - `reach`: whether clients can reach this node.
+  // - `ready`: whether this node could take the service over.
+  // - `bid`: this node's score for a promotion.
+  // - `copy`: this node's replication report.
+  // - `keeps`: release 0.3 has never managed this service, which affects the default of
+  //   `parents_down`.
   const unable = isUnable(engine, service);
   const looks = service.reprobe.sent;
   const reach = reachToSend(service);

@@ -10,8 +10,8 @@ import type {FailbackFacts} from './saved-state.ts';
 /** The failback state of one service on this node. */
 export interface FailbackRuntime {
   /**
-   * How many failbacks in a row this node has begun without the service being known to have stayed
-   * on the target.
+   * How many failbacks in a row this node has begun. The count is reset once the service is known
+   * to have stayed on the target.
    */
   tries: number;
   /**
@@ -31,8 +31,8 @@ export interface FailbackRuntime {
    */
   refused: {readonly count: number; readonly why: string} | null;
   /**
-   * What `ha status` shows about the failback. Null unless the service runs here and prefers
-   * another node.
+   * Where the service is due to move, and when, or why it is waiting. `ha status` shows this. Null
+   * unless the service runs here and prefers another node.
    */
   word: FailbackWord | null;
   /** When to re-evaluate the failback, even if no event arrives. */

@@ -19,21 +19,23 @@ export function isInFenceCooldown(engine: Engine, peer: PeerRuntime): boolean {
 }
 
 /**
- * Returns how many ms remain until the peer may be fenced automatically again, or 0. With `action =
- * reboot`, a node that keeps failing is eventually left off (switch-on.ts), so its fencing is
- * delayed only if the key `damping` is set explicitly.
+ * Returns how many ms remain until the peer may be fenced automatically again, or 0. This cooldown
+ * lasts for the time in the key `damping`, and keeps a node from being fenced over and over.
  */
 export function fenceCooldownMs(engine: Engine, {name, fence}: PeerRuntime): number {
   const {config, nowMs} = engine;
   if (fence.autoAtMs === null) return 0;
-  const isRebooted = fencesOf(engine, name)[0]?.action === 'reboot';
-  if (isRebooted && config.timing.dampsLeases !== true) return 0;
+  // `action = reboot` has its own protection against such a loop: a node that keeps failing is
+  // left off (engine/proof/switch-on.ts). The cooldown is then not needed, and applies only if the
+  // operator has set `damping` explicitly, which is what `dampsLeases` records.
+  const usesRebootAction = fencesOf(engine, name)[0]?.action === 'reboot';
+  if (usesRebootAction && config.timing.dampsLeases !== true) return 0;
   return Math.max(0, fence.autoAtMs + config.timing.dampingMs - nowMs);
 }
 
 /**
  * Returns true if a fence device has reported the peer as powered off, and no heartbeat has arrived
- * since (`isUnheard`). The heartbeat timeout then need not be waited for. Each working shared disk
+ * since. The heartbeat timeout then need not be waited for. Each working shared disk
  * must have been read since that report, or the peer's last disk heartbeat could still be mistaken
  * for a sign of life.
  */

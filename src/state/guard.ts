@@ -1,7 +1,8 @@
 /**
  * Holds what the engine knows about this node's guard and about those of its peers. The guard is a
  * separate process that suspends or stops each service at a deadline, so that none outlives the
- * node's lease. The engine sets the deadlines with messages called orders.
+ * node's lease. The engine sends the guard an update (`GuardOrder`) to move these deadlines, for
+ * example after a lease renewal.
  */
 
 import type {GuardNews, Measured} from '../guard/types.ts';
@@ -26,13 +27,14 @@ export interface GuardRuntime {
   /** The deadline that the guard currently has for each service. */
   readonly deadlines: Map<ServiceName, number>;
   /**
-   * The services that no guard was holding when this daemon started. An entry lasts until the
-   * daemon obtains a lease. The value is the saved deadline, or null if that is not known.
+   * The services for which no guard was enforcing a deadline when this daemon started. An entry
+   * lasts until the daemon obtains a lease. The value is the saved deadline, or null if that is not
+   * known.
    */
   readonly recovered: Map<ServiceName, number | null>;
   /**
-   * The deadlines on which the guard has already acted. It is given a new deadline for such a
-   * service only if that one is later.
+   * The deadlines on which the guard has already acted. For such a service, the engine sends a new
+   * deadline only if it is later than the expired one.
    */
   readonly spent: Map<ServiceName, number>;
   /**
@@ -41,36 +43,41 @@ export interface GuardRuntime {
   readonly doomed: Set<ServiceName>;
   /** For each running service, what the guard could do with its resources. */
   readonly measured: Map<ServiceName, Measured>;
-  /** The suspended services that have been permitted to resume since the last order. */
+  /** The suspended services that have been permitted to resume since the last update. */
   readonly resumed: Set<ServiceName>;
   /**
    * The services that the guard cannot stop, and that may therefore outlive the lease. Our
    * heartbeats report them.
    */
   readonly unguarded: Set<ServiceName>;
-  /** The services whose state has changed since the last order to the guard. */
+  /** The services whose state has changed since the last update. */
   readonly changed: Set<ServiceName>;
-  /** True if the last order stated that all other nodes are off. */
+  /** True if the last update stated that all other nodes are off. */
   isAlone: boolean;
   /**
    * After a stall of the daemon, only the guard knows whether the services may still run. Until
    * this time, the daemon leaves their stop to the guard, and meanwhile renews its lease.
    */
   trustedMs: number;
-  /** True if the next order must cover all services, and not only those in `changed`. */
+  /** True if the next update must cover all services, and not only those in `changed`. */
   isStale: boolean;
-  /** The value of `NodeLease.stamp` at the last order that covered all services. */
+  /**
+   * The sum of the lease's expiry times (see `NodeLease`) at the last update that covered all
+   * services. A different sum shows that the lease has been renewed since.
+   */
   stamp: number;
   /** When the last regular heartbeat was sent, which may be later than it was due. */
   beatMs: number;
   /**
-   * False while a lease renewal cannot change any deadline, because no deadline depends on the
-   * lease and nothing else has changed.
+   * True if a lease renewal may move a deadline. While it is false, the engine skips computing the
+   * lease for the guard.
    */
   followsLeases: boolean;
   /**
-   * Set while this node is frozen (maintenance mode), or its daemon is exiting with `--keep`. It
-   * identifies the first heartbeat that announced this.
+   * Set while our heartbeats announce that this node is frozen (maintenance mode), or that its
+   * daemon is exiting with `--keep` (`isKeep`). In both cases the services are meant to keep
+   * running without a lease, which is safe only once the other nodes know. `sequence` and `atMs`
+   * identify the first heartbeat with the announcement.
    */
   sent: {readonly isKeep: boolean; readonly sequence: number; readonly atMs: number} | null;
   /** When the daemon wanted to exit, and began to wait for the guard's deadlines to be released. */

@@ -35,6 +35,7 @@ export function hostConfigOf({config, startedAs}: ServiceRuntime): ServiceConfig
 
 /** Returns the service that the runner or the guard means by this name. */
 export function serviceOnHost(engine: Engine, name: ServiceName): ServiceRuntime | undefined {
+  // A renamed service that still runs under this name wins over a service that now has the name.
   const renamed = engine.byOldName.get(name);
   if (renamed?.startedAs?.name === name) return renamed;
   return engine.byName.get(name) ?? renamed;
@@ -46,62 +47,71 @@ export function engineName(engine: Engine, name: ServiceName): ServiceName {
 }
 
 /** Translates a service name, in either direction. */
-type Names = (name: ServiceName) => ServiceName;
+type Translate = (name: ServiceName) => ServiceName;
 
 /** Translates the service names in an input to the names that the engine uses. */
 export function fromHost(engine: Engine, input: Input): Input {
   if (engine.byOldName.size === 0) return input;
-  const names: Names = (name) => engineName(engine, name);
-  if (input.type === 'guard') return {...input, report: reportWithNames(input.report, names)};
-  if (input.type === 'plan-progress') return {...input, progress: named(input.progress, names)};
-  return 'service' in input ? named(input, names) : input;
+  const translate: Translate = (name) => engineName(engine, name);
+  if (input.type === 'guard') return {...input, report: reportWithNames(input.report, translate)};
+  if (input.type === 'plan-progress')
+    return {...input, progress: translated(input.progress, translate)};
+  return 'service' in input ? translated(input, translate) : input;
 }
 
-/** Returns the guard's report with every service name translated by `names`. */
-export function reportWithNames(report: GuardReport, names: Names): GuardReport {
-  if (report.kind === 'kill-targets') return named(report, names);
-  if (report.kind === 'news') return {...report, news: named(report.news, names)};
+/** Returns the guard's report with every service name translated by `translate`. */
+export function reportWithNames(report: GuardReport, translate: Translate): GuardReport {
+  if (report.kind === 'kill-targets') return translated(report, translate);
+  if (report.kind === 'news') return {...report, news: translated(report.news, translate)};
   if (report.kind === 'failed') return report;
   if (report.kind === 'recovered') {
     const {saved} = report;
     if (saved === null) return report;
-    const deadlines = saved.deadlines.map((one) => named(one, names));
+    const deadlines = saved.deadlines.map((one) => translated(one, translate));
     return {...report, saved: {...saved, deadlines}};
   }
-  return {...report, found: report.found.map((one) => named(one, names))};
+  return {...report, found: report.found.map((one) => translated(one, translate))};
 }
 
 /** Translates the service names in the effects to the names under which they were started. */
 export function toHost(engine: Engine, effects: readonly Effect[]): readonly Effect[] {
   if (engine.byOldName.size === 0) return effects;
-  const names: Names = (name) => engine.byName.get(name)?.startedAs?.name ?? name;
-  return effects.map((effect) => effectWithNames(effect, names));
+  const translate: Translate = (name) => engine.byName.get(name)?.startedAs?.name ?? name;
+  return effects.map((effect) => effectWithNames(effect, translate));
 }
 
 /** Returns the effect with its service names translated, if it goes to the runner or the guard. */
-function effectWithNames(effect: Effect, names: Names): Effect {
+function effectWithNames(effect: Effect, translate: Translate): Effect {
   const {type} = effect;
-  if (type === 'probe' || type === 'abort-plan') return named(effect, names);
-  if (type === 'check-ready' || type === 'expect-start') return named(effect, names);
-  if (type === 'run-plan') return {...effect, plan: named(effect.plan, names)};
+  if (type === 'probe' || type === 'abort-plan') return translated(effect, translate);
+  if (type === 'check-ready' || type === 'expect-start') return translated(effect, translate);
+  if (type === 'run-plan') return {...effect, plan: translated(effect.plan, translate)};
   if (type === 'adopt') {
-    return {...effect, from: named(effect.from, names), to: named(effect.to, names)};
+    return {
+      ...effect,
+      from: translated(effect.from, translate),
+      to: translated(effect.to, translate),
+    };
   }
-  return type === 'guard' ? {...effect, order: orderWithNames(effect.order, names)} : effect;
+  return type === 'guard' ? {...effect, order: orderWithNames(effect.order, translate)} : effect;
 }
 
-/** Returns a message to the guard (an `order`) with every service name translated. */
-function orderWithNames(order: GuardOrder, names: Names): GuardOrder {
+/** Returns a message to the guard with every service name translated. */
+function orderWithNames(order: GuardOrder, translate: Translate): GuardOrder {
   const {terms, resumed, released, ...rest} = order;
   return {
     // This makes the compiler reject any new list field, because it could hold names to translate.
     ...(rest satisfies Record<string, number | boolean | Ask>),
-    terms: terms.map((term) => ({...term, services: term.services.map(names)})),
-    ...(resumed && {resumed: resumed.map(names)}),
-    released: released === 'others' ? released : released.map(names),
+    terms: terms.map((term) => ({...term, services: term.services.map(translate)})),
+    ...(resumed && {resumed: resumed.map(translate)}),
+    released: released === 'others' ? released : released.map(translate),
   };
 }
 
-function named<Value extends {readonly service: ServiceName}>(value: Value, names: Names): Value {
-  return {...value, service: names(value.service)};
+/** Returns a copy of `value` with its field `service` translated. */
+function translated<Value extends {readonly service: ServiceName}>(
+  value: Value,
+  translate: Translate,
+): Value {
+  return {...value, service: translate(value.service)};
 }

@@ -1,11 +1,9 @@
 /**
  * Holds what the engine knows about another node, a peer.
  *
- * An incarnation (sometimes `life`) is one run of a daemon, and its number grows with each start. A
+ * An incarnation is one run of a daemon, and its number grows with each start. A
  * `claim` is what the peer reports about one service. A slot is the area of a shared disk to which
- * one node writes its heartbeats. The guard is the process that enforces a node's lease. The type
- * `Witness` holds a peer's report about a third node, and is unrelated to the etcd witness
- * (`arbiter`).
+ * one node writes its heartbeats. The guard is the process that enforces a node's lease.
  */
 
 import type {JudgeQuestion, Verdict} from '../judge/types.ts';
@@ -39,6 +37,7 @@ export interface PeerClaim {
 /** Another node: what it reports about itself, and what is known about it. */
 export interface PeerRuntime {
   readonly name: NodeName;
+  /** The hash of the name, which identifies the node in heartbeats. */
   readonly hash: number;
   state: NodeState;
   stateSinceMs: number;
@@ -49,8 +48,8 @@ export interface PeerRuntime {
   /**
    * The peer's highest incarnation that any source has shown: its heartbeats, a third node, or
    * etcd. A clean shutdown, a fencing and an operator's confirmation only count until this number
-   * grows. Only ownership/endings.ts changes this field, `left`, `confirmedDead`, `spared` and
-   * `leaseSeenMs`.
+   * grows. Only ownership/endings.ts changes this field, `left`, `confirmedDead`,
+   * `graceAfterReturn` and `leaseSeenMs`.
    */
   readonly latestIncarnation: number;
   /** True if the peer's last daemon has announced a clean shutdown. */
@@ -59,9 +58,9 @@ export interface PeerRuntime {
   keepingUntilMs: number | null;
   readonly confirmedDead: Confirmation | null;
   /**
-   * Set when a peer that was confirmed dead comes back. It holds the times until which the peer's
-   * absence allowed this node to run services. These still apply, so that the peer has time to
-   * acknowledge our heartbeats.
+   * Set when a peer that was confirmed dead comes back. While it was dead, this node ran services
+   * without its acknowledgements and without its vote in the quorum. This node may continue to do
+   * so until `promiseMs` and `quorumMs`, so that the peer has time to acknowledge our heartbeats.
    */
   readonly spared: {readonly promiseMs: number; readonly quorumMs: number} | null;
   /** Since when etcd has shown a lease of this peer, although the peer is believed to be off. */
@@ -76,9 +75,11 @@ export interface PeerRuntime {
   lastMeans?: {readonly means: Means; readonly key: string};
   /** True if an operator has frozen the peer (maintenance mode). */
   frozen: boolean;
+  /** True if an operator has drained the peer, so that it accepts no services. */
   drained: boolean;
   /** True if the peer cannot start a service now, for example because it cannot save its state. */
   unfit: boolean;
+  /** True if the peer's daemon is shutting down. */
   leaving: boolean;
   /** How late the peer's engine was running when it built its last heartbeat. */
   decisionAgeMs: number;
@@ -128,15 +129,16 @@ export interface PeerRuntime {
   /** When this node last began to start a service on the proof that the peer had stopped it. */
   passedMs: number;
   /**
-   * Which lease the peer's newest heartbeat announces. A short lease ends within the heartbeat
-   * timeout. Null if the peer always uses the long lease.
+   * Which lease the peer's newest heartbeat announces. With `lease = short`, a healthy node has a
+   * short lease, which ends within the heartbeat timeout, and a node in trouble requests the long
+   * one. Null if the peer always uses the long lease.
    */
   lease: 'short' | 'long' | null;
   /** The disks on which the peer's guard has requested the long lease, as of our last read. */
   readonly askedOn: Set<DiskId>;
   /** When this node last looked for such a request, because the peer's short lease had ended. */
   checkedMs: number;
-  /** The peer's reports in `witness` are known to have been made after this time. */
+  /** The peer's reports in `thirdNodeReports` are known to have been made after this time. */
   reportedMs: number;
   /** While `guard` is `partial`, the services that the peer has reported its guard can stop. */
   readonly guarded: Set<ServiceName>;

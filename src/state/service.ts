@@ -83,6 +83,7 @@ export interface ServiceRuntime {
    * explain`.
    */
   readonly verdicts: Map<NodeName, {readonly verdict: Verdict; readonly atMs: number}>;
+  /** Who has frozen the service here, why, and until when. Null if it is not frozen. */
   readonly freeze: FreezeInfo | null;
   /** Which action has failed, if the service is in START_FAILED or STOP_FAILED. */
   failed: 'start' | 'stop' | null;
@@ -94,6 +95,7 @@ export interface ServiceRuntime {
   /** The last action that was completed here. `bootId` identifies the boot in which it ran. */
   lastAction: 'started' | 'stopped' | null;
   bootId: string;
+  /** The start or stop of the service that is in progress. */
   plan: RunningPlan | null;
   /**
    * A start or stop that the previous daemon began and did not complete. `untilMs` is the time
@@ -113,7 +115,7 @@ export interface ServiceRuntime {
   /** The side plan that is running, such as the restart of one resource by an operator. */
   sidePlan: SidePlan | null;
   /**
-   * The backoff for putting the local replicas into their passive (resting) role while the service
+   * The backoff for putting the local replicas into their passive role while the service
    * does not run here, for example by reconnecting them. `tries` counts the attempts, and `nextMs`
    * is when the next one is allowed. Null if no replica needs this.
    */
@@ -149,6 +151,7 @@ export interface ServiceRuntime {
   /** The result of the last probe. `probeAtMs` is when it arrived. */
   probe: ServiceProbe | null;
   probeAtMs: number | null;
+  /** When the next probe is due. */
   readonly probes: ProbeSchedule;
   /** The results of the periodic health checks of each resource. */
   readonly checks: Map<ResourceId, Checked>;
@@ -248,7 +251,7 @@ export interface ServiceRuntime {
    */
   persisted: string;
   /**
-   * Our last report about the service, with its contribution to the checksum of all our reports.
+   * Our last report about the service, as the heartbeats carry it.
    * Null if there is none yet.
    */
   sent: ServiceClaim | null;
@@ -332,7 +335,7 @@ export interface SidePlan extends RunningPlan {
    * What the plan is for:
    * - `standby`: to start or stop standby resources.
    * - `part`: to start or stop selected resources, usually on an operator's command.
-   * - `replicaBackoff`: to put local replicas into their passive role by running their stop action.
+   * - `rest`: to put local replicas into their passive role by running their stop action.
    * - `claim`: to give a CARP address the priority of an active node, after the address has become
    *   master here by itself.
    * - `resume`: to add the IP addresses again when a suspended service continues.
@@ -380,7 +383,7 @@ export interface ReachRuntime {
   detail: string;
   /**
    * True if clients cannot reach this node at this moment, for any reason. It becomes false as soon
-   * as the connection returns, whereas `word` can stay `unreachable` for some time after that.
+   * as the connection returns, whereas `reported` can stay `unreachable` for some time after that.
    */
   isUnreachableNow: boolean;
   /**
@@ -399,7 +402,7 @@ export interface ReachRuntime {
   lostMs: number;
   backMs: number;
   /**
-   * What each peer reports about whether clients can reach that peer (`word`). `sinceMs` is when
+   * What each peer reports about whether clients can reach that peer. `sinceMs` is when
    * the peer first reported this value, and `atMs` is when its latest report arrived.
    */
   readonly heard: Map<NodeName, {word: Reach; sinceMs: number; atMs: number}>;
@@ -439,21 +442,10 @@ export interface RetryRuntime {
   obstacle: Obstacle | null;
   /**
    * Set when the service fails on this node. It is cleared when it expires, or when something shows
-   * that the cause is gone: a successful start, an operator's command, or a check that passes after
-   * an earlier one has detected the fault (`isSeen`).
+   * that the cause is gone: a successful start, an operator's command, or a passed check (see
+   * `FailureMark`).
    */
-  mark: {
-    readonly detail: string;
-    readonly sinceMs: number;
-    readonly isSeen: boolean;
-    /**
-     * True if the failure was more than a failed health check of a running program. This is not
-     * saved for the next daemon.
-     */
-    readonly hasEnded?: boolean;
-    /** The node that has run the service since then, and on which the check has failed too. */
-    readonly sharedWith?: NodeName;
-  } | null;
+  mark: FailureMark | null;
   /** Set in the state STOP_FAILED. */
   stop: FailedStop | null;
   /** A start that has just failed. Reset to null once the failure has been recorded. */
@@ -469,6 +461,25 @@ export interface RetryRuntime {
    * resource.
    */
   offCount: number;
+}
+
+/** Remembers that the service has failed on this node, and that the cause may still be present. */
+export interface FailureMark {
+  readonly detail: string;
+  readonly sinceMs: number;
+  /**
+   * True if this node's regular checks are known to detect the fault. Only then does a check that
+   * passes show that the fault is gone, and clear the mark.
+   */
+  readonly isSeen: boolean;
+  /**
+   * True for a failure such as a crash or a failed start. False if a program kept running and only
+   * failed its health check, which may have a cause outside this node. This is not saved for the
+   * next daemon.
+   */
+  readonly hasEnded?: boolean;
+  /** The node that has run the service since then, and on which the health check has failed too. */
+  readonly sharedWith?: NodeName;
 }
 
 /** A stop that has failed, and when it is repeated. */

@@ -1,7 +1,6 @@
 /**
  * Holds a pending request to start a service on this node. It normally comes from an operator's
- * command, which the code calls an `order`. It has nothing to do with the sequence in which
- * services start. Such a start ignores the key `orchestrate` and the placement preferences.
+ * command. Such a start ignores the key `orchestrate` and the placement preferences.
  */
 
 import {assert} from '../base/common/assert.ts';

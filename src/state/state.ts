@@ -41,8 +41,7 @@ import type {Hold} from './inventory.ts';
 export const announceCopies = 3;
 
 /**
- * An operator's command in progress, whose client is waiting for the result. It is unrelated to the
- * stored cluster-wide directives (`standing`), which the code also calls orders.
+ * An operator's command in progress, whose client is waiting for the result.
  */
 export interface Order {
   readonly id: number;
@@ -68,12 +67,14 @@ export interface MediumRuntime {
   readonly id: LinkId | DiskId;
   readonly kind: 'link' | 'disk';
   readonly hash: number;
+  /** Why the link or disk does not work. Null if it does. */
   fault: string | null;
   /**
    * For a disk, the errors of the last write and of the last read. The field `fault` above holds
    * only one error: that of the write, if both have failed.
    */
   readonly faults: Record<'write' | 'read', string | null>;
+  /** When our last heartbeat was sent on the link or to the disk. */
   sentMs: number | null;
   /** For a disk, when our last successful write and read began. */
   writeMs: number | null;
@@ -102,7 +103,7 @@ export interface MediumRuntime {
 }
 
 /** A shutdown of this daemon that is not finished. */
-interface LeaveOrder {
+interface PendingShutdown {
   readonly id: number;
   /** The daemon exits at this time, even if services are still stopping. */
   readonly deadlineMs: number;
@@ -164,10 +165,14 @@ export interface Engine {
   leasesLeft: LeasesLeft | null;
   /** The extended lease that this node takes when all other nodes have shut down, or null. */
   lastLease: LastLease | null;
-  /** Whether this node currently has the short or the long lease. */
+  /**
+   * Whether this node currently has the short or the long lease. With `lease = short`, a healthy
+   * node's lease ends within the heartbeat timeout, and a node in trouble requests the long one.
+   */
   readonly ownLease: OwnLease;
   readonly peers: Map<NodeName, PeerRuntime>;
   readonly peersByHash: Map<number, PeerRuntime>;
+  /** The network links and shared disks that carry heartbeats. */
   media: MediumRuntime[];
   /** How far each shared disk, each bucket and the witness can be trusted, by its section. */
   readonly trust: Map<string, MediumTrust>;
@@ -198,6 +203,7 @@ export interface Engine {
    * True if something has changed that the peers must be told before the next regular heartbeat.
    */
   announce: boolean;
+  /** The rate limit for these additional heartbeats. */
   readonly news: NewsRuntime;
   /** True if a peer has asked us to send our service states again, because it is missing some. */
   wanted: boolean;
@@ -264,7 +270,8 @@ export interface Engine {
   leaving: 'no' | 'stopping' | 'keeping' | 'gone';
   /** How many ms the other nodes are asked to refrain from a takeover during maintenance. */
   keepMs: number;
-  leaveOrder: LeaveOrder | null;
+  /** The shutdown command that is being carried out, or null. */
+  leaveOrder: PendingShutdown | null;
   /**
    * The final heartbeats, which announce the shutdown: the sequence number and time of the first,
    * and how many remain to be sent.
@@ -290,6 +297,7 @@ export interface Engine {
   fenced: Cause | null;
   /** Why this node cannot write to its local storage. Null if it can. */
   storageFault: string | null;
+  /** Tracks stalls, in which the daemon did not run for too long, and the recovery from them. */
   readonly stall: Stall;
   /**
    * How many services still have to be re-evaluated after a stall. They are the first entries of
@@ -309,6 +317,7 @@ export interface Engine {
   duplicateNode: boolean;
   /** True if a verdict was computed in this turn. */
   judgedAny: boolean;
+  /** The problems that are currently raised. */
   readonly alarms: Map<string, Alarm & {readonly sinceMs: number}>;
   /** The decisions (effects) of the current turn, which the daemon then carries out. */
   out: Effect[];

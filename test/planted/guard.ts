@@ -34,7 +34,7 @@ export const guard: readonly Defect[] = [
   {
     name: 'the guard is told to resume a renamed service by its new name',
     file: 'state/host-names.ts',
-    find: 'resumed: resumed.map(names)',
+    find: 'resumed: resumed.map(translate)',
     replace: 'resumed',
     by: {scenario: 'suspension-of-a-renamed-service'},
   },
