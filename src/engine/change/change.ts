@@ -1,12 +1,12 @@
 /**
- * Drives a configuration change through the steps of the agreement protocol (agreement.ts). It also
- * keeps extra links open "beside" the active ones: those of the proposed configuration, and those
- * of the former one while a peer still uses it. Nodes with different files can thus still
- * communicate.
+ * Drives a configuration change through the steps of the agreement protocol (agreement.ts):
+ * `loaded`, `proposed`, `decided` and `ready`, after which the new configuration is activated. A
+ * configuration is identified by its digest.
  *
- * The steps are `loaded`, `proposed`, `decided` and `ready`, after which the configuration is
- * activated. A configuration is identified by its digest. A peer is "skewed" if it may be using a
- * different configuration than this node.
+ * During a change, nodes with different files must still exchange heartbeats. This file therefore
+ * also keeps extra links open beside the active ones: those of the proposed configuration, and
+ * those of the former one while some peer may still use it (such a peer is "skewed"). Finally, it
+ * records for each peer whether that peer has our configuration or has removed this node.
  */
 
 import {overlaps, ownLinks, type OwnLink} from '../../config/cluster/own-link.ts';
@@ -31,7 +31,7 @@ import {awaited, stepOf} from './agreement.ts';
 import {activeStates} from '../../base/common/words.ts';
 
 /** How long to wait before asking the daemon again to activate a configuration, in ms. */
-const askAgainMs = 2_000;
+const activationRetryMs = 2_000;
 
 /**
  * Handles an input about configurations: new files to propose, a heartbeat on one of the extra
@@ -41,8 +41,8 @@ export function onChangeNews(
   engine: Engine,
   input: Input & {readonly type: 'propose' | 'packet-beside' | 'turned-away'},
 ): void {
-  if (input.type === 'packet-beside') return onPacketBeside(engine, input.bytes);
-  if (input.type === 'turned-away') return onTurnedAway(engine, input.node);
+  if (input.type === 'packet-beside') return onExtraLinkPacket(engine, input.bytes);
+  if (input.type === 'turned-away') return onConnectionRefused(engine, input.node);
   followFolders(engine, input.config);
   onPropose(engine, input.config);
 }
@@ -65,7 +65,7 @@ function onPropose(engine: Engine, config: ClusterConfig, {isFromStart = false} 
   const data = {digest: config.digest, before: engine.config.digest};
   record(engine, {kind: 'config', service: null, cause: why, data});
   notice(engine, 'info', null, why);
-  refreshBeside(engine);
+  refreshExtraLinks(engine);
 }
 
 /**
@@ -74,19 +74,22 @@ function onPropose(engine: Engine, config: ClusterConfig, {isFromStart = false} 
  */
 export function noteInForce(engine: Engine, before: ClusterConfig): void {
   const {change, config, node, facts} = engine;
-  const isOther = before.digest !== config.digest;
+  const hasDigestChanged = before.digest !== config.digest;
   change.proposal = null;
   change.doubtsUnheard = false;
   change.askedMs = -Infinity;
-  if (isOther) change.former = null;
-  if (isOther) change.inStep = [];
-  if (isOther) forgetSuperseded(engine);
+  if (hasDigestChanged) change.former = null;
+  if (hasDigestChanged) change.inStep = [];
+  if (hasDigestChanged) forgetSuperseded(engine);
   resetSavedDigest(engine);
-  refreshSkew(engine, isOther ? before.nodes : []);
+  refreshSkew(engine, hasDigestChanged ? before.nodes : []);
   // Keep the previous links open for peers that still use the previous configuration.
-  const earlier = [...(isOther ? ownLinks(before, node) : []), ...(facts.formerLinks ?? [])];
+  const earlier = [
+    ...(hasDigestChanged ? ownLinks(before, node) : []),
+    ...(facts.formerLinks ?? []),
+  ];
   saveFormerLinks(engine, withoutConflicts(earlier, ownLinks(config, node)));
-  refreshBeside(engine);
+  refreshExtraLinks(engine);
 }
 
 /**
@@ -96,7 +99,7 @@ export function noteInForce(engine: Engine, before: ClusterConfig): void {
  */
 export function beginChange(engine: Engine, {former, proposed}: EngineOptions): void {
   if (proposed !== undefined) return onPropose(engine, proposed, {isFromStart: true});
-  if (former === undefined) return refreshBeside(engine);
+  if (former === undefined) return refreshExtraLinks(engine);
   noteInForce(engine, former);
   engine.change.former = former;
 }
@@ -108,7 +111,7 @@ export function beginChange(engine: Engine, {former, proposed}: EngineOptions): 
 export function tendChange(engine: Engine): void {
   const {proposal, former} = engine.change;
   saveLeftOut(engine);
-  if (former !== null) considerGoingBack(engine, former);
+  if (former !== null) revertIfPeersUseFormer(engine, former);
   if (proposal === null || engine.leaving !== 'no') return;
   const before = stepOf(proposal);
   const haveAll = (step: typeof before): boolean => awaited(engine, proposal, step).length === 0;
@@ -135,9 +138,10 @@ export function refusalOf(engine: Engine, proposal: Proposal): readonly [string,
  * over from them. This applies only to a daemon that started with new files and has not run any
  * service under them.
  */
-function considerGoingBack(engine: Engine, former: ClusterConfig): void {
+function revertIfPeersUseFormer(engine: Engine, former: ClusterConfig): void {
   const {config, change, services} = engine;
   const reports = [...engine.peers.values()].flatMap(({configReport}) => configReport ?? []);
+  // Once a peer or a local service uses the new configuration, there is no way back.
   const isUsed =
     reports.some(({digest}) => digest === config.digest) ||
     services.some(({state}) => activeStates.includes(state));
@@ -160,7 +164,7 @@ function considerGoingBack(engine: Engine, former: ClusterConfig): void {
  */
 function activate(engine: Engine, {digest}: ClusterConfig): void {
   const {change, nowMs} = engine;
-  if (nowMs - change.askedMs < askAgainMs || engine.storageFault !== null) return;
+  if (nowMs - change.askedMs < activationRetryMs || engine.storageFault !== null) return;
   change.askedMs = nowMs;
   remember(engine, {configDigest: digest});
   engine.out.push({type: 'use-config', digest});
@@ -221,17 +225,19 @@ export function hearConfig(engine: Engine, peer: PeerRuntime, frame: Frame): voi
   }
   refreshSkew(engine);
   if (engine.facts.skewed?.length === 0) saveFormerLinks(engine, []);
-  refreshBeside(engine);
+  refreshExtraLinks(engine);
 }
 
 /**
- * Records in `greeting` whether a reachable peer has the same configuration as this node. The value
- * `same` is final, because this node takes part in every later change.
+ * Records in `peer.greeting` whether a reachable peer has the `same` configuration as this node, or
+ * an `other` one. The value `same` is final, because this node takes part in every later change.
+ * The value `turned-away` (see `onConnectionRefused`) stays while the peer may have removed this
+ * node.
  */
 export function noteGreeting(engine: Engine, peer: PeerRuntime): void {
   const greeting = peer.isSkewed ? 'other' : peer.heardThisLife ? 'same' : null;
   if (peer.greeting === 'same' || peer.greeting === greeting) return;
-  if (peer.greeting === 'turned-away' && mayNotListUs(peer)) return;
+  if (peer.greeting === 'turned-away' && mayHaveRemovedUs(peer)) return;
   peer.greeting = greeting;
   markAllDirty(engine);
 }
@@ -240,17 +246,17 @@ export function noteGreeting(engine: Engine, peer: PeerRuntime): void {
  * Returns true if a reachable peer may have removed this node: it has a different configuration,
  * and does not acknowledge our heartbeats.
  */
-const mayNotListUs = (peer: PeerRuntime): boolean => peer.isSkewed && !peer.proven;
+const mayHaveRemovedUs = (peer: PeerRuntime): boolean => peer.isSkewed && !peer.proven;
 
 /**
  * Records that a peer has refused this node's connection, which is how a removed node learns of its
  * removal. The removed node still receives the peer's multicast heartbeats, but must not take over
  * when the peer is off, because the peer would start the service too after its next boot.
  */
-function onTurnedAway(engine: Engine, node: NodeName): void {
+function onConnectionRefused(engine: Engine, node: NodeName): void {
   const peer = engine.peers.get(node);
   if (peer === undefined || peer.greeting === 'same' || peer.greeting === 'turned-away') return;
-  if (isAlive(peer) && !mayNotListUs(peer)) return;
+  if (isAlive(peer) && !mayHaveRemovedUs(peer)) return;
   peer.greeting = 'turned-away';
   markAllDirty(engine);
 }
@@ -259,7 +265,7 @@ function onTurnedAway(engine: Engine, node: NodeName): void {
  * Handles a heartbeat that arrived on a link outside the active configuration. It shows that the
  * peer is not off, but it renews no lease and does not make the peer count as reachable.
  */
-function onPacketBeside(engine: Engine, bytes: Uint8Array): void {
+function onExtraLinkPacket(engine: Engine, bytes: Uint8Array): void {
   const decoded = decodeFrame(bytes, engine.auth);
   const peer = decoded.ok ? engine.peersByHash.get(decoded.value.sender) : undefined;
   if (!decoded.ok || peer === undefined) return;
@@ -280,18 +286,18 @@ function onPacketBeside(engine: Engine, bytes: Uint8Array): void {
 /** Saves the links of earlier configurations, or forgets them if no peer is skewed any more. */
 function saveFormerLinks(engine: Engine, links: readonly OwnLink[]): void {
   const formerLinks = (engine.facts.skewed ?? []).length === 0 ? [] : links;
-  if (!isSame(formerLinks, engine.facts.formerLinks ?? [])) remember(engine, {formerLinks});
+  if (!areSameLinks(formerLinks, engine.facts.formerLinks ?? [])) remember(engine, {formerLinks});
 }
 
 /** Tells the daemon which extra links to keep open, if that list has changed. */
-function refreshBeside(engine: Engine): void {
+function refreshExtraLinks(engine: Engine): void {
   const {change, config, facts, node} = engine;
   const proposed = change.proposal === null ? [] : ownLinks(change.proposal.config, node);
   const links = withoutConflicts(
     [...proposed, ...(facts.formerLinks ?? [])],
     ownLinks(config, node),
   );
-  if (isSame(links, change.beside)) return;
+  if (areSameLinks(links, change.beside)) return;
   change.beside = links;
   engine.out.push({type: 'open-beside', links});
 }
@@ -309,6 +315,6 @@ function withoutConflicts(links: readonly OwnLink[], open: readonly OwnLink[]): 
   return free.slice(0, mediaMax);
 }
 
-function isSame(left: readonly OwnLink[], right: readonly OwnLink[]): boolean {
+function areSameLinks(left: readonly OwnLink[], right: readonly OwnLink[]): boolean {
   return JSON.stringify(left) === JSON.stringify(right);
 }

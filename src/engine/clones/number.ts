@@ -5,8 +5,7 @@
  * ownership/instance.ts keeps the total within `flex_max`.
  *
  * In a node's reported state, `handTo` is the node to which its instance is moving, as a position
- * in `nodes` counted from 1, or 0 if it is not moving. `ordered.kind` is set while an operator's
- * start or restart is pending on this node.
+ * in `nodes` counted from 1, or 0 if it is not moving.
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
@@ -59,23 +58,25 @@ export function proposeHere(
 
 /** Refuses the start if the clone already has enough instances, or may have. */
 function refuseIfEnough({engine, service}: StartRequest): Refusal | null {
-  const {pendingStart: ordered, handTo, config} = service;
+  const {pendingStart, handTo, config} = service;
   const {target} = config.flex!;
   if (handTo !== 0)
     return no('hand-over-pending', `the instance moves to ${config.nodes[handTo - 1] ?? '?'}`);
   // A restart or a handover to this node replaces an instance, and does not add one.
-  if (ordered.kind === 'restart' || handedBy(engine, service) !== null) return null;
+  if (pendingStart.kind === 'restart' || handedBy(engine, service) !== null) return null;
   const peers = peersOf(engine, service);
   // A peer that has not sent its first heartbeat yet may know of an operator's stop.
-  const unheard = peers.find(({state}) => state === 'joining');
-  if (unheard !== undefined) return no('peer-state-unknown', `${unheard.name} was not heard yet`);
-  if (ordered.kind !== null && config.orchestrate !== 'ha') return null;
-  const taken = nodesWithInstance(engine, service);
-  if (taken.length >= target) {
-    const where = taken.length === 0 ? '' : ` on ${taken.join(', ')}`;
-    const move = `ha switch ${config.name} --node ${taken.at(-1)} --to ${engine.node}`;
+  const joiningPeer = peers.find(({state}) => state === 'joining');
+  if (joiningPeer !== undefined)
+    return no('peer-state-unknown', `${joiningPeer.name} was not heard yet`);
+  // If the clone is managed by hand, an operator's start may exceed `flex_target`.
+  if (pendingStart.kind !== null && config.orchestrate !== 'ha') return null;
+  const occupiedNodes = nodesWithInstance(engine, service);
+  if (occupiedNodes.length >= target) {
+    const where = occupiedNodes.length === 0 ? '' : ` on ${occupiedNodes.join(', ')}`;
+    const move = `ha switch ${config.name} --node ${occupiedNodes.at(-1)} --to ${engine.node}`;
     const way =
-      ordered.kind === null || target === 0 ? '' : `; raise it, or move an instance: ${move}`;
+      pendingStart.kind === null || target === 0 ? '' : `; raise it, or move an instance: ${move}`;
     // No event marks the end of a peer's maintenance, so check again after a dead time.
     const waitMs = peers.some(({keepingUntilMs}) => keepingUntilMs !== null)
       ? engine.config.timing.deadMs
@@ -83,12 +84,12 @@ function refuseIfEnough({engine, service}: StartRequest): Refusal | null {
     return {...no('enough-instances', `flex_target = ${target} is met${where}${way}`), waitMs};
   }
   // Wait if the peers that have not reported a probe yet could make up the missing instances.
-  const unsure = peers.filter(
-    (peer) => !taken.includes(peer.name) && probeWaitMs(engine, service, peer) > 0,
+  const unprobedPeers = peers.filter(
+    (peer) => !occupiedNodes.includes(peer.name) && probeWaitMs(engine, service, peer) > 0,
   );
-  if (taken.length + unsure.length < target) return null;
-  const names = unsure.map(({name}) => name).join(', ');
-  const waitMs = Math.min(...unsure.map((peer) => probeWaitMs(engine, service, peer)));
+  if (occupiedNodes.length + unprobedPeers.length < target) return null;
+  const names = unprobedPeers.map(({name}) => name).join(', ');
+  const waitMs = Math.min(...unprobedPeers.map((peer) => probeWaitMs(engine, service, peer)));
   return {...no('waiting-for-probe', `an instance may run on ${names}`), waitMs};
 }
 
@@ -136,18 +137,18 @@ function isLeftAlone(engine: Engine, service: ServiceRuntime, peer: PeerRuntime)
  * start, the next ones in the placement order follow one at a time.
  */
 function refuseIfOutranked({engine, service}: StartRequest): Refusal | null {
-  const {state, pendingStart: ordered, config} = service;
-  if (state === 'START_READY' || ordered.kind !== null || handedBy(engine, service) !== null)
+  const {state, pendingStart, config} = service;
+  if (state === 'START_READY' || pendingStart.kind !== null || handedBy(engine, service) !== null)
     return null;
-  const taken = nodesWithInstance(engine, service);
+  const occupiedNodes = nodesWithInstance(engine, service);
   const probing = peersOf(engine, service).filter((peer) => probeWaitMs(engine, service, peer) > 0);
   const order = [...probing.map(({name}) => name), ...orderNow(engine, service), engine.node];
   const better = [...new Set(order.slice(0, order.indexOf(engine.node)))].filter(
-    (node) => !taken.includes(node),
+    (node) => !occupiedNodes.includes(node),
   );
   // `turn` is this node's position among the nodes for which no place is left. For example, with
   // `flex_target = 2`, one running instance and one better placed node, it is 1.
-  const turn = taken.length + better.length + 1 - config.flex!.target;
+  const turn = occupiedNodes.length + better.length + 1 - config.flex!.target;
   if (turn <= 0) return null;
   service.deferredMs ??= engine.nowMs;
   const waitMs =

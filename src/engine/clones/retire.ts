@@ -36,7 +36,7 @@ export function tendInstance(engine: Engine, service: ServiceRuntime, reading: R
   if (service.config.flex === undefined || service.state !== 'STARTED') return;
   const ownReasons = ['hand-over-pending', 'too-few-instances', 'node-drained'];
   if (ownReasons.includes(service.waiting?.reason ?? '')) service.waiting = null;
-  const why = retire(engine, service, reading);
+  const why = advanceRemoval(engine, service, reading);
   if (why === null) return;
   if (ownReasons.includes(why.reason)) service.waiting ??= why;
   // Poll once per beat, because not every awaited event changes the state of this service.
@@ -45,7 +45,7 @@ export function tendInstance(engine: Engine, service: ServiceRuntime, reading: R
 }
 
 /** Takes the next step of the removal. Returns what the instance is waiting for, or null. */
-function retire(engine: Engine, service: ServiceRuntime, reading: Reading): Cause | null {
+function advanceRemoval(engine: Engine, service: ServiceRuntime, reading: Reading): Cause | null {
   if (engine.nowMs >= (service.handUntilMs ?? Infinity)) endHandOver(engine, service);
   if (engine.leaving !== 'no') return null;
   // After a stall of this daemon, its knowledge of the other nodes may be out of date.
@@ -78,25 +78,27 @@ function continueMove(engine: Engine, service: ServiceRuntime, reading: Reading)
   const peer = engine.peers.get(successor);
   const state = peer === undefined ? 'UNKNOWN' : instanceOn(engine, service, successor);
   const isUp = isUpState(state);
-  const isComing = state === 'STARTING' || (peer !== undefined && isAble(engine, service, peer));
+  const canStillStart =
+    state === 'STARTING' || (peer !== undefined && isAble(engine, service, peer));
   // Cancel the move if the successor cannot start. On a drained node, also cancel it once the
   // successor runs, because the drain has its own conditions for the stop.
-  if (isUp ? engine.facts.drained !== null : !isComing) {
+  if (isUp ? engine.facts.drained !== null : !canStillStart) {
     endHandOver(engine, service);
-    return retire(engine, service, reading);
+    return advanceRemoval(engine, service, reading);
   }
   const otherInstances = [...censusOf({engine, service, reading}).holders.keys()].filter(
     (one) => one !== peer,
   );
   const hasRoom = state !== 'STOPPED' || otherInstances.length + 2 <= service.config.flex!.max;
-  if (!isUp && hasRoom && !isDryRun(engine)) return pending(`it stops when ${successor} runs it`);
+  if (!isUp && hasRoom && !isDryRun(engine))
+    return leavingCause(`it stops when ${successor} runs it`);
   const why = cause('operator-order', `the instance moves to ${successor}`);
   return stopAfterDependents(engine, service, {why, successor});
 }
 
 /** Stops or moves the instance on a drained node. Returns what it is waiting for, or null. */
 function leaveDrained(engine: Engine, service: ServiceRuntime): Cause | null {
-  const next = nextInDrain(engine, service);
+  const next = nextDrainStep(engine, service);
   if (next === 'stop') {
     const why = cause('node-drained', `drained by ${engine.facts.drained!.by}`);
     return stopAfterDependents(engine, service, {why, successor: null});
@@ -111,7 +113,7 @@ export function whyStays(engine: Engine, service: ServiceRuntime): string | null
   if (service.handTo !== 0) return null;
   if (engine.facts.drained === null) return `${engine.node} was undrained`;
   if (isUnderFreeze(engine, service)) return 'a freeze holds it';
-  const next = nextInDrain(engine, service);
+  const next = nextDrainStep(engine, service);
   return typeof next === 'object' && next.reason !== 'hand-over-pending' ? next.detail : null;
 }
 
@@ -119,7 +121,7 @@ export function whyStays(engine: Engine, service: ServiceRuntime): string | null
  * Decides what a drain does next with the instance. Returns 'stop', the index of the node to which
  * it moves, or the reason to wait.
  */
-function nextInDrain(engine: Engine, service: ServiceRuntime): 'stop' | number | Cause {
+function nextDrainStep(engine: Engine, service: ServiceRuntime): 'stop' | number | Cause {
   const {name, nodes, flex} = service.config;
   const peers = peersOf(engine, service).filter((peer) => isAlive(peer) && peer.proven);
   // Two nodes that are drained at once must know of each other's drain. Otherwise each would rely
@@ -129,8 +131,8 @@ function nextInDrain(engine: Engine, service: ServiceRuntime): 'stop' | number |
   const busy = peers.find(
     (peer) => unaware.includes(peer) || (claimOf(service, peer)?.handTo ?? 0) !== 0,
   );
-  if (service.ready.asks) return pending('the other nodes check whether they are ready');
-  if (busy !== undefined && !isDryRun(engine)) return pending(`it waits for ${busy.name}`);
+  if (service.ready.asks) return leavingCause('the other nodes check whether they are ready');
+  if (busy !== undefined && !isDryRun(engine)) return leavingCause(`it waits for ${busy.name}`);
   // Look for a successor only if the other instances fall short of `flex_target`. If two drained
   // nodes both need one, the node that comes first in `nodes` moves first.
   const count = stayingOthers(engine, service).length;
@@ -169,7 +171,9 @@ export function whyDependentNeedsInstance(
     if (state !== 'STARTED') return mustStay;
     if (config.flex !== undefined) {
       if (successor !== null) continue;
-      return whyStays(engine, one) === null ? pending(`${config.name} leaves first`) : mustStay;
+      return whyStays(engine, one) === null
+        ? leavingCause(`${config.name} leaves first`)
+        : mustStay;
     }
     if (typeof chooseTarget(engine, one, null, 'ready') === 'number') continue;
     if (peer === undefined || firstObstacle(engine, [service, one], peer) !== null) return mustStay;
@@ -196,7 +200,8 @@ function stopAfterDependents(
     if (to !== undefined) moveAway(engine, one, {to, why, order: null});
   }
   const first = dependents.find((one) => one.state === 'STOPPING' || isMoving(engine, one));
-  if (first !== undefined && !isDryRun(engine)) return pending(`${first.config.name} stops first`);
+  if (first !== undefined && !isDryRun(engine))
+    return leavingCause(`${first.config.name} stops first`);
   sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
   return null;
 }
@@ -214,6 +219,6 @@ export function isDryRun({preparing}: Engine): boolean {
   return preparing === null;
 }
 
-function pending(what: string): Cause {
+function leavingCause(what: string): Cause {
   return cause('hand-over-pending', `the instance is leaving this node: ${what}`);
 }

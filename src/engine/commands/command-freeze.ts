@@ -35,13 +35,16 @@ import {drainRefusal, beginDrain} from './drain.ts';
 import {isAlive, isTooOld} from '../../state/peer.ts';
 import {tooOldText} from '../../base/common/too-old.ts';
 
-type Of<Verb> = Command & {readonly verb: Verb};
+type CommandWithVerb<Verb> = Command & {readonly verb: Verb};
 
-/** Carries out a freeze, stop or drain command or its reversal, or postpones it in `early`. */
+/**
+ * Carries out a freeze, stop or drain command or its reversal. A reversal that must first wait for
+ * the peers' orders is queued for `runPostponedLifts`.
+ */
 export function onFreezeCommand(engine: Engine, command: Command, asked: Asked): void {
-  if (isPremature(engine, command)) {
+  if (mustWaitForPeerOrders(engine, command)) {
     engine.standing.early.push({command, asked, untilMs: engine.nowMs + patienceMs(engine)});
-  } else carryOut(engine, command, asked);
+  } else dispatchCommand(engine, command, asked);
 }
 
 /**
@@ -50,9 +53,9 @@ export function onFreezeCommand(engine: Engine, command: Command, asked: Asked):
  */
 export function runPostponedLifts(engine: Engine): void {
   for (const one of engine.standing.early.splice(0)) {
-    if (engine.nowMs < one.untilMs && isPremature(engine, one.command))
+    if (engine.nowMs < one.untilMs && mustWaitForPeerOrders(engine, one.command))
       engine.standing.early.push(one);
-    else carryOut(engine, one.command, one.asked);
+    else dispatchCommand(engine, one.command, one.asked);
   }
 }
 
@@ -60,7 +63,7 @@ export function runPostponedLifts(engine: Engine): void {
  * Returns true if an `unfreeze` or `undrain` must be postponed. It lifts only the orders that this
  * node knows, so it waits for orders that are still on their way from other nodes.
  */
-function isPremature(engine: Engine, command: Command): boolean {
+function mustWaitForPeerOrders(engine: Engine, command: Command): boolean {
   if ((command.verb !== 'unfreeze' && command.verb !== 'undrain') || !('on' in command))
     return false;
   const {peers, nowMs, startedMs, config} = engine;
@@ -70,7 +73,7 @@ function isPremature(engine: Engine, command: Command): boolean {
 }
 
 /** Validates the command, and passes it to its handler. */
-function carryOut(engine: Engine, command: Command, asked: Asked): void {
+function dispatchCommand(engine: Engine, command: Command, asked: Asked): void {
   const refused = refusalOf(engine, command);
   if (refused !== null) return reply(engine, asked.id, refused);
   switch (command.verb) {
@@ -135,15 +138,19 @@ function replyWhenStored(
  * Issues the command's order if it is a freeze or a drain, and otherwise lifts the orders about the
  * subject.
  */
-function writeOrder(engine: Engine, subject: Subject, command: Command): void {
+function issueOrCancelOrder(engine: Engine, subject: Subject, command: Command): void {
   if ('freeze' in command) giveOrder(engine, {...subject, info: command.freeze});
   else liftOrders(engine, subject);
 }
 
 /** Handles `ha drain` and `ha undrain`, for this node or another one. */
-function onDrain(engine: Engine, command: Of<'drain' | 'undrain'>, asked: Asked): void {
+function onDrain(
+  engine: Engine,
+  command: CommandWithVerb<'drain' | 'undrain'>,
+  asked: Asked,
+): void {
   const node = nodeOf(engine, command.on)!;
-  writeOrder(engine, {kind: 'drain', node}, command);
+  issueOrCancelOrder(engine, {kind: 'drain', node}, command);
   obeyNodeOrders(engine);
 
   if (command.verb === 'undrain')
@@ -163,13 +170,17 @@ function replyForOtherNode({peers}: Engine, node: NodeName, text: string): Answe
 }
 
 /** Handles `ha freeze` and `ha unfreeze` for the cluster, a node or a service. */
-function onFreeze(engine: Engine, command: Of<'freeze' | 'unfreeze'>, asked: Asked): void {
+function onFreeze(
+  engine: Engine,
+  command: CommandWithVerb<'freeze' | 'unfreeze'>,
+  asked: Asked,
+): void {
   const {scope, verb} = command;
   const word = verb === 'freeze' ? 'frozen' : 'unfrozen';
   const node = scope.kind === 'cluster' ? undefined : nodeOf(engine, command.on);
   const where = node === undefined ? {} : {node};
   if (scope.kind !== 'service') {
-    writeOrder(engine, {kind: 'freeze', ...where}, command);
+    issueOrCancelOrder(engine, {kind: 'freeze', ...where}, command);
     obeyNodeOrders(engine);
     markAllDirty(engine);
     return replyWhenStored(engine, command, asked, `${node ?? 'the cluster'} is ${word}`);
@@ -177,7 +188,7 @@ function onFreeze(engine: Engine, command: Of<'freeze' | 'unfreeze'>, asked: Ask
   const service = engine.byName.get(scope.service)!;
   // First add any local freeze to the record, so that this command replaces or lifts it too.
   obeyOrders(engine, service);
-  writeOrder(engine, {kind: 'freeze', service: scope.service, ...where}, command);
+  issueOrCancelOrder(engine, {kind: 'freeze', service: scope.service, ...where}, command);
   if (verb === 'freeze') obeyOrders(engine, service);
   else if ((node ?? engine.node) === engine.node) {
     unfreezeHere(engine, service, cause('unfrozen', `unfrozen by ${asked.actor}`));
@@ -192,7 +203,7 @@ function onFreeze(engine: Engine, command: Of<'freeze' | 'unfreeze'>, asked: Ask
 /** Handles `freeze-stop`, which stops the service and keeps it stopped, on one node or on all. */
 function freezeStop(
   engine: Engine,
-  command: Of<'freeze-stop' | 'freeze-start'>,
+  command: CommandWithVerb<'freeze-stop' | 'freeze-start'>,
   asked: Asked,
 ): void {
   const {service: name, freeze: info, force, on} = command;

@@ -1,12 +1,11 @@
 /**
- * Handles commands from operators and other nodes. Each command is validated, recorded in the
- * journal with its sender, and passed to the service's state machine. A command that takes time is
- * tracked until it finishes.
+ * Handles commands from operators and other nodes, such as `ha start`, `ha stop` and `ha clear`.
+ * Each command is validated, recorded in the journal with its sender, and passed to the service's
+ * state machine.
  *
- * `asked` identifies the request to reply to, and its sender. An "order" in this file is an
- * operator's command for one service: `service.pendingStart` stores a requested start until it can
- * be carried out, and `openOrder` delays the reply until the action has finished. A "part" is a
- * selection of the service's resources.
+ * Every handler receives `asked`, which identifies the request to reply to and its sender. A
+ * command that takes time ends with `openOrder`, which delays the reply until the action has
+ * finished.
  */
 
 import {killSuspended} from '../resources/suspension.ts';
@@ -69,7 +68,7 @@ export function onCommand(engine: Engine, command: Command, asked: Asked): void 
   record(engine, {
     kind: 'command',
     service: 'service' in command ? command.service : null,
-    cause: cause('operator-order', `${orderText(command)} ordered by ${asked.actor}${loss}`),
+    cause: cause('operator-order', `${commandText(command)} ordered by ${asked.actor}${loss}`),
     data: {command, actor: asked.actor},
   });
   if (isOneTooMany(engine, command)) reply(engine, asked.id, tooManyOrders());
@@ -81,7 +80,7 @@ export function onCommand(engine: Engine, command: Command, asked: Asked): void 
  * Returns the command as text for the journal, for example `fence of node2`. The text usually omits
  * the service, because the journal has a separate field for it.
  */
-function orderText(command: Command): string {
+function commandText(command: Command): string {
   const {verb} = command;
   if ('node' in command) return `${verb} of ${command.node}`;
   if (verb === 'reset-medium') return `reset of ${command.medium}`;
@@ -124,30 +123,30 @@ function onServiceCommand(
     case 'start':
     case 'takeover':
       if (command.verb === 'start' && startsOnlySomeResources(service, command)) {
-        onPart(engine, service, command, asked);
+        onSelectedResources(engine, service, command, asked);
       } else {
         const isForced = command.verb === 'start' && command.force === true;
-        orderStart(engine, service, {verb: command.verb, isForced, part: null}, asked);
+        onStart(engine, service, {verb: command.verb, isForced, part: null}, asked);
       }
       return;
     case 'restart':
-      if (command.select === undefined) orderRestart(engine, service, command, asked);
-      else onPart(engine, service, command, asked);
+      if (command.select === undefined) onRestart(engine, service, command, asked);
+      else onSelectedResources(engine, service, command, asked);
       return;
     case 'stop':
       // `refuseIfNeeded` sends a refusal if other services depend on this one.
       if (refuseIfNeeded(engine, service, {asked, instance: true})) return;
-      if (command.select === undefined) orderStop(engine, service, command, asked);
-      else onPart(engine, service, command, asked);
+      if (command.select === undefined) onStop(engine, service, command, asked);
+      else onSelectedResources(engine, service, command, asked);
       return;
     case 'switch':
       onSwitch(engine, service, command, asked);
       return;
     case 'clear':
-      clear(engine, service, command.confirmStopped, asked);
+      onClear(engine, service, command.confirmStopped, asked);
       return;
     case 'declare':
-      declare(engine, service, command.running, asked);
+      onDeclare(engine, service, command.running, asked);
       return;
     case 'probe':
       service.ready.dueMs = 0;
@@ -170,9 +169,10 @@ function onServiceCommand(
 }
 
 /**
- * Handles a command that would declare the state of a suspended service, and returns true if it was
- * such a command. Declaring it as running is refused, because only the ownership rules may resume
- * it. Declaring it as stopped kills its paused processes.
+ * Handles a command that would declare the state of a suspended service, whose processes were
+ * paused when this node's lease expired. Returns true if it was such a command. Declaring the
+ * service as running is refused, because only the ownership rules may resume it. Declaring it as
+ * stopped kills the paused processes.
  */
 function handleDeclareIfSuspended(
   engine: Engine,
@@ -210,7 +210,12 @@ function startsOnlySomeResources({state, held}: ServiceRuntime, {select}: PartCo
  * Starts, stops or restarts individual resources. If the service runs on another node, a start or
  * restart is redirected there, unless it concerns standby resources, which run on every node.
  */
-function onPart(engine: Engine, service: ServiceRuntime, command: PartCommand, asked: Asked): void {
+function onSelectedResources(
+  engine: Engine,
+  service: ServiceRuntime,
+  command: PartCommand,
+  asked: Asked,
+): void {
   const elsewhere = command.verb !== 'stop' && service.state === 'STOPPED';
   if (elsewhere && !isOfStandby(service, command) && redirect(engine, service, asked)) return;
   const outcome = orderPart(engine, service, command, asked);
@@ -218,10 +223,10 @@ function onPart(engine: Engine, service: ServiceRuntime, command: PartCommand, a
   // `first` means that the service is not running yet, so this needs a regular start that is
   // limited to the selected resources.
   if (outcome.kind !== 'first') return;
-  orderStart(engine, service, {verb: 'start', isForced: false, part: outcome.rids}, asked);
+  onStart(engine, service, {verb: 'start', isForced: false, part: outcome.rids}, asked);
 }
 
-interface StartOrder {
+interface StartOptions {
   readonly verb: 'start' | 'takeover';
   readonly isForced: boolean;
   /** The resources that the command starts. Null for the whole service. */
@@ -232,10 +237,10 @@ interface StartOrder {
  * Handles `ha start` and `ha takeover`. It only stores the request, and the service starts once the
  * ownership rules allow it.
  */
-function orderStart(
+function onStart(
   engine: Engine,
   service: ServiceRuntime,
-  {verb, isForced, part}: StartOrder,
+  {verb, isForced, part}: StartOptions,
   asked: Asked,
 ): void {
   const refused = startRefusal(engine, service);
@@ -243,9 +248,9 @@ function orderStart(
     reply(engine, asked.id, refused);
     return;
   }
-  const order = cause('operator-order', `${verb} by ${asked.actor}`);
+  const why = cause('operator-order', `${verb} by ${asked.actor}`);
   if (service.state === 'START_FAILED') {
-    sendEvent(engine, service, {type: 'clear', confirmStopped: false, cause: order});
+    sendEvent(engine, service, {type: 'clear', confirmStopped: false, cause: why});
   }
   if (service.state === 'STOP_FAILED' || service.state === 'STOPPING') {
     reply(engine, asked.id, busy(engine, service));
@@ -262,8 +267,9 @@ function orderStart(
 function startRefusal(engine: Engine, service: ServiceRuntime): Answer | null {
   const refused = forbidden(engine, service);
   if (refused === null) return null;
-  const lift = refused.exit === exitCodes.frozen ? commandToAllowStart(engine, service) : null;
-  const hint = lift === null ? '' : `; to allow starts again: ${lift}`;
+  const allowingCommand =
+    refused.exit === exitCodes.frozen ? commandToAllowStart(engine, service) : null;
+  const hint = allowingCommand === null ? '' : `; to allow starts again: ${allowingCommand}`;
   return answer(refused.exit, `${service.config.name}: ${refused.cause.detail}${hint}`);
 }
 
@@ -278,12 +284,12 @@ function restartRefusal(engine: Engine, service: ServiceRuntime): Answer | null 
   // other nodes' states must allow it, and the services that it depends on must run.
   const question = {engine, service, reading: new Reading(engine)};
   const passed = refuseIfResourceHeld(question) ?? passOthers(question);
-  const unmet = whyConstraintsBlockStart(engine, service);
+  const obstacle = whyConstraintsBlockStart(engine, service);
   // Waiting for a probe result blocks a start only briefly. The result will have arrived by the
   // time the restart has stopped the service, so this is no reason to refuse the restart.
   const passes = passed.ok || passed.cause.reason === 'waiting-for-probe';
-  if (passes && unmet === null) return null;
-  const {cause: why, exit} = passed.ok ? {cause: unmet!, exit: exitCodes.unsafe} : passed;
+  if (passes && obstacle === null) return null;
+  const {cause: why, exit} = passed.ok ? {cause: obstacle!, exit: exitCodes.unsafe} : passed;
   return answer(
     exit,
     `${service.config.name} was not restarted, ` +
@@ -300,7 +306,7 @@ function isPartlyRunning({state, probe, leftover, interrupted}: ServiceRuntime):
 }
 
 /** Handles `ha restart`, which stops the service and then starts it again on this node. */
-function orderRestart(
+function onRestart(
   engine: Engine,
   service: ServiceRuntime,
   {force}: PartCommand,
@@ -310,9 +316,9 @@ function orderRestart(
     if (redirect(engine, service, asked)) return;
     if (!isPartlyRunning(service)) return reply(engine, asked.id, busy(engine, service));
   }
-  const unmet = restartRefusal(engine, service) ?? stopRefusal(service, force);
-  if (unmet !== null) {
-    reply(engine, asked.id, unmet);
+  const obstacle = restartRefusal(engine, service) ?? stopRefusal(service, force);
+  if (obstacle !== null) {
+    reply(engine, asked.id, obstacle);
     return;
   }
   const why = cause('operator-order', `restart by ${asked.actor}`);
@@ -329,15 +335,10 @@ function orderRestart(
  * - If the service was already frozen, it stays frozen.
  * - If the service never moves automatically, it stays stopped without a freeze.
  */
-function orderStop(
-  engine: Engine,
-  service: ServiceRuntime,
-  command: PartCommand,
-  asked: Asked,
-): void {
-  const unmet = stopRefusal(service, command.force);
-  if (unmet !== null) {
-    reply(engine, asked.id, unmet);
+function onStop(engine: Engine, service: ServiceRuntime, command: PartCommand, asked: Asked): void {
+  const obstacle = stopRefusal(service, command.force);
+  if (obstacle !== null) {
+    reply(engine, asked.id, obstacle);
     return;
   }
   const why = cause('operator-order', `stop by ${asked.actor}`);
@@ -359,7 +360,8 @@ function orderStop(
   }
   if (typeof target === 'number') handOver(engine, service, target);
   else if (movesByItself) {
-    const info = service.freeze ?? stopFreeze(engine, asked);
+    // No node takes over, so freeze the service. Otherwise the cluster would start it again.
+    const info = service.freeze ?? freezeForStop(engine, asked);
     enterFreeze(engine, service, info, 'stop');
     setFreeze(service, info);
   }
@@ -372,7 +374,7 @@ function orderStop(
 }
 
 /** Returns the freeze that `ha stop` imposes if no other node can take over. */
-function stopFreeze(engine: Engine, asked: Asked): FreezeInfo {
+function freezeForStop(engine: Engine, asked: Asked): FreezeInfo {
   const since = dateOf(engine, engine.nowMs);
   const why = 'an operator stopped the service, and no other node could take over';
   return {by: asked.actor, why, since, untilMs: null, until: null};
@@ -382,7 +384,7 @@ function stopFreeze(engine: Engine, asked: Asked): FreezeInfo {
  * Handles `ha clear`, which forgets the service's failures on this node. STOP_FAILED is cleared
  * only with `--confirm-stopped`, and only if the last probe did not find the service running.
  */
-function clear(
+function onClear(
   engine: Engine,
   service: ServiceRuntime,
   confirmStopped: boolean,
@@ -434,7 +436,7 @@ function clear(
  * Handles OpenHA's `force-start` and `force-stop`, with which the operator tells the daemon the
  * state of the service. No script is called.
  */
-function declare(engine: Engine, service: ServiceRuntime, running: boolean, asked: Asked): void {
+function onDeclare(engine: Engine, service: ServiceRuntime, running: boolean, asked: Asked): void {
   const word = running ? 'STARTED' : 'STOPPED';
   const why = cause('declared', `declared ${word} by ${asked.actor}`);
   if (running && runnerOf(engine, service, ['STARTING', 'STARTED']) !== null) {

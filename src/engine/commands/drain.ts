@@ -68,7 +68,7 @@ export function drainServices(engine: Engine, asked: DrainRequest, {acceptsLoss}
   const staying: string[] = [];
   const losses: string[] = [];
   const moving: ServiceRuntime[] = [];
-  for (const service of leadersFirst(engine)) {
+  for (const service of servicesInMoveOrder(engine)) {
     const {state, config} = service;
     if (moving.includes(service)) continue;
     const mayRun = state === 'UNKNOWN' && ranHere(engine, service);
@@ -139,7 +139,7 @@ function isLeaving(engine: Engine, service: ServiceRuntime): boolean {
  * Returns where a moved service now runs. Returns null if it has not arrived anywhere, or if it is
  * a clone with fewer than `flex_min` instances.
  */
-function newPlace(engine: Engine, service: ServiceRuntime): string | null {
+function whereItRunsNow(engine: Engine, service: ServiceRuntime): string | null {
   const {flex} = service.config;
   if (flex === undefined) return runnerOf(engine, service);
   const {up} = countInstances(engine, service);
@@ -160,30 +160,32 @@ function whyNotMoved(engine: Engine, service: ServiceRuntime): string {
  * Returns the services in the order in which to move them. A service with a `hard_affinity` to
  * another running service comes last, because moving that other service takes it along.
  */
-function leadersFirst(engine: Engine): readonly ServiceRuntime[] {
-  const isLed = ({config}: ServiceRuntime): boolean =>
+function servicesInMoveOrder(engine: Engine): readonly ServiceRuntime[] {
+  const followsAnother = ({config}: ServiceRuntime): boolean =>
     config.placement.hardAffinity.some((name) => isUpState(stateOn(engine, name, engine.node)));
-  return engine.services.toSorted((one, other) => Number(isLed(one)) - Number(isLed(other)));
+  return engine.services.toSorted(
+    (one, other) => Number(followsAnother(one)) - Number(followsAnother(other)),
+  );
 }
 
 /** Replies to the drain commands that have finished. Called at each heartbeat. */
 export function settleDrains(engine: Engine): void {
   if (engine.drains.length === 0) return;
-  engine.drains = engine.drains.filter((drain) => !settle(engine, drain));
+  engine.drains = engine.drains.filter((drain) => !replyIfFinished(engine, drain));
 }
 
 /**
  * Replies to the drain command if the drain is complete or has timed out. Returns true if it
  * replied.
  */
-function settle(engine: Engine, drain: Drain): boolean {
+function replyIfFinished(engine: Engine, drain: Drain): boolean {
   if (drain.id === null) return true;
   const {nowMs, node, config} = engine;
   const services = drain.moving.flatMap((name) => engine.byName.get(name) ?? []);
   const head = `${node} is drained`;
   const isMoving = services.some((service) => isLeaving(engine, service));
   if (isMoving) drain.restMs = nowMs + arrivalDeadTimes * config.timing.deadMs;
-  const places = services.map((service) => ({service, runner: newPlace(engine, service)}));
+  const places = services.map((service) => ({service, runner: whereItRunsNow(engine, service)}));
   const awaitsArrival = places.some(({runner}) => runner === null) && nowMs < drain.restMs;
   if (isMoving || awaitsArrival) {
     if (nowMs < drain.deadlineMs) return false;

@@ -23,7 +23,7 @@ import {stayingOthers} from '../clones/number.ts';
 import {isDataCopy} from '../../drivers/traits.ts';
 
 /** The wait ends after this long without progress, and after `waitMsMax` in any case. */
-const stillMsMax = 60_000;
+const stalledMsMax = 60_000;
 const waitMsMax = 1_800_000;
 /**
  * How long to wait for the reason why a peer is not ready. The reason arrives over TCP, separately
@@ -42,13 +42,13 @@ export function prepare(engine: Engine, move: Move): boolean {
   if (preparing === null) return false;
   const hasCheckingCandidate = (service: ServiceRuntime): boolean =>
     candidates(engine, service, move).some(({name}) => service.ready.heard.has(name));
-  if (!servicesOf(engine, move).some(hasCheckingCandidate)) return false;
+  if (!servicesToMove(engine, move).some(hasCheckingCandidate)) return false;
   engine.preparing = [
     ...preparing,
     {...move, sinceMs: nowMs, changedMs: nowMs, waiting: '', shown: ''},
   ];
   askOthers(engine);
-  for (const service of servicesOf(engine, move)) tryTransfers(engine, service, move);
+  for (const service of servicesToMove(engine, move)) testTransfers(engine, service, move);
   return true;
 }
 
@@ -57,7 +57,7 @@ export function prepare(engine: Engine, move: Move): boolean {
  * runs after the service has stopped, so a broken transfer must be found beforehand, and only this
  * node can test it.
  */
-function tryTransfers(engine: Engine, service: ServiceRuntime, move: Move): void {
+function testTransfers(engine: Engine, service: ServiceRuntime, move: Move): void {
   const {ready, config} = service;
   if (ready.transfers !== null || !config.resources.some(isDataCopy)) return;
   ready.transfers = {
@@ -92,7 +92,7 @@ export function endedPreparations(engine: Engine): readonly Preparation[] {
  * to be moved.
  */
 export function askOthers(engine: Engine): void {
-  const asked = new Set((engine.preparing ?? []).flatMap((one) => servicesOf(engine, one)));
+  const asked = new Set((engine.preparing ?? []).flatMap((one) => servicesToMove(engine, one)));
   for (const service of engine.services) {
     if (service.ready.asks === asked.has(service)) continue;
     service.ready.asks = asked.has(service);
@@ -102,7 +102,7 @@ export function askOthers(engine: Engine): void {
 }
 
 /** Returns the running services that the command would move off this node. */
-function servicesOf(engine: Engine, {command}: Move): readonly ServiceRuntime[] {
+function servicesToMove(engine: Engine, {command}: Move): readonly ServiceRuntime[] {
   const runs = ({state}: ServiceRuntime): boolean => state === 'STARTED';
   if (engine.leaving !== 'no') return [];
   if (command.verb === 'drain') {
@@ -148,7 +148,8 @@ export function isReconnecting({nowMs, viewSinceMs, config}: Engine, peer: PeerR
 function keepsWaiting(engine: Engine, move: Preparation): boolean {
   const {nowMs} = engine;
   let found: Wait | null = null;
-  for (const service of servicesOf(engine, move)) found ??= waitOf(engine, service, move);
+  for (const service of servicesToMove(engine, move))
+    found ??= whatMoveWaitsFor(engine, service, move);
   if (found === null) return false;
   if (found.text !== move.waiting) {
     move.waiting = found.text;
@@ -176,7 +177,7 @@ interface Wait {
  * Returns what the move of this service is waiting for. Returns null if the first suitable node is
  * ready, or if waiting would not make any node ready.
  */
-function waitOf(engine: Engine, service: ServiceRuntime, move: Preparation): Wait | null {
+function whatMoveWaitsFor(engine: Engine, service: ServiceRuntime, move: Preparation): Wait | null {
   const {name} = service.config;
   const {transfers} = service.ready;
   const hasWaitedLong = engine.nowMs - move.sinceMs >= reasonMsMax;
@@ -187,7 +188,7 @@ function waitOf(engine: Engine, service: ServiceRuntime, move: Preparation): Wai
       isShown: hasWaitedLong,
     };
   }
-  const forReason = {
+  const waitForReason = {
     text: `${name} waits for the reason`,
     noProgressMsMax: reasonMsMax,
     isShown: false,
@@ -202,22 +203,23 @@ function waitOf(engine: Engine, service: ServiceRuntime, move: Preparation): Wai
     const found = unreadyOn(engine, service, peer.name);
     if (isReconnecting(engine, peer) || (isStopped && !claim.isFresh)) {
       const text = `${name} waits until ${peer.name} has checked whether it is ready`;
-      return {text, noProgressMsMax: stillMsMax, isShown: hasWaitedLong};
+      return {text, noProgressMsMax: stalledMsMax, isShown: hasWaitedLong};
     }
     // The peer says that a start there would lose something, but the details have not arrived yet.
     const isUnreported = claim.loses === true && checks.every(({loses}) => loses === undefined);
-    if (found === null && !lacksCopy(service, peer.name)) return isUnreported ? forReason : null;
+    if (found === null && !lacksCopy(service, peer.name))
+      return isUnreported ? waitForReason : null;
     // Wait for a replica that is catching up, or for the reason of a refusal, unless a later
     // candidate is ready.
     if (found === null || found.word === 'behind') {
       const detail = found?.detail ?? 'its copy is catching up';
       fallbackWait = {
         text: `${name} waits for ${peer.name}: ${detail}`,
-        noProgressMsMax: stillMsMax,
+        noProgressMsMax: stalledMsMax,
         isShown: true,
       };
     } else if (found.detail === null && isStopped) {
-      fallbackWait ??= forReason;
+      fallbackWait ??= waitForReason;
     }
   }
   return fallbackWait;
@@ -228,7 +230,7 @@ function waitOf(engine: Engine, service: ServiceRuntime, move: Preparation): Wai
  * would lose data. Otherwise returns null.
  */
 export function shutdownRefusal(engine: Engine, move: Move): Answer | null {
-  for (const service of servicesOf(engine, move)) {
+  for (const service of servicesToMove(engine, move)) {
     const reasons = candidates(engine, service, move).map(({name: node}) =>
       unreadyText(engine, service, {node, worst: 'unknown', isLeaving: true}),
     );
@@ -238,7 +240,7 @@ export function shutdownRefusal(engine: Engine, move: Move): Answer | null {
       `${reasons.join('; ')}. To stop it anyway: ha daemon stop --force`;
     return answer(exitCodes.unsafe, text);
   }
-  const losses = servicesOf(engine, move).flatMap((service) =>
+  const losses = servicesToMove(engine, move).flatMap((service) =>
     candidates(engine, service, move).flatMap(({name}) => lossOn(service, name)),
   );
   return move.command.acceptsLoss === true ? null : lossRefusal(losses);

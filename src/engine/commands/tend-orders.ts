@@ -67,7 +67,7 @@ function mergeParcels(engine: Engine): void {
     if (delivery === null) continue;
     const changes = writeRows(engine, delivery.rows);
     for (const change of changes) {
-      recordLearned(engine, change, node);
+      journalPeerOrder(engine, change, node);
       const {before, now} = change;
       if (before !== null || now?.kind !== 'confirm-dead') continue;
       // Remember when a new confirmation arrived, for confirm-dead.ts. `isVouched` means that the
@@ -127,7 +127,7 @@ function applyChanges(engine: Engine, changes: readonly OrderChange[], liftCause
     if (before !== null && binds(before, engine.node) && !applied.has(name))
       applied.set(name, before.id);
     obeyOrders(engine, service, liftCause);
-    if (before !== null) unfreezeUnreachableNode(engine, service, before);
+    if (before !== null) updateUnreachableNodeAfterUnfreeze(engine, service, before);
   }
 }
 
@@ -136,7 +136,7 @@ function applyChanges(engine: Engine, changes: readonly OrderChange[], liftCause
  * unreachable node. That node cannot report its new state, so this node updates the state that it
  * assumes for it. This applies even if the service was never frozen on this node.
  */
-function unfreezeUnreachableNode(
+function updateUnreachableNodeAfterUnfreeze(
   engine: Engine,
   service: ServiceRuntime,
   before: StandingOrder,
@@ -158,7 +158,7 @@ function unfreezeUnreachableNode(
  * Writes an order that was learned from another node to the journal, so that every node's journal
  * has all orders.
  */
-function recordLearned(engine: Engine, {before, now}: OrderChange, from: string): void {
+function journalPeerOrder(engine: Engine, {before, now}: OrderChange, from: string): void {
   const order = (now ?? before)!;
   const {kind, service = null, node, info, version} = order;
   const what = [kind, service, node === undefined ? null : `on ${node}`].filter(Boolean).join(' ');

@@ -1,14 +1,13 @@
 /**
- * Tracks holds. A "thing" is an object that a resource occupies, such as an IP address, a disk or a
- * mount point. A hold exists when a node still has a thing in use for one service (the holder),
- * although the current configuration gives it to another (the successor). Each node reports its
- * holds in its heartbeats, and `ownership/things-free.ts` keeps the successors from starting.
+ * Tracks holds. A hold exists when a node still uses an IP address, a disk or a similar object (a
+ * `Thing`) for one service, although the configuration now assigns it to another.
  *
- * For example, an operator moves an address from the service `web` to `api` while `web` runs on
- * node1. Then node1 has a hold until it releases the address, and no other node may start `api`.
+ * For example, an operator moves an address from `web` (the holder) to `api` (the successor) while
+ * `web` runs on node1. Then node1 reports a hold in its heartbeats until it releases the address,
+ * and `ownership/things-free.ts` keeps the other nodes from starting `api`.
  *
- * `engine.holds` lists this node's holds, and `facts.holds` those that it knows or assumes on
- * peers. A resource's field `older` is set if it runs with an outdated definition.
+ * `engine.holds` lists this node's holds, and `facts.holds` those that it knows or presumes on
+ * peers.
  */
 
 import {hashName} from '../../base/common/hash.ts';
@@ -37,17 +36,17 @@ export function refreshHolds(engine: Engine): void {
   const successors = new Set([...engine.holds, ...found].map(({successor}) => successor));
   // Keep the existing objects, because they count the attempts to stop the resource.
   engine.holds = found.map((hold) => known.get(keyOf(hold)) ?? hold);
-  const isNews = found.length !== known.size || found.some((hold) => !known.has(keyOf(hold)));
+  const hasChanged = found.length !== known.size || found.some((hold) => !known.has(keyOf(hold)));
   for (const name of successors) {
     const successor = engine.byName.get(name);
     if (successor === undefined) continue;
     // An empty change makes `setInventory` recompute which of the successor's resources are
     // blocked.
     const blockedBefore = blockedRids(successor);
-    if (isNews || engine.areHoldsStale) setInventory(engine, successor, {});
-    if (isNews || blockedBefore !== blockedRids(successor)) probeAnew(engine, successor);
+    if (hasChanged || engine.areHoldsStale) setInventory(engine, successor, {});
+    if (hasChanged || blockedBefore !== blockedRids(successor)) probeAnew(engine, successor);
   }
-  engine.announce ||= isNews;
+  engine.announce ||= hasChanged;
   engine.areHoldsStale = false;
 }
 
@@ -64,20 +63,22 @@ function keyOf({holder, rid, thing, successor}: Hold): string {
 function holdsOf({config}: Engine, service: ServiceRuntime): readonly Hold[] {
   const {config: holder, inventory} = service;
   const isRemoved = holder.removed === true;
-  const older = inventory.items.filter(({resource}) => isRemoved || resource.older !== undefined);
+  const outdated = inventory.items.filter(
+    ({resource}) => isRemoved || resource.older !== undefined,
+  );
   // `sharers` are the services that already used the same thing before the change. They do not
   // normally count as successors.
   const holdsIgnoring = (duplicates: readonly string[]): readonly Hold[] =>
-    older.flatMap(({resource, things, sharers: all = []}) => {
+    outdated.flatMap(({resource, things, sharers: all = []}) => {
       const sharers = () => all.filter((one) => !duplicates.includes(one.service));
       const holding = {holder, isRetired: isRemoved || isRetired(resource), sharers};
       return things
         .flatMap((thing) => successorsOf(config, thing, holding))
         .map((one) => ({holder: holder.name, rid: resource.rid, ...one}));
     });
-  // A successor with the same disk or address was a duplicate of the removed service, so equal
-  // scripts of the two ran the same programs. Repeat the search without treating such duplicates as
-  // sharers.
+  // Special case: the removed service was a copy of another service, with the same disk or address.
+  // A script that both are configured with then controls one and the same program, so the other
+  // service must wait for the script too. Search again, without counting such a copy as a sharer.
   const found = holdsIgnoring([]);
   const duplicates = found
     .filter(({thing}) => thing.scope === 'cluster')
@@ -123,6 +124,7 @@ export function hearHolds(
   {frame, heard}: {readonly frame: Frame; readonly heard: number},
 ): void {
   const {heard: questions, sequence} = engine.holdQuestions;
+  // Remember whether the peer is asking us to compare assignments (see `asks` in `heldReport`).
   if (frame.held?.asks === undefined) questions.delete(peer.name);
   else questions.set(peer.name, frame.held.asks);
   if (frame.held === undefined && (engine.facts.holds ?? []).length === 0) return;
@@ -136,7 +138,7 @@ export function hearHolds(
       : [{node: peer.name, heir: successor, ...(holder && {holder})}];
   });
   const canRemoveHolds = isWhole && heard > 0 && peer.configDigest === engine.config.digest;
-  const isOver = ({node, holder, isAsked}: HoldElsewhere): boolean => {
+  const isReleased = ({node, holder, isAsked}: HoldElsewhere): boolean => {
     // If we have asked the peer about this hold, wait until it has received the question.
     if (isAsked === true && heard < sequence) return false;
     // Keep the hold while the holder is frozen or UNKNOWN on the peer, because the peer may have
@@ -149,7 +151,7 @@ export function hearHolds(
       !(isDoubtful && engine.config.services.some(({name}) => name === holder))
     );
   };
-  if (addHoldsElsewhere(engine, reported, isOver)) wakeSuccessors(engine);
+  if (addHoldsElsewhere(engine, reported, isReleased)) wakeSuccessors(engine);
 }
 
 /** Forgets the holds and questions of nodes that are powered off or have left the cluster. */

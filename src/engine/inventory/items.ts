@@ -1,22 +1,12 @@
 /**
  * Maintains a service's inventory, which lists the resources that are in use on this node, each
- * with the settings with which it was started. A resource enters the inventory before its start or
- * when it is adopted, and leaves it after its stop. In between, `config.resources` shows it as it
- * was started, so that start and stop plans, probes and the guard need not know about later edits.
- * For example, if an operator edits an address from 10.0.0.1 to 10.0.0.2 while it is up, the next
- * stop still removes 10.0.0.1.
+ * with the settings with which it was started. For example, if an operator edits an address from
+ * 10.0.0.1 to 10.0.0.2 while it is up, the next stop still removes 10.0.0.1.
  *
- * Terms used in this file:
- * - An item is one entry of the inventory. Its `rid` is the resource's id, such as `ip#1`.
- * - `written` holds the resources as the current configuration files define them.
- * - `older` is set on a resource that runs with an outdated definition, and says what has happened
- *   to its configuration since: `changed`, `renamed`, `removed` or `disabled`. In the last two
- *   cases the resource is "retired".
- * - A thing is an object that a resource occupies, such as an IP address or a disk.
- * - A hold (`engine.holds`) means that one service, the holder, still occupies a thing on this node
- *   that the configuration now assigns to another service, the successor.
- * - `service.held` is unrelated to holds. It lists the resources that an operator has stopped.
- * - A standby resource runs on every node, including the passive ones.
+ * A resource becomes an item of the inventory before its start or when it is adopted, and leaves it
+ * after its stop. In between, `config.resources` shows it as it was started, so plans, probes and
+ * the guard need not know about later edits. The edited definitions are in `inventory.written`, and
+ * a running resource that differs from them has the field `older`, such as `older: 'changed'`.
  */
 
 import type {ResourceId} from '../../base/common/ids.ts';
@@ -61,14 +51,16 @@ export function setInventory(
 ): void {
   const before = service.inventory;
   Object.assign(service, {inventory: {...before, ...change}});
-  // Holds arise only from removed services and outdated resources, so other changes do not require
-  // the holds to be recomputed.
+  // `engine.holds` lists the addresses, disks and so on that one service still occupies although
+  // the configuration now gives them to another (holds.ts). Only removed services and outdated
+  // resources cause holds, so other changes do not require the list to be recomputed.
   const isOlder = ({resource}: Item): boolean => resource.older !== undefined;
   const mayAffectHolds = service.config.removed === true || engine.holds.length > 0;
   engine.areHoldsStale ||=
     mayAffectHolds || [before, service.inventory].some(({items}) => items.some(isOlder));
   const resources = effectiveResources(engine, service);
-  // Forget that an operator stopped a resource once that resource is no longer part of the service.
+  // `service.held` lists the resources that an operator has stopped. Drop those that are no longer
+  // part of the service.
   for (const rid of service.held) {
     if (!resources.some((one) => one.rid === rid && (!one.disabled || one.older))) {
       service.held.delete(rid);
@@ -89,11 +81,12 @@ function effectiveResources(engine: Engine, service: ServiceRuntime): readonly R
   // `tried` lists the outdated resources that the next probe checks under their current definition
   // instead (see `tryMovedScripts`).
   const older = items.filter(({resource}) => resource.older && !tried.includes(resource.rid));
-  const kept = engine.holds.filter((hold) => isHiddenFromSuccessor(engine, service, hold));
-  if (older.length === 0 && kept.length === 0 && moving === null) return written;
+  const blockingHolds = engine.holds.filter((hold) => isHiddenFromSuccessor(engine, service, hold));
+  if (older.length === 0 && blockingHolds.length === 0 && moving === null) return written;
   // A configured resource must wait while another service or an outdated resource still occupies
-  // one of its things. Until then it is disabled, and marked with `older: 'taken'`.
-  const taken = {things: kept.map(({thing}) => thing)};
+  // one of its addresses, disks or other objects (`things`). Until then it is disabled, and marked
+  // with `older: 'taken'`.
+  const taken = {things: blockingHolds.map(({thing}) => thing)};
   const isBlocked = (one: ResourceConfig): boolean =>
     overlap(taken, one, engine.config) || older.some((item) => waitsFor(item, one, engine.config));
   const all = written.map((one) => {
@@ -114,18 +107,20 @@ function effectiveResources(engine: Engine, service: ServiceRuntime): readonly R
 }
 
 /**
- * Returns the item's resource. A retired one is made optional, because the service no longer
- * depends on it.
+ * Returns the item's resource. If it is retired (removed or disabled in the configuration), it is
+ * made optional, because the service no longer depends on it.
  */
 function effectiveResource({resource}: Item): ResourceConfig {
   return isRetired(resource) ? {...resource, optional: true, monitor: false} : resource;
 }
 
 /**
- * Returns true if the successor must treat the held thing as absent on this node, and so neither
- * probe nor stop it. Returns false if the hold does not concern this successor, or if the successor
- * may adopt the thing while it is up. For example, if an operator moves an address from the service
- * `web` to `api`, then `api` may adopt it without an interruption.
+ * Decides how a service (`successor`) treats an object that the configuration has moved to it, but
+ * that another service (`hold.holder`) still occupies here. For example, an operator has moved an
+ * address from `web` to `api` while it is up.
+ *
+ * Returns true if `api` must treat the address as absent, and so neither probe nor stop it. Returns
+ * false if `api` may adopt it without an interruption, or if the hold concerns another successor.
  */
 export function isHiddenFromSuccessor(
   {byName}: Engine,
@@ -144,17 +139,20 @@ export function isHiddenFromSuccessor(
 }
 
 /**
- * Returns true if the first probe of a new service is inconclusive, because another service still
- * holds one of its things here. The service then stays UNKNOWN, which also keeps a node of release
- * 0.3 from starting it.
+ * Returns true if a new service must stay UNKNOWN despite this probe, because another service on
+ * this node still occupies one of its addresses, disks or similar objects. For example, an address
+ * has been moved from `web` to the new service `api`, and `web` has not released it yet.
+ *
+ * The state is UNKNOWN rather than STOPPED because a peer of release 0.3 does not know about such
+ * conflicts, and only UNKNOWN keeps it from starting the service.
  */
 export function isAwaitingThing(
   {holds}: Engine,
   {config, epoch}: ServiceRuntime,
   probe: ServiceProbe,
 ): boolean {
-  // Things of the scope `node`, such as ports, are ignored. Epoch 0 means that the service has
-  // never been started.
+  // Objects of the scope `node`, such as ports, are no obstacle for other nodes. Epoch 0 means that
+  // the service has never been started. A service that is found fully up is adopted instead.
   const isHeld = holds.some(
     ({successor, thing}) => successor === config.name && thing.scope !== 'node',
   );
@@ -180,10 +178,10 @@ export function addToInventory(
   const {written, items} = service.inventory;
   const isEnabled = (rid: ResourceId): boolean =>
     service.config.resources.some((one) => one.rid === rid && !one.disabled);
-  const meant = written.filter(
+  const toAdd = written.filter(
     ({rid}) => rids.includes(rid) && itemOf(service, rid) === undefined && isEnabled(rid),
   );
-  const added = startedOf(meant, engine.config);
+  const added = startedOf(toAdd, engine.config);
   if (added.length === 0) return;
   const order = service.config.resources.map(({rid}) => rid);
   const placeOf = ({resource}: Item): number => order.indexOf(resource.rid);
@@ -192,16 +190,16 @@ export function addToInventory(
 }
 
 /**
- * Removes the items for which `isOver` is true. Call this only with evidence that these resources
- * have stopped, or now belong to another service.
+ * Removes the items for which `isReleased` is true. Call this only with evidence that these
+ * resources have stopped, or now belong to another service.
  */
 export function removeFromInventory(
   engine: Engine,
   service: ServiceRuntime,
-  isOver: (item: Item) => boolean,
+  isReleased: (item: Item) => boolean,
 ): void {
   const {items, written} = service.inventory;
-  const gone = items.filter(isOver);
+  const gone = items.filter(isReleased);
   if (gone.length === 0) return;
   const left = items.filter((item) => !gone.includes(item));
   const remains = ({rid}: ResourceConfig): boolean =>
@@ -219,8 +217,8 @@ export function removeFromInventory(
 }
 
 /**
- * Returns true if the resource is running as a standby resource, but the current configuration
- * wants it only on the service's owner.
+ * Returns true if the resource is running as a standby resource, that is, on passive nodes too, but
+ * the current configuration wants it only on the service's owner.
  */
 function isFormerStandby(service: ServiceRuntime, {rid, standby}: ResourceConfig): boolean {
   const {written} = service.inventory;
@@ -237,8 +235,8 @@ export function runsOnlyStandbyResources({state, inventory}: ServiceRuntime): bo
 }
 
 /**
- * Removes the retired resources, after an operator has confirmed that they are stopped. Those that
- * the last probe found running stay.
+ * Drops the resources that were removed or disabled in the configuration, after an operator has
+ * confirmed that they are stopped. Those that the last probe found running stay.
  */
 export function forgetRetired(engine: Engine, service: ServiceRuntime): void {
   const isUp = (rid: ResourceId): boolean =>
@@ -287,11 +285,11 @@ export function noteState(engine: Engine, service: ServiceRuntime, wasActive: bo
   // A service that becomes active without passing through STARTING was found running.
   const isFound = !wasActive && state !== 'STARTING' && activeStates.includes(state);
   if (!isFound || inventory.items.some(({resource}) => !resource.standby)) return;
-  const meant = inventory.written.filter(({rid, standby}) => !standby && !held.has(rid));
+  const toAdd = inventory.written.filter(({rid, standby}) => !standby && !held.has(rid));
   addToInventory(
     engine,
     service,
-    meant.map(({rid}) => rid),
+    toAdd.map(({rid}) => rid),
   );
 }
 
@@ -322,9 +320,9 @@ export function noteProbe(engine: Engine, service: ServiceRuntime, probe: Servic
       found.map(({rid}) => rid),
     );
   dropEditedFailedStarts(engine, service, probe);
-  const counts = tryMovedScripts(engine, service, probe);
+  const isUsable = tryMovedScripts(engine, service, probe);
   if (service.inventory !== before) persistChanged(engine, service);
-  return counts;
+  return isUsable;
 }
 
 /**
@@ -342,9 +340,9 @@ function dropEditedFailedStarts(
   const isOlder = (rid: ResourceId): boolean => itemOf(service, rid)?.resource.older !== undefined;
   const corrected = failedStarts(service, probe).filter(isOlder);
   const up = probe.resources.flatMap(({rid, state}) => (state === 'up' ? rid : []));
-  const over = begun.filter((rid) => corrected.includes(rid) || up.includes(rid));
-  if (over.length === 0) return;
-  setInventory(engine, service, {begun: begun.filter((rid) => !over.includes(rid))});
+  const decided = begun.filter((rid) => corrected.includes(rid) || up.includes(rid));
+  if (decided.length === 0) return;
+  setInventory(engine, service, {begun: begun.filter((rid) => !decided.includes(rid))});
   for (const rid of corrected) service.restarts.delete(rid);
   removeFromInventory(engine, service, ({resource}) => corrected.includes(resource.rid));
 }

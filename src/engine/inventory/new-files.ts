@@ -1,11 +1,12 @@
 /**
- * Carries the inventories (the resources in use on this node, see items.ts) over to a new
- * configuration, at a reload and when the daemon starts.
+ * Handles the resources that keep running while the configuration changes, at a reload or across a
+ * restart of the daemon. A service's inventory (items.ts) lists its running resources, each with
+ * the definition that it was started with.
  *
- * An item is one resource of an inventory. Its field `older` is set if it runs with an outdated
- * definition, and its "things" are the objects that it occupies, such as addresses and disks. A
- * "hold" means that a node still uses a thing for one service (the holder), although the
- * configuration now assigns it to another (the successor, saved as `heir`).
+ * For example, an operator moves an IP address from the service `web` to `api` while `web` runs.
+ * This file marks the address in the inventory of `web` as outdated, so that it is still stopped
+ * with its old definition. It also records that `web` may still hold the address on the other
+ * nodes, so that `api` does not start before they have released it (see holds.ts).
  */
 
 import type {ServiceName} from '../../base/common/ids.ts';
@@ -51,52 +52,57 @@ export function openInventory(
 }
 
 /**
- * Compares the running resources with their new definitions (`written`), and marks those that
- * differ. `before` is the configuration that was active until now.
+ * Compares each running resource with its new definition in `written`. If they differ, the
+ * resource's field `older` is set to the kind of change, such as `changed` or `removed`. `before`
+ * is the configuration that was active until now.
  */
 export function markOutdatedItems(
   engine: Engine,
   service: ServiceRuntime,
   {written, before}: {readonly written: readonly ResourceConfig[]; readonly before: ClusterConfig},
 ): void {
-  const old = service.inventory.items;
+  const oldItems = service.inventory.items;
   const isRemoved = service.config.removed === true;
   const isPassive = runsOnlyStandbyResources(service);
-  const items = old.map((item) => {
-    const today = isRemoved ? item.resource : asStarted(item, written, engine.config);
+  const items = oldItems.map((item) => {
+    const compared = isRemoved ? item.resource : asStarted(item, written, engine.config);
     // A standby resource, which runs on every node, has been changed to run only on the active
     // node. No stop of the service will remove it from this passive node, so mark it as changed.
     // The operator is then told to stop it.
-    const isStranded = isPassive && item.resource.standby && !today.standby;
-    const resource = isStranded ? {...item.resource, older: 'changed' as const} : today;
+    const isNoLongerStandby = isPassive && item.resource.standby && !compared.standby;
+    const resource = isNoLongerStandby ? {...item.resource, older: 'changed' as const} : compared;
     if (resource.older === undefined && !isRemoved) return {resource, things: item.things};
-    return {...item, resource, sharers: lastSharers(engine, item, {service, before})};
+    return {...item, resource, sharers: sharersBeforeChange(engine, item, {service, before})};
   });
   setInventory(engine, service, {written, items, tried: [], moving: null});
   if (items.length > 0) persistChanged(engine, service);
-  if (items.some(({resource}, at) => resource.older !== old[at]!.resource.older)) {
+  if (items.some(({resource}, at) => resource.older !== oldItems[at]!.resource.older)) {
     probeAnew(engine, service);
   }
 }
 
 /**
- * Returns the services that shared the item's things (addresses, disks and so on) in the last
- * configuration that gave those things to this service.
+ * Returns the services that were configured with the same objects (`things`: addresses, disks,
+ * scripts) as this resource before the change. They are saved with an outdated resource to tell
+ * sharing from moving. For example, if `web` and `api` both ran one script and `web` drops it, then
+ * `api` has not received the script from `web`, and need not wait for `web` to stop it.
  */
-function lastSharers(
+function sharersBeforeChange(
   {byOldName}: Engine,
   {things, sharers = []}: Item,
   {service, before}: {readonly service: ServiceRuntime; readonly before: ClusterConfig},
 ): readonly Sharer[] {
-  const now = (one: Sharer): Sharer => ({
+  const withCurrentName = (one: Sharer): Sharer => ({
     ...one,
     service: byOldName.get(one.service)?.config.name ?? one.service,
   });
   const isOwn = (one: Sharer): boolean => one.service === service.config.name && !one.rid;
-  const named = things
-    .map((thing) => sharersOf(before, thing).map(now))
+  const sharersPerThing = things
+    .map((thing) => sharersOf(before, thing).map(withCurrentName))
     .filter((all) => all.some(isOwn));
-  return named.length > 0 ? named.flat() : sharers.map(now);
+  // If an earlier reload has already taken the objects from this service, `before` no longer shows
+  // who shared them, so keep the list that was saved at that reload.
+  return sharersPerThing.length > 0 ? sharersPerThing.flat() : sharers.map(withCurrentName);
 }
 
 /**
@@ -117,31 +123,37 @@ export function renameInventory(
 }
 
 /**
- * Assumes that the peers still hold each thing that the new configuration moves to another service,
- * until they report otherwise under the new configuration. A peer may still have the old files, and
- * then does not know that it holds the thing for the wrong service.
+ * Records a presumed hold on each peer for every address, disk or similar object that the new
+ * configuration moves from one service (`holder`) to another (`successor`). The successor does not
+ * start until the peer reports that the object is free. The hold must be presumed, because a peer
+ * that has not reloaded yet does not know of the move, and so reports no hold itself.
  */
 export function presumeHolds(engine: Engine, before: ClusterConfig): void {
   if (before === engine.config) return;
-  const now = (name: ServiceName): ServiceName => engine.byOldName.get(name)?.config.name ?? name;
+  const currentName = (name: ServiceName): ServiceName =>
+    engine.byOldName.get(name)?.config.name ?? name;
   const next = new Map(engine.config.services.map((one) => [one.name, one]));
-  // If the change has left the digest as it was, a peer's digest does not show whether it has the
-  // new files. Our heartbeats then ask the peers explicitly, beginning with the next one.
-  const asked = before.digest === engine.config.digest && ({isAsked: true} as const);
+  // A peer's report ends a presumed hold only if the peer has reloaded too, which its configuration
+  // digest normally shows. Some edits do not change that digest. The holds are then flagged
+  // `isAsked`, which makes our heartbeats ask the peers whether they assign the objects as we do.
+  const askFlag = before.digest === engine.config.digest && ({isAsked: true} as const);
+  // Only a peer that has received our next heartbeat can have seen that question.
   engine.holdQuestions.sequence = engine.sequence + 1;
-  const holds = before.services.flatMap((old) => {
-    const holder = now(old.name);
-    const change = {before, after: engine.config, nameOf: now};
-    const successors = successorsAfter(old, next.get(holder), change).flatMap(
+  const holds = before.services.flatMap((oldService) => {
+    const holder = currentName(oldService.name);
+    const change = {before, after: engine.config, nameOf: currentName};
+    // An object of the scope `node`, such as a port, blocks nothing on other nodes.
+    const successors = successorsAfter(oldService, next.get(holder), change).flatMap(
       ({successor, thing}) => (thing.scope === 'node' ? [] : successor),
     );
     return [...new Set(successors)].flatMap((successor) =>
-      old.nodes.flatMap((node): readonly HoldElsewhere[] => {
+      oldService.nodes.flatMap((node): readonly HoldElsewhere[] => {
         const peer = engine.peers.get(node);
         if (peer === undefined || isOff(peer)) return [];
-        // A peer that has shut down cleanly with the holder stopped cannot hold anything.
-        const isIdle = isDown(peer.claims.get(holder)?.state);
-        return peer.left && isIdle ? [] : [{node, heir: successor, holder, ...asked}];
+        // A peer whose daemon has shut down cleanly (`left`) with the old service stopped holds
+        // nothing. `heir` is the saved name of the successor.
+        const isHolderDown = isDown(peer.claims.get(holder)?.state);
+        return peer.left && isHolderDown ? [] : [{node, heir: successor, holder, ...askFlag}];
       }),
     );
   });
@@ -149,19 +161,19 @@ export function presumeHolds(engine: Engine, before: ClusterConfig): void {
 }
 
 /**
- * Saves `added` as holds on other nodes, and removes the known holds for which `isOver` is true.
- * Returns true if anything has changed.
+ * Updates the saved list of holds on other nodes: adds `added`, and removes those for which
+ * `isReleased` is true. Returns true if the list has changed.
  */
 export function addHoldsElsewhere(
   engine: Engine,
   added: readonly HoldElsewhere[],
-  isOver: (hold: HoldElsewhere) => boolean = () => false,
+  isReleased: (hold: HoldElsewhere) => boolean = () => false,
 ): boolean {
   const known = engine.facts.holds ?? [];
   const keyOf = ({node, heir: successor, holder, isAsked}: HoldElsewhere): string =>
     `${node} ${successor} ${holder} ${isAsked}`;
   const all = new Map(
-    [...known.filter((one) => !isOver(one)), ...added].map((one) => [keyOf(one), one]),
+    [...known.filter((one) => !isReleased(one)), ...added].map((one) => [keyOf(one), one]),
   );
   if (all.size === known.length && known.every((one) => all.has(keyOf(one)))) return false;
   remember(engine, {holds: [...all.values()]});

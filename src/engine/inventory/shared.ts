@@ -105,20 +105,21 @@ function isSameObject(service: ServiceRuntime, one: Shared, common: readonly Sha
 export function spareShared(engine: Engine, service: ServiceRuntime, plan: ActionPlan): ActionPlan {
   const shared = sharedOf(engine, service);
   if (shared.length === 0) return plan;
-  const isFree = ({rid}: PlanStep): boolean => shared.every((one) => one.rid !== rid);
+  const isUnshared = ({rid}: PlanStep): boolean => shared.every((one) => one.rid !== rid);
   if (plan.kind === 'stop') {
     for (const one of shared) {
       if (plan.steps.some(({rid}) => rid === one.rid)) leaveToHolder(engine, service, one);
     }
-    return {...plan, steps: plan.steps.filter(isFree)};
+    return {...plan, steps: plan.steps.filter(isUnshared)};
   }
   // A start plan can stop resources too, before it begins (`stopsFirst`) and in a rollback.
-  const marked = (step: PlanStep): PlanStep => (isFree(step) ? step : {...step, isShared: true});
+  const markIfShared = (step: PlanStep): PlanStep =>
+    isUnshared(step) ? step : {...step, isShared: true};
   return {
     ...plan,
-    steps: plan.steps.map(marked),
-    others: plan.others.map(marked),
-    ...(plan.stopsFirst && {stopsFirst: plan.stopsFirst.filter(isFree)}),
+    steps: plan.steps.map(markIfShared),
+    others: plan.others.map(markIfShared),
+    ...(plan.stopsFirst && {stopsFirst: plan.stopsFirst.filter(isUnshared)}),
   };
 }
 
@@ -129,10 +130,12 @@ function leaveToHolder(engine: Engine, service: ServiceRuntime, shared: Shared):
   notice(engine, 'info', service, cause('thing-held', detail));
   const own = itemOf(service, rid);
   if (own === undefined) return;
-  const heir = covers(holder, own) ? item.resource.rid : inherit(engine, holder, {service, own});
+  const newRid = stopWouldRemove(holder, own)
+    ? item.resource.rid
+    : addToOtherService(engine, holder, {service, own});
   // The processes are in the cgroup of the service that has started them.
   if (service.owner) {
-    const to = {service: holder.config.name, rid: heir};
+    const to = {service: holder.config.name, rid: newRid};
     engine.out.push({type: 'adopt', from: {service: service.config.name, rid}, to});
   }
   removeFromInventory(engine, service, (one) => one === own);
@@ -142,7 +145,7 @@ function leaveToHolder(engine: Engine, service: ServiceRuntime, shared: Shared):
  * Returns true if a stop of this service would remove everything that the item holds. For example,
  * stopping a logical volume does not cover its volume group.
  */
-function covers({inventory}: ServiceRuntime, {things}: Item): boolean {
+function stopWouldRemove({inventory}: ServiceRuntime, {things}: Item): boolean {
   const held = inventory.items.flatMap((item) => item.things);
   return things
     .filter(isRemovable)
@@ -153,7 +156,7 @@ function covers({inventory}: ServiceRuntime, {things}: Item): boolean {
  * Adds the item to the holder as a resource without a configuration section, so that the holder's
  * next stop removes it. Returns the item's new id.
  */
-function inherit(
+function addToOtherService(
   engine: Engine,
   holder: ServiceRuntime,
   {service, own}: {readonly service: ServiceRuntime; readonly own: Item},
@@ -195,11 +198,13 @@ export function withoutShared(
   const isOwnUp = ({rid, state: seen}: ResourceProbe): boolean =>
     seen === 'up' && !isStandby(rid) && onlyHeldByOthers.every((one) => one.rid !== rid);
   // A service that is fully up at its first probe is adopted, as the other holder was.
-  const isFound = state === 'UNKNOWN' && service.bootId !== engine.bootId && probe.state === 'up';
+  const isAdoptedAtStartup =
+    state === 'UNKNOWN' && service.bootId !== engine.bootId && probe.state === 'up';
   const isInUseByThisService =
-    isFound ||
+    isAdoptedAtStartup ||
     ['STARTING', 'STARTED', 'FROZEN_START'].includes(state) ||
     (state !== 'STOPPING' && state !== 'STOP_FAILED' && probe.resources.some(isOwnUp));
+  // Report each remaining shared resource as down, and name the service that uses it.
   const resources = probe.resources.map((seen): ResourceProbe => {
     const {rid, neutral} = seen;
     const holder = onlyHeldByOthers.find((one) => one.rid === rid)?.holder.config.name;
@@ -214,9 +219,10 @@ export function withoutShared(
 const guardConfigs = new WeakMap<ServiceConfig, Map<string, ServiceConfig>>();
 
 /**
- * Returns the service's configuration as the guard must use it to stop the service. A shared
- * resource is left out, unless the guard also stops the other holder. In that case another node may
- * take over both services, so the resource must be removed.
+ * Returns the configuration with which the guard stops the service in an emergency. If the guard
+ * would stop only this service, a shared resource is disabled, so that the other service keeps it.
+ * If the guard would stop both, the resource stays enabled and is removed, because another node may
+ * then take over both services.
  */
 export function guardConfigOf(engine: Engine, service: ServiceRuntime): ServiceConfig {
   const config = hostConfigOf(service);

@@ -1,15 +1,13 @@
 /**
  * Replicates the record of orders (the stored freezes, stops, drains and confirmations) between the
- * nodes. Every heartbeat carries the digest of the sender's record. While a peer lacks some rows,
- * the heartbeats also carry pieces of a parcel, which holds the rows that have changed since the
- * two nodes last agreed. A parcel is merged atomically, so there is no gap between an order and the
- * one that replaces it.
+ * nodes. Each order is one row of the record. Every heartbeat carries the digest of the sender's
+ * record. While a peer lacks some rows, the heartbeats also carry pieces of a parcel, which holds
+ * the rows that have changed since the two nodes last agreed. A parcel is merged atomically, so
+ * there is no gap between an order and the one that replaces it.
  *
- * A `mark` is a local version number of the record, which increases with every change.
- *
- * For each peer, `agreed` is the latest version of our record that the peer is known to contain,
- * and `merged` is the latest digest of the peer's record whose rows we all have. Its `inbox`
- * collects the pieces of its parcel.
+ * For example, a freeze on node1 raises the version number (`mark`) of its record from 7 to 8.
+ * node2 still reports the digest of version 7, so node1 sends the new row until node2 reports the
+ * digest of version 8.
  */
 
 import type {Frame, OrdersPiece} from '../../heartbeat/types.ts';
@@ -23,7 +21,7 @@ import {hasOrdersOf, type Inbox, type Parcel, type PeerRecord} from '../../state
 import {dateOf, markAllDirty, type Engine} from '../../state/state.ts';
 import {withOwnName} from './follow-renames.ts';
 
-const nothing = {mark: 0, digest: 0} as const;
+const emptyVersion = {mark: 0, digest: 0} as const;
 
 /** If a peer's record still differs from ours after this many dead times, it is sent all rows. */
 const resendAfterDeadTimes = 2;
@@ -40,12 +38,14 @@ export function hearOrders(
   const {standing, nowMs} = engine;
   if (frame.orders === undefined) return void standing.peers.delete(peer.name);
   const {digest, piece} = frame.orders;
-  const wasMerged = hasOrdersOf(standing, peer.name);
+  const hadAllRows = hasOrdersOf(standing, peer.name);
   const known = peerRecordOf(engine, peer);
   if (digest !== known.digest || digest === standing.record.digest) known.digestMs = nowMs;
   known.digest = digest;
+  // `agreed` is the latest version of our record that the peer is known to contain. If the records
+  // have differed for too long, reset it, so that the next parcel has all rows.
   if (nowMs - known.digestMs > resendAfterDeadTimes * engine.config.timing.deadMs)
-    known.agreed = nothing;
+    known.agreed = emptyVersion;
   noteAgreed(engine, known);
   // The records differ, so send our state again, as if the peer had asked for it.
   if (digest !== standing.record.digest && isAlive(peer)) engine.wanted = true;
@@ -53,7 +53,7 @@ export function hearOrders(
   // collect the parcel, and have it merged as soon as it is complete.
   if (hasOrdersOf(standing, peer.name)) {
     known.inbox = null;
-    if (!wasMerged) markAllDirty(engine);
+    if (!hadAllRows) markAllDirty(engine);
   } else if (piece !== undefined && addPiece(known, piece, isCurrent)) standing.dueMs = nowMs;
 }
 
@@ -61,7 +61,14 @@ export function hearOrders(
 function peerRecordOf({standing, nowMs}: Engine, {name, incarnation}: PeerRuntime): PeerRecord {
   const known = standing.peers.get(name);
   if (known?.incarnation === incarnation) return known;
-  const fresh = {incarnation, digest: 0, digestMs: nowMs, agreed: nothing, merged: 0, inbox: null};
+  const fresh = {
+    incarnation,
+    digest: 0,
+    digestMs: nowMs,
+    agreed: emptyVersion,
+    merged: 0,
+    inbox: null,
+  };
   standing.peers.set(name, fresh);
   return fresh;
 }
@@ -120,8 +127,9 @@ export function takeParcel(engine: Engine, peer: PeerRecord): Delivery | null {
   const {base, rows, vouched} = contentOf(inbox);
   if (typeof base !== 'number' || !Array.isArray(rows)) return null;
   const read = rows.flatMap((row) => rowFromWire(engine, row) ?? []);
-  // `base` is the digest of the record that the parcel builds on. The parcel may have been made for
-  // a third node, and then omits rows that this node may still lack.
+  // `merged` is the latest digest of the peer's record whose rows we all have. It may advance only
+  // if we also have the record that the parcel builds on (`base`). A parcel that was made for a
+  // third node may omit rows that this node lacks.
   const hasBase = base === peer.merged || markOfDigest(engine.standing.record, base) !== undefined;
   if (hasBase && read.length === rows.length) peer.merged = inbox.digest;
   return {rows: read, vouched: inbox.isCurrent && Array.isArray(vouched) ? vouched : []};
@@ -178,7 +186,7 @@ export function parcelDue(engine: Engine): {parcel: Parcel; isUrgent: boolean} |
   // reachable, and 0 if it is not. Within a rank, the peer that is furthest behind wins.
   const needs = [...engine.peers.values()].flatMap((peer) => {
     // An unreachable node may return with an empty state directory, so it is offered all rows.
-    if (!isAlive(peer)) return [{rank: 0, agreed: nothing}];
+    if (!isAlive(peer)) return [{rank: 0, agreed: emptyVersion}];
     const agreed = peers.get(peer.name)?.agreed;
     const lacks = agreed !== undefined && agreed.mark < record.mark;
     return lacks ? [{rank: 1 + Number(peer.proven), agreed}] : [];
@@ -189,23 +197,29 @@ export function parcelDue(engine: Engine): {parcel: Parcel; isUrgent: boolean} |
   if (best === undefined) return null;
   const key = `${record.mark} ${best.agreed.mark} ${best.rank}`;
   const kept = engine.standing.parcel;
-  engine.standing.parcel = kept?.key === key ? kept : pack(engine, best.agreed, key);
+  engine.standing.parcel = kept?.key === key ? kept : buildParcel(engine, best.agreed, key);
   return {parcel: engine.standing.parcel, isUrgent: best.rank > 0};
 }
 
 /** Builds a parcel of the rows that have changed since `agreed`. `key` identifies it for reuse. */
-function pack(engine: Engine, agreed: PeerRecord['agreed'], key: string): Parcel {
+function buildParcel(engine: Engine, agreed: PeerRecord['agreed'], key: string): Parcel {
   const rows = rowsSince(engine.standing.record, agreed.mark);
-  const vouched = rows.filter((row) => stands(row) && isVouched(engine, row)).map(({id}) => id);
+  const vouched = rows
+    .filter((row) => stands(row) && isConfirmedSinceBoot(engine, row))
+    .map(({id}) => id);
   const sent = rows.map((row) => rowToWire(engine, row));
   const text = JSON.stringify({base: agreed.digest, rows: sent, vouched});
   return {id: hashName(text), bytes: new TextEncoder().encode(text), key, cursors: new Map()};
 }
 
 /**
- * Returns true for a `confirm-dead` order that this node has applied and has not rebooted since.
+ * Returns true if this is a `confirm-dead` order that this node has applied during its current
+ * boot.
  */
-function isVouched({peers, bootId}: Engine, {kind, node, isOwed}: StandingOrder): boolean {
+function isConfirmedSinceBoot(
+  {peers, bootId}: Engine,
+  {kind, node, isOwed}: StandingOrder,
+): boolean {
   if (kind !== 'confirm-dead' || node === undefined || isOwed === true) return false;
   return peers.get(node)?.confirmedDead?.bootId === bootId;
 }

@@ -1,11 +1,11 @@
 /**
- * Keeps the local freeze of a service in line with the record of orders, that is, with the operator
- * directives that all nodes store. A freeze that has no order yet is added to the record. This
- * applies to a freeze that the daemon imposed itself, and to one that release 0.2 saved.
+ * Applies the operator's freeze, stop and unfreeze commands to one service on this node. Such a
+ * command is stored as an "order" in a record that is replicated to all nodes (exchange.ts), and
+ * each node then obeys it by itself. For example, `ha stop web` on node1 adds a stop order, and
+ * node2 freezes and stops `web` once it has received that order.
  *
- * A stop order is a freeze that also stops the service. It is "owed" (`isOwed`) until this node has
- * carried out the stop. `applied` maps each frozen service to the id of the order that froze it,
- * and `stopsMs` lists the services whose stop is waiting for the peers to store the order.
+ * An unreachable node receives no orders. The last three functions therefore update the state that
+ * this node assumes for such a node, after an unfreeze or `ha clear --confirm-stopped`.
  */
 
 import {proofNeeded, proofRank} from '../../judge/types.ts';
@@ -34,22 +34,26 @@ export const stopOrderWaitMs = 2_000;
 
 /**
  * Freezes, unfreezes or stops the service as its orders require. Called before each decision about
- * the service, and whenever its orders have changed. `lifted` is the reason to log for an unfreeze.
+ * the service, and whenever its orders have changed. `unfreezeCause` is logged for an unfreeze.
  */
-export function obeyOrders(engine: Engine, service: ServiceRuntime, lifted?: Cause): void {
+export function obeyOrders(engine: Engine, service: ServiceRuntime, unfreezeCause?: Cause): void {
   const {record, applied, stopsMs} = engine.standing;
   const {name} = service.config;
+  // `applied` maps each frozen service to the id of the order that froze it.
   if (service.freeze === null) applied.delete(name);
   if (service.freeze === null && !record.bySubject.has(name)) return;
   // Of the orders that apply to this node, the one that lasts longest determines the freeze.
   const orders = ordersAbout(record, name).filter((order) => binds(order, engine.node));
   const order = longestOf(orders);
-  const owed = orders.filter(({isOwed}) => isOwed);
-  const wasStopping = owed.length === 0 && stopsMs.delete(name);
-  // Without an order, a freeze either came from an order that has been lifted, or is not in the
-  // record yet.
+  // A stop order is a freeze that also stops the service. It has `isOwed` until this node has
+  // carried out the stop. `stopsMs` lists the services whose stop is being delayed by `obeyStop`.
+  const pendingStops = orders.filter(({isOwed}) => isOwed);
+  const wasStopping = pendingStops.length === 0 && stopsMs.delete(name);
+  // No order applies. If an order caused the current freeze, that order has been cancelled, so
+  // unfreeze. Any other freeze was imposed by the daemon itself or saved by release 0.2, and still
+  // needs an order so that the other nodes learn of it.
   if (order === null) {
-    if (applied.has(name)) unfreezeHere(engine, service, lifted ?? unfrozenElsewhere);
+    if (applied.has(name)) unfreezeHere(engine, service, unfreezeCause ?? unfrozenElsewhere);
     else if (service.freeze !== null) enterFreeze(engine, service, service.freeze);
     return;
   }
@@ -58,13 +62,16 @@ export function obeyOrders(engine: Engine, service: ServiceRuntime, lifted?: Cau
   const isRestoredFreeze = !applied.has(name) && service.freeze?.since === order.info.since;
   applied.set(name, order.id);
   if (isNew) setFreeze(service, order.info);
-  if (owed.length > 0) obeyStop(engine, service, owed);
+  if (pendingStops.length > 0) obeyStop(engine, service, pendingStops);
   else if (wasStopping || (isNew && !isRestoredFreeze)) freezeHere(engine, service, order.info);
 }
 
 const unfrozenElsewhere = cause('unfrozen', 'unfrozen on another node');
 
-/** Adds an order to the record for a freeze that is already in effect on this node. */
+/**
+ * Adds an order for a freeze or stop of the service on this node to the replicated record, and
+ * marks the order as already applied. It does not freeze anything: that is up to the caller.
+ */
 export function enterFreeze(
   engine: Engine,
   {config: {name: service}}: ServiceRuntime,
@@ -105,7 +112,11 @@ export function stopHere(
  * have stored the order, or after `stopOrderWaitMs`, so that none of them takes over even if this
  * node fails right afterwards.
  */
-function obeyStop(engine: Engine, service: ServiceRuntime, owed: readonly StandingOrder[]): void {
+function obeyStop(
+  engine: Engine,
+  service: ServiceRuntime,
+  pendingStops: readonly StandingOrder[],
+): void {
   const {stopsMs, record} = engine.standing;
   const {name} = service.config;
   const {state, freeze} = service;
@@ -116,15 +127,16 @@ function obeyStop(engine: Engine, service: ServiceRuntime, owed: readonly Standi
   }
   if (state === 'STARTED' || state === 'FROZEN_START') {
     if (!stopsMs.has(name)) stopsMs.set(name, engine.nowMs + stopOrderWaitMs);
+    // `record.mark` is the current version number of our record.
     if (engine.nowMs < stopsMs.get(name)! && peersLackingOrders(engine, record.mark).length > 0)
       return;
   }
   stopsMs.delete(name);
-  for (const order of owed) saveObeyed(engine, order);
-  const force = owed.some((order) => order.force);
+  for (const order of pendingStops) saveObeyed(engine, order);
+  const force = pendingStops.some((order) => order.force);
   // If a condition for the stop is not met, the service keeps running, but is frozen.
   const refusal = state === 'STARTED' ? stopRefusal(service, force) : null;
-  if (refusal === null) return stopHere(engine, service, {by: owed.at(-1)!.info.by, force});
+  if (refusal === null) return stopHere(engine, service, {by: pendingStops.at(-1)!.info.by, force});
   notice(engine, 'alarm', service, cause('operator-order', `not stopped: ${refusal.text}`));
   freezeHere(engine, service, freeze!);
 }
@@ -136,6 +148,7 @@ export function unfreezeHere(engine: Engine, service: ServiceRuntime, why: Cause
   engine.standing.applied.delete(service.config.name);
   if (frozenOf(service) !== null) noteFreezeEnded(engine, service);
   setFreeze(service, null);
+  // `dual` is set when the service has been found running on two nodes.
   service.dual = false;
   thawSilentPeers(engine, service);
   service.freezeAfterStart = null;
@@ -152,14 +165,17 @@ export function forgetSilentPeers(engine: Engine, service: ServiceRuntime): void
 }
 
 /**
- * Updates the assumed state of unreachable nodes when a service is unfrozen here. Such a node has
- * not received the unfreeze, so if it was running the frozen service, it keeps doing so even after
- * its lease has expired. A takeover could then cause a split brain, and recording STOP_FAILED for
- * that node prevents it. If the service's class tolerates a split brain, STOPPED is recorded
- * instead.
+ * Updates the state that this node assumes for an unreachable node that was running the service
+ * while frozen. Called when that freeze is cancelled.
+ *
+ * The unreachable node does not learn of the unfreeze. A frozen service is not stopped when its
+ * node loses contact with the cluster, so it may still be running there. This node therefore
+ * assumes STOP_FAILED for that node, which blocks a takeover. If the service's class tolerates
+ * running twice, it assumes STOPPED instead, which allows a takeover.
  */
 export function thawSilentPeers(engine: Engine, service: ServiceRuntime): void {
   const {serviceClass} = service.config;
+  // Below the proof level P2, a takeover needs neither an expired lease nor fencing.
   const mayRunTwice = proofRank(proofNeeded[serviceClass]) < proofRank('P2');
   service.holders.thaw({mayRunTwice});
   setAssumedState(engine, service, ['FROZEN_START'], mayRunTwice ? 'STOPPED' : 'STOP_FAILED');

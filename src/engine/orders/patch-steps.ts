@@ -9,7 +9,7 @@
  * command a second time.
  *
  * Each node in turn passes through the steps `wait`, `drain`, `run` (the operator's command),
- * optionally `reboot`, `undrain` and `ready`. The node whose turn it is is called the holder.
+ * optionally `reboot`, `undrain` and `ready`.
  * `patch.order` holds the options of `ha patch`, and `life` identifies one daemon process. A patch
  * that is "stopped" has halted with an error, and waits for the operator.
  */
@@ -66,7 +66,7 @@ const absentMsMin = 10_000;
  * The time that the command's supervising process gets to kill it after its timeout and to report
  * that.
  */
-const endingMs = 60_000;
+const killGraceMs = 60_000;
 
 /** Returns what this node should do next: wait, save a new record, or start the step's work. */
 export function nextMove(patch: Patch, sight: PatchSight): PatchMove {
@@ -74,85 +74,90 @@ export function nextMove(patch: Patch, sight: PatchSight): PatchMove {
   // A daemon that is shutting down has no reliable view, so the next daemon or another node
   // decides.
   if (sight.scene.nodes.some((node) => node.local && !isUpAndStaying(node))) return wait('');
-  if (holderOf(patch) !== sight.scene.node) return watchHolder(patch, sight);
-  const move = ownMove(patch, sight);
+  if (holderOf(patch) !== sight.scene.node) return watchPatchingNode(patch, sight);
+  const move = decideOwnTurn(patch, sight);
   // Stop the patch if this node has been waiting for longer than the step may take.
   const limitMs =
     patch.step === 'run' && sight.job.state !== 'none' ? runMs(patch) : readyMs(patch);
   if (move.type !== 'wait' || sight.ageMs <= limitMs) return move;
   const text = `${move.why || 'the step has not ended'} (after ${formatDuration(limitMs)})`;
-  return stop(patch, {reason: 'late', text});
+  return haltPatch(patch, {reason: 'late', text});
 }
 
 /** Returns the time limit of any step other than the running command. */
 const readyMs = ({order}: Patch): number => order.readyMs;
 /** Returns the time limit of the step `run` once its command has started. */
-const runMs = ({order}: Patch): number => order.commandMs + endingMs + order.readyMs;
+const runMs = ({order}: Patch): number => order.commandMs + killGraceMs + order.readyMs;
 
 /**
  * Watches the node whose turn it is, and stops the patch if that node disappears or makes no
  * progress. A failed node cannot report that itself.
  */
-function watchHolder(patch: Patch, {scene, ageMs}: PatchSight): PatchMove {
+function watchPatchingNode(patch: Patch, {scene, ageMs}: PatchSight): PatchMove {
   const name = holderOf(patch);
-  const holder = scene.nodes.find((node) => node.name === name);
+  const patchingNode = scene.nodes.find((node) => node.name === name);
+  // Only the node whose turn it is raises the record's version, so a watching node keeps it.
   const stopWithoutNewVersion = (found: PatchStopReason): PatchMove => ({
     type: 'write',
     patch: {...patch, stop: stopOf(found)},
   });
-  if (holder === undefined || runsTooOldRelease(holder)) {
+  if (patchingNode === undefined || runsTooOldRelease(patchingNode)) {
     return stopWithoutNewVersion(reasonToStopPatch(scene, patch.nodes)!);
   }
   const limit = formatDuration(readyMs(patch));
-  if (!isUpAndStaying(holder)) {
-    // The holder may be away during the command and the reboot, but only for a limited time.
-    const goneMs = patch.step === 'run' ? Math.min(ageMs, holder.stateAgeMs) : ageMs;
+  if (!isUpAndStaying(patchingNode)) {
+    // The node may be away during the command and the reboot, but only for a limited time.
+    const goneMs = patch.step === 'run' ? Math.min(ageMs, patchingNode.stateAgeMs) : ageMs;
     if (goneMs > readyMs(patch)) {
       return stopWithoutNewVersion({
         reason: 'late',
         text: `${name} has not come back within ${limit}`,
       });
     }
-    const isExpected = ['run', 'reboot'].includes(patch.step) || holder.state === 'joining';
+    const isExpected = ['run', 'reboot'].includes(patch.step) || patchingNode.state === 'joining';
     if (!isExpected && ageMs > absentMsMin)
-      return stopWithoutNewVersion({reason: 'node', text: absenceMessage(holder)});
+      return stopWithoutNewVersion({reason: 'node', text: absenceMessage(patchingNode)});
   }
   const ownMs = patch.step === 'run' ? runMs(patch) : readyMs(patch);
-  if (ageMs <= ownMs + endingMs) return wait('');
+  if (ageMs <= ownMs + killGraceMs) return wait('');
   return stopWithoutNewVersion({reason: 'late', text: `${name} does not tell how far it is`});
 }
 
 /** Returns the next move of the node whose turn it is. */
-function ownMove(patch: Patch, sight: PatchSight): PatchMove {
+function decideOwnTurn(patch: Patch, sight: PatchSight): PatchMove {
   const {scene, job, ageMs} = sight;
   const {step} = patch;
   if (job.state === 'failed') {
     const reason = step === 'run' ? 'command' : step === 'reboot' ? 'reboot' : 'drain';
-    return stop(patch, {reason, text: job.text}, job.lines);
+    return haltPatch(patch, {reason, text: job.text}, job.lines);
   }
   // The command and the reboot may be begun only by the daemon process that wrote the step.
   const isRebooted = step === 'reboot' && sight.bootId !== patch.bootId;
   const hasNotBegun = (step === 'run' || step === 'reboot') && job.state === 'none' && !isRebooted;
-  if (hasNotBegun && sight.life !== patch.life) return stop(patch, interrupted[step]);
+  if (hasNotBegun && sight.life !== patch.life) return haltPatch(patch, interruptedReasons[step]);
   if (job.state === 'running') return wait('');
   if (step === 'reboot' && job.state === 'done') return wait('the node has not gone down');
   // Stop for a condition that waiting would not resolve, such as a freeze.
-  const surprise = reasonToStopPatch(scene, patch.nodes);
-  if (surprise !== null) return stop(patch, surprise);
+  const obstacle = reasonToStopPatch(scene, patch.nodes);
+  if (obstacle !== null) return haltPatch(patch, obstacle);
   const absent = scene.nodes.find((node) => !isUpAndStaying(node));
   if (absent !== undefined) {
     // After its own restart, this node may simply not be receiving heartbeats yet.
     const mayBeOwnRestart = isRebooted || (step === 'run' && job.state === 'done');
     const isGone = !mayBeOwnRestart && absent.state !== 'joining' && ageMs > absentMsMin;
     return isGone
-      ? stop(patch, {reason: 'node', text: absenceMessage(absent)})
+      ? haltPatch(patch, {reason: 'node', text: absenceMessage(absent)})
       : wait(absenceMessage(absent));
   }
   if (sight.whyNotAgreed !== null) return wait(sight.whyNotAgreed);
-  return isRebooted ? advance(patch, {step: 'undrain'}) : agreedMove(patch, sight);
+  return isRebooted ? advance(patch, {step: 'undrain'}) : decideOnceAgreed(patch, sight);
 }
 
-const interrupted = {
+/**
+ * The reasons to halt when a restart of the daemon has interrupted a step that must not be
+ * repeated.
+ */
+const interruptedReasons = {
   run: {
     reason: 'command',
     text: 'the daemon was restarted, and it is unknown whether the command has run',
@@ -164,7 +169,7 @@ const interrupted = {
  * Returns the next move once all nodes agree on the record. The step's work has either not begun or
  * is done.
  */
-function agreedMove(patch: Patch, sight: PatchSight): PatchMove {
+function decideOnceAgreed(patch: Patch, sight: PatchSight): PatchMove {
   const {scene, job, life} = sight;
   const isDone = job.state === 'done';
   const toRun = {step: 'run', life, attempt: patch.attempt + 1} as const;
@@ -177,12 +182,12 @@ function agreedMove(patch: Patch, sight: PatchSight): PatchMove {
       if (!isDone) return {type: 'begin'};
       // A drain that is repeated after a restart does not wait for the moves of the first attempt,
       // so wait for them here.
-      return ifEmpty(patch, sight, advanceUnless(whyNotSettled(scene), toRun));
+      return requireNoServices(patch, sight, advanceUnless(whyNotSettled(scene), toRun));
     case 'run':
       if (isDone) return advance(patch, afterCommand(patch, sight));
-      return ifEmpty(patch, sight, {type: 'begin'});
+      return requireNoServices(patch, sight, {type: 'begin'});
     case 'reboot':
-      return ifEmpty(patch, sight, {type: 'begin'});
+      return requireNoServices(patch, sight, {type: 'begin'});
     case 'undrain':
       return isDone ? advance(patch, {step: 'ready'}) : {type: 'begin'};
     case 'ready':
@@ -197,19 +202,19 @@ function agreedMove(patch: Patch, sight: PatchSight): PatchMove {
  * Returns `move` if no service runs on this node, and otherwise stops the patch. It waits while a
  * state is UNKNOWN, because a daemon that the command has restarted must probe its services first.
  */
-function ifEmpty(patch: Patch, {scene}: PatchSight, move: PatchMove): PatchMove {
+function requireNoServices(patch: Patch, {scene}: PatchSight, move: PatchMove): PatchMove {
   const why = whyNotEmpty(scene);
   if (why === null) return move;
   const isUnsure = scene.services.some(({instances}) =>
     instances.some(({node, state}) => node === scene.node && state === 'UNKNOWN'),
   );
-  return isUnsure ? wait(why) : stop(patch, {reason: 'drain', text: why});
+  return isUnsure ? wait(why) : haltPatch(patch, {reason: 'drain', text: why});
 }
 
-type Own = Pick<PatchSight, 'life' | 'bootId'>;
+type DaemonIdentity = Pick<PatchSight, 'life' | 'bootId'>;
 
 /** Returns the change of the record that leads to the step after the patch command. */
-function afterCommand({order}: Patch, {life, bootId}: Own): Partial<Patch> {
+function afterCommand({order}: Patch, {life, bootId}: DaemonIdentity): Partial<Patch> {
   return order.reboot ? {step: 'reboot', life, bootId} : {step: 'undrain'};
 }
 
@@ -221,7 +226,7 @@ function afterCommand({order}: Patch, {life, bootId}: Own): Partial<Patch> {
 export function resume(
   patch: Patch,
   action: 'continue' | 'skip',
-  own: Own & Pick<PatchSight, 'job'>,
+  own: DaemonIdentity & Pick<PatchSight, 'job'>,
 ): Patch | string {
   if (stateOf(patch) !== 'stopped') return 'the patch has not stopped';
   const {step, attempt} = patch;
@@ -246,7 +251,7 @@ function advance(patch: Patch, change: Partial<Patch>): PatchMove {
 }
 
 /** Returns the decision to halt the patch for this reason, with the command's last output lines. */
-function stop(patch: Patch, found: PatchStopReason, lines: readonly string[] = []): PatchMove {
+function haltPatch(patch: Patch, found: PatchStopReason, lines: readonly string[] = []): PatchMove {
   return advance(patch, {stop: stopOf(found, lines)});
 }
 

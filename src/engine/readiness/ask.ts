@@ -1,13 +1,11 @@
 /**
- * Runs the readiness checks on a passive node: it asks the drivers of a service's resources whether
- * they could start here, and stores their answers. An answer never starts or stops anything.
- *
- * This file also maintains the failure mark (`retry.mark`), which records that the service has
- * failed on this node.
- *
- * The state is in `service.ready`. There, `asked` is the check that is running, `dueMs` is when the
- * next one is due, and `wantedMs` is since when a peer has been requesting a fresh check, usually
- * for a switchover. A check's result is its `word`, such as `ready` or `not-ready`.
+ * Keeps the two inputs up to date from which a passive node judges whether it could take over a
+ * service (checks.ts combines them):
+ * - The resources' readiness. In a "round", the driver of each resource is asked whether the
+ *   resource could start here, for example whether its disk is visible. This file schedules the
+ *   rounds and stores their results. A round never starts or stops anything.
+ * - The failure mark (`retry.mark`), which records that the service has failed on this node. This
+ *   file clears it when it expires, or when there is evidence that the cause is gone.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -28,72 +26,72 @@ import {isVacant} from '../../base/common/roles.ts';
 import {setFailureMark} from '../service/failed-start.ts';
 
 /**
- * Unless `ready_interval` is set, checks run at this multiple of the monitor interval, which is as
+ * Unless `ready_interval` is set, rounds run at this multiple of the monitor interval, which is as
  * often as a stopped service is probed.
  */
-const monitorFactor = 6;
-const unmonitoredMs = 60_000;
-/** The pause between checks during a planned move, and the first pause after a failed check. */
-const soonMs = 2_000;
+const monitorIntervalsPerRound = 6;
+const unmonitoredIntervalMs = 60_000;
+/** The pause between rounds during a switchover, and the first pause after a failed round. */
+const shortPauseMs = 2_000;
 
-/** Returns the regular interval between the service's readiness checks. */
+/** Returns the regular interval between the service's rounds. */
 function intervalMs({config}: ServiceRuntime): number {
-  return config.readyMs ?? (monitorFactor * config.monitorMs || unmonitoredMs);
+  return config.readyMs ?? (monitorIntervalsPerRound * config.monitorMs || unmonitoredIntervalMs);
 }
 
 /**
- * Returns true if a check may begin now. It may not while the service is active or busy on this
- * node. A service with only one node needs no check, because it has no takeover.
+ * Returns true if a round may begin now, which requires the service to be down and idle on this
+ * node. A service with only one node has no takeover, and so needs no regular rounds.
  */
-function mayAsk({
+function mayBeginRound({
   state,
   plan,
-  sidePlan: side,
+  sidePlan,
   probes,
   config,
   retry,
   ready,
 }: ServiceRuntime): boolean {
   // `plan` is a running start or stop, and `sidePlan` is a running action on only some resources.
-  if (!isDown(state) || plan !== null || side !== null || config.removed === true) return false;
+  if (!isDown(state) || plan !== null || sidePlan !== null || config.removed === true) return false;
   // Do not wait for a running probe while a database has no primary. The promotion needs the
   // answer, and the probe may hang on the failed primary.
   if (ready.election !== undefined && isVacant(ready.election.roles)) return true;
-  // A check for the obstacle of a refused start (see `askResources`) may always begin.
+  // Always allow the round that tests whether a refused start has become possible.
   return retry.obstacle?.isAsked === true || (!probes.isRunning && config.nodes.length > 1);
 }
 
-/** Starts a readiness check of the service if one is due. */
+/** Begins a round of readiness checks for the service if one is due. */
 export function askResources(engine: Engine, service: ServiceRuntime): void {
   const {ready, retry, config, planCount} = service;
   scheduleAfterEvents(engine, service);
-  if (ready.asked !== null || !mayAsk(service)) return;
-  // If a resource has refused a start because of an obstacle, the retry logic asks whether the
-  // obstacle is gone. That check covers `only` the refusing resources, and ignores the schedule.
+  if (ready.asked !== null || !mayBeginRound(service)) return;
+  // After a resource has refused a start, the retry logic asks whether the obstacle is gone. That
+  // round covers `only` the refusing resources, and ignores the schedule.
   const only = retry.obstacle?.isAsked === true ? retry.obstacle.refusedBy : null;
   if (only === null && engine.nowMs < ready.dueMs) return;
-  const sent = ready.election && {roles: ready.election.roles};
-  ready.asked = {sinceMs: engine.nowMs, planCount, only, ...sent};
-  // An event that occurs during the check lowers `dueMs` again, and so causes another check.
+  const rolesField = ready.election && {roles: ready.election.roles};
+  ready.asked = {sinceMs: engine.nowMs, planCount, only, ...rolesField};
+  // An event that occurs during the round lowers `dueMs` again, and so causes another round.
   if (only === null) ready.dueMs = Infinity;
   const peers = [...engine.peers.values()];
   engine.out.push({
     type: 'check-ready',
     service: config.name,
     ...(only !== null && {only}),
-    ...sent,
+    ...rolesField,
     ...(ready.wantedMs !== null && {isForMove: true}),
     isElsewhere: only === null || peers.some((peer) => isAlive(peer) && claimsToRun(service, peer)),
   });
 }
 
 /**
- * Makes a check due after a local start or stop, after a start on another node, after a reload, and
- * when another node requests one.
+ * Makes a round due after a local start or stop, a start on another node, a reload, the end of a
+ * freeze or drain, and a peer's request.
  */
 function scheduleAfterEvents(engine: Engine, service: ServiceRuntime): void {
   const {ready, planCount, config} = service;
-  // `about` is the situation of the last check. `planCount` grows with each local start or stop.
+  // Compare with the situation of the last round. `planCount` grows with each local start or stop.
   const {about} = ready;
   const runner = runnerOf(engine, service, ['STARTED', 'FROZEN_START']) ?? about.runner;
   if (about.planCount !== planCount) {
@@ -104,26 +102,26 @@ function scheduleAfterEvents(engine: Engine, service: ServiceRuntime): void {
     ready.about = {planCount, runner, config};
     ready.dueMs = ready.faultCount = 0;
   }
-  // Check again after a freeze or drain ends (`lifts` counts these), because the node may have been
-  // changed during it. A check that is already running began too early to count.
+  // Begin a new round after a freeze or drain has ended, because the operator may have changed the
+  // node in the meantime. A round that is already running began too early to count.
   if (ready.lifts !== service.reprobe.request.lifts && ready.asked === null) {
     ready.lifts = service.reprobe.request.lifts;
     ready.dueMs = 0;
   }
-  // A peer requests a fresh check by setting `asks` in its heartbeats.
-  const isWanted = [...engine.peers.values()].some(
+  // A peer that prepares a switchover requests a fresh round by setting `asks` in its heartbeats.
+  const isRequestedByPeer = [...engine.peers.values()].some(
     (peer) => isAlive(peer) && ready.heard.get(peer.name)?.claim.asks === true,
   );
-  if (isWanted && ready.wantedMs === null) {
+  if (isRequestedByPeer && ready.wantedMs === null) {
     ready.dueMs = 0;
-    // Probe first, to find out whether the standby resources still run. The check follows the
+    // Probe first, to find out whether the standby resources still run. The round follows the
     // probe.
-    if (standbyOf(service).length > 0 && mayAsk(service)) requestProbe(engine, service);
+    if (standbyOf(service).length > 0 && mayBeginRound(service)) requestProbe(engine, service);
   }
-  ready.wantedMs = isWanted ? (ready.wantedMs ?? engine.nowMs) : null;
+  ready.wantedMs = isRequestedByPeer ? (ready.wantedMs ?? engine.nowMs) : null;
 }
 
-/** Stores the answers of a finished check, and schedules the next one. */
+/** Stores the results of a finished round, and schedules the next round. */
 export function onReadyResult(
   engine: Engine,
   input: {readonly service: ServiceName; readonly checks: readonly Check[]},
@@ -134,12 +132,12 @@ export function onReadyResult(
   const {ready} = service;
   ready.asked = null;
   markDirty(engine, service);
-  // A start or stop has begun since the check was requested, so its answers are out of date.
+  // A start or stop has begun since the round began, so its results are out of date.
   if (asked.planCount !== service.planCount) return;
   if (asked.only !== null) return onObstacle(service, input.checks);
   for (const {rid, disabled} of service.config.resources) {
     if (disabled) continue;
-    const check = input.checks.find(({about}) => about === rid) ?? unanswered(rid);
+    const check = input.checks.find(({about}) => about === rid) ?? missingResult(rid);
     ready.answers.set(rid, withCheckResult(ready.answers.get(rid) ?? null, check, engine.nowMs));
   }
   ready.beganMs = asked.sinceMs;
@@ -150,8 +148,9 @@ export function onReadyResult(
 }
 
 /**
- * Clears the failure mark when the checks pass again after having failed, which `isSeen` records. A
- * check that has always passed cannot show that the cause of the failure is gone.
+ * Clears the failure mark when a round passes after an earlier round has detected the fault
+ * (`isSeen`). If the rounds have passed all along, they cannot see the cause of the failure, so
+ * another pass proves nothing.
  */
 function clearMarkIfRecovered(
   engine: Engine,
@@ -160,6 +159,7 @@ function clearMarkIfRecovered(
 ): void {
   const {retry} = service;
   if (retry.mark === null || checks.length === 0) return;
+  // `word` is the worst result of the round, or undefined if all resources have passed.
   const word = weakestOf(checks)?.word;
   if (word === 'not-ready') setFailureMark(service, {...retry.mark, isSeen: true});
   else if (word === undefined && retry.mark.isSeen) setFailureMark(service, null);
@@ -167,67 +167,82 @@ function clearMarkIfRecovered(
 }
 
 /**
- * How long a failure mark lasts, in ms. Only a start could show that the cause is gone, and none
- * may ever come, so the mark must expire.
+ * How long a failure mark lasts, in ms. Often only a start on this node could show that the cause
+ * is gone, and there may never be one, so the mark must expire.
  */
 export const markMs = 300_000;
 
-/** Returns when the failure mark expires, or Infinity if there is none or it must be cleared. */
-function markEndsMs({retry: {mark}, config}: ServiceRuntime): number {
+/**
+ * Returns when the failure mark expires. Returns Infinity if there is no mark, or if the service is
+ * configured to keep it until an operator runs `ha clear`.
+ */
+function failureMarkExpiresMs({retry: {mark}, config}: ServiceRuntime): number {
   if (mark === null || isUntilCleared(config)) return Infinity;
   return mark.sinceMs + (config.retry === undefined ? config.failureMemoryMs : markMs);
 }
 
-/** Clears the failure mark if it has expired, or if the service's recovery elsewhere refutes it. */
+/**
+ * Clears the failure mark if it has expired, or if the same fault has come and gone on the node
+ * that now runs the service.
+ */
 export function expireMark(engine: Engine, service: ServiceRuntime): void {
-  if (engine.nowMs < markEndsMs(service) && !hasRecoveredElsewhere(engine, service)) return;
+  if (engine.nowMs < failureMarkExpiresMs(service) && !trackRecoveryOnOwner(engine, service))
+    return;
   setFailureMark(service, null);
   persistChanged(engine, service);
 }
 
 /**
- * Returns true if a health check that failed here has also failed on the new owner, and now passes
- * there. Both failures then had a common cause, which is gone.
+ * Follows the service's health on its current owner, and returns true once it has failed and then
+ * recovered there. The owner's failure is saved in our failure mark as `sharedWith`.
+ *
+ * For example, `web` fails its health check here because a remote database is down, moves to node2,
+ * and fails there too. When it recovers on node2, the common cause is evidently gone, so this node
+ * need no longer count as failed.
  */
-function hasRecoveredElsewhere(engine: Engine, service: ServiceRuntime): boolean {
+function trackRecoveryOnOwner(engine: Engine, service: ServiceRuntime): boolean {
   const {mark} = service.retry;
-  // `hasEnded` means that more than a health check has failed, so the cause may well be local.
+  // A hard failure such as a crash (`hasEnded`) may well have a local cause, so the owner's
+  // recovery says nothing about it.
   if (mark === null || mark.hasEnded === true) return false;
   const runner = runnerOf(engine, service, ['STARTED', 'FROZEN_START']);
   if (runner === null) return false;
-  // `sharedWith` remembers the owner on which the check has failed too, until that owner recovers.
+  // The owner is healthy. That is a recovery only if we have seen it fail before.
   if (service.ready.heard.get(runner)?.claim.hasFailed !== true) return mark.sharedWith === runner;
+  // The owner is failing too. Remember that, and wait for its recovery.
   setFailureMark(service, {...mark, sharedWith: runner});
   return false;
 }
 
-function unanswered(about: string): Check {
+/** Returns the result `unknown` for a resource whose driver gave no answer. */
+function missingResult(about: string): Check {
   return {about, word: 'unknown', detail: 'the check gave no answer'};
 }
 
 /**
- * Returns the pause before the next check. After a failed check the pauses start short and double,
+ * Returns the pause before the next round. After a failed round the pauses start short and double,
  * unless `ready_interval` is set.
  */
 function pauseMs(service: ServiceRuntime, {sinceMs}: Question): number {
   const {wantedMs, faultCount} = service.ready;
-  if (wantedMs !== null) return sinceMs < wantedMs ? 0 : soonMs;
+  // A peer is waiting for a fresh result. Repeat at once if this round began before its request.
+  if (wantedMs !== null) return sinceMs < wantedMs ? 0 : shortPauseMs;
   const {election} = service.ready;
   const needsPrimary =
     election !== undefined && isVacant(election.roles) && service.state === 'STOPPED';
-  if (needsPrimary && faultCount > 0) return Math.min(soonMs, intervalMs(service));
+  if (needsPrimary && faultCount > 0) return Math.min(shortPauseMs, intervalMs(service));
   const isRegular = faultCount === 0 || service.config.readyMs !== undefined;
   if (isRegular) return intervalMs(service);
-  return backoff(soonMs, Math.min(faultCount - 1, 20), intervalMs(service));
+  return backoff(shortPauseMs, Math.min(faultCount - 1, 20), intervalMs(service));
 }
 
 /**
- * How long a check may wait in the daemon's queue. Once it exceeds its own timeout by this much,
- * the earlier answers no longer count.
+ * How long a round may wait in the daemon's queue. A round that exceeds its timeout by this much is
+ * overdue, and the results of earlier rounds then no longer count.
  */
 const queuedMsMax = 30_000;
 
-/** Returns the time at which the running check becomes overdue, or Infinity if none is running. */
+/** Returns the time at which the running round becomes overdue, or Infinity if none is running. */
 export function overdueMs({ready: {asked}, config}: ServiceRuntime): number {
   if (asked === null) return Infinity;
   return asked.sinceMs + queuedMsMax + Math.max(0, ...config.resources.map(({probeMs}) => probeMs));
@@ -235,15 +250,16 @@ export function overdueMs({ready: {asked}, config}: ServiceRuntime): number {
 
 /** Returns when the service's readiness must be evaluated again, even without an event. */
 export function readyDueMs(service: ServiceRuntime): number {
-  return Math.min(checkDueMs(service), markEndsMs(service));
+  return Math.min(roundDueMs(service), failureMarkExpiresMs(service));
 }
 
 /**
- * Returns when the next check may begin, or when the running one becomes overdue and so invalidates
- * a reported `ready`. Returns Infinity if neither applies.
+ * Returns when the next round may begin. While a round is running and our heartbeats report
+ * `ready`, returns when that round becomes overdue, because the report must then change. Otherwise
+ * returns Infinity.
  */
-function checkDueMs(service: ServiceRuntime): number {
+function roundDueMs(service: ServiceRuntime): number {
   const {asked, dueMs, sent} = service.ready;
-  if (asked === null) return mayAsk(service) ? dueMs : Infinity;
+  if (asked === null) return mayBeginRound(service) ? dueMs : Infinity;
   return sent.word === 'ready' && isDown(service.state) ? overdueMs(service) : Infinity;
 }

@@ -26,8 +26,9 @@ import {markDirty, type Engine} from '../../state/state.ts';
 import {tendStandby} from './standby-health.ts';
 
 /**
- * Updates this node's bid, and announces it if it has changed. Call this BEFORE a start is
- * proposed, because a bid that was made under earlier roles must not count.
+ * Recomputes this node's bid, together with what is known about the local replica, and announces
+ * the bid if it has changed. Call this BEFORE a start is proposed, because a bid that was made
+ * under earlier roles must not count.
  */
 export function tendBid(engine: Engine, service: ServiceRuntime): void {
   if (!hasRoles(service.config)) {
@@ -36,16 +37,20 @@ export function tendBid(engine: Engine, service: ServiceRuntime): void {
   }
   const election = electionOf(engine, service);
   recheckIfRolesChanged(engine, service, election);
-  // An operator's start of the service also starts the instances that an operator had stopped.
+  // `held` lists the resources that an operator has stopped. An operator's start of the whole
+  // service takes the database instance off that list, so that it is started too.
   if (service.pendingStart.kind !== null) {
     for (const {rid} of probesOfPart(service, 'instance')) service.held.delete(rid);
   }
-  const {bid, bar} = ownBid(engine, service, election);
+  const {bid, bar} = computeOwnBid(engine, service, election);
+  // `bar` is the reason why the local instance must not be promoted, or null.
   election.bar = bar;
+  // Update whether the local replica follows the primary, may have lost data, and can serve reads.
   noteFollowing(engine, service, election);
   notePossibleDataLoss(engine, service, election.roles);
   const isStandby = tendStandby(engine, service, election);
-  if (!noteBid(engine, service, engine.node, isStandby ? {...bid, isStandby} : bid)) return;
+  if (!storeBid(engine, service, engine.node, isStandby ? {...bid, isStandby} : bid)) return;
+  // The wait for the other nodes' bids starts over, because our own bid may still change.
   if (!bid.isFinal) election.waitsSinceMs = null;
   announceService(engine, service);
 }
@@ -101,11 +106,11 @@ function notePossibleDataLoss(engine: Engine, service: ServiceRuntime, {primary}
 
 /** Stores the bid from a peer's heartbeat, and re-evaluates the service if it has changed. */
 export function hearBid(engine: Engine, service: ServiceRuntime, node: NodeName, bid: Bid): void {
-  if (hasRoles(service.config) && noteBid(engine, service, node, bid)) markDirty(engine, service);
+  if (hasRoles(service.config) && storeBid(engine, service, node, bid)) markDirty(engine, service);
 }
 
 /** Stores a node's bid. Returns true if it differs from the previous one. */
-function noteBid(engine: Engine, service: ServiceRuntime, node: NodeName, bid: Bid): boolean {
+function storeBid(engine: Engine, service: ServiceRuntime, node: NodeName, bid: Bid): boolean {
   const {bids} = electionOf(engine, service);
   const known = bids.get(node);
   if (isSameBid(known, bid)) return false;
@@ -131,45 +136,46 @@ function recheckIfRolesChanged(engine: Engine, service: ServiceRuntime, election
   const roles = rolesOf(engine, service);
   if (JSON.stringify(roles) === JSON.stringify(election.roles)) return;
   election.roles = roles;
-  const {ready, plan, sidePlan: side} = service;
+  const {ready, plan, sidePlan} = service;
   // An answer that changes together with the roles does not count as flapping.
   for (const [rid, known] of ready.answers) ready.answers.set(rid, {...known, faults: []});
   // Skip the check during a promotion or demotion, because it would only delay the one that
   // follows.
   if (roles.primary === null && !isVacant(roles)) return;
   ready.dueMs = ready.faultCount = 0;
-  if (plan === null && side === null) probeAgain(engine, service);
+  if (plan === null && sidePlan === null) probeAgain(engine, service);
 }
 
 /** Returns this node's bid, and in `bar` the reason if its instance must not be promoted. */
-function ownBid(
+function computeOwnBid(
   engine: Engine,
   service: ServiceRuntime,
   {roles, measured}: Election,
 ): {readonly bid: Bid; readonly bar: string | null} {
-  const {ready, sidePlan: side, held, planCount} = service;
+  const {ready, sidePlan, held, planCount} = service;
   const checks = [...ready.answers.values()].map(({check}) => check);
   const sum = checks.reduce((all, {score = 0}) => all + (score > 0 ? Math.floor(score) : 0), 0);
-  // A promotion is barred if the instance is down, if it is still a primary (`stray`), or if a
-  // check forbids it.
+  // A promotion is barred if the instance is down, if it was never demoted, or if a check forbids
+  // it.
   const dead = probesOfPart(service, 'instance').find(isDead);
-  const stray = probesOfPart(service, 'primary').find(({state}) => state === 'up');
+  const undemotedPrimary = probesOfPart(service, 'primary').find(({state}) => state === 'up');
   const barring = checks.find(({bars}) => bars);
   const bar =
     (dead && `${dead.rid} does not run: ${dead.detail}`) ??
-    (stray && `${stray.rid} was not demoted`) ??
+    (undemotedPrimary && `${undemotedPrimary.rid} was not demoted`) ??
     (barring && `${barring.about}: ${barring.detail}`) ??
     null;
   // A dry run performs no checks, and uses the last answers instead.
-  const isDry = engine.preparing === null;
-  // The bid is final once it reflects the current roles, or once a dead instance will not be
-  // restarted. A stopped service (FROZEN_STOP) restarts no instance, so there only the check
-  // counts.
-  const isMeasured =
+  const isDryRun = engine.preparing === null;
+  // A final bid is one that the election may count. With a running instance, the last check must
+  // have run under the current roles. With a dead instance, no further restart may be coming. A
+  // service that an operator has stopped (FROZEN_STOP) restarts nothing, so the first rule applies
+  // to it.
+  const isUpToDate =
     dead === undefined || service.state === 'FROZEN_STOP'
-      ? isDry || (measured?.roles === roles && measured.planCount === planCount)
+      ? isDryRun || (measured?.roles === roles && measured.planCount === planCount)
       : held.has(dead.rid) || restartsOf(engine, service, dead.rid).left === 0;
-  const isFinal = isVacant(roles) && side === null && isMeasured;
+  const isFinal = isVacant(roles) && sidePlan === null && isUpToDate;
   const score = Math.min(sum, Number.MAX_SAFE_INTEGER);
   return {bid: {score, isBarred: bar !== null, isFinal}, bar};
 }

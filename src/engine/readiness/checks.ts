@@ -56,7 +56,7 @@ function stateChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly A
  */
 function standbyChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly AgedCheck[] {
   const standby = standbyOf(service);
-  const {probe, probeAtMs, restarts, held, sidePlan: side, config} = service;
+  const {probe, probeAtMs, restarts, held, sidePlan, config} = service;
   if (standby.length === 0 || probe === null) return [];
   const isNeeded = (rid: string): boolean =>
     config.resources.some((one) => one.rid === rid && !one.optional);
@@ -67,7 +67,7 @@ function standbyChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly
       const tries = restarts.get(rid)?.count ?? 0;
       // The first attempt to start it is still running (`sidePlan`), so this is no fault yet.
       // `held` lists the resources that an operator has stopped.
-      if (!held.has(rid) && tries === 1 && side !== null) {
+      if (!held.has(rid) && tries === 1 && sidePlan !== null) {
         return {...found, word: 'unknown', detail: 'its standby is being started'};
       }
       // The daemon restarts this resource by itself, so do not suggest a manual start.
@@ -165,7 +165,7 @@ function placementChecks(engine: Engine, {config}: ServiceRuntime): readonly Age
   const awaited = [...placement.hardAffinity, ...(placement.hardStandby ?? [])];
   const barred = whyAffinityForbids(engine, config, engine.node, awaited);
   if (barred !== null) return [{...found, detail: barred}];
-  const lost = lostRelative(engine, config);
+  const lost = whyDependencyWouldBeLost(engine, config);
   return lost === null ? [] : [{...found, detail: lost, isMendedByMove: true}];
 }
 
@@ -173,7 +173,7 @@ function placementChecks(engine: Engine, {config}: ServiceRuntime): readonly Age
  * Describes a service that this one depends on and that would not survive the loss of the owner.
  * Returns null if there is none.
  */
-function lostRelative(engine: Engine, {name, placement}: ServiceConfig): string | null {
+function whyDependencyWouldBeLost(engine: Engine, {name, placement}: ServiceConfig): string | null {
   const active = upNode(engine, name);
   for (const other of placement.hardAffinity) {
     if (engine.byName.get(other)?.config.nodes.includes(engine.node) === true) continue;

@@ -29,13 +29,13 @@ const expectsForMsMax = 60_000;
  * each heartbeat interval, and this time covers one late repetition.
  */
 export function expectationLifetimeMs(config: ClusterConfig): number {
-  return 2 * config.timing.beatMs + leadMs(config);
+  return 2 * config.timing.beatMs + searchLeadMs(config);
 }
 
 const leadCache = new WeakMap<ClusterConfig, number>();
 
 /** Returns how long the search takes, with a margin. It begins this long before a takeover. */
-function leadMs(config: ClusterConfig): number {
+function searchLeadMs(config: ClusterConfig): number {
   if (!leadCache.has(config))
     leadCache.set(config, Math.ceil((probeCount + 0.5) * searchTimes(config).gapMs));
   return leadCache.get(config)!;
@@ -109,7 +109,8 @@ function searchBeginsMs({peerView, config}: Engine, {name, fence, lease}: PeerRu
   for (const track of peerView.tracksOf(name)) {
     // If the peer has the short lease, a takeover from it does not wait for the disks' dead time.
     if (lease === 'short' && track.medium.kind === 'disk') continue;
-    if (!mayEndEarly) atMs = Math.max(atMs, track.lastMs + track.medium.deadMs - leadMs(config));
+    if (!mayEndEarly)
+      atMs = Math.max(atMs, track.lastMs + track.medium.deadMs - searchLeadMs(config));
     atMs = Math.max(atMs, track.freshUntilMs(lateBeats));
   }
   return atMs;

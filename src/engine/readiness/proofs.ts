@@ -47,7 +47,7 @@ export function meansAgainst(engine: Engine, peer: PeerRuntime): Means {
     isConnected: pingChecks(engine).length === 0,
     badDiskCount: diskChecks(engine, peer).filter((check) => !passes(check)).length,
     hasArbiter: arbiterChecks(engine).every(passes),
-    isMember: memberChecks(engine, peer).length === 0,
+    isMember: peerWitnessLeaseChecks(engine, peer).length === 0,
     hasFence: fenceChecks(engine, peer).some(passes),
   };
 }
@@ -57,9 +57,12 @@ const keyOf = (means: Means): string => Object.values(means).join();
 /** Caches the forecasts, which are equal for services with the same class and the same nodes. */
 const forecasts = new WeakMap<ClusterConfig, Map<string, Takeover>>();
 
-interface Circumstances {
+interface TakeoverConditions {
   readonly fencing?: FenceTimes;
-  /** True if the owner currently has the short lease. */
+  /**
+   * True if the owner's lease is currently the short one, so that a takeover need not wait for the
+   * dead time of the heartbeat disks.
+   */
   readonly isShort?: boolean;
   readonly means: Means;
   /** True if the service may keep running on the owner after its lease expires. */
@@ -75,7 +78,7 @@ interface Circumstances {
 export function takeoverWith(
   {config}: Engine,
   service: ServiceConfig,
-  {means, unguarded, unwatched = false, fencing = {}, isShort = false}: Circumstances,
+  {means, unguarded, unwatched = false, fencing = {}, isShort = false}: TakeoverConditions,
 ): Takeover | null {
   const {serviceClass, nodes} = service;
   // Before an address is added, the network is searched for duplicates, which takes time.
@@ -125,9 +128,9 @@ export function isUnguarded(peer: PeerRuntime, {config}: ServiceRuntime): boolea
 }
 
 /**
- * Returns true if the configuration provides for a takeover by this node, but the proof could not
- * be obtained now. Heartbeats use the means as of the last beat, while the status passes in the
- * current ones.
+ * Returns true if this node is configured to take over the service, but could not currently prove
+ * that a failed owner has stopped it. By default this uses the means of proof that were cached at
+ * the last heartbeat. The status passes in `meansOf` to use the current ones.
  */
 export function lacksProof(
   engine: Engine,
@@ -167,7 +170,8 @@ function leaseAndFenceChecks(
   service: ServiceRuntime,
   peer: PeerRuntime,
 ): AgedCheck[] {
-  const [arbiter, member] = [arbiterChecks(engine), memberChecks(engine, peer)];
+  // Report the witness only once: this node's own problem with it first, otherwise the peer's.
+  const [arbiter, member] = [arbiterChecks(engine), peerWitnessLeaseChecks(engine, peer)];
   return [
     ...diskChecks(engine, peer),
     ...(member.length > 0 && arbiter.every(passes) ? member : arbiter),
@@ -276,7 +280,7 @@ export function arbiterChecks(engine: Engine): readonly AgedCheck[] {
  * Reports why the witness could not prove that the peer has stopped, or nothing if it could. For
  * example, a lease that the peer never had cannot expire.
  */
-function memberChecks(engine: Engine, peer: PeerRuntime): readonly AgedCheck[] {
+function peerWitnessLeaseChecks(engine: Engine, peer: PeerRuntime): readonly AgedCheck[] {
   const {arbiter, config, nowMs} = engine;
   if (config.arbiter === null) return [];
   const {id} = config.arbiter;
@@ -293,6 +297,7 @@ function memberChecks(engine: Engine, peer: PeerRuntime): readonly AgedCheck[] {
   return [{...found, word, detail: `the witness proves nothing: ${doubt}`}];
 }
 
+/** Returns one check for each heartbeat disk or bucket. */
 function diskChecks(engine: Engine, peer: PeerRuntime): readonly AgedCheck[] {
   return engine.config.disks.map((disk) => diskCheck(engine, peer, disk));
 }
@@ -312,8 +317,8 @@ function diskCheck(engine: Engine, peer: PeerRuntime, disk: DiskConfig): AgedChe
   const doubt = slotDoubt(engine, peer, id);
   // `doubt` says why the slot cannot be trusted. It is a definite fault only if the slot has
   // stopped changing although the peer is alive (`isStill`), or if the disk is disqualified.
-  const isFound = trust?.isStill === true || disqualifiedFor(engine, id, peer) !== null;
-  const why = fault ?? slot.fault ?? (isFound ? doubt : null);
+  const isDefiniteFault = trust?.isStill === true || disqualifiedFor(engine, id, peer) !== null;
+  const why = fault ?? slot.fault ?? (isDefiniteFault ? doubt : null);
   if (why !== null) {
     const detail = `${it} proves nothing: ${why}`;
     return {...found, word: 'not-ready', detail, remedy: 'ha hb'};
