@@ -194,9 +194,10 @@ export const defaultKeys = {
     agree: true,
   }),
   stop_timeout: key.duration(
-    'The timeout for stopping each resource. When the lease is about to expire, the stop ' +
-      'gets at most half of `lease` (I4), and after that the [guard](safety.md#the-guard) ' +
-      'terminates the service by force.',
+    'The timeout for stopping each resource. A node that stops the service because it ' +
+      'cannot renew its lease has less time: the whole stop gets at most half the length of ' +
+      "that lease, such as `lease` in a disk's `[hb#N]` section. The " +
+      '[guard](safety.md#the-guard) then terminates the service by force.',
     {range: ['100ms', '1d'], otherwise: '`timeout`', agree: true},
   ),
   check_timeout: key.duration(
@@ -214,18 +215,24 @@ export const defaultKeys = {
     'How many times a failed resource is restarted on the same node before the service moves.',
     {range: [0, 100], default: 1},
   ),
-  restart: key.integer("OpenSVC's name for `restarts`.", {
-    range: [0, 100],
-    otherwise: '`restarts`',
-  }),
+  restart: key.integer(
+    'An alias of `restarts`, for files from OpenSVC. If both are set, `restarts` wins.',
+    {
+      range: [0, 100],
+      otherwise: '`restarts`',
+    },
+  ),
   ...suspendKeys,
   ...retryKeys,
   ...trackKeys,
   ...failbackKeys,
   ...roleKeys,
   monitor_action: key.choices(
-    'What happens [when a resource fails](#when-a-resource-dies) and has no restarts left. ' +
-      'If any resources have `monitor = yes`, only those trigger the action.',
+    'What happens [when a resource fails](#when-a-resource-dies) and has no restarts ' +
+      'left, or has `on_fail = move`. The default, `switch`, stops the service so that it ' +
+      'can be started again, here or on another node. If some resources have `monitor = ' +
+      'yes` in their sections, only those trigger the action, together with those that set ' +
+      '`on_fail` themselves.',
     {choices: monitorActionWords, otherwise: '`switch`'},
   ),
   disable: key.boolean(
@@ -315,9 +322,11 @@ export const defaultKeys = {
     {default: false},
   ),
   prkey: key.word(
-    'A key of your own for [SCSI reservations](reference/rules.md#reservations). It has up ' +
-      'to 16 hexadecimal digits, and must be different on each node. Unlike such a key, the ' +
-      'computed default also contains the epoch.',
+    'A key of your own for [SCSI reservations](reference/rules.md#reservations). It has ' +
+      'up to 16 hexadecimal digits, and must be different on each node. The computed ' +
+      "default contains the service's epoch, a number that increases with each start, so " +
+      'that a delayed start can recognize a newer owner and give up. A key of your own does ' +
+      'not give this protection.',
     {otherwise: 'computed', scoped: true},
   ),
   no_preempt_abort: key.boolean(

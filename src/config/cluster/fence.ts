@@ -63,7 +63,8 @@ export const fenceKeys = {
     {
       range: [0, '10m'],
       otherwise:
-        'none with a lease, otherwise computed from the measured response times of the devices',
+        '0 if the cluster uses leases, otherwise computed from the measured response times of ' +
+        'the devices',
       agree: true,
     },
   ),

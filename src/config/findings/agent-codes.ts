@@ -17,7 +17,8 @@ export const agentCodes = {
     severity: 'warning',
     sentence: "An agent calls Pacemaker's command-line tools, which do not work without Pacemaker.",
     remedy:
-      'Try a start before you rely on it. For an address in a cloud use "provider" of [ip#N].',
+      'Test a start before you rely on the agent. To move an address in a cloud, set ' +
+      '"provider" in [ip#N] instead.',
   },
   HA_CONF_OCF_PARAMETER: {
     severity: 'warning',
@@ -48,8 +49,9 @@ export const agentCodes = {
     severity: 'error',
     sentence: 'The key "promotable" does not match the roles that the agent supports.',
     remedy:
-      'For a primary and standbys write promotable = yes. For a single instance that works ' +
-      'without promotion, as pgsql and mysql do, write unpromoted = yes.',
+      'To run a primary with standbys, set promotable = yes. To run a single instance ' +
+      'without promotion, which agents such as pgsql and mysql support, set unpromoted = ' +
+      'yes.',
   },
   HA_CONF_CLIENT: {
     severity: 'warning',
@@ -57,8 +59,9 @@ export const agentCodes = {
       'A program with type = simple is only a client that asks another manager to run the ' +
       'workload, so ha cannot tell whether the workload has ended.',
     remedy:
-      'Use a type such as [container#N]. Or add a "stop" that ends the work, and exits with 0 ' +
-      'also if none runs, and a "check" that looks for it.',
+      'Use a dedicated resource type, such as [container#N]. Alternatively, add a "check" ' +
+      'command that tests whether the workload is running, and a "stop" command that stops ' +
+      'it and exits with 0 even if it was not running.',
   },
   HA_CONF_HAST_FILE: {
     severity: 'warning',
@@ -75,20 +78,23 @@ export const agentCodes = {
     sentence:
       'This host cannot hold back client packets, so clients may get errors while the service ' +
       'starts or stops.',
-    remedy: 'On Linux install nftables. To accept the errors, write hold_clients = no.',
+    remedy: 'On Linux, install nftables. To accept the errors, set hold_clients = no.',
   },
   HA_CONF_ADDRESS_MANAGED: {
     severity: 'note',
     sentence: 'A network manager on this host removes service addresses, which ha then adds again.',
     remedy:
-      'For systemd-networkd set KeepConfiguration=static. NetworkManager has no such setting.',
+      'With systemd-networkd, set KeepConfiguration=static. NetworkManager has no such ' +
+      'setting.',
   },
   HA_CONF_NOT_REPEATED: {
     severity: 'note',
     sentence:
       'After a split brain, both nodes have run post_start, and the node that keeps the service ' +
       'does not run it again.',
-    remedy: 'If it routes the address to its node, write "provider" or "claim" in [ip#N] instead.',
+    remedy:
+      'If post_start routes the service address to the active node, replace it with the key ' +
+      '"provider" or "claim" in [ip#N].',
   },
   HA_CONF_HAST_ASYNC: {
     severity: 'warning',
@@ -105,7 +111,9 @@ export const agentCodes = {
   HA_CONF_CARP_SKEW: {
     severity: 'warning',
     sentence: 'The advskew in rc.conf lets a booting node take the address from the active node.',
-    remedy: 'Write an advskew above that of the resource into rc.conf of all nodes, such as 100.',
+    remedy:
+      'In rc.conf on every node, set an advskew that is higher than the one in the service ' +
+      'file, for example 100.',
   },
   HA_CONF_DRBD_FENCING: {
     severity: 'warning',

@@ -306,7 +306,8 @@ const serviceCodes = {
   HA_CONF_HANG_UNSEEN: note(
     'A hung program is never restarted, because check timeouts do not count as failures or the ' +
       'check only connects.',
-    'Write timeout_fails = yes, or no to keep this. With tcp://, write check_send or check_expect.',
+    'Set timeout_fails = yes to count a timeout as a failure, or timeout_fails = no to ' +
+      'keep the current behavior. If check_url uses tcp://, add check_send or check_expect.',
   ),
   HA_CONF_LAUNCHERS_TWICE: error(
     'Two resources of a service would both run the scripts in SERVICE.d.',
@@ -445,9 +446,10 @@ const fenceCodes = {
       'change the password.',
   ),
   HA_CONF_FENCE_STANDBY: warning(
-    "If a standby's node fails, commits block until it returns or is confirmed to be powered " +
-      'off.',
-    'Add a heartbeat disk, a witness, or a [fence#NODE] section for each node of the service.',
+    'A node cannot be fenced. If it fails while it runs the synchronous standby, commits ' +
+      'on the primary block until it returns or is confirmed to be powered off.',
+    'Add a [fence#NODE] section for each node of the service. Alternatively, add a ' +
+      'heartbeat disk or a witness to the cluster.',
   ),
   HA_CONF_FENCE_PARTIAL: warning(
     'Some nodes have no fence device, so fencing cannot prove that they are off.',

@@ -5,8 +5,9 @@ import {error, warning, type CodeEntry} from './code-entry.ts';
 export const safetyCodes = {
   HA_CONF_CLAIMED_TWICE: error(
     'Two sections claim the same resource, such as an address, a device or a port. If the ' +
-      'active configuration already has this error, it stays active and raises an alarm.',
-    'Give each service its own, or remove one of the two sections.',
+      'active configuration already has this error, the daemon keeps using that ' +
+      'configuration and raises an alarm.',
+    'Give each service its own address, device or port, or remove one of the two ' + 'sections.',
   ),
   HA_CONF_CLONE: error(
     'A service with topology = flex has a resource or a key that requires a single active node.',
@@ -112,7 +113,8 @@ export const safetyCodes = {
   HA_CONF_GUARD_RESETS: warning(
     "The guard cannot terminate one of a service's resources, so it resets the node if the " +
       'stop does not finish in time.',
-    'Make sure that the stop fits into its reserve. To forbid the reset, write guard_reset = no.',
+    'Make sure that the stop finishes within the time reserved for it at the end of the ' +
+      'lease. To forbid the reset, set guard_reset = no.',
   ),
   HA_CONF_GUARD_UNGUARDED: warning(
     'The guard can neither terminate a service nor reset its node, so an expired lease does ' +
@@ -122,9 +124,9 @@ export const safetyCodes = {
   HA_CONF_GUARD_NO_RESET: warning(
     'The guard cannot reset a node, so a process that survives SIGKILL keeps running after the ' +
       'lease has expired.',
-    'The daemon needs root, CAP_SYS_BOOT and the call reboot(2): see CapabilityBoundingSet= and ' +
-      'SystemCallFilter= of its unit. If cluster.conf has guard_reset = no or self_fence = exit, ' +
-      'remove that.',
+    'The daemon needs root, CAP_SYS_BOOT and permission to call reboot(2), so check ' +
+      'CapabilityBoundingSet= and SystemCallFilter= in its unit. If cluster.conf has ' +
+      'guard_reset = no or self_fence = exit, remove that setting.',
   ),
   HA_CONF_GUARD_NO_CGROUPS: warning(
     'Services do not get cgroups on this host, so the guard may miss some of their processes.',
@@ -139,7 +141,8 @@ export const safetyCodes = {
   ),
   HA_CONF_GUARD_ONE_MACHINE: warning(
     'The nodes share one machine, so the guard never resets it, and a split brain is possible.',
-    'Outside of tests, give each node its own machine, and use no loopback for heartbeats.',
+    'Outside of tests, give each node its own machine, and do not send heartbeats over ' +
+      'the loopback interface.',
   ),
   HA_CONF_GUARD_OLDER_NODE: warning(
     'A node runs release 0.3 or older. No service is started or taken over while that node is ' +

@@ -79,11 +79,14 @@ export const clusterKeys = {
     },
   ),
   lease: key.choice(
-    'With `short`, the lease [expires within the dead ' +
-      'time](reference/rules.md#the-short-lease), so a takeover after a crash waits no longer ' +
-      'than `dead`. In return, a machine that is paused for longer than that loses its ' +
-      "services. With `long`, a takeover waits for the disk's `lease`, for the witness's " +
-      '`ttl`, or for three dead times if it relies on quorum.',
+    'Which kind of lease the nodes use. A lease is the time for which a node may keep ' +
+      'running its services after it has lost contact, so a takeover must wait for it to ' +
+      'expire. With `short`, the lease [expires within the dead ' +
+      'time](reference/rules.md#the-short-lease), so a takeover after a crash waits no ' +
+      'longer than `dead`. In return, a machine that is paused for longer than that loses ' +
+      "its services. With `long`, a takeover waits for the time `lease` in the disk's " +
+      "`[hb#N]` section, for `ttl` in the witness's `[arbitrator#1]` section, or for three " +
+      'dead times if it relies on quorum.',
     {choices: ['long', 'short'], otherwise: '`long`; `ha init` writes `short`'},
   ),
   stall: key.duration(
@@ -103,13 +106,14 @@ export const clusterKeys = {
     {range: ['50ms', '1h'], otherwise: '2 x beat + delay + stall', agree: true, feeds: 'timing'},
   ),
   damping: key.duration(
-    'Limits repeated takeovers and fencing. If a node has taken a service over, and another ' +
-      'node has run the service since, the first node waits this long before it takes the ' +
-      'service over again. For a takeover on an expired lease, the wait applies only if you ' +
-      'set this key explicitly. `ha clear` ends the wait, and retries of a failed start skip ' +
-      'it. In addition, a node is fenced automatically at most once in this time. With `action ' +
-      '= reboot`, that limit applies only if you set this key explicitly, and it never applies ' +
-      'to `ha fence`. 0 disables damping.',
+    'Limits repeated takeovers and fencing. If a node has taken a service over, and ' +
+      'another node has run the service since, the first node waits this long before it ' +
+      'takes the service over again. If the proof for the takeover is an expired lease, the ' +
+      'wait applies only if you set this key explicitly. `ha clear` ends the wait, and ' +
+      'retries of a failed start skip it. In addition, a node is fenced automatically at ' +
+      'most once in this time. If its `[fence#NODE]` section has `action = reboot`, that ' +
+      'limit applies only if you set this key explicitly. The command `ha fence` is never ' +
+      'limited. 0 disables damping.',
     {range: [0, '1d'], default: '5m', agree: true, feeds: 'timing'},
   ),
   startup_fencing: key.duration(

@@ -56,10 +56,15 @@ const usedKeys = {
       'start first, followed by the subsets in the order of their names.',
     {scoped: true},
   ),
-  monitor: key.boolean('With `yes`, a failure of this resource triggers `monitor_action`.', off),
+  monitor: key.boolean(
+    'If any resource has `monitor = yes`, the resources without it no longer trigger ' +
+      '`monitor_action`, unless they set `on_fail` themselves. This key is unrelated to the ' +
+      'interval `monitor` in `[DEFAULT]`.',
+    off,
+  ),
   restart: key.integer(
-    'How many times the resource is restarted on the same node after a failure, before the ' +
-      'service moves.',
+    'How many times the resource is restarted on the same node after a failure, before ' +
+      'the service moves. This overrides `restarts` in `[DEFAULT]`.',
     {
       ...own,
       range: [0, 100],

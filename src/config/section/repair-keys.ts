@@ -24,9 +24,10 @@ export const repairKeys = {
     otherwise: 'yes for `[ocf#N]` and with `check_url`, otherwise no',
   }),
   on_fail: key.choice(
-    'What happens when a resource fails. With `restart`, it is restarted in place as many ' +
-      'times as the key `restart` allows, and then the service moves. With `move`, the service ' +
-      'moves immediately. With `ignore`, the failure is only reported.',
+    'What happens when a resource fails. By default, it is restarted in place until it ' +
+      'has used up its `restarts`, and then the service moves. With `move`, the service ' +
+      'moves without any restart of the resource. With `ignore`, the failure is only ' +
+      'reported.',
     {choices: ['restart', 'move', 'ignore'], default: 'restart'},
   ),
   failure_timeout: key.duration(
