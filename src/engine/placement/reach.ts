@@ -1,14 +1,13 @@
 /**
- * Finds out whether clients can reach a service on this node, or could if it ran here. The result
- * is based on the network interfaces, the ping targets and the service's `[track#N]` checks. Each
- * node reports its result, called its `word`, to the others in its heartbeats. The result `unknown`
- * never causes a move.
+ * Finds out whether clients can reach a service on this node, or could if it ran here, from the
+ * network interfaces, the ping targets and the service's `[track#N]` checks. Each node announces
+ * its verdict (`word`) in its heartbeats, and this file also stores the peers' verdicts.
  *
- * The `word` is `reachable`, `unreachable`, `unknown`, or `left` (unreachable, and handing the
- * service over for that reason). Two flags hold the raw observation behind it: `isUnreachableNow`
- * is true while clients are cut off for any reason, and `isInterfaceDown` while the reason is a
- * failed interface. After an interface recovers, both flags are cleared at once, but the `word`
- * stays `unreachable` for a hold-down time.
+ * For example, if eth0 loses its carrier, the verdict becomes `unreachable`. When eth0 returns, the
+ * verdict becomes `reachable` only after a hold-down time, so that a flapping link does not attract
+ * the service. The verdict `unknown` never causes a move.
+ *
+ * service/follow-clients.ts decides on the moves. This file only counts them, for their backoff.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -78,18 +77,24 @@ export function tendReach(engine: Engine): void {
 export function tendReachOf(engine: Engine, service: ServiceRuntime): void {
   const {reach, config} = service;
   if ((config.track ?? config.trackChecks) === undefined && reach.word === 'unknown') return;
-  const {word, isUnreachableNow: isOut, isInterfaceDown: isCut} = reach;
-  applyObservation(engine, writable(reach), withChecks(service, seenNow(engine, config.track)));
+  const {word, isUnreachableNow: wasUnreachable, isInterfaceDown: wasInterfaceDown} = reach;
+  applyObservation(
+    engine,
+    writable(reach),
+    addTrackChecks(service, observeNetwork(engine, config.track)),
+  );
   if (reach.word !== word) announceService(engine, service);
   const isSame =
-    reach.word === word && reach.isUnreachableNow === isOut && reach.isInterfaceDown === isCut;
+    reach.word === word &&
+    reach.isUnreachableNow === wasUnreachable &&
+    reach.isInterfaceDown === wasInterfaceDown;
   if (!isSame) markDirty(engine, service);
 }
 
 /**
  * Combines the network's state with the `[track#N]` checks. A failed check counts as unreachable.
  */
-function withChecks(service: ServiceRuntime, network: Seen): Seen {
+function addTrackChecks(service: ServiceRuntime, network: Observation): Observation {
   const {track, trackChecks} = service.config;
   if (trackChecks === undefined || network.word === 'unreachable') return network;
   const fault = trackFault(service, 'any');
@@ -102,21 +107,21 @@ function withChecks(service: ServiceRuntime, network: Seen): Seen {
  * One observation, before the hold-down is applied. `isInterfaceDown` is set if an interface has
  * failed.
  */
-interface Seen {
+interface Observation {
   readonly word: Reach;
   readonly detail: string;
   readonly isCut?: true;
 }
 
 /** Returns whether clients can reach this node now, judged by its interfaces and ping targets. */
-function seenNow(engine: Engine, track: TrackConfig | undefined): Seen {
+function observeNetwork(engine: Engine, track: TrackConfig | undefined): Observation {
   if (track === undefined) return {word: 'unknown', detail: ''};
   // Each entry is a fault's text, null for a working interface, or undefined if it has not been
   // reported yet.
   const faults = track.devices.map((device) => engine.interfaces.get(device));
   const fault = faults.find((one) => typeof one === 'string');
   if (typeof fault === 'string') return {word: 'unreachable', detail: fault, isCut: true};
-  const ping = track.usesPing ? seenByPing(engine) : null;
+  const ping = track.usesPing ? observePings(engine) : null;
   if (ping !== null && ping.word !== 'reachable') return ping;
   return {word: faults.includes(undefined) ? 'unknown' : 'reachable', detail: ''};
 }
@@ -125,7 +130,7 @@ function seenNow(engine: Engine, track: TrackConfig | undefined): Seen {
  * Returns whether clients can reach this node according to the ping targets, or null if it has
  * none.
  */
-function seenByPing(engine: Engine): Seen | null {
+function observePings(engine: Engine): Observation | null {
   const config = engine.config.pings.get(engine.node);
   const isReached = pingReachable(engine);
   if (config === undefined || isReached === null) return null;
@@ -141,18 +146,18 @@ function seenByPing(engine: Engine): Seen | null {
  * for a while before it is trusted, and longer after each failure. Ping targets are trusted as soon
  * as they reply again, because a busy gateway may simply have dropped some pings.
  */
-function applyObservation(engine: Engine, reach: ReachRuntime, seen: Seen): void {
+function applyObservation(engine: Engine, reach: ReachRuntime, seen: Observation): void {
   const {nowMs} = engine;
-  const isOut = seen.word === 'unreachable';
-  const isCut = seen.isCut === true;
-  if (isCut && !reach.isInterfaceDown) noteLoss(engine, reach);
-  if (!isCut && reach.isInterfaceDown) reach.backMs = nowMs;
-  reach.isInterfaceDown = isCut;
-  reach.isUnreachableNow = isOut;
-  const holdDownLeftMs = reach.backMs + holdMs(engine, reach) - nowMs;
+  const isUnreachable = seen.word === 'unreachable';
+  const isInterfaceDown = seen.isCut === true;
+  if (isInterfaceDown && !reach.isInterfaceDown) countInterfaceFailure(engine, reach);
+  if (!isInterfaceDown && reach.isInterfaceDown) reach.backMs = nowMs;
+  reach.isInterfaceDown = isInterfaceDown;
+  reach.isUnreachableNow = isUnreachable;
+  const holdDownLeftMs = reach.backMs + holdDownMs(engine, reach) - nowMs;
   const isHeldDown = seen.word === 'reachable' && holdDownLeftMs > 0;
   reach.word = isHeldDown ? 'unreachable' : seen.word;
-  if (isOut) reach.detail = seen.detail;
+  if (isUnreachable) reach.detail = seen.detail;
   else if (!isHeldDown) reach.detail = '';
   if (reach.word === 'unreachable') reach.sinceMs ??= nowMs;
   else reach.sinceMs = null;
@@ -161,7 +166,7 @@ function applyObservation(engine: Engine, reach: ReachRuntime, seen: Seen): void
 /**
  * Counts a failure of an interface. One earlier failure is forgotten for each quiet `hold_down`.
  */
-function noteLoss({nowMs, config}: Engine, reach: ReachRuntime): void {
+function countInterfaceFailure({nowMs, config}: Engine, reach: ReachRuntime): void {
   const calmMs = nowMs - reach.lostMs;
   const forgiven = Math.floor(calmMs / Math.max(1, config.timing.holdDownMsMax));
   reach.losses = Math.min(lossesMax, Math.max(0, reach.losses - forgiven) + 1);
@@ -169,7 +174,7 @@ function noteLoss({nowMs, config}: Engine, reach: ReachRuntime): void {
 }
 
 /** Returns how long a recovered interface must stay up before it is trusted again. */
-function holdMs({config}: Engine, {losses}: ReachRuntime): number {
+function holdDownMs({config}: Engine, {losses}: ReachRuntime): number {
   if (losses === 0) return 0;
   const shortestMs = beatsToRise * config.timing.beatMs;
   return backoff(shortestMs, losses - 1, Math.max(config.timing.holdDownMsMax, shortestMs));
@@ -196,6 +201,7 @@ export function hearReach(
     if (isSame) return;
     known.sinceMs = engine.nowMs;
   }
+  // A peer announces `left` while it hands the service over because clients cannot reach it there.
   if (word === 'left') noteMove(engine, service);
   markDirty(engine, service);
 }
@@ -217,8 +223,8 @@ export function awaitClients(
 }
 
 /** Records whether the service is being moved away because clients cannot reach it here. */
-export function noteLeaving({reach}: ServiceRuntime, isLeft: boolean): void {
-  writable(reach).isMovingAway = isLeft;
+export function noteLeaving({reach}: ServiceRuntime, isMovingAway: boolean): void {
+  writable(reach).isMovingAway = isMovingAway;
 }
 
 /** Counts a move that was made because clients could not reach the service. */
@@ -260,4 +266,5 @@ function reportValidMs({config, services}: Engine): number {
   return reportValidDeads * deadMs + Math.ceil(services.length / claimsPerFrame) * beatMs;
 }
 
+/** The number of services on which one heartbeat can report. */
 const claimsPerFrame = 70;

@@ -4,14 +4,10 @@
  * colocation constraints. A condition about a service whose state is unknown counts as not met.
  *
  * The file has four groups of functions:
- * - reading a service's state on a node (`stateOn`, `presentState`, `upNode`);
+ * - reading a service's state on a node;
  * - checking whether a constraint forbids a start, move or stop, which yields a message or null;
  * - ranking the nodes by the placement policy, and describing that order for the status;
- * - scheduling the re-evaluation of related services after a state change (`wakeRelated`).
- *
- * A *clone* (`config.flex`) is a service that may run on several nodes at once. A peer's `claim` is
- * what its heartbeats report about one service. `isPlain` is true for a service that has the
- * default placement and no constraints.
+ * - scheduling the re-evaluation of related services after a state change.
  */
 
 import {tiesToChildren, tiesToParents} from '../../config/service/order.ts';
@@ -75,6 +71,7 @@ export function presentState(engine: Engine, name: ServiceName, node: NodeName):
 /** Returns why relations to other services prevent a start on this node. Null if they do not. */
 export function whyConstraintsBlockStart(engine: Engine, service: ServiceRuntime): Cause | null {
   const {placement} = service.config;
+  // A plain placement is the default one, without any constraints.
   if (isPlain(placement)) return null;
   const missing = missingParent(engine, placement);
   if (missing !== null) return cause('parent-down', missing);
@@ -128,11 +125,11 @@ export function whyAffinityForbids(
   // Look for a violation of each hard constraint in turn: a required service that is not up on the
   // node, a required standby (`NAME:standby`) that is missing, and a forbidden service that may be
   // running there.
-  const alone = placement.hardAffinity.find(
+  const needed = placement.hardAffinity.find(
     (name) => !coming.includes(name) && !isUpState(stateOn(engine, name, node)),
   );
-  if (alone !== undefined)
-    return `hard_affinity requires ${alone} on the same node, but ${alone} is not up on ${node}`;
+  if (needed !== undefined)
+    return `hard_affinity requires ${needed} on the same node, but ${needed} is not up on ${node}`;
   const absent = placement.hardStandby?.find(
     (name) => !coming.includes(name) && !hasStandby(engine, name, node),
   );
@@ -141,7 +138,7 @@ export function whyAffinityForbids(
   const beside = placement.hardAntiAffinity.find(
     (name) => !downStates.includes(stateOn(engine, name, node)),
   );
-  if (beside === undefined) return evictionCycle(engine, config, node);
+  if (beside === undefined) return whyEvictionsWouldCycle(engine, config, node);
   return (
     `hard_anti_affinity forbids ${beside} on the same node, ` +
     `but ${beside} is ${stateOn(engine, beside, node)} on ${node}`
@@ -170,13 +167,17 @@ export function rivalFor(engine: Engine, name: ServiceName, node: NodeName): str
 }
 
 /**
- * Prevents an endless cycle of evictions. Starting a service evicts the services whose
- * `hard_anti_affinity` names it. If the starting service's own hard constraints lead to such a
- * service, directly or through others, they would keep evicting each other. In that case this
- * function returns an error message, so the service that is already running stays. Otherwise it
- * returns null.
+ * Returns an error message if starting the service on `node` would begin an endless cycle of
+ * evictions, and otherwise null. A start evicts the services whose `hard_anti_affinity` names the
+ * starting service. For example, if a and b forbid each other, each start would evict the other
+ * one. So the start is refused if the service's own hard constraints lead, directly or through
+ * other services, to a service on `node` that it would evict.
  */
-function evictionCycle(engine: Engine, config: ServiceConfig, node: NodeName): string | null {
+function whyEvictionsWouldCycle(
+  engine: Engine,
+  config: ServiceConfig,
+  node: NodeName,
+): string | null {
   // The loop also visits the services that it adds to the set, so it follows all chains.
   const reached = new Set([config]);
   for (const {name, placement} of reached) {
@@ -196,7 +197,8 @@ function evictionCycle(engine: Engine, config: ServiceConfig, node: NodeName): s
 
 /**
  * Returns the services running on this node that have a `hard_affinity` to `service`, directly or
- * through another service, and so must move with it. Clones are never part of such a group.
+ * through another service, and so must move with it. A clone (`config.flex`), which may run on
+ * several nodes at once, is never part of such a group.
  */
 export function companionsOf(engine: Engine, service: ServiceRuntime): readonly ServiceRuntime[] {
   if (service.config.flex !== undefined) return [];

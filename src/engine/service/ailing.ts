@@ -1,16 +1,13 @@
 /**
- * Decides what to do with an *ailing* resource, which is a program that is running but fails its
- * health check. The cause may be something that the program depends on, such as a database that is
- * down, and then neither a restart nor a failover helps.
+ * Decides what to do with an *ailing* resource: a program that is running but fails its health
+ * check.
  *
- * An ailing program is therefore restarted once, and its service moves only if another node might
- * do better. Otherwise the service keeps running with its IP address, so it serves clients again as
- * soon as the cause is gone. The rules in this file only suppress stops, and never permit a start.
+ * For example, a web server fails its check because its database is down. Neither a restart nor a
+ * failover helps then. So the program is restarted, but its service moves only if another node
+ * might do better. Otherwise the service keeps running with its IP address, and serves clients
+ * again as soon as the database is back.
  *
- * `service.ailing` has one entry for each ailing resource. `triedMs` is when a start or restart
- * last failed to cure it, and `isFromStart` is true if it has passed no check since the service
- * started here. Until `asksUntilMs`, this node asks the other nodes to check whether they would do
- * better.
+ * The rules in this file only suppress stops, and never permit a start.
  */
 
 import type {ResourceId} from '../../base/common/ids.ts';
@@ -25,28 +22,28 @@ import {isCandidate} from '../placement/candidates.ts';
 import {readyOn} from '../placement/ready-nodes.ts';
 import {pauseAfter} from './retry-pace.ts';
 
-/**
- * The probe intervals for an ailing resource, in ms. `askingMs` applies while this node waits for
- * the other nodes' check results, and `stayingMs` once it has decided to keep the service.
- */
-const askingMs = 500;
-const stayingMs = 5_000;
+/** The probe interval, in ms, while this node waits for the peers to repeat their checks. */
+const probeMsWhileAwaitingPeers = 500;
+/** The probe interval, in ms, once this node has decided to keep the service. */
+const probeMsWhileStaying = 5_000;
 
 /**
- * Returns true if a start or repair should leave an ailing program running instead of failing. A
- * repair does so, and an automatic start does so only if no other node might do better. A start
- * that an operator requested or that is part of a switchover fails instead, so that the requester
- * learns of the problem. For a service with a promotable resource, the result is always false.
+ * Returns true if the coming start should count as successful even if it leaves a program ailing.
+ * `isRepair` is true if the start only restarts the failed resources of a running service.
  */
 export function toleratesAiling(
   engine: Engine,
   service: ServiceRuntime,
   isRepair: boolean,
 ): boolean {
+  // A service with a primary and standbys must always pass its checks.
   if (hasRoles(service.config)) return false;
+  // After a repair, the service keeps running until `decideToStay` has weighed a failover.
   if (isRepair) return true;
-  const isOrdered = service.pendingStart.kind !== null || handedBy(engine, service) !== null;
-  return !isOrdered && betterNodes(engine, service, true).length === 0;
+  // A start that an operator or a switchover has requested must fail, so that the requester learns
+  // of the problem. An automatic start must fail if that gives a peer the chance to do better.
+  const isRequested = service.pendingStart.kind !== null || handedBy(engine, service) !== null;
+  return !isRequested && reportsOfFailoverTargets(engine, service, true).length === 0;
 }
 
 /** Records that a start or restart has left the resource `rid` ailing. */
@@ -55,29 +52,28 @@ export function noteStartLeftAiling(
   service: ServiceRuntime,
   rid: ResourceId,
 ): void {
-  const known = noteAiling(engine, service, rid);
-  known.triedMs = engine.nowMs;
-  known.isFromStart ||= service.state === 'STARTING';
+  const entry = noteAiling(engine, service, rid);
+  entry.triedMs = engine.nowMs;
+  entry.isFromStart ||= service.state === 'STARTING';
   // The resource's checks have failed for the whole `settle_timeout`, so treat its `check_failures`
   // threshold as reached.
   const {failures} = policyOf(service.config, resourceOf(service, rid));
   service.checks.set(rid, {atMs: engine.nowMs, failures, wasUp: false});
 }
 
-/**
- * Records that the resource `rid` is ailing, and returns its entry. A standby resource also runs on
- * the other nodes, so in that case they are asked for a fresh check of their own instances.
- */
+/** Records that the resource `rid` is ailing, and returns its entry in `service.ailing`. */
 export function noteAiling(engine: Engine, service: ServiceRuntime, rid: ResourceId): Ailing {
+  // A standby resource also runs on the peers, so their instances show whether the fault is local.
+  // For `recheckMs`, this node's heartbeats ask the peers to check those instances again.
   const {standby = false, probeMs = 0, settleMs = 0} = resourceOf(service, rid) ?? {};
-  const askMs = standby ? 2 * probeMs + settleMs + engine.config.timing.deadMs : 0;
-  const fresh = {triedMs: null, isFromStart: false, asksUntilMs: engine.nowMs + askMs};
-  const known = service.ailing.get(rid) ?? fresh;
-  service.ailing.set(rid, known);
-  return known;
+  const recheckMs = standby ? 2 * probeMs + settleMs + engine.config.timing.deadMs : 0;
+  const fresh = {triedMs: null, isFromStart: false, asksUntilMs: engine.nowMs + recheckMs};
+  const entry = service.ailing.get(rid) ?? fresh;
+  service.ailing.set(rid, entry);
+  return entry;
 }
 
-/** Returns true while this node is asking the other nodes to check their instances again. */
+/** Returns true while this node is asking the peers to check their own instances again. */
 export function asksOthers({nowMs}: Engine, {state, ailing}: ServiceRuntime): boolean {
   return state === 'STARTED' && [...ailing.values()].some(({asksUntilMs}) => nowMs < asksUntilMs);
 }
@@ -88,42 +84,49 @@ export function failsSinceStart({ailing}: ServiceRuntime): boolean {
 }
 
 /** The reason to keep a service with ailing resources on this node, and when to probe it again. */
-interface Stay {
+interface DecisionToStay {
   readonly why: string;
   readonly probeMs: number;
   /**
-   * True if the decision is provisional, because the other nodes' check results are still awaited.
+   * True if the decision is provisional, because the peers' new check results are still awaited.
    */
   readonly isAsking: boolean;
 }
 
 /**
- * Returns why the service stays on this node although the resources `rids` are ailing. Returns null
- * if moving the service might help.
+ * Decides whether the service stays on this node although the resources `rids` are ailing. Returns
+ * the decision to stay, or null if a failover might help.
  */
 export function reasonToStay(
   engine: Engine,
   service: ServiceRuntime,
   rids: readonly ResourceId[],
-): Stay | null {
-  // An earlier failure on another node suggests a common cause only if the program has never been
-  // healthy since it started here. Only in that case does such a failure rule that node out.
-  const heedsFailures = rids.some(
+): DecisionToStay | null {
+  // If the program was ailing on a peer, and has never been healthy here either, the cause is
+  // probably common to both nodes, so moving back is pointless. If it was healthy here for a while,
+  // the peer's failure does not suggest a common cause. For a standby resource, the peer's current
+  // check is used instead.
+  const skipsPeersWhereItAiled = rids.some(
     (rid) => service.ailing.get(rid)!.isFromStart && resourceOf(service, rid)?.standby !== true,
   );
-  const better = betterNodes(engine, service, heedsFailures);
-  if (better.length > 0) {
-    // Move, unless this node is still waiting for new check results and no candidate has sent one
-    // (`isFresh`).
-    if (!asksOthers(engine, service) || better.some((one) => one?.isFresh !== false)) return null;
-    return {why: 'the other nodes check whether they do better', probeMs: askingMs, isAsking: true};
+  const targets = reportsOfFailoverTargets(engine, service, skipsPeersWhereItAiled);
+  if (targets.length > 0) {
+    // A peer might do better, so allow the failover. Delay it only while this node is asking for
+    // new checks and every target's report is still from before that request.
+    if (!asksOthers(engine, service) || targets.some((report) => report?.isFresh !== false))
+      return null;
+    return {
+      why: 'the other nodes check whether they do better',
+      probeMs: probeMsWhileAwaitingPeers,
+      isAsking: true,
+    };
   }
-  // No node would do better, so stop asking the others.
-  for (const known of service.ailing.values()) known.asksUntilMs = 0;
+  // No peer would do better, so stop asking for new checks.
+  for (const entry of service.ailing.values()) entry.asksUntilMs = 0;
   const why =
     'it keeps running, because no other node would do better. Look at what it depends on, and ' +
     'at the check itself';
-  return {why, probeMs: stayingMs, isAsking: false};
+  return {why, probeMs: probeMsWhileStaying, isAsking: false};
 }
 
 /**
@@ -133,29 +136,30 @@ export function reasonToStay(
 export function nextRestartMs(service: ServiceRuntime, rid: ResourceId): number {
   const {retry = retryDefaults} = service.config;
   const {triedMs} = service.ailing.get(rid)!;
+  // If a start or restart has already left it ailing (at `triedMs`), use the longest retry delay.
+  // Otherwise use the normal backoff between restarts.
   if (triedMs !== null) return triedMs + retry.retryDelayMaxMs;
   const last = service.restarts.get(rid);
   return last === undefined ? 0 : last.atMs + pauseAfter(last.count - 1, retry);
 }
 
 /**
- * Returns the readiness reports of the peers that could take the service and show no sign that it
- * would fail there. An entry is null if that peer has sent no report.
- *
- * With `heedsFailures`, a peer on which the service was already ailing is left out. Such a peer
- * reports a failure (`hasFailed`) that was not a hard one such as a crash (`hasEnded`).
+ * Returns one readiness report for each peer to which the service could fail over. The entry is
+ * null for a peer that has sent no report. An empty list means that no peer would do better.
  */
-function betterNodes(
+function reportsOfFailoverTargets(
   engine: Engine,
   service: ServiceRuntime,
-  heedsFailures: boolean,
+  skipsPeersWhereItAiled: boolean,
 ): readonly (ReadyClaim | null)[] {
   if (service.config.orchestrate !== 'ha') return [];
+  // The last filter recognizes a peer where the service was ailing: that peer reports a failure
+  // (`hasFailed`), but not a hard one such as a crash (`hasEnded`).
   return [...engine.peers.values()]
     .filter((peer) => isCandidate(engine, service, peer))
     .map(({name}) => readyOn(engine, service, name))
     .filter((one) => one?.word !== 'not-ready')
-    .filter((one) => !heedsFailures || one?.hasFailed !== true || one.hasEnded === true);
+    .filter((one) => !skipsPeersWhereItAiled || one?.hasFailed !== true || one.hasEnded === true);
 }
 
 function resourceOf({config}: ServiceRuntime, rid: ResourceId) {

@@ -1,18 +1,14 @@
 /**
- * Decides when this node fences a peer automatically. It does so if the peer is unreachable (state
- * `silent`), or if the peer failed to stop a service that this node must start. A node can be
- * fenced by any node with which it shares a service.
+ * Decides when this node fences a peer automatically. There are two reasons to fence a peer that
+ * shares a service with this node: the peer is unreachable (state `silent`), or it has failed to
+ * stop a service that this node must start.
  *
- * Two nodes that have lost contact must not fence each other, so one of them may have to wait. The
- * code counts this delay in *turns*, where a turn is the time that one node needs to fence the
- * other (fence-turn.ts). No delay applies to a peer that is found powered off
- * (proof/power-check.ts).
+ * Two nodes that have lost contact must not fence each other, so one of them may have to wait. This
+ * delay is counted in *turns*, where a turn is the time that one node needs to fence the other
+ * (fence-turn.ts). No delay applies to a peer that is found powered off (proof/power-check.ts).
  *
  * A failed attempt is repeated with exponential backoff. After a fenced node has come back, the
  * `damping` setting may delay its next fencing.
- *
- * The proof classes P0 to P4 rank the evidence that a peer no longer runs a service. Fencing
- * matters for the services that need P2 (an expired lease) or better.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -51,7 +47,8 @@ import {
 } from './fence-turn.ts';
 import type {Cause} from '../../base/common/words.ts';
 
-const retryMs = 30_000;
+/** The first and the longest pause after a failed fencing attempt, in ms. */
+const firstRetryMs = 30_000;
 const retryMsMax = 300_000;
 
 /**
@@ -60,7 +57,7 @@ const retryMsMax = 300_000;
  * once per step if fencing is configured.
  */
 export function driveFencing(engine: Engine, reading: () => Reading): void {
-  const isAllowedToFence = mayFenceOthers(engine);
+  const isAllowedToFence = mayThisNodeFence(engine);
   for (const peer of engine.peers.values()) {
     // Forget the last automatic fencing once `damping` no longer applies to it.
     if (peer.fence.autoAtMs !== null && !isInFenceCooldown(engine, peer))
@@ -96,7 +93,7 @@ export function fencingDueMs(engine: Engine): number {
  * Returns true if this node may fence other nodes. It may not while it is frozen, drained, shutting
  * down or possibly faulty.
  */
-function mayFenceOthers(engine: Engine): boolean {
+function mayThisNodeFence(engine: Engine): boolean {
   const {frozen, drained, clusterFrozen} = engine.facts;
   return (
     engine.leaving === 'no' &&
@@ -113,9 +110,11 @@ function whyFence(engine: Engine, peer: PeerRuntime, reading: () => Reading): st
   if (peer.state !== 'silent' && !isAlive(peer)) return null;
   // Do not begin an attempt while another is running, or after one has succeeded.
   const mayAttempt = fence.state === 'none' || fence.state === 'failed';
-  if (!mayAttempt || !mayFence(engine, peer)) return null;
+  if (!mayAttempt || !isFenceable(engine, peer)) return null;
   if (
-    peer.state === 'silent' ? whyNotSilent(engine, peer) !== null : !mayFenceAlive(engine, peer)
+    peer.state === 'silent'
+      ? whyNotSilent(engine, peer) !== null
+      : !mayFenceReachablePeer(engine, peer)
   ) {
     return null;
   }
@@ -135,7 +134,7 @@ function whyFence(engine: Engine, peer: PeerRuntime, reading: () => Reading): st
  * must have a fence device, must not be frozen, and must not have been fenced too recently. Its
  * device must also not have reported it as off while it was running (`lied`).
  */
-function mayFence(engine: Engine, peer: PeerRuntime): boolean {
+function isFenceable(engine: Engine, peer: PeerRuntime): boolean {
   if (fencesOf(engine, peer.name).length === 0 || isFrozenPeer(engine, peer)) return false;
   // Either startup fencing applies to the peer (`isMissing`), or this daemon has been in contact
   // with it (`heardThisLife`) and has no reason to think that its configuration differs
@@ -151,8 +150,8 @@ function mayFence(engine: Engine, peer: PeerRuntime): boolean {
  * sites, that is so only while an operator's start command is pending here (`pendingStart`).
  */
 function failsOverBetween({node}: Engine, service: ServiceRuntime, {name}: PeerRuntime): boolean {
-  const {config, pendingStart: ordered, freeze} = service;
-  if (ordered.kind === null && isAcross(config, node, name)) return false;
+  const {config, pendingStart, freeze} = service;
+  if (pendingStart.kind === null && isAcross(config, node, name)) return false;
   return config.nodes.includes(name) && freeze === null && config.orchestrate === 'ha';
 }
 
@@ -161,7 +160,9 @@ function failsOverBetween({node}: Engine, service: ServiceRuntime, {name}: PeerR
  * the peer would otherwise have been fenced, because that fencing would have rebooted it too.
  */
 function powerOnAgain(engine: Engine, peer: PeerRuntime, device: FenceConfig): void {
-  if (!mayFence(engine, peer) || engine.config.takeover === 'manual') return;
+  if (!isFenceable(engine, peer) || engine.config.takeover === 'manual') return;
+  // Fencing matters only for a service whose takeover needs strong evidence that the peer has
+  // stopped it: an expired lease (proof class P2) or better.
   const needsProof = (service: ServiceRuntime): boolean =>
     proofRank(proofNeeded[service.config.serviceClass]) >= proofRank('P2');
   if (!engine.services.some((one) => failsOverBetween(engine, one, peer) && needsProof(one)))
@@ -170,6 +171,10 @@ function powerOnAgain(engine: Engine, peer: PeerRuntime, device: FenceConfig): v
   switchOn(engine, peer, {device, hasFailed: true});
 }
 
+/**
+ * A service and a peer to examine. `reading` returns a snapshot of the leases and the peers'
+ * liveness.
+ */
 interface FencingCase {
   readonly service: ServiceRuntime;
   readonly peer: PeerRuntime;
@@ -190,6 +195,7 @@ function whyFenceUnreachable(engine: Engine, {service, peer, reading}: FencingCa
   // the expiry sooner than at its own next lease renewal.
   if (found.reason === 'arbiter-wait' && isStartedOrStarting(service))
     requestTakeoverClaim(engine, peer);
+  // Go on only if the rules call for fencing, or if an earlier attempt has failed.
   if (decision !== 'fence' && found.reason !== 'fence-failed') return null;
   if (isStartedOrStarting(service))
     return `is silent and might start ${name}, which already runs here`;
@@ -209,6 +215,7 @@ function whyFenceNeverSeen(
 ): string | null {
   const {name, serviceClass} = service.config;
   if (proofRank(proofNeeded[serviceClass]) < proofRank('P2')) return null;
+  // `keepingUntilMs` is set while the peer is in maintenance, with its services left running.
   if (engine.config.takeover === 'manual' || peer.keepingUntilMs !== null) return null;
   if (!isWaitingFor(engine, service, [found.reason])) return null;
   return (
@@ -243,7 +250,7 @@ export function fencesFailedStops({config}: Engine): boolean {
 /**
  * Returns true if a reachable peer may be fenced. `proven` means that heartbeats pass both ways.
  */
-function mayFenceAlive(engine: Engine, {proven}: PeerRuntime): boolean {
+function mayFenceReachablePeer(engine: Engine, {proven}: PeerRuntime): boolean {
   return fencesFailedStops(engine) && proven;
 }
 
@@ -275,7 +282,8 @@ function scheduleFencing(engine: Engine, peer: PeerRuntime, why: string | null):
   const isNew = fence.dueMs === Infinity;
   if (isNew) fence.aimed = chooseTurn(engine, peer);
   const {atMs, turns} = fence.aimed;
-  const backoffMs = fence.state === 'failed' ? backoff(retryMs, fence.failures - 1, retryMsMax) : 0;
+  const backoffMs =
+    fence.state === 'failed' ? backoff(firstRetryMs, fence.failures - 1, retryMsMax) : 0;
   // A peer that was never seen gets the time to boot. Any other peer is fenced after the turns.
   const delayEndMs = isMissing(engine, peer)
     ? nowMs + bootLeftMs(engine)
@@ -306,20 +314,20 @@ function chooseTurn(engine: Engine, peer: PeerRuntime): PeerRuntime['fence']['ai
 }
 
 /**
- * Keeps the first attempt of the node that fences first within that node's turn. If the `off`
- * command cannot be sent in time, the attempt is cancelled, because the peer's delay may have ended
- * and the peer may be fencing this node.
+ * Cancels this node's fencing attempt if it was meant to go first but has overrun its turn. By then
+ * the peer's delay may have ended, so the peer may be fencing this node, and both could lose power.
  */
 function enforceTurnDeadline(engine: Engine, peer: PeerRuntime): void {
   const {state, recheck, aimed, failures, asked} = peer.fence;
-  // The deadline applies only to an attempt that has not sent `off` yet and that no operator has
-  // requested (`asked`). The waiting fence agent may send `off` at `recheck.goMs`.
+  // Ignore an attempt that has already sent `off`, or that an operator has requested (`asked`).
   if (state !== 'pending' || recheck?.isSent !== false || asked.length > 0) return;
+  // Only the first attempt of the node that does not wait has a deadline.
   if (aimed.turns !== 0 || failures > 0) return;
   const lastMs = lastOffMs(engine, peer);
   if (engine.nowMs > lastMs) {
     cancelFencing(engine, peer, `it is late, and ${peer.name} may be fencing this node by now`);
   } else if (recheck.goMs !== Infinity) {
+    // The fence agent is waiting to send `off` at `goMs`. Bring that forward to meet the deadline.
     recheck.goMs = Math.min(recheck.goMs, lastMs - engine.config.timing.beatMs / 4);
   }
 }

@@ -1,25 +1,20 @@
 /**
  * Maintains the replication record of a replicated service on its primary. The record serves the
- * same purpose as Patroni's `/sync` key: it names the primary (the `writer`) and the replicas (the
- * `copies`), and states that at least `acks` of those replicas have every confirmed write. A
- * replica is promoted only if the newest record allows it. base/common/copy-record.ts has the full
- * protocol.
+ * same purpose as Patroni's `/sync` key: it names the primary (`writer`) and the replicas
+ * (`copies`), and states that at least `acks` of those replicas have every confirmed write. A
+ * replica is promoted only if the newest record that it knows allows it. base/common/copy-record.ts
+ * has the full protocol.
  *
- * This file turns the reports of the replication resources (the `feeds`) into new records. It also
- * decides when the driver may stop waiting for a replica. That is safe only when no node can be
- * promoted under an older record, so such older records are tracked in `copies.earlierQuorums`.
+ * For example, the standby on node2 disconnects from the primary on node1. node1 then publishes a
+ * record without node2, in its heartbeats and on the heartbeat disks and the witness. But its
+ * commits keep waiting for node2 until node2 can no longer be promoted under the previous record.
+ * Only then is the database's driver told to stop waiting.
  *
- * There are four kinds of replication:
+ * The rules depend on the kind of replication. The first two kinds are synchronous:
  * - `awaited`: commits wait for the replicas until the driver is told otherwise, as in PostgreSQL.
  * - `mirror`: writes wait for the connected replicas, as in DRBD.
  * - `agent`: a promotable OCF agent replicates asynchronously.
  * - `scheduled`: periodic transfers, such as rsync, update the replicas.
- *
- * The first two kinds are synchronous, which the code calls `isSynchronous`.
- *
- * Each node announces the newest record that it knows in its heartbeats (`copies.heard` holds those
- * of the peers). The record is also *stored* on the heartbeat disks and in the witness, where a
- * peer can read it after the primary has failed.
  */
 
 import {allOf, implies, isComplete, isCoveredBy, isRival} from '../../base/common/copy-record.ts';
@@ -54,6 +49,10 @@ import {
 /** The quorum that names no replica. */
 const emptyQuorum = allOf([]);
 
+/**
+ * Returns the service's kind of replication and the resources that replicate (`feeds`), or null if
+ * the service is not replicated.
+ */
 const copyingOf = ({replica, config}: ServiceRuntime): Copying | null => replica.copyingOf(config);
 
 /**
@@ -95,10 +94,12 @@ export function awaitsCopy(engine: Engine, service: ServiceRuntime): boolean {
 }
 
 /**
- * Returns the record that the primary's driver may use to decide which replicas commits wait for.
- * `alone` is set if commits need to wait for no replica. Returns an empty object if this node is
- * not the primary of an `awaited` service, or while some node could still be promoted under an
- * older record.
+ * Returns the record that tells the primary's driver which replicas its commits must wait for.
+ * `alone` is set if they need to wait for none.
+ *
+ * Returns an empty object, which gives the driver no new instruction, while some node could still
+ * be promoted under an older record. The same applies unless this node is the primary of an
+ * `awaited` service.
  */
 export function recordToSend(
   engine: Engine,
@@ -138,19 +139,23 @@ const nextVersion = ({replica}: ServiceRuntime): number => (replica.record?.vers
 function upToDatePeers(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
   const {record} = service.replica;
   const {kind} = copyingOf(service)!;
-  const living = otherNodes(engine, service).filter(
+  // `copies.heard` holds what each peer announces about its replica. Leave out a peer that is
+  // unsure whether it knows the newest record.
+  const reachable = otherNodes(engine, service).filter(
     (node) => isReachable(engine, node) && service.copies.heard.get(node)?.isUnsure !== true,
   );
   // Nothing has been written yet (`isBlank`), or nothing is known. Only a mirror starts in sync.
-  if (record === null || record.isBlank === true) return kind === 'mirror' ? living : [];
+  if (record === null || record.isBlank === true) return kind === 'mirror' ? reachable : [];
   const isOwn = record.writer === engine.node;
   // A forced start on an outdated replica begins a new history, which no other replica has.
   if (service.pendingStart.isForced && !isComplete(record, engine.node)) return [];
   // After a switchover with scheduled transfers, the final transfer has updated every replica. This
   // does not hold for an agent's standbys, which must first attach to the new primary.
-  const isHandedOver = kind === 'scheduled' && living.includes(record.writer);
+  const isHandedOver = kind === 'scheduled' && reachable.includes(record.writer);
+  // After a failover with asynchronous replication, no replica is known to be up to date. In all
+  // other cases, the previous record says which replicas are.
   if (!isOwn && !isHandedOver && !copyingOf(service)!.isSynchronous) return [];
-  return living.filter((node) => isComplete(record, node));
+  return reachable.filter((node) => isComplete(record, node));
 }
 
 /**
@@ -195,8 +200,9 @@ export function restoreRecordAfterFailedStart(
   const copying = copyingOf(service);
   if (start === null || copying === null || outcome.kind === 'done') return;
   if (!copying.isSynchronous && copying.kind !== 'agent') return;
-  // Go on only if the start was completely undone (`clean`), and wrote nothing: it never got that
-  // far, it changed no data (`untouched`), or all replication resources refused it.
+  // Keep the failed start's record unless the start was completely undone (`clean`) and wrote
+  // nothing. It wrote nothing if it never got that far, if it reports the data as `untouched`, or
+  // if all replication resources refused it.
   const isRefused = copying.feeds.every(({rid}) => outcome.refusedBy?.includes(rid));
   if (!outcome.clean || (start.mayHaveWritten && outcome.untouched !== true && !isRefused)) return;
   const before = start.before ?? {
@@ -235,9 +241,9 @@ export function noteReports(engine: Engine, service: ServiceRuntime, probe: Serv
  * and such a probe leaves the flag set.
  */
 export function clearReplicationCut(service: ServiceRuntime, {resources}: ServiceProbe): void {
-  const isUnclear = ({rid, kind}: Feed): boolean =>
+  const isBlockedMirror = ({rid, kind}: Feed): boolean =>
     kind === 'mirror' && resources.some((one) => one.rid === rid && one.state === 'unknown');
-  service.copies.isInterrupted &&= copyingOf(service)?.feeds.some(isUnclear) === true;
+  service.copies.isInterrupted &&= copyingOf(service)?.feeds.some(isBlockedMirror) === true;
 }
 
 /** Notes that a scheduled transfer from this node has succeeded, so its target is up to date. */
@@ -259,7 +265,7 @@ export function tendRecord(engine: Engine, service: ServiceRuntime): boolean {
   const copying = copyingOf(service);
   const {copies} = service;
   if (copying !== null) settleDoubts(engine, service);
-  const wasOpen = copies.earlierQuorums.length > 0;
+  const hadEarlierQuorums = copies.earlierQuorums.length > 0;
   const before = service.replica.record;
   if (isDown(service.state)) copies.start = null;
   // A stop runs one final scheduled transfer, which must be recorded too.
@@ -268,44 +274,50 @@ export function tendRecord(engine: Engine, service: ServiceRuntime): boolean {
     copying?.kind === 'scheduled' &&
     before?.writer === engine.node &&
     before.epoch === service.epoch;
+  // Only the primary writes new records. Every node announces the newest record that it knows.
   const isWriter =
     copying !== null &&
     (runs(service.state) || runsFinalTransfer) &&
     updateRecord(engine, service, copying);
-  sendRecord(engine, service);
+  announceRecord(engine, service);
   noteStored(engine, service);
   if (!isWriter) return false;
-  closeOldRecords(engine, service);
+  dropHarmlessEarlierQuorums(engine, service);
+  // The new record is weaker if it drops a guarantee of the previous one, for example a replica.
   const isWeaker = before !== null && !implies(service.replica.record!, before);
-  return copying.kind === 'awaited' && copies.earlierQuorums.length === 0 && (wasOpen || isWeaker);
+  return (
+    copying.kind === 'awaited' &&
+    copies.earlierQuorums.length === 0 &&
+    (hadEarlierQuorums || isWeaker)
+  );
 }
 
 /**
  * Announces a changed record in the heartbeats. If the primary or a pending start is waiting for
  * the record to be stored, the heartbeat disks and the witness are also accessed at once.
  */
-function sendRecord(engine: Engine, service: ServiceRuntime): void {
+function announceRecord(engine: Engine, service: ServiceRuntime): void {
   if (!updateCopyReport(engine, service)) return;
   announceService(engine, service);
-  const isAwaited =
+  const isStorageUrgent =
     service.state === 'START_READY' || service.replica.record?.writer === engine.node;
-  if (isAwaited) requestStoreRead(engine);
+  if (isStorageUrgent) requestStoreRead(engine);
 }
 
 /**
- * Adopts, saves and announces a new record. `earlierQuorums` lists the older quorums that still
- * matter.
+ * Adopts, saves and announces a new record. `earlierQuorums` lists the quorums of the older records
+ * under which a peer might still be promoted.
  */
 function publish(
   engine: Engine,
   service: ServiceRuntime,
   record: CopyRecord,
-  open: readonly Quorum[],
+  earlierQuorums: readonly Quorum[],
 ): void {
   service.replica.believe({record, isUnsure: false});
-  service.copies.earlierQuorums = copyingOf(service)?.kind === 'mirror' ? [] : open;
+  service.copies.earlierQuorums = copyingOf(service)?.kind === 'mirror' ? [] : earlierQuorums;
   persistChanged(engine, service);
-  sendRecord(engine, service);
+  announceRecord(engine, service);
 }
 
 /**
@@ -314,33 +326,41 @@ function publish(
  */
 function updateRecord(engine: Engine, service: ServiceRuntime, copying: Copying): boolean {
   const {replica, copies, owner} = service;
-  const run = nextEpochAndWriter(engine, service);
-  if (run === null) return false;
+  const author = nextEpochAndWriter(engine, service);
+  if (author === null) return false;
   const {record} = replica;
   const others = otherNodes(engine, service);
-  // A new run is a start for which this node has not written a record yet.
-  const isNewRun = record?.epoch !== run.epoch || record.writer !== engine.node;
+  // Until this node has written a record for the current start, the quorum is based on the peers
+  // that were up to date when the service started (`start.successors`).
+  const isNewStart = record?.epoch !== author.epoch || record.writer !== engine.node;
   // A service that was started by release 0.3 has no record. Assume that its replicas are up to
   // date, because the next scheduled transfer may be hours away.
   const assumedUpToDate = record === null && copying.kind === 'scheduled' ? others : [];
-  const base = isNewRun ? allOf(copies.start?.successors ?? assumedUpToDate) : record;
+  const base = isNewStart ? allOf(copies.start?.successors ?? assumedUpToDate) : record;
   const feeds = copying.feeds.filter(({kind}) => kind === copying.kind || kind === 'mirror');
-  const quorum = intersectQuorums(feeds.map((feed) => reportOf(engine, service, {feed, base})));
-  if (isNewRun || record.version === 0 || !isSameQuorum(quorum, record)) {
-    // The replaced record stays open. If the earlier records are unknown, assume the worst case, in
-    // which each replica may consider itself up to date (`eachAlone`).
-    const replaced = isNewRun || record.version === 0 ? eachAlone(others) : [record];
-    const open = [
+  const quorum = intersectQuorums(feeds.map((feed) => quorumOfFeed(engine, service, {feed, base})));
+  if (isNewStart || record.version === 0 || !isSameQuorum(quorum, record)) {
+    // A peer that has not seen the new record could still be promoted under the replaced one, so
+    // remember the replaced quorum. If it is unknown, assume the worst case, in which each replica
+    // may consider itself up to date (`eachAlone`).
+    const replaced = isNewStart || record.version === 0 ? eachAlone(others) : [record];
+    const earlierQuorums = [
       ...copies.earlierQuorums.filter((one) => !isSameQuorum(one, replaced[0] ?? one)),
       ...replaced,
     ];
     const version = nextVersion(service);
-    publish(engine, service, {...run, version, copies: quorum.copies, acks: quorum.acks}, open);
+    publish(
+      engine,
+      service,
+      {...author, version, copies: quorum.copies, acks: quorum.acks},
+      earlierQuorums,
+    );
   }
   // If this daemon started the primary and still holds its lease, no other primary can be newer. So
   // drop any suspicion that this node has missed a start elsewhere.
-  const isSure = owner && !service.announcement.isFound && service.lease.suspension === null;
-  if (isSure && replica.mayHaveMissed() && !new NodeLease(engine).mustBeginStop(service))
+  const isNewestPrimary =
+    owner && !service.announcement.isFound && service.lease.suspension === null;
+  if (isNewestPrimary && replica.mayHaveMissed() && !new NodeLease(engine).mustBeginStop(service))
     replica.hearWriter();
   return true;
 }
@@ -366,6 +386,8 @@ function nextEpochAndWriter(
     isReachable(engine, node) && isDown(claimOf(service, engine.peers.get(node)!)?.state);
   const isDownElsewhere =
     service.state === 'STARTED' && otherNodes(engine, service).every(reportsDown);
+  // Normally this node continues its own record. Replacing a contested record or that of another
+  // primary needs a higher epoch.
   if (record.writer === writer && !(isContested && isDownElsewhere))
     return {epoch: record.epoch, writer};
   if (!isDownElsewhere || mayHaveNewerPrimary(engine, service)) return null;
@@ -375,21 +397,24 @@ function nextEpochAndWriter(
 }
 
 /**
- * Returns true if another primary may have started after this node's lease expired. That primary's
- * writes would be newer than ours. This remains so even if it has stopped since, and has renewed
- * our lease by acknowledging a heartbeat. The result is also true for a short time after a stall of
- * this daemon, because the daemon does not learn at once whether its lease expired during the
- * stall.
+ * Returns true if another primary may have started after this node's lease expired, and so may have
+ * newer writes than this node.
+ *
+ * A valid lease does not rule that out: the other primary may have stopped again, and then renewed
+ * this node's lease by acknowledging a heartbeat. So the result is also true if the guard has acted
+ * on an expired lease, and shortly after a stall of this daemon, when it is not yet known whether
+ * the lease expired during the stall.
  */
 function mayHaveNewerPrimary(engine: Engine, service: ServiceRuntime): boolean {
   const {guard, config, nowMs} = engine;
   const nodeLease = new NodeLease(engine);
   // The guard, which enforces the lease, has suspended the service or has begun to stop it.
-  const isEnded = service.lease.suspension !== null || guard.doomed.has(service.config.name);
+  const hasGuardIntervened =
+    service.lease.suspension !== null || guard.doomed.has(service.config.name);
   const wasJustStalled = nowMs < guard.trustedMs + config.timing.deadMs;
   return (
     nodeLease.mustBeginStop(service) ||
-    (nodeLease.appliesTo(service) && (isEnded || wasJustStalled))
+    (nodeLease.appliesTo(service) && (hasGuardIntervened || wasJustStalled))
   );
 }
 
@@ -397,7 +422,7 @@ function mayHaveNewerPrimary(engine: Engine, service: ServiceRuntime): boolean {
  * Returns the quorum that one replication resource currently guarantees. `base` is used until that
  * resource has sent its first report.
  */
-function reportOf(
+function quorumOfFeed(
   engine: Engine,
   service: ServiceRuntime,
   {feed, base}: {readonly feed: Feed; readonly base: Quorum},
@@ -406,8 +431,10 @@ function reportOf(
   const report = reports.get(feed.rid) ?? (feed.isDoubted === true ? emptyQuorum : base);
   const others = otherNodes(engine, service);
   const isNamed = (node: NodeName): boolean => report.copies.includes(node);
+  // Correct the resource's report by what this node knows about the peers.
   switch (feed.kind) {
     case 'agent':
+      // A standby counts while its node is reachable, once it has attached to this primary.
       return allOf(
         others.filter((node) => {
           const peer = engine.peers.get(node)!;
@@ -457,7 +484,7 @@ function intersectQuorums(reports: readonly Quorum[]): Quorum {
  * Removes from `copies.earlierQuorums` the older records under which no node can be promoted any
  * more.
  */
-function closeOldRecords(engine: Engine, service: ServiceRuntime): void {
+function dropHarmlessEarlierQuorums(engine: Engine, service: ServiceRuntime): void {
   const {copies, replica} = service;
   if (copies.earlierQuorums.length === 0) return;
   const record = replica.record!;
@@ -466,8 +493,9 @@ function closeOldRecords(engine: Engine, service: ServiceRuntime): void {
     const {epoch, version} = copies.heard.get(name)?.record ?? {};
     return epoch === record.epoch && version === record.version;
   };
-  // The new record is stored if it is on the disks and the witness. With leases that are granted by
-  // a majority of the nodes, it is stored once a majority announces it.
+  // The new record counts as stored once it is on the heartbeat disks and the witness, where a peer
+  // can read it after this node has failed. If a majority of the nodes grants the leases, it counts
+  // as stored once a majority announces it.
   const isStored =
     (isLeasedByMajority(engine.config)
       ? 2 * (peers.filter(announcesRecord).length + 1) > peers.length + 1
@@ -475,7 +503,7 @@ function closeOldRecords(engine: Engine, service: ServiceRuntime): void {
     // The stored record counts only while this node holds its lease, because a delayed write may
     // have reached the disk or witness after a takeover.
     !new NodeLease(engine).mustBeginStop(service);
-  const knowsRecord = (peer: PeerRuntime): boolean => {
+  const cannotUseOlderRecord = (peer: PeerRuntime): boolean => {
     // A node that is down will return with a new daemon, which promotes nothing until it has
     // received this node's record.
     if (isNodeDown(engine, peer.name)) return true;
@@ -489,9 +517,9 @@ function closeOldRecords(engine: Engine, service: ServiceRuntime): void {
       copies.warnsOldPeer && hasReceivedStates(engine, peer, copies.sent?.sequence ?? 0);
     return isComplete(record, peer.name) || (isAlive(peer) && isSent);
   };
-  // An older record stays open if it is not implied by the new one, and an unaware node could be
-  // promoted under it.
-  const unaware = peers.filter((peer) => !knowsRecord(peer)).map(({name}) => name);
+  // Keep an earlier quorum if the new record does not imply it, and a peer that is unaware of the
+  // new record could be promoted under it.
+  const unaware = peers.filter((peer) => !cannotUseOlderRecord(peer)).map(({name}) => name);
   // Include the nodes that are down, because one of them may return and compare its position with
   // that of a node that is unaware of the new record.
   const downNodes = peers.map(({name}) => name).filter((name) => isNodeDown(engine, name));

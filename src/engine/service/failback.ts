@@ -1,18 +1,11 @@
 /**
  * Decides when a running service fails back, that is, returns to a node that its placement prefers.
- * The decision is stored in `service.failback.word`, and commands/failback.ts then performs the
- * move as an ordinary switchover. This file only proposes moves, and changes none of the conditions
- * for a start or a stop.
+ * commands/failback.ts then performs the move as an ordinary switchover. This file only proposes
+ * moves, and changes none of the conditions for a start or a stop.
  *
- * A failback has *not lasted* if the service soon returns to this node. Each such failback doubles
- * the delay before the next one.
- *
- * The other fields of `service.failback` are:
- * - `fit`: the target node, and since when it has been ready without interruption.
- * - `tries`: the number of consecutive failbacks that have not lasted.
- * - `refused`: how often the target's final readiness check has refused the move.
- * - `isChosen`: true if an operator has put the service on this node, which disables failback.
- * - `awayMs`: since when the service has been stopped on this node.
+ * For example, web prefers node1 but runs on node2 after a failover. Once node1 has been ready for
+ * the failback delay, node2 moves web back. If web then fails on node1 and returns to node2 within
+ * a day, the failback has *not lasted*, and the delay before the next attempt doubles.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -40,7 +33,7 @@ import {whyNoAutomaticMove, isBusy} from './held.ts';
 export const failbackTriesMax = 3;
 const dayMs = 86_400_000;
 /** A failback has lasted if the service has not returned to this node for this long. */
-const lastedMs = dayMs;
+const lastingMs = dayMs;
 /** The upper limit for the exponential backoff of the failback delay. */
 const backoffMsMax = 3_600_000;
 /**
@@ -50,7 +43,7 @@ const backoffMsMax = 3_600_000;
 const recordsMax = 16;
 
 /**
- * Decides whether and when the service fails back, and stores the result in
+ * Decides whether and when the service fails back, and stores that decision in
  * `service.failback.word`. Call this whenever the service is evaluated.
  */
 export function tendFailback(engine: Engine, service: ServiceRuntime): void {
@@ -62,8 +55,12 @@ export function tendFailback(engine: Engine, service: ServiceRuntime): void {
     Object.assign(failback, createFailback());
     return persistChanged(engine, service);
   }
+  // Decide afresh. Only `fit` is carried over: the previous target, and since when it has been
+  // ready without interruption.
   const {fit} = failback;
   failback.fit = failback.word = failback.reviewMs = null;
+  // Note since when the service has been away, so that `noteArrival` can tell whether a failback
+  // has lasted.
   if (!isUpState(state)) {
     if (state === 'STOPPED') failback.awayMs ??= engine.nowMs;
     return;
@@ -75,7 +72,7 @@ export function tendFailback(engine: Engine, service: ServiceRuntime): void {
   const isMoving = engine.moves.some(({first}) => first === config.name);
   if (peers.length === 0 || isMoving) return;
   const targetOrReason =
-    permanentBlock(service, peers[0]!.name) ?? targetAmong(engine, service, peers);
+    blockUntilOperatorActs(service, peers[0]!.name) ?? targetAmong(engine, service, peers);
   if ('cause' in targetOrReason) failback.word = targetOrReason;
   else {
     // The delay starts over if the target has changed, or if its daemon has restarted.
@@ -93,21 +90,24 @@ export function tendFailback(engine: Engine, service: ServiceRuntime): void {
     const againMs = engine.nowMs + engine.config.timing.deadMs;
     failback.reviewMs = dueMs !== null && dueMs > engine.nowMs ? Math.min(dueMs, againMs) : againMs;
   }
-  notify(engine, service, failback.word);
+  logDecision(engine, service, failback.word);
 }
 
 /**
  * Returns a reason against a failback that only an operator can remove, or null if there is none.
  */
-function permanentBlock({failback, config}: ServiceRuntime, to: NodeName): FailbackWord | null {
+function blockUntilOperatorActs(
+  {failback, config}: ServiceRuntime,
+  to: NodeName,
+): FailbackWord | null {
   const {name} = config;
-  const word = (why: Cause): FailbackWord => ({cause: why, to, dueMs: null});
+  const blockedBy = (why: Cause): FailbackWord => ({cause: why, to, dueMs: null});
   if (failback.isChosen) {
-    return word(cause('failback-off', `${name} stays, because an operator has put it here`));
+    return blockedBy(cause('failback-off', `${name} stays, because an operator has put it here`));
   }
   if (failback.tries < failbackTriesMax) return null;
   const detail = `${name} stays, because it came back after each of ${failback.tries} failbacks`;
-  return word(cause('failback-given-up', detail));
+  return blockedBy(cause('failback-given-up', detail));
 }
 
 /** Builds the decision that the failback to `to` is postponed for the reason `why`. */
@@ -182,12 +182,16 @@ function scheduleFailback(
   const {nowMs} = engine;
   const {failback, config} = service;
   const {tries, refused, fit} = failback;
-  // The target must have been ready for the delay, which doubles with each unsuccessful attempt.
-  // The move then waits for `failback_window`.
-  const leastMs = Math.max(config.failback!.delayMs, engine.config.timing.deadMs);
-  const delayMs = Math.max(leastMs, backoff(leastMs, tries + (refused?.count ?? 0), backoffMsMax));
+  // The target must have been ready for the whole delay. The delay doubles with each failback that
+  // has not lasted (`tries`), and with each one that the target's final readiness check has
+  // `refused`. The move then waits for `failback_window`.
+  const baseDelayMs = Math.max(config.failback!.delayMs, engine.config.timing.deadMs);
+  const delayMs = Math.max(
+    baseDelayMs,
+    backoff(baseDelayMs, tries + (refused?.count ?? 0), backoffMsMax),
+  );
   const readyMs = Math.max(nowMs, fit!.sinceMs + delayMs);
-  const dueMs = opensMs(engine, config.failback!, readyMs);
+  const dueMs = windowOpensMs(engine, config.failback!, readyMs);
   if (dueMs === null) return postponed(service, to, 'its failback_window never opens');
   const isActive = (one: ServiceRuntime): boolean => one.plan !== null || isBusy(engine, one);
   if (dueMs <= nowMs && [service, ...companionsOf(engine, service)].some(isActive)) {
@@ -217,7 +221,11 @@ const plainClock: WallClock = {
  * Returns the first time at or after `atMs` that lies in `failback_window`, or null if the window
  * never opens.
  */
-function opensMs({localOffsetMs}: Engine, {window}: FailbackConfig, atMs: number): number | null {
+function windowOpensMs(
+  {localOffsetMs}: Engine,
+  {window}: FailbackConfig,
+  atMs: number,
+): number | null {
   if (window === undefined) return atMs;
   const fromMs = Math.floor(atMs + localOffsetMs);
   const openMs = nextRun(window, {clock: plainClock, fromMs, lastMs: null, spread: ''});
@@ -225,9 +233,10 @@ function opensMs({localOffsetMs}: Engine, {window}: FailbackConfig, atMs: number
 }
 
 /** Writes the failback decision to the journal and the log, if its reason has changed. */
-function notify(engine: Engine, service: ServiceRuntime, word: FailbackWord): void {
+function logDecision(engine: Engine, service: ServiceRuntime, decision: FailbackWord): void {
   const {failback, config} = service;
-  const {cause: why, to, dueMs} = word;
+  const {cause: why, to, dueMs} = decision;
+  // `sent` holds the reason in the last journal record, and the number of records so far.
   const count = failback.sent?.count ?? 0;
   if (failback.sent?.reason === why.reason || count >= recordsMax) return;
   writable(failback).sent = {reason: why.reason, count: count + 1};
@@ -238,8 +247,9 @@ function notify(engine: Engine, service: ServiceRuntime, word: FailbackWord): vo
 }
 
 /**
- * Counts a failback that has begun or, if `refusal` is set, one that the final readiness check has
- * refused. In both cases the failback delay starts over.
+ * Counts a failback attempt, and makes the failback delay start over. `refusal` is null if the move
+ * has begun, and otherwise says why the target's final readiness check refused it. A move counts as
+ * not having lasted until `noteArrival` finds otherwise.
  */
 export function noteFailback(service: ServiceRuntime, refusal: string | null): void {
   const failback = writable(service.failback);
@@ -278,7 +288,9 @@ export function noteArrival(engine: Engine, service: ServiceRuntime, from: NodeN
   const failback = writable(service.failback);
   const last = from === null ? undefined : engine.peers.get(from);
   const isChosen = isOperatorsChoice(engine, service);
-  const hasLasted = engine.nowMs - (failback.awayMs ?? engine.nowMs) >= lastedMs;
+  const hasLasted = engine.nowMs - (failback.awayMs ?? engine.nowMs) >= lastingMs;
+  // The service's return says nothing against the preferred node if an operator caused it, if the
+  // last failback has lasted, or if that node was drained or shut down.
   if (isChosen || hasLasted || (last !== undefined && hasLeftOnPurpose(service, last))) {
     forgetFailbacks(service);
   }
@@ -315,8 +327,9 @@ function isOperatorsChoice(engine: Engine, service: ServiceRuntime): boolean {
   const previousNode = handedBy(engine, service);
   if (previousNode === null || previousNode.drained || previousNode.leaving) return false;
   if (reachOn(engine, service, previousNode.name) === 'left') return false;
-  // A handover from a more preferred node cannot be a failback. One from a less preferred node can
-  // be, but a failback would have chosen a better node than this one if any were ready.
+  // What remains is an operator's `ha switch` or a failback to this node. It was not a failback if
+  // the service came from a more preferred node. Nor was it one if a more preferred node is ready,
+  // because a failback would have chosen that node.
   return (
     preferred.includes(previousNode) ||
     preferred.some((peer) => whyUnfit(engine, service, peer) === null)

@@ -1,7 +1,7 @@
 /**
  * Records starts that did not succeed on this node. There are three cases:
  * - A resource refused the start before anything was changed. This does not count as a failure. The
- * obstacle is checked again every few seconds.
+ *   obstacle is checked again every few seconds.
  * - The start failed and was undone. It is repeated after a pause.
  * - The start failed, and a part of the service may still run: see failed-stop.ts.
  *
@@ -91,14 +91,17 @@ export function setFailureMark({retry}: ServiceRuntime, mark: RetryRuntime['mark
  * Creates the entry for a failed stop. If the stop was part of a switchover or a restart, the entry
  * remembers that (`successor` is the target node), so that the operation can continue later.
  */
-function failedStop({config, handTo, pendingStart: ordered}: ServiceRuntime): FailedStop {
-  const goal = {successor: config.nodes[handTo - 1] ?? null, isRestart: ordered.kind === 'restart'};
+function failedStop({config, handTo, pendingStart}: ServiceRuntime): FailedStop {
+  const goal = {
+    successor: config.nodes[handTo - 1] ?? null,
+    isRestart: pendingStart.kind === 'restart',
+  };
   return {...goal, tries: 0, nextMs: null, left: null, isDue: false};
 }
 
 /** Records why the service entered START_FAILED, and schedules the retry. */
 function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceState): void {
-  const {config, pendingStart: ordered} = service;
+  const {config, pendingStart} = service;
   const retry = writable(service.retry);
   const {nowMs} = engine;
   const {lastActionResult: ended, failures, obstacle} = retry;
@@ -130,7 +133,7 @@ function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceS
     // - if an operator requested the start. The operator sees the failure and decides what to do.
     // - if the service was being moved here, so that the previous node can take it back.
     const mayStay =
-      from === 'STARTING' && ordered.kind === null && handedBy(engine, service) === null;
+      from === 'STARTING' && pendingStart.kind === null && handedBy(engine, service) === null;
     // The mark's `isSeen` says that the regular checks can detect this fault, so a later successful
     // check may clear the mark. That is true for a crashed primary, because it is restarted as a
     // standby and its program is still checked.

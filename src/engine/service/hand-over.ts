@@ -37,8 +37,8 @@ import {byScore, unreadyText} from '../placement/ready-nodes.ts';
 import {refuseIfResourceHeld} from '../../ownership/things-free.ts';
 
 /**
- * Begins a switchover of the service to another node. `target` is that node's index in `nodes`.
- * This function only records the switchover, and the caller must stop the service.
+ * Records the target and the deadline of a switchover. `target` is the target node's index in
+ * `nodes`. The caller must then stop the service.
  */
 export function handOver(engine: Engine, service: ServiceRuntime, target: number): void {
   const budgetMs = service.config.resources.reduce((sum, r) => sum + r.stopMs + r.startMs, 30_000);
@@ -69,10 +69,11 @@ export function endHandOver(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Chooses the target of a switchover, and returns its index in `nodes`. If the service does not
- * move, returns the reply for the operator instead, which gives the reason for each node. `to` is
- * the requested target, if any, and `worst` is the lowest readiness level that is acceptable for
- * the target.
+ * Chooses the target of a switchover, and returns its index in `nodes`. If no move is possible or
+ * needed, returns the reply for the operator instead.
+ *
+ * `to` is the node that the operator has named, if any. `worst` is the lowest readiness that the
+ * target may report, in the order `ready`, `unknown`, `behind`, `not-ready`.
  */
 export function chooseTarget(
   engine: Engine,
@@ -105,15 +106,16 @@ export function chooseTarget(
   const reasons: string[] = [];
   let forceHint = '';
   for (const peer of targetsOf(engine, service, to)) {
-    const unready = firstUnready(engine, group, {node: peer.name, worst});
+    const unready = whyGroupUnready(engine, group, {node: peer.name, worst});
     const obstacle = firstObstacle(engine, group, peer);
     if (obstacle === null && unready === null) return nodes.indexOf(peer.name);
     if (obstacle === null)
       forceHint ||= `. To move it anyway: ha switch ${name} --to ${peer.name} --force`;
     reasons.push(obstacle ?? unready!);
   }
+  // No peer qualifies. Explain why, and suggest a command that would work.
   const site = siteNodes(service.config, engine.node);
-  const why = reasons.length === 0 ? aloneText(service, site) : reasons.join('; ');
+  const why = reasons.length === 0 ? noOtherNodeText(service, site) : reasons.join('; ');
   const requiredService = service.config.placement.hardAffinity.find((other) =>
     isUpState(stateOn(engine, other, engine.node)),
   );
@@ -142,7 +144,7 @@ export function targetsOf(
 /**
  * Returns why the node is not ready for some service in `group`, or null if it is ready for all.
  */
-function firstUnready(
+function whyGroupUnready(
   engine: Engine,
   group: readonly ServiceRuntime[],
   asked: {readonly node: NodeName; readonly worst: ReadyWord},
@@ -158,7 +160,10 @@ function firstUnready(
  * Returns the message for a service that has no other node at this site. A move to the other site
  * needs an explicit `--to`.
  */
-function aloneText({config: {name, nodes}}: ServiceRuntime, site: readonly NodeName[]): string {
+function noOtherNodeText(
+  {config: {name, nodes}}: ServiceRuntime,
+  site: readonly NodeName[],
+): string {
   const other = nodes.find((node) => !site.includes(node));
   const alone = 'no other node is configured to run it';
   return other === undefined
@@ -176,6 +181,7 @@ export function firstObstacle(
   for (const service of group) {
     const {name, nodes} = service.config;
     const beside = `${name} must run on the same node as ${coming[0]!}, but ${name}`;
+    // The caller has checked that the main service, `group[0]`, can leave. Check the others here.
     if (service !== group[0]) {
       if (service.state !== 'STARTED') return `${beside} is ${service.state} here`;
       if (!nodes.includes(peer.name)) return `${beside} is not configured for ${peer.name}`;
@@ -233,6 +239,7 @@ function whyStartRefused(engine: Engine, service: ServiceRuntime, target: NodeNa
     isElsewhere: true,
   });
   if (held !== null) return `${target} would refuse to start it: ${held.cause.detail}`;
+  // A clone (`flex`) has its own rule about the other nodes, which replaces the checks below.
   if (service.config.flex !== undefined) {
     const passed = passOthers({engine, service, reading: new Reading(engine)});
     return passed.ok ? null : `${target} would refuse to start it: ${passed.cause.detail}`;
@@ -250,8 +257,8 @@ function whyStartRefused(engine: Engine, service: ServiceRuntime, target: NodeNa
   }
   // Every unreachable third node needs a proof that it does not run the service.
   const reading = new Reading(engine);
-  const silent = unprovenPeers(engine, service, {reading, target});
-  const third = silent.find(({peer}) => peer.name !== target);
+  const unproven = unprovenPeers(engine, service, {reading, target});
+  const third = unproven.find(({peer}) => peer.name !== target);
   return third === undefined
     ? null
     : `${target} would refuse to start it: ${(third.weak ?? third.judged.verdict).cause.detail}`;

@@ -38,26 +38,18 @@ export function whyNoAutomaticMove(engine: Engine, service: ServiceRuntime): str
  * Returns true if a command, action or move is in progress, so that an automatic move must wait.
  */
 export function isBusy({orders, moves}: Engine, service: ServiceRuntime): boolean {
-  const {
-    plan,
-    sidePlan: side,
-    pendingStart: ordered,
-    handTo,
-    leftover,
-    freezeAfterStart,
-    dual,
-  } = service;
+  const {plan, sidePlan, pendingStart, handTo, leftover, freezeAfterStart, dual} = service;
   const hasOpenCommand = [...orders.values()].some(
     (order) => order.service === service.config.name,
   );
   const isStartingOrStopping = plan !== null && !plan.repair;
   // `sidePlan` is an action on individual resources. The re-adding of an IP address does not count,
   // because it may wait indefinitely for an interface that stays down.
-  const hasSideAction = side !== null && side.purpose !== 'address';
+  const hasSideAction = sidePlan !== null && sidePlan.purpose !== 'address';
   // `pendingStart` is an operator's pending start, and `leftover` is an action of the previous
   // daemon.
   const isActive =
-    isStartingOrStopping || hasSideAction || ordered.kind !== null || leftover !== null;
+    isStartingOrStopping || hasSideAction || pendingStart.kind !== null || leftover !== null;
   // A freeze is pending, there is a split brain (`dual`), or a switchover has begun (`handTo`).
   const isChanging = freezeAfterStart !== null || dual || handTo !== 0;
   return hasOpenCommand || isActive || isChanging || moves.length > 0;

@@ -51,7 +51,7 @@ export function sendEvent(engine: Engine, service: ServiceRuntime, event: Servic
   const from = service.state;
   service.actor.send(event);
   const after = service.actor.getSnapshot();
-  if (after.status !== 'active') return replaceBroken(engine, service);
+  if (after.status !== 'active') return replaceBrokenMachine(engine, service);
   if (after === before) {
     engine.intents.length = 0;
     return false;
@@ -120,9 +120,9 @@ function applyTransition(
   if (from !== 'STOPPING' || to !== 'START_FAILED') service.cause = change.cause;
   service.waiting = null;
   service.waitUntilMs = null;
-  // Stop waiting for `leftover`, a script of the previous daemon that may still run, once an
-  // operator has declared the service's state. No probe runs while `leftover` is set, so only a
-  // declaration or a stop can take the service out of UNKNOWN or STOP_FAILED.
+  // `leftover` is a script of the previous daemon that may still run, and it blocks all probes. If
+  // the state has nevertheless become certain without a stop, an operator must have declared it, so
+  // stop waiting for that script.
   const isUncertain = (state: ServiceState): boolean =>
     state === 'UNKNOWN' || state === 'STOP_FAILED';
   if (isUncertain(from) && to !== 'STOPPING' && !isUncertain(to)) service.leftover = null;
@@ -137,7 +137,7 @@ function applyTransition(
   if (to === 'STARTED') service.autostarted = true;
   if (to === 'STARTED') service.reprobe.noteUp();
   // Save, record and announce the new state, and wake the services that depend on it.
-  rememberOutcome(engine, service, change);
+  updateSavedOutcome(engine, service, change);
   noteState(engine, service, activeStates.includes(from));
   recordTransition(engine, service, change);
   announceService(engine, service);
@@ -179,6 +179,8 @@ export function ranHere(engine: Engine, service: ServiceRuntime): boolean {
  * somebody started it by hand.
  */
 function noteFound(engine: Engine, service: ServiceRuntime, from: ServiceState): void {
+  // From UNKNOWN, the daemon has just started or lost track, so only its saved history tells who
+  // started the service. A direct change from STOPPED skips STARTING, so somebody else started it.
   if (from === 'UNKNOWN') {
     service.announcement.noteFound(!ranHere(engine, service));
     service.byHand = !wasStartedHere(engine, service);
@@ -201,7 +203,7 @@ function forgetOperatorStops({held, config}: ServiceRuntime): void {
 /**
  * Updates the fields that are saved for the next daemon: failures and the last completed action.
  */
-function rememberOutcome(
+function updateSavedOutcome(
   engine: Engine,
   service: ServiceRuntime,
   {from, to}: {readonly from: ServiceState; readonly to: ServiceState},
@@ -217,9 +219,8 @@ function rememberOutcome(
   // A start that failed and could not be rolled back counts as `started`, so that the resources it
   // left behind get a real stop.
   const isHalfStarted = to === 'STOP_FAILED' && from === 'STARTING';
-  // Update `lastAction` only for such a start, or if the service now runs or is stopped. A change
-  // from UNKNOWN to a stopped state does not count, because a probe only found the service down and
-  // no stop has run.
+  // Leave `lastAction` unchanged in a transitional state. Also leave it if a probe has merely found
+  // the service down (from UNKNOWN), because no stop has run then.
   if (!runs && !isHalfStarted && (!isStopped || from === 'UNKNOWN')) return;
   service.lastAction = isStopped ? 'stopped' : 'started';
   service.bootId = engine.bootId;
@@ -229,7 +230,7 @@ function rememberOutcome(
  * Replaces a state machine that an unexpected error has made unusable. The new one starts frozen,
  * so that nothing happens until an operator has checked the service.
  */
-function replaceBroken(engine: Engine, service: ServiceRuntime): boolean {
+function replaceBrokenMachine(engine: Engine, service: ServiceRuntime): boolean {
   engine.intents.length = 0;
   service.actor = createServiceActor({frozen: 'stop', failed: null}, engine.intents);
   const why = cause(

@@ -1,14 +1,11 @@
 /**
- * Tracks the operator commands for which a client is waiting, such as `ha start` or `ha switch`.
- * This file decides when each command has finished, and what the reply is. If `ha switch` fails on
- * the target node, it may also restart the service here.
+ * Tracks the operator commands that are in progress, and replies to each one when it has finished,
+ * failed or timed out. For example, `ha switch web` is registered here when web begins to stop, and
+ * its client gets the reply once a peer reports web as STARTED. If the target does not start web,
+ * this file also makes sure that web starts here again.
  *
- * An `Order` in this file is such a command in progress. The stored cluster-wide directives, which
- * are also called orders, are handled in engine/orders.
- *
- * `service.pendingStart` is something else: the pending request to start the service on this node,
- * which such a command may have made. A `claim` is a peer's report about the service, and `flex` is
- * set for a clone.
+ * The last two functions tell from the peers' heartbeats where a service runs and whether it is
+ * moving. Other parts of the engine use them too.
  */
 
 import {isDisasterNode} from '../../config/times/sites.ts';
@@ -27,23 +24,26 @@ import {instanceOn} from '../../state/instances.ts';
 import {orderingDelayMs} from './children-first.ts';
 import {leftByRestart} from '../inventory/differences.ts';
 
-/** A command's deadline is the sum of its actions' timeouts, plus this many ms. */
-const orderSlackMs = 30_000;
+/** The margin that `moveBudgetMs` adds to the resources' timeouts, in ms. */
+const slackMs = 30_000;
 
-/** Returns the sum of the timeouts of all actions in one move of the service, plus slack, in ms. */
+/**
+ * Returns how many ms one move of the service may take. It allows one start, two stops and two
+ * probes of each resource, plus a margin.
+ */
 export function orderBudgetMs({config}: ServiceRuntime): number {
   return config.resources.reduce(
     (sum, {startMs, stopMs, probeMs}) => sum + startMs + 2 * stopMs + 2 * probeMs,
-    orderSlackMs,
+    slackMs,
   );
 }
 
-/** The answer to a command that arrives while `ordersMax` others are in progress. */
+/** Returns the refusal for a command that `exceedsCommandLimit` has rejected. */
 export function tooManyOrders(): Answer {
   return answer(exitCodes.busy, `${ordersMax} commands are already running; try again`);
 }
 
-/** The commands that call `openOrder`, because their client waits for an action to finish. */
+/** The commands whose client always waits for a start or a stop to finish. */
 const waitingVerbs: ReadonlySet<Command['verb']> = new Set([
   'start',
   'takeover',
@@ -55,22 +55,32 @@ const waitingVerbs: ReadonlySet<Command['verb']> = new Set([
 ]);
 
 /**
- * Returns true if the command would exceed `ordersMax`. Call this before the command changes
- * anything.
+ * Returns true if the command must be refused, because its client would have to wait and the
+ * maximum number of clients is already waiting. Call this before the command changes anything.
  */
 export function isOneTooMany({orders, standing, preparing}: Engine, command: Command): boolean {
-  // A command with the field `on` or `ifReady` keeps its client waiting too.
+  // Two more kinds of command keep their client waiting:
+  // - A command such as `ha freeze` or `ha drain` that is addressed to a named node or to all nodes
+  //   (`on`) waits until the peers have received it.
+  // - `ha daemon stop` without `--force` or `--keep` (`ifReady`) waits until the peers are ready to
+  //   take the services.
   const waits = waitingVerbs.has(command.verb) || 'on' in command || 'ifReady' in command;
-  // Clients that wait for a directive to spread, or for a switchover's readiness check, count too.
+  // Besides the commands that this file tracks, count those that wait to exchange freezes and other
+  // directives with the peers (`standing`), and the switchovers that wait for a readiness check
+  // (`preparing`).
   const others = standing.awaited.length + standing.early.length + (preparing?.length ?? 0);
   return waits && orders.size + others >= ordersMax;
 }
 
-/** Registers a command whose client waits for the result. `settleOrders` sends the reply. */
+/**
+ * Registers a command whose client waits for the result. `replyToFinishedCommands` sends the reply.
+ * The command times out after twice `moveBudgetMs`, plus the time that the service may have to wait
+ * for its parents and dependents.
+ */
 export function openOrder(
   engine: Engine,
   service: ServiceRuntime,
-  order: {
+  command: {
     readonly id: number;
     readonly verb: string;
     readonly typed?: string;
@@ -79,9 +89,9 @@ export function openOrder(
     readonly along?: readonly ServiceName[];
   },
 ): void {
-  engine.orders.set(order.id, {
+  engine.orders.set(command.id, {
     along: [],
-    ...order,
+    ...command,
     service: service.config.name,
     startedMs: engine.nowMs,
     deadlineMs: engine.nowMs + 2 * orderBudgetMs(service) + orderingDelayMs(engine, service),
@@ -101,10 +111,10 @@ export function withdrawStart(service: ServiceRuntime): void {
 }
 
 /**
- * The reasons for waiting that soon end by themselves. An operator's start waits for them to end
- * instead of failing.
+ * The reasons for a delayed start that soon go away by themselves. An operator's start command
+ * waits for these instead of failing.
  */
-const briefWaits: readonly ReasonCode[] = [
+const transientWaitReasons: readonly ReasonCode[] = [
   'stalled',
   'waiting-for-probe',
   'waiting-for-command',
@@ -112,7 +122,7 @@ const briefWaits: readonly ReasonCode[] = [
 ];
 
 /** How many ms an operator's start waits for the other nodes to report the service's state. */
-const reportMsMax = 10_000;
+const peerReportWaitMsMax = 10_000;
 
 /**
  * Makes the engine review each service that has a command past its deadline, so that the client
@@ -132,39 +142,41 @@ export function wakeOverdue(engine: Engine): void {
  */
 export function settleOrders(engine: Engine, service: ServiceRuntime): void {
   if (engine.orders.size === 0) return;
-  for (const order of engine.orders.values()) {
-    if (order.service !== service.config.name) continue;
-    const ended = outcomeOf(engine, service, order);
+  for (const command of engine.orders.values()) {
+    if (command.service !== service.config.name) continue;
+    const ended = outcomeOf(engine, service, command);
     if (ended === null) continue;
-    engine.orders.delete(order.id);
-    reply(engine, order.id, ended);
+    engine.orders.delete(command.id);
+    reply(engine, command.id, ended);
   }
 }
 
 /**
  * Returns the reply to a command if it has finished or timed out, or null if it is still running.
  */
-function outcomeOf(engine: Engine, service: ServiceRuntime, order: Order): Answer | null {
-  if (engine.nowMs >= order.deadlineMs) {
-    const what = order.verb === 'part' ? 'the command for the selected resources of' : order.verb;
-    return answer(exitCodes.running, `${what} ${order.service} is still in progress`);
+function outcomeOf(engine: Engine, service: ServiceRuntime, command: Order): Answer | null {
+  if (engine.nowMs >= command.deadlineMs) {
+    const what =
+      command.verb === 'part' ? 'the command for the selected resources of' : command.verb;
+    return answer(exitCodes.running, `${what} ${command.service} is still in progress`);
   }
-  switch (order.verb) {
+  switch (command.verb) {
     case 'start':
     case 'takeover':
     case 'restart':
     case 'freeze-start':
-      return startOutcome(engine, service, order);
+      return startOutcome(engine, service, command);
     case 'stop':
     case 'freeze-stop':
-      return stopOutcome(service, order);
+      return stopOutcome(service, command);
     case 'part':
-      // `partEnded` replies when the action for this part of the service has finished.
+      // This is a command for selected resources only. `partEnded` replies when its action has
+      // finished.
       return null;
     case 'switch':
-      return switchOutcome(engine, service, order);
+      return switchOutcome(engine, service, command);
     default:
-      return answer(exitCodes.done, `${order.verb} ${order.service}: done`);
+      return answer(exitCodes.done, `${command.verb} ${command.service}: done`);
   }
 }
 
@@ -172,18 +184,18 @@ function outcomeOf(engine: Engine, service: ServiceRuntime, order: Order): Answe
  * Returns the reply to a command that starts the service, or null while the start is still in
  * progress. If the start is blocked for a lasting reason, this function also cancels it.
  */
-function startOutcome(engine: Engine, service: ServiceRuntime, order: Order): Answer | null {
+function startOutcome(engine: Engine, service: ServiceRuntime, command: Order): Answer | null {
   const {state, cause} = service;
-  const name = order.service;
+  const name = command.service;
   if (state === 'STARTED' || state === 'FROZEN_START') {
     // A restart has not stopped the service yet, or `ha freeze-start` has not frozen it yet.
     if (service.pendingStart.kind === 'restart' || service.freezeAfterStart !== null) return null;
-    const left = order.verb === 'restart' ? leftByRestart(engine, service) : '';
-    return answer(exitCodes.done, `${name} is ${state} on ${engine.node}${left}`);
+    const note = command.verb === 'restart' ? leftByRestart(engine, service) : '';
+    return answer(exitCodes.done, `${name} is ${state} on ${engine.node}${note}`);
   }
   if (state === 'START_FAILED' || state === 'STOP_FAILED') {
     // A failure from before the command is not its result.
-    if (service.sinceMs < order.startedMs) return null;
+    if (service.sinceMs < command.startedMs) return null;
     return answer(exitCodes.failed, `${name} is ${state} on ${engine.node}: ${cause.detail}`);
   }
   if (service.config.removed === true && !activeStates.includes(state)) {
@@ -196,26 +208,28 @@ function startOutcome(engine: Engine, service: ServiceRuntime, order: Order): An
       `${name} is ${state} here, and the start was cancelled. To see why: ha explain ${name}`,
     );
   }
+  // What remains is a start that is under way, or one that something blocks (`service.waiting`).
   if (state !== 'STOPPED' || service.waiting === null) return null;
   const {reason} = service.waiting;
-  if (briefWaits.includes(reason)) return null;
+  if (transientWaitReasons.includes(reason)) return null;
   // If the service was just added to the configuration, a peer does not know its state until it has
-  // probed it. So wait up to `reportMsMax` for the peer's report, instead of failing at once.
-  const reportMs = order.startedMs + reportMsMax;
+  // probed it. So wait up to `peerReportWaitMsMax` for the peer's report, instead of failing at
+  // once.
+  const reportMs = command.startedMs + peerReportWaitMsMax;
   if (reason === 'peer-state-unknown' && engine.nowMs < reportMs) {
     service.waitUntilMs = Math.min(service.waitUntilMs ?? Infinity, reportMs);
     return null;
   }
   // For any other reason the command fails at once, and does not wait.
   withdrawStart(service);
-  const exit = refusalExit(reason);
-  const owner = runnerOf(engine, service);
-  const way = owner === null ? '' : `; to move it: ha switch ${name} --to ${engine.node}`;
-  return answer(exit, `${name} is not started: ${service.waiting.detail}${way}`);
+  const exit = exitCodeOfRefusal(reason);
+  const runningPeer = runnerOf(engine, service);
+  const hint = runningPeer === null ? '' : `; to move it: ha switch ${name} --to ${engine.node}`;
+  return answer(exit, `${name} is not started: ${service.waiting.detail}${hint}`);
 }
 
 /** Returns the exit code for a start that was refused for `reason`. */
-function refusalExit(reason: ReasonCode): number {
+function exitCodeOfRefusal(reason: ReasonCode): number {
   // `journal-refused` means that the state directory cannot be written. Report a plain failure. The
   // default, `noProof`, would wrongly suggest that fencing a node could help.
   if (reason === 'journal-refused' || reason === 'track-failed') return exitCodes.failed;
@@ -226,41 +240,44 @@ function refusalExit(reason: ReasonCode): number {
 /** Returns the reply to a stop command, or null while the stop is still in progress. */
 export function stopOutcome(
   service: ServiceRuntime,
-  order: Pick<Order, 'service' | 'startedMs'>,
+  command: Pick<Order, 'service' | 'startedMs'>,
 ): Answer | null {
   const {state} = service;
+  // A stop of individual resources is still running.
   if (service.sidePlan?.kind === 'stop') return null;
   if (state === 'STOPPED' || state === 'FROZEN_STOP' || state === 'START_FAILED') {
     const what = service.config.flex === undefined ? '' : 'the instance of ';
-    return answer(exitCodes.done, `${what}${order.service} is ${state}`);
+    return answer(exitCodes.done, `${what}${command.service} is ${state}`);
   }
-  if (state === 'STOP_FAILED' && service.sinceMs >= order.startedMs && service.plan === null) {
-    return answer(exitCodes.failed, `${order.service} is STOP_FAILED: ${service.cause.detail}`);
+  if (state === 'STOP_FAILED' && service.sinceMs >= command.startedMs && service.plan === null) {
+    return answer(exitCodes.failed, `${command.service} is STOP_FAILED: ${service.cause.detail}`);
   }
   return null;
 }
 
 /** Returns the reply to `ha switch`, or null while the switchover is still in progress. */
-function switchOutcome(engine: Engine, service: ServiceRuntime, order: Order): Answer | null {
-  const name = order.service;
+function switchOutcome(engine: Engine, service: ServiceRuntime, command: Order): Answer | null {
+  const name = command.service;
   if (service.state === 'STOP_FAILED') {
     return answer(exitCodes.failed, `${name} could not be stopped here: ${service.cause.detail}`);
   }
-  if (service.config.flex !== undefined) return instanceOutcome(engine, service, order.target!);
+  // A clone (`flex`) runs on several nodes, and only this node's instance moves.
+  if (service.config.flex !== undefined)
+    return instanceSwitchOutcome(engine, service, command.target!);
   // A peer that reports a higher epoch than the command began with has started the service since.
   for (const peer of engine.peers.values()) {
     const claim = claimOf(service, peer);
-    if (claim?.state === 'STARTED' && claim.epoch > order.epoch) {
-      // Wait for this node's running readiness check, so that the status shown after the command
-      // already says whether the service could move back.
-      return service.ready.asked === null ? withCompanions(engine, order, peer.name) : null;
+    if (claim?.state === 'STARTED' && claim.epoch > command.epoch) {
+      // If this node is just checking whether it could take the service back (`ready.asked`), delay
+      // the reply, so that a status shown right after the command includes the result.
+      return service.ready.asked === null ? groupOutcome(engine, command, peer.name) : null;
     }
-    if (claim?.state === 'FROZEN_START' && claim.epoch > order.epoch) {
+    if (claim?.state === 'FROZEN_START' && claim.epoch > command.epoch) {
       return answer(exitCodes.done, `${name} runs on ${peer.name}, and was frozen meanwhile`);
     }
     // The other node took the service over, but then failed to stop it. The service may still run
     // there, so this node will not start it again automatically. Report the switch as failed.
-    if (claim?.state === 'STOP_FAILED' && claim.epoch > order.epoch) {
+    if (claim?.state === 'STOP_FAILED' && claim.epoch > command.epoch) {
       return answer(
         exitCodes.failed,
         `${name} is STOP_FAILED on ${peer.name}. To see why: ha explain ${name}`,
@@ -268,39 +285,40 @@ function switchOutcome(engine: Engine, service: ServiceRuntime, order: Order): A
     }
   }
   // No peer has taken the service. Find out whether the move is still under way, or how it failed.
-  if (service.state === 'STARTED' && service.epoch > order.epoch) {
+  if (service.state === 'STARTED' && service.epoch > command.epoch) {
     return answer(
       exitCodes.failed,
-      `${name} did not start on ${order.target ?? 'another node'}, so it runs here again`,
+      `${name} did not start on ${command.target ?? 'another node'}, so it runs here again`,
     );
   }
   if (isOnItsWay(engine, service)) return null;
   const runningPeer = service.state === 'STARTED' ? null : runnerOf(engine, service);
   if (runningPeer !== null) {
-    const target = order.target ?? 'another node';
+    const target = command.target ?? 'another node';
     const text = `${name} did not move to ${target}, and is running on ${runningPeer} again`;
     return answer(exitCodes.failed, text);
   }
   if (service.state === 'START_FAILED') {
-    const text = `${name} did not start on ${order.target ?? 'another node'}, and not here again`;
+    const text = `${name} did not start on ${command.target ?? 'another node'}, and not here again`;
     return answer(exitCodes.failed, `${text}: ${service.cause.detail}`);
   }
-  if (service.state === 'STOPPED') return restartAfterFailedSwitch(engine, service, order);
+  if (service.state === 'STOPPED') return restartAfterFailedSwitch(engine, service, command);
   if (service.state !== 'FROZEN_STOP') return null;
   const why = `${name} was stopped or frozen during the switch, and is now FROZEN_STOP`;
   return answer(exitCodes.failed, `the switch did not finish: ${why}`);
 }
 
-/** Like `switchOutcome`, for the move of one instance of a clone to the node `successor`. */
-function instanceOutcome(
+/** Like `switchOutcome`, for the move of one instance of a clone to the node `target`. */
+function instanceSwitchOutcome(
   engine: Engine,
   service: ServiceRuntime,
-  successor: NodeName,
+  target: NodeName,
 ): Answer | null {
   const {state, handTo, waiting, config} = service;
+  // `handTo` is nonzero as long as this node announces a switchover target.
   if (handTo !== 0 || state === 'STOPPING' || waiting?.reason === 'hand-over-pending') return null;
-  const there = instanceOn(engine, service, successor);
-  const text = `${config.name} is ${there} on ${successor}, and ${state} on ${engine.node}`;
+  const there = instanceOn(engine, service, target);
+  const text = `${config.name} is ${there} on ${target}, and ${state} on ${engine.node}`;
   if (there === 'STARTED' && state === 'STOPPED') return answer(exitCodes.done, text);
   return answer(exitCodes.failed, `the instance did not move: ${text}`);
 }
@@ -309,7 +327,7 @@ function instanceOutcome(
  * Returns the reply to `ha switch` once the service runs on `node`. Returns null while the services
  * that must run on the same node (`along`) are still moving.
  */
-function withCompanions(engine: Engine, {service, along}: Order, node: NodeName): Answer | null {
+function groupOutcome(engine: Engine, {service, along}: Order, node: NodeName): Answer | null {
   const others = along.flatMap((name) => engine.byName.get(name) ?? []);
   const notMoved = others.filter((one) => runnerOf(engine, one) !== node);
   if (notMoved.some((one) => isOnItsWay(engine, one))) return null;
@@ -323,31 +341,28 @@ function withCompanions(engine: Engine, {service, along}: Order, node: NodeName)
 }
 
 /**
- * Makes sure that the service starts on this node again after the target of `ha switch` has not
- * started it. Returns a failure reply if that start is blocked, and otherwise null.
- *
- * Usually the start happens automatically. This function requests it in the two cases where it does
- * not:
- * - The service does not have `orchestrate = ha`.
- * - This node is at the disaster recovery site, and was the last one to run the service.
+ * Makes sure that the service starts on this node again after the target of `ha switch` has failed
+ * to start it. Returns a failure reply if the start here is blocked too, and otherwise null.
  */
 function restartAfterFailedSwitch(
   engine: Engine,
   service: ServiceRuntime,
-  order: Order,
+  command: Order,
 ): Answer | null {
-  const {config, pendingStart: ordered, waiting} = service;
+  const {config, pendingStart, waiting} = service;
+  // A service with `orchestrate = ha` starts again by itself, unless it last ran here and this is
+  // the disaster recovery site. In all other cases the start must be requested.
   const ranLastAtRecoverySite = service.owner && isDisasterNode(config, engine.node);
   if (config.orchestrate === 'ha' && !ranLastAtRecoverySite) return null;
-  if (ordered.kind === null) {
+  if (pendingStart.kind === null) {
     service.pendingStart.give('start');
     markDirty(engine, service);
     return null;
   }
-  if (waiting === null || briefWaits.includes(waiting.reason)) return null;
+  if (waiting === null || transientWaitReasons.includes(waiting.reason)) return null;
   withdrawStart(service);
-  const target = order.target ?? 'another node';
-  const text = `${order.service} did not start on ${target}, and can not be restarted here`;
+  const target = command.target ?? 'another node';
+  const text = `${command.service} did not start on ${target}, and can not be restarted here`;
   return answer(exitCodes.failed, `${text}: ${waiting.detail}`);
 }
 
@@ -372,7 +387,7 @@ export function runnerOf(
 
 /** True while the service is being moved, or while another node is starting or stopping it. */
 export function isOnItsWay(engine: Engine, service: ServiceRuntime): boolean {
-  const passing = ['START_READY', 'STARTING', 'STOPPING'];
+  const transitional = ['START_READY', 'STARTING', 'STOPPING'];
   const states = [...engine.peers.values()].map((peer) => claimOf(service, peer)?.state ?? '');
-  return service.handTo !== 0 || states.some((state) => passing.includes(state));
+  return service.handTo !== 0 || states.some((state) => transitional.includes(state));
 }

@@ -1,10 +1,11 @@
 /**
- * Starts the actions that the state machine requests, and the probes of a service. An action is
- * described by a *plan*, which lists the start or stop steps of the resources in order. Each plan
- * is recorded in the journal BEFORE it begins.
+ * Starts and cancels the actions on a service, and requests its probes. An action is described by a
+ * *plan*, which lists the start or stop steps of the resources in order. Each plan is recorded in
+ * the journal BEFORE it begins.
  *
- * A *repair* restarts the failed resources of a service that stays STARTED. Every start or repair
- * needs a *permit* from the state machine (permits.ts).
+ * Besides a start and a stop there is the *repair*, which restarts the failed resources of a
+ * service that stays STARTED. Every start or repair needs a permit from the state machine
+ * (permits.ts).
  */
 
 import {failingOf} from './failing.ts';
@@ -27,6 +28,7 @@ import {toleratesAiling} from './ailing.ts';
 import {notePlan, prepareItems} from '../inventory/items.ts';
 import {spareShared} from '../inventory/shared.ts';
 
+/** A request to start, repair or stop a service. A repair has the type `start`. */
 type Action =
   | {
       readonly type: 'start';
@@ -62,6 +64,7 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
   const isStart = intent.type === 'start' && !repair;
   // The `grounds` tell the drivers on which proof the start relies.
   const grounds = isStart ? service.startGrounds : {};
+  // Fail the start at once if the service needs a watchdog and none is available.
   const watchdogFault = isStart ? whyWatchdogMissing(engine, service) : null;
   if (watchdogFault !== null) {
     persistChanged(engine, service);
@@ -90,7 +93,7 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
     endures: intent.type === 'start' && toleratesAiling(engine, service, repair),
     ranHere: (repair || intent.type === 'stop') && wasStartedHere(engine, service),
     ...failedIn(service),
-    ...extentOf(engine, service, intent),
+    ...resourcesToActOn(engine, service, intent),
   });
   if (!built.ok) {
     const why = cause('plan-impossible', built.error.message);
@@ -136,20 +139,20 @@ function isForced(service: ServiceRuntime, {type}: Action, repair: boolean): boo
  * service, this also adds the other resources to `service.held`. They then count as stopped by the
  * operator, and a repair does not start them.
  */
-function extentOf(
+function resourcesToActOn(
   engine: Engine,
   service: ServiceRuntime,
   intent: Action,
 ): Pick<PlanIntent, 'rids' | 'force' | 'followers'> {
-  if (intent.type === 'stop') return extentOfStop(engine, service);
+  if (intent.type === 'stop') return resourcesToStop(engine, service);
   const {followers = [], spared = []} = intent;
   const {held, config} = service;
   const all = config.resources.filter(({starts}) => starts).map(({rid}) => rid);
   if (intent.permit.scope !== 'repair') {
     held.clear();
     const {part} = service.pendingStart;
-    const left = part === null ? [] : all.filter((rid) => !part.has(rid));
-    for (const rid of left) held.add(rid);
+    const omitted = part === null ? [] : all.filter((rid) => !part.has(rid));
+    for (const rid of omitted) held.add(rid);
   }
   const rids = new Set(all.filter((rid) => !held.has(rid) && !spared.includes(rid)));
   return held.size + spared.length === 0 ? {followers} : {followers, rids};
@@ -169,7 +172,12 @@ export function failedIn({probe, checks}: ServiceRuntime): Pick<PlanIntent, 'bro
  * Returns which resources a stop includes. `force` also stops the standby resources. The stop of a
  * restart includes the instances of promotable resources, but no other standby resources.
  */
-function extentOfStop(engine: Engine, service: ServiceRuntime): Pick<PlanIntent, 'rids' | 'force'> {
+function resourcesToStop(
+  engine: Engine,
+  service: ServiceRuntime,
+): Pick<PlanIntent, 'rids' | 'force'> {
+  // Standby resources normally keep running on a passive node. They stop too if an operator has
+  // asked for that, or if the daemon is shutting down.
   const force = service.stopAll || engine.leaving === 'stopping';
   if (force || service.pendingStart.kind !== 'restart') return {force};
   const stopped = service.config.resources.filter(({standby, part}) => !standby || part);
@@ -183,6 +191,7 @@ const failedCheckReasons = new Set([
   'monitor-freezestop',
 ]);
 
+/** A plan to run, with the reason (`why`) and any further `data` for its journal record. */
 interface Run {
   readonly plan: ActionPlan;
   /** Undefined for a stop. */
@@ -203,8 +212,8 @@ export function runPlan(
   assert(plan.kind === 'stop' || permit !== undefined, 'a start without a permit');
   permit?.spend(plan);
   // Forget the check results of the resources that the plan stops, and of those that hang.
-  const ends = plan.kind === 'stop' ? plan.steps : (plan.stopsFirst ?? []);
-  for (const {rid} of [...ends, ...plan.steps.filter(({hangs}) => hangs)])
+  const stopSteps = plan.kind === 'stop' ? plan.steps : (plan.stopsFirst ?? []);
+  for (const {rid} of [...stopSteps, ...plan.steps.filter(({hangs}) => hangs)])
     service.checks.delete(rid);
   record(engine, {
     kind: 'plan',
@@ -227,15 +236,15 @@ export function runPlan(
 }
 
 /**
- * Cancels the running "side" action, if there is one. A side action starts or stops only some
- * resources of the service. It is cancelled, for example, to make way for an action on the whole
- * service, which begins once the side action has ended.
+ * Cancels the running action on individual resources (`sidePlan`), if there is one. For example, it
+ * must make way for an action on the whole service, which begins once the cancelled action has
+ * ended.
  */
 export function abortSide(engine: Engine, service: ServiceRuntime): void {
-  const {sidePlan: side} = service;
-  if (side === null || side.aborted) return;
-  service.sidePlan = {...side, aborted: true};
-  engine.out.push({type: 'abort-plan', plan: side.id, service: service.config.name});
+  const {sidePlan} = service;
+  if (sidePlan === null || sidePlan.aborted) return;
+  service.sidePlan = {...sidePlan, aborted: true};
+  engine.out.push({type: 'abort-plan', plan: sidePlan.id, service: service.config.name});
 }
 
 /** Cancels the running action of the service, if there is one. A cancelled start is undone. */

@@ -1,11 +1,10 @@
 /**
  * Proposes the start of a service to its state machine. The safety rules for a start are in
  * src/ownership. This file adds the *preferences*: conditions such as placement, damping and start
- * ordering, which can delay a start but never permit one. If the machine agrees to the start, this
- * file also composes the reason for the journal.
+ * ordering, which can delay a start but never permit one. Each of them returns a `Refusal` to delay
+ * the start, or null to let it proceed.
  *
- * A function here returns a `Refusal` to delay the start, or null to let it proceed.
- * `service.pendingStart` is an operator's pending start command, and `flex` is set for a clone.
+ * If the machine agrees to the start, this file also composes the reason for the journal.
  */
 
 import {isByOrder} from '../../config/options/placement.ts';
@@ -45,15 +44,15 @@ import {isAlive, acceptsNoServices} from '../../state/peer.ts';
  * - `room`: no other service has to start or stop first.
  */
 export const preferences: Preferences = {
-  wanted: ({engine, service}) => notOrchestrated(engine, service) ?? awaitNewConfig(engine),
+  wanted: ({engine, service}) => refuseIfManualOnly(engine, service) ?? awaitNewConfig(engine),
   fits: ({engine, service}) => {
     const why = whyConstraintsBlockStart(engine, service);
     if (why === null) return trackRefusal(service) ?? roleRefusal(service);
     return {ok: false, cause: why, waitMs: null, exit: exitCodes.unsafe};
   },
-  undamped: ({engine, service, over}) => damping(engine, service, over),
+  undamped: ({engine, service, over}) => refuseIfDamped(engine, service, over),
   first: ({engine, service}) =>
-    electionRefusal(engine, service) ??
+    awaitPromotionScores(engine, service) ??
     refuseIfOtherNodeFirst(engine, service) ??
     awaitTakeoverCheck(engine, service),
   room: ({engine, service}) => awaitSoftParents(engine, service) ?? makeRoom(engine, service),
@@ -90,6 +89,7 @@ export function proposeStart(
  * Returns the reason for a start that needed neither a takeover proof nor an operator's command.
  */
 function reasonForAgreedStart(engine: Engine, service: ServiceRuntime): Cause {
+  // The instances of a clone (`flex`) have reasons of their own.
   if (service.config.flex !== undefined) return reasonToStart(engine, service, null);
   const alive = livingPeers(engine, service);
   if (alive.length === 0) {
@@ -110,7 +110,7 @@ function reasonForAgreedStart(engine: Engine, service: ServiceRuntime): Cause {
  * Refuses an automatic start of a service that only an operator may start. A handover from another
  * node counts as an operator's command.
  */
-function notOrchestrated(engine: Engine, service: ServiceRuntime): Refusal | null {
+function refuseIfManualOnly(engine: Engine, service: ServiceRuntime): Refusal | null {
   if (service.pendingStart.kind !== null || handedBy(engine, service) !== null) return null;
   const otherSite = refuseAutomaticSiteStart(engine, service);
   if (otherSite !== null) return otherSite;
@@ -135,9 +135,12 @@ function awaitNewConfig({change: {proposal}, config, nowMs}: Engine): Refusal | 
 }
 
 /**
- * Returns true if damping applies to a takeover with this proof. By default it does not apply from
- * P2 (an expired lease) upwards, because the service is then known to run nowhere, and a delay
- * would only prolong the outage. With `dampsLeases`, only P4 (the owner is powered off) is exempt.
+ * Returns true if damping, the rate limit on takeovers, applies to a takeover with this proof. The
+ * proof classes P0 to P4 rank the evidence that the previous node has stopped the service.
+ *
+ * By default, P2 (an expired lease) and better are exempt, because the service is then known to run
+ * nowhere, and a delay would only prolong the outage. With `dampsLeases`, only P4 (the node is
+ * powered off) is exempt.
  */
 export function isDamped({config}: Engine, proof: ProofClass): boolean {
   return proofRank(proof) < proofRank(config.timing.dampsLeases ? 'P4' : 'P2');
@@ -145,15 +148,19 @@ export function isDamped({config}: Engine, proof: ProofClass): boolean {
 
 /**
  * Delays an automatic takeover if this node already took the service over within the `damping`
- * time. `over` holds the verdicts on the unreachable peers that the start relies on.
+ * time. `verdicts` are those on the unreachable peers that the start relies on.
  */
-function damping(engine: Engine, service: ServiceRuntime, over: readonly Over[]): Refusal | null {
+function refuseIfDamped(
+  engine: Engine,
+  service: ServiceRuntime,
+  verdicts: readonly Over[],
+): Refusal | null {
   const windowMs = engine.config.timing.dampingMs;
   if (service.pendingStart.kind !== null || service.takenOverAtMs === null || windowMs === 0)
     return null;
   // This node was the last to start the service, so starting it again is not a takeover.
   if (service.owner) return null;
-  if (!over.some(({verdict}) => isDamped(engine, verdict.proof))) return null;
+  if (!verdicts.some(({verdict}) => isDamped(engine, verdict.proof))) return null;
   const agoMs = engine.nowMs - service.takenOverAtMs;
   if (agoMs >= windowMs) return null;
   const ago = `${Math.round(agoMs / 1_000)} s ago`;
@@ -173,6 +180,8 @@ function damping(engine: Engine, service: ServiceRuntime, over: readonly Over[])
  * Returns the reason for a start. `verdict` is the proof for a takeover, or null if there is none.
  */
 function reasonToStart(engine: Engine, service: ServiceRuntime, verdict: Verdict | null): Cause {
+  // `pendingStart` is normally an operator's command. With `resumes`, the daemon has requested the
+  // start itself, to bring back a service that it had to stop.
   if (service.pendingStart.kind === 'restart' && service.resumes === true) {
     return cause('last-owner', 'it was stopped here without an order, and comes back');
   }
@@ -199,14 +208,14 @@ function reasonToStart(engine: Engine, service: ServiceRuntime, verdict: Verdict
 }
 
 /**
- * Delays the promotion of a promotable resource until its instances have been checked while no
- * primary runs. Each node reports the resulting score as its `bid`, and placement then prefers the
- * highest score (placement/ready-nodes.ts). This function can only delay a promotion.
+ * Delays a promotion until the candidates have reported their promotion scores (`bids`), so that
+ * placement can prefer the highest one (placement/ready-nodes.ts). A score is final only if it was
+ * measured while no primary ran. Returns null for a service without a promotable resource.
  */
-function electionRefusal(engine: Engine, service: ServiceRuntime): Refusal | null {
-  const {ready, pendingStart: ordered, state, handTo} = service;
+function awaitPromotionScores(engine: Engine, service: ServiceRuntime): Refusal | null {
+  const {ready, pendingStart, state, handTo} = service;
   const {election} = ready;
-  if (election === undefined || handTo !== 0 || ordered.isForced) return null;
+  if (election === undefined || handTo !== 0 || pendingStart.isForced) return null;
   if (election.bids.get(engine.node)?.isFinal !== true) {
     return no('waiting-for-probe', 'the instance on this node is being started or checked');
   }
@@ -214,7 +223,7 @@ function electionRefusal(engine: Engine, service: ServiceRuntime): Refusal | nul
   if (election.bar !== null) return ours(no('not-promotable', election.bar));
   // Other nodes' scores do not matter if this node has already been chosen.
   const isChosen =
-    ordered.kind !== null || state === 'START_READY' || handedBy(engine, service) !== null;
+    pendingStart.kind !== null || state === 'START_READY' || handedBy(engine, service) !== null;
   return isChosen ? null : awaitOtherScores(engine, service, election);
 }
 
@@ -259,7 +268,7 @@ function awaitSoftParents(engine: Engine, service: ServiceRuntime): Refusal | nu
   const {nowMs, config} = engine;
   for (const {kind, parent} of tiesToParents(config.services, service.config.name)) {
     if (kind !== 'soft' || upNode(engine, parent.name) !== null) continue;
-    const untilMs = expectedUntilMs(engine, parent, service.sinceMs);
+    const untilMs = parentExpectedUntilMs(engine, parent, service.sinceMs);
     if (nowMs >= untilMs) continue;
     service.relativesDueMs = Math.min(untilMs, nowMs + config.timing.beatMs);
     return no('parent-first', `${parent.name} is in soft_parents, and starts first`);
@@ -271,7 +280,7 @@ function awaitSoftParents(engine: Engine, service: ServiceRuntime): Refusal | nu
  * Returns until when it is worth waiting for `parent` to start. The parent's own ancestors are
  * taken into account, because an idle parent may itself be waiting for one of them.
  */
-function expectedUntilMs(engine: Engine, parent: ServiceConfig, sinceMs: number): number {
+function parentExpectedUntilMs(engine: Engine, parent: ServiceConfig, sinceMs: number): number {
   const mayStart = ({state}: Instance): boolean =>
     parent.orchestrate === 'ha' && (state === 'STOPPED' || state === 'UNKNOWN');
   if (!instancesOf(engine, parent).some((one) => isBusy(one) || mayStart(one))) return -Infinity;

@@ -6,8 +6,7 @@
  * powered off. Such a check changes nothing and is not recorded.
  *
  * A retry only clears the state START_FAILED. The normal start rules then decide where the service
- * starts. In this file, `hasNews` is true if another node has just been powered off, which may have
- * freed a resource and so ends any pause.
+ * starts.
  */
 
 import type {Check} from '../../base/common/readiness.ts';
@@ -34,12 +33,16 @@ const checkMs = 5_000;
 export function tendRetry(engine: Engine, service: ServiceRuntime): void {
   const {retry} = service;
   const {obstacle, failures} = retry;
-  const hasNews = isAnotherOff(engine, service);
+  // A node that has just been powered off may have freed a resource, so that news ends any pause.
+  const hasNews = hasAnotherNodeGoneOff(engine, service);
+  // The cases, in order: this node may not start the service at all; only an operator may clear the
+  // failure; an obstacle refused the start; another node took the disks; no retry is scheduled; the
+  // retry is due; the pause continues.
   const refused = forbidden(engine, service);
   if (refused !== null) setWaitReason(service, refused.cause, engine.nowMs + checkMs);
   else if (!isClearedAutomatically(service) && !runsElsewhere(engine, service))
     setWaitReason(service, null, null);
-  else if (obstacle !== null) tendObstacle(engine, service, {obstacle, hasNews});
+  else if (obstacle !== null) awaitObstacleGone(engine, service, {obstacle, hasNews});
   else if (hasLostDisks(engine, service) && runnerOf(engine, service) !== null) {
     clear(
       engine,
@@ -73,7 +76,7 @@ export function onObstacle(service: ServiceRuntime, checks: readonly Check[]): v
 }
 
 /** Clears START_FAILED if the obstacle is gone, and otherwise schedules its next check. */
-function tendObstacle(
+function awaitObstacleGone(
   engine: Engine,
   service: ServiceRuntime,
   {obstacle, hasNews}: {readonly obstacle: Obstacle; readonly hasNews: boolean},
@@ -123,6 +126,7 @@ function tryAgain(engine: Engine, service: ServiceRuntime): void {
   clear(engine, service, why);
 }
 
+/** Takes the service from START_FAILED to STOPPED. */
 function clear(engine: Engine, service: ServiceRuntime, why: Cause): void {
   sendEvent(engine, service, {type: 'clear', confirmStopped: false, cause: why});
 }
@@ -149,7 +153,7 @@ function runsElsewhere(engine: Engine, service: ServiceRuntime): boolean {
 }
 
 /** Returns true if another node has been powered off since the last start or check. */
-function isAnotherOff(engine: Engine, service: ServiceRuntime): boolean {
+function hasAnotherNodeGoneOff(engine: Engine, service: ServiceRuntime): boolean {
   const {retry} = service;
   const known = retry.offCount;
   writable(retry).offCount = countOff(engine, service);
