@@ -1,20 +1,16 @@
 /**
  * The core logic of the guard, a process that runs next to the daemon and enforces the node's lease
- * even if the daemon hangs (docs/safety.md). The guard holds a deadline for each service that
+ * even if the daemon hangs (docs/safety.md). The guard keeps a deadline for each service that
  * depends on the lease, and lets no part of the service run past that deadline.
  *
- * This class receives the daemon's orders, which set and postpone the deadlines, and hold.ts acts
- * on each deadline. Two helpers can postpone the deadlines without the daemon:
- * - While all other nodes are off, the lease watcher does so (`keep`).
- * - If the node has the short lease and its daemon fails, the guard requests the long lease
- *   (`grant`).
+ * The daemon sets and postpones the deadlines with messages called orders. Without the daemon, a
+ * deadline can be postponed in two ways:
+ * - While all other nodes are off, a helper process (the lease watcher) keeps confirming that no
+ *   node has taken over.
+ * - With `lease = short`, a healthy node has a short lease. If its daemon fails, the guard requests
+ *   the full-length ("long") lease.
  *
- * A kill target is plain data that tells the guard how to suspend or kill one resource. The class
- * uses no clock and no operating system, so the simulator can run it too.
- *
- * A `Hold` is the state machine for one service's deadline, and a `Term` holds its times. An `Ask`
- * tells the guard when to request the long lease. The daemon runs a second instance of this class
- * as a backup guard, which acts only if the real guard is late.
+ * This code uses no clock and no operating system, so the simulator can run it too.
  */
 
 import type {KillTarget} from '../base/common/kill-target.ts';
@@ -40,31 +36,42 @@ const nothingGranted = {service: -Infinity, addresses: -Infinity};
 /** Holds the deadlines of all services, and enforces them on each call of `tick`. */
 export class Guard {
   readonly #ports: GuardPorts;
-  readonly #holds = new Map<ServiceName, Hold>();
+  readonly #enforcers = new Map<ServiceName, Hold>();
+  /** For each service and resource, which processes and addresses to suspend or kill. */
   readonly #killTargets = new Map<ServiceName, Map<string, KillTarget>>();
   readonly #situation: {-readonly [Field in keyof Situation]: Situation[Field]};
+  /** When the next tick is due. A tick that comes much later reveals a stall. */
   #dueMs = Infinity;
   #resettableMs = Infinity;
   #stallCount = 0;
-  #ask: Ask | undefined;
+  #requestTimes: Ask | undefined;
   /** When the node last changed from the long lease to the short one. */
-  #shortMs = -Infinity;
+  #shortSinceMs = -Infinity;
 
   /**
-   * `lagMs` is how far this guard's clock is set back. It is used by the backup guard inside the
-   * daemon, which must act later than the real one.
+   * `lagMs` is how far this guard's clock is set back. The daemon runs a second instance with such
+   * a lag as a backup guard, which acts only if the real guard is late.
    */
   constructor(ports: GuardPorts, lagMs = 0) {
     this.#ports = ports;
-    const never = {absentMs: -Infinity, keptMs: -Infinity, wokeMs: -Infinity};
-    const unset = {isExpecting: false, mayReset: false, isAlone: false, grantedMs: nothingGranted};
-    const verify = (service: ServiceName): void => this.#verify(service);
+    const never = {
+      absentMs: -Infinity,
+      keptMs: -Infinity,
+      wokeMs: -Infinity,
+    } satisfies Partial<Situation>;
+    const unset = {
+      isExpecting: false,
+      mayReset: false,
+      isAlone: false,
+      grantedMs: nothingGranted,
+    } satisfies Partial<Situation>;
+    const verify = (service: ServiceName): void => this.#recheckMainProcesses(service);
     this.#situation = {ports, lagMs, killTargets: this.#killTargets, verify, ...never, ...unset};
   }
 
   /** True if no deadline is pending. */
   get isIdle(): boolean {
-    return [...this.#holds.values()].every(({isOver}) => isOver);
+    return [...this.#enforcers.values()].every(({isOver}) => isOver);
   }
 
   /**
@@ -75,14 +82,14 @@ export class Guard {
     return this.#resettableMs;
   }
 
-  /** The latest time that was passed to `keep`. */
+  /** The time before which the lease watcher has ruled out a takeover. */
   get keptMs(): number {
     return this.#situation.keptMs;
   }
 
   /** When and how to request the long lease, according to the daemon's last order. */
   get ask(): Ask | undefined {
-    return this.#ask;
+    return this.#requestTimes;
   }
 
   /** Returns true if the daemon has disconnected, or if its next order is overdue. */
@@ -92,13 +99,13 @@ export class Guard {
 
   /** Returns the pending deadlines, so that a new daemon can adopt them. */
   found(): readonly FoundHold[] {
-    return [...this.#holds.values()].filter(({isOver}) => !isOver).map(({found}) => found);
+    return [...this.#enforcers.values()].filter(({isOver}) => !isOver).map(({found}) => found);
   }
 
   /** Returns the deadlines that must be saved in case this process dies. */
   toSave(): SavedDeadlines {
-    const deadlines = [...this.#holds]
-      .filter(([, hold]) => hold.isPendingLease)
+    const deadlines = [...this.#enforcers]
+      .filter(([, enforcer]) => enforcer.isPendingLease)
       .map(([service, {endMs}]) => ({service, endMs}));
     return {deadlines, isAlone: this.#situation.isAlone};
   }
@@ -108,7 +115,7 @@ export class Guard {
    * guard does not repeat it.
    */
   settle({service, kind}: GuardNews, nowMs: number): void {
-    this.#holds.get(service)?.settle(kind, nowMs);
+    this.#enforcers.get(service)?.settle(kind, nowMs);
   }
 
   /**
@@ -117,10 +124,10 @@ export class Guard {
    * may believe that this node has the short lease.
    */
   keep(untilMs: number): void {
-    if (this.#ask !== undefined) return;
+    if (this.#requestTimes !== undefined) return;
     this.#situation.keptMs = Math.max(this.#situation.keptMs, untilMs);
     this.#stallCount = 0;
-    for (const hold of this.#holds.values()) hold.keep(untilMs);
+    for (const enforcer of this.#enforcers.values()) enforcer.keep(untilMs);
   }
 
   /**
@@ -128,46 +135,47 @@ export class Guard {
    * request from before the lease last became short does not count.
    */
   grant({askedMs, atMs, untilMs}: Grant): void {
-    if (askedMs < this.#shortMs) return;
+    if (askedMs < this.#shortSinceMs) return;
     const {service, addresses} = this.#situation.grantedMs;
     this.#situation.grantedMs = {
       service: Math.max(service, untilMs.service),
       addresses: Math.max(addresses, untilMs.addresses),
     };
-    for (const hold of this.#holds.values()) hold.grant(atMs);
+    for (const enforcer of this.#enforcers.values()) enforcer.grant(atMs);
   }
 
   /**
    * Stores the instructions for a lease request. If the lease has become short since the last
    * order, all extensions that were gained under the long lease are discarded.
    */
-  #storeAsk(ask: Ask | undefined): void {
-    this.#ask = ask;
-    if (ask === undefined || ask.sinceMs <= this.#shortMs) return;
-    this.#shortMs = ask.sinceMs;
+  #storeRequestTimes(ask: Ask | undefined): void {
+    this.#requestTimes = ask;
+    if (ask === undefined || ask.sinceMs <= this.#shortSinceMs) return;
+    this.#shortSinceMs = ask.sinceMs;
     this.#situation.keptMs = -Infinity;
     this.#situation.grantedMs = nothingGranted;
   }
 
   /** Applies an order from the daemon, which sets, postpones or releases deadlines. */
   order({atMs, quietMs, mayReset, isAlone, ask, terms, resumed, released}: GuardOrder): void {
-    this.#storeAsk(ask);
+    this.#storeRequestTimes(ask);
     this.#situation.absentMs = atMs + quietMs;
     this.#situation.isExpecting = false;
     this.#situation.mayReset = mayReset;
     this.#situation.isAlone = isAlone === true;
-    for (const term of terms) {
-      for (const name of term.services) {
-        const hold = this.#holds.get(name);
-        // A later deadline for a service whose enforcement has finished begins a new `Hold`.
-        if (hold === undefined || (hold.isOver && term.endMs > hold.endMs)) {
-          this.#holds.set(name, new Hold(this.#situation, name, term, atMs));
-        } else hold.move(term, atMs, resumed?.includes(name) === true);
+    // Each entry of `terms` is one deadline, which several services may share.
+    for (const deadline of terms) {
+      for (const name of deadline.services) {
+        const enforcer = this.#enforcers.get(name);
+        // A later deadline for a service whose enforcement has finished gets a new enforcer.
+        if (enforcer === undefined || (enforcer.isOver && deadline.endMs > enforcer.endMs)) {
+          this.#enforcers.set(name, new Hold(this.#situation, name, deadline, atMs));
+        } else enforcer.move(deadline, atMs, resumed?.includes(name) === true);
       }
     }
     // `others` releases every service that this order gives no deadline.
-    for (const name of released === 'others' ? this.#unnamed(terms) : released) {
-      this.#holds.get(name)?.letGo(resumed?.includes(name) === true);
+    for (const name of released === 'others' ? this.#servicesMissingFrom(terms) : released) {
+      this.#enforcers.get(name)?.letGo(resumed?.includes(name) === true);
       this.#forget(name);
     }
   }
@@ -182,14 +190,14 @@ export class Guard {
   }
 
   /** Returns the services that have a deadline but do not appear in `terms`. */
-  #unnamed(terms: readonly Term[]): readonly ServiceName[] {
+  #servicesMissingFrom(terms: readonly Term[]): readonly ServiceName[] {
     const named = new Set(terms.flatMap(({services}) => services));
-    return [...this.#holds.keys()].filter((name) => !named.has(name));
+    return [...this.#enforcers.keys()].filter((name) => !named.has(name));
   }
 
   /** Drops the service's deadline and kill targets, and cancels the guard's own stop of it. */
   #forget(service: ServiceName): void {
-    this.#holds.delete(service);
+    this.#enforcers.delete(service);
     this.#killTargets.delete(service);
     this.#ports.release(service);
   }
@@ -213,7 +221,7 @@ export class Guard {
    * then look as if they had never contained the service.
    */
   setKillTargets(service: ServiceName, killTargets: KillTargets): void {
-    const isInStop = this.#holds.get(service)?.isInStop === true;
+    const isInStop = this.#enforcers.get(service)?.isInStop === true;
     const before = isInStop ? this.#killTargets.get(service) : undefined;
     if (before !== undefined) {
       for (const [rid, {isWhole}] of before) {
@@ -227,7 +235,7 @@ export class Guard {
   }
 
   /** Marks each kill target as incomplete whose main process is no longer in its cgroup. */
-  #verify(service: ServiceName): void {
+  #recheckMainProcesses(service: ServiceName): void {
     const killTargets = this.#killTargets.get(service);
     for (const [rid, killTarget] of killTargets ?? []) {
       const {mains, suspend: _, ...rest} = killTarget;
@@ -243,7 +251,7 @@ export class Guard {
 
   /** Records the result of the guard's own normal stop. `isClean` is true if it succeeded. */
   stopEnded(service: ServiceName, isClean: boolean): void {
-    this.#holds.get(service)?.stopEnded(isClean);
+    this.#enforcers.get(service)?.stopEnded(isClean);
   }
 
   /**
@@ -251,17 +259,19 @@ export class Guard {
    * to the guard before calling this.
    */
   tick(nowMs: number): number {
-    const holds = [...this.#holds.values()];
-    if (nowMs - this.#dueMs > stalledMs) this.#wake(nowMs);
-    const first = (time: (hold: Hold) => number): number =>
-      holds.reduce((ms, hold) => Math.min(ms, time(hold)), Infinity);
-    this.#resettableMs = this.#situation.mayReset ? first((hold) => hold.resettableMs) : Infinity;
+    const enforcers = [...this.#enforcers.values()];
+    if (nowMs - this.#dueMs > stalledMs) this.#handleStall(nowMs);
+    const first = (time: (enforcer: Hold) => number): number =>
+      enforcers.reduce((ms, enforcer) => Math.min(ms, time(enforcer)), Infinity);
+    this.#resettableMs = this.#situation.mayReset
+      ? first((enforcer) => enforcer.resettableMs)
+      : Infinity;
     // Checking the result takes longer than suspending or killing, so all services are suspended or
     // killed before any of them is checked.
     this.#dueMs = Math.min(
-      first((hold) => hold.tend(nowMs)),
-      first((hold) => hold.watch(nowMs)),
-      first((hold) => hold.check(nowMs)),
+      first((enforcer) => enforcer.tend(nowMs)),
+      first((enforcer) => enforcer.watch(nowMs)),
+      first((enforcer) => enforcer.check(nowMs)),
     );
     return this.#dueMs;
   }
@@ -271,11 +281,11 @@ export class Guard {
    * confirm that before the guard acts. After a further stall it gets that time again only if the
    * stall was long.
    */
-  #wake(nowMs: number): void {
+  #handleStall(nowMs: number): void {
     this.#situation.wokeMs = nowMs;
     if (!this.#situation.isAlone) return;
     this.#stallCount += 1;
     const isAgain = nowMs - this.#dueMs > watcherGraceMs && this.#stallCount <= stallsMax;
-    for (const hold of this.#holds.values()) hold.awaitLeaseWatcher(nowMs, isAgain);
+    for (const enforcer of this.#enforcers.values()) enforcer.awaitLeaseWatcher(nowMs, isAgain);
   }
 }

@@ -1,23 +1,15 @@
 /**
- * Enforces the deadline of one service on behalf of the guard, the process that makes sure that no
- * service outlives the node's lease (docs/safety.md).
+ * Enforces the deadline of one service. This code runs in the guard, a process next to the daemon
+ * that makes sure that no service outlives the node's lease, even if the daemon hangs
+ * (docs/safety.md). While the node is healthy, the daemon keeps postponing the deadline.
  *
- * If possible, the guard suspends the service at the deadline `endMs`: it pauses the processes with
- * the cgroup freezer and removes the IP addresses, until the daemon resumes the service or gives it
- * up. Otherwise it takes these steps:
- * 1. At `stopMs` it runs the normal stop, unless the daemon is already doing that.
+ * If the deadline `endMs` is reached, the guard suspends the service where that is possible: it
+ * pauses the processes with the cgroup freezer and removes the IP addresses. The daemon later
+ * either resumes the service or has it killed. A service that cannot be suspended is stopped in
+ * three steps:
+ * 1. At `stopMs` the guard runs the normal stop, unless the daemon is already doing that.
  * 2. At `endMs` it kills the processes and removes the addresses.
  * 3. If anything is left `checkMs` later, it resets the node.
- *
- * A `Term` holds these times. A kill target describes how to suspend or kill one resource, and is
- * complete (`isNothingRunning`) if that leaves nothing running. The lease watcher is a helper
- * process that postpones the deadline while all other nodes are off. The daemon runs a backup guard
- * (the stand-in), which acts if the real guard is late.
- *
- * The daemon's messages are called orders. A term's `scope` is `service` for a lease deadline, and
- * `addresses` if only the IP addresses must be removed. The guard calls `tend`, `watch` and `check`
- * on every tick, and each returns when it must be called again, or Infinity if it has nothing to
- * do.
  */
 
 import {backupMs, checkMs, lastStepsMs} from '../base/common/ending.ts';
@@ -26,11 +18,12 @@ import type {ServiceName} from '../base/common/ids.ts';
 import {canSuspend, removalOf, Suspension, type ResourcePorts} from './suspension.ts';
 import type {FoundHold, Grant, GuardNews, Term} from './types.ts';
 
-/** The actions that a `Hold` can take. None of these functions may throw or block. */
+/** The actions that the enforcer can take. None of these functions may throw or block. */
 export interface HoldPorts extends ResourcePorts {
   /**
-   * Begins the normal stop, whose progress is reported to `Guard.stepDone` and `Guard.stopEnded`.
-   * Returns false if the stop cannot begin yet. In that case, call `Guard.tick` when it can.
+   * Begins the normal stop, whose progress is reported to `Guard.resourceStopped` and
+   * `Guard.stopEnded`. Returns false if the stop cannot begin yet. In that case, call `Guard.tick`
+   * when it can.
    */
   stop(service: ServiceName): boolean;
   reset(news: GuardNews): void;
@@ -40,24 +33,38 @@ export interface HoldPorts extends ResourcePorts {
 /** The guard's state that all services share. Only the class `Guard` changes it. */
 export interface Situation {
   readonly ports: HoldPorts;
-  /** How far the clock of the backup guard is set back. 0 for the real guard. */
+  /**
+   * 0 in the guard process. The daemon runs the same code as a backup guard, whose clock is set
+   * back by this many ms, so that it acts only if the real guard is late.
+   */
   readonly lagMs: number;
+  /**
+   * For each service and resource, which processes and addresses to suspend or kill. A kill target
+   * is complete (`isWhole`) if killing these leaves nothing of the resource running.
+   */
   readonly killTargets: ReadonlyMap<ServiceName, ReadonlyMap<string, KillTarget>>;
   /**
-   * Marks the kill targets as incomplete whose main process has left its cgroup. Only their normal
-   * stop can then stop these resources.
+   * Checks that the main process of each resource is still in its cgroup. If one has left it, a
+   * kill would miss that process, so the kill target is marked as incomplete.
    */
   readonly verify: (service: ServiceName) => void;
   /** From this time on the daemon counts as absent. */
   readonly absentMs: number;
-  /** True from the start of a daemon until its first order. */
+  /** True from the start of a daemon until it first sends deadlines. */
   readonly isExpecting: boolean;
+  /** True if the guard is allowed to reset the node. */
   readonly mayReset: boolean;
   /** True while all other nodes are off. */
   readonly isAlone: boolean;
-  /** The lease watcher has found that no node can take over before this time. */
+  /**
+   * No node can take over before this time. It comes from the lease watcher, a helper process that
+   * checks for takeovers while all other nodes are off.
+   */
   readonly keptMs: number;
-  /** The deadlines that the guard has obtained by requesting the long lease itself. */
+  /**
+   * The deadlines that the guard has gained by requesting a longer lease. With `lease = short`, a
+   * healthy node has a short lease, and the guard requests the full-length one if the daemon fails.
+   */
   readonly grantedMs: Grant['untilMs'];
   /** When the guard last woke from a stall. */
   readonly wokeMs: number;
@@ -73,7 +80,7 @@ export const watcherGraceMs = 1_000;
  * After a stall, the daemon gets this many ms to postpone the deadline of a service of class
  * `address`.
  */
-const graceMs = 500;
+const addressGraceMs = 500;
 /**
  * If the guard has missed a deadline in a stall, the daemon gets this many ms to find out from the
  * other nodes and the disk whether the service was taken over.
@@ -85,16 +92,20 @@ const killTargetsWaitMs = 6_000;
 const killMsMin = 300;
 /**
  * How often the guard checks an action in progress (`pollMs`), and a completed suspension
- * (`watchMs`).
+ * (`suspendedPollMs`).
  */
 const pollMs = 10;
-const watchMs = 500;
+const suspendedPollMs = 500;
 
-/** The state machine for one service's deadline. */
+/**
+ * The state machine for one service's deadline. On every tick, the guard calls `enforceDeadline`,
+ * `monitorSuspension` and `confirmKill`. Each returns when it must be called again, or Infinity if
+ * it has nothing to do.
+ */
 export class Hold {
   readonly #service: ServiceName;
   readonly #guard: Situation;
-  #term: Term;
+  #deadline: Term;
   /**
    * How far the enforcement has progressed:
    * - `held`: the guard has not acted.
@@ -112,27 +123,28 @@ export class Hold {
   #targetsDueMs: number;
   /** Set from when the processes are paused until they are resumed. */
   #suspension: Suspension | null = null;
-  /**
-   * The times of a suspension. Everything must be paused by `#pauseDueMs`, the next check is due at
-   * `#watchMs`, and the processes are killed at `#giveUpMs`.
-   */
+  /** During a suspension, all processes must be paused by this time. */
   #pauseDueMs = 0;
-  #watchMs = 0;
+  /** When the suspension is checked next. */
+  #nextCheckMs = 0;
+  /** When the suspension is given up, and the processes are killed. */
   #giveUpMs = Infinity;
-  /** When the daemon gave the order to resume. Null if no such order is pending. */
+  /** When the daemon asked to resume the service. Null if no such request is pending. */
   #resumeMs: number | null = null;
   /** True if the guard was stalled for so long that another node may have started already. */
-  #isMissed = false;
-  /** Set by the kill: when it happened, how to check each resource, and when the reset follows. */
+  #hasMissedDeadline = false;
+  /** When the processes were killed. */
   #killedMs = 0;
-  readonly #checks = new Map<string, () => string | null>();
+  /** For each killed resource, a function that describes what is left of it, or returns null. */
+  readonly #leftoverChecks = new Map<string, () => string | null>();
+  /** When the node is reset if anything is left. */
   #resetMs = 0;
 
-  constructor(guard: Situation, service: ServiceName, term: Term, atMs: number) {
+  constructor(guard: Situation, service: ServiceName, deadline: Term, atMs: number) {
     this.#guard = guard;
     this.#service = service;
-    this.#term = term;
-    this.#targetsDueMs = term.isSuspended === true ? atMs + killTargetsWaitMs : 0;
+    this.#deadline = deadline;
+    this.#targetsDueMs = deadline.isSuspended === true ? atMs + killTargetsWaitMs : 0;
   }
 
   /** True if nothing more will be done about this deadline. */
@@ -141,13 +153,16 @@ export class Hold {
   }
 
   get endMs(): number {
-    return this.#term.endMs;
+    return this.#deadline.endMs;
   }
 
-  /** True if the deadline is the end of a lease, and some part of the service may still run. */
+  /**
+   * True if some part of the service may still run, and the deadline is the end of a lease (scope
+   * `service`). The other scope, `addresses`, only requires that the IP addresses are removed.
+   */
   get isPendingLease(): boolean {
-    const isFrozen = this.#phase === 'suspended' && this.#suspension!.isSettled;
-    return this.#term.scope === 'service' && !this.isOver && !isFrozen;
+    const isSuspended = this.#phase === 'suspended' && this.#suspension!.isSettled;
+    return this.#deadline.scope === 'service' && !this.isOver && !isSuspended;
   }
 
   /** True if the guard's own normal stop is running or has failed, and the kill has not begun. */
@@ -158,7 +173,7 @@ export class Hold {
   /** The deadline if it may still lead to a reset, else Infinity. */
   get resettableMs(): number {
     const isSafe = this.isOver || this.#suspension?.isSettled === true;
-    return this.#term.scope === 'service' && !isSafe ? this.endMs : Infinity;
+    return this.#deadline.scope === 'service' && !isSafe ? this.endMs : Infinity;
   }
 
   /** The deadline and its state, as they are reported to a new daemon. */
@@ -176,17 +191,18 @@ export class Hold {
     return this.#phase === 'held';
   }
 
+  /** The service's kill targets, or one incomplete placeholder if the daemon has sent none. */
   get #killTargets(): ReadonlyMap<string, KillTarget> {
     return this.#guard.killTargets.get(this.#service) ?? new Map([['all', noKillTarget]]);
   }
 
   /**
-   * Applies new times from an order that the daemon issued at `atMs`. `isResumed` is true if the
-   * daemon permits a suspended service to resume.
+   * Applies the new deadline that the daemon sent at `atMs`. `isResumed` is true if the daemon
+   * permits a suspended service to resume.
    */
-  move(term: Term, atMs: number, isResumed: boolean): void {
+  move(deadline: Term, atMs: number, isResumed: boolean): void {
     if (isResumed && (this.#phase === 'suspended' || this.#hasNotActed)) {
-      this.#term = term;
+      this.#deadline = deadline;
       this.#phase = 'held';
       this.#delayedUntilMs = this.#targetsDueMs = 0;
       this.#resumeMs = atMs;
@@ -195,14 +211,14 @@ export class Hold {
     if (this.#phase === 'ending' || this.#phase === 'over') return;
     // An expired lease is not revived by a later renewal, because another node may have taken over
     // in the gap.
-    const hasLapsed = this.#term.scope === 'service' && atMs >= this.endMs;
-    if (hasLapsed || this.#phase === 'suspended') this.#noteTakenOrStopping(term, atMs);
-    else this.#prolong(term, atMs);
+    const hasLapsed = this.#deadline.scope === 'service' && atMs >= this.endMs;
+    if (hasLapsed || this.#phase === 'suspended') this.#noteTakenOrStopping(deadline, atMs);
+    else this.#adoptTimes(deadline, atMs);
   }
 
-  /** Takes from a term only whether the service was taken over, and whether it must stop. */
+  /** Ignores the new times, and only notes whether the service was taken over or must stop. */
   #noteTakenOrStopping({isTaken, isStopping}: Term, atMs: number): void {
-    if (isTaken === true) this.#term = {...this.#term, isTaken};
+    if (isTaken === true) this.#deadline = {...this.#deadline, isTaken};
     if (isStopping) this.#giveUpMs = Math.min(this.#giveUpMs, atMs);
   }
 
@@ -210,9 +226,9 @@ export class Hold {
    * Adopts the new times. If the guard's normal stop has failed and the new `stopMs` lies in the
    * future, the stop may be tried again then.
    */
-  #prolong(term: Term, atMs: number): void {
-    if (this.#phase === 'tried' && term.stopMs > atMs) this.#phase = 'held';
-    this.#term = this.#hasNotActed ? this.#withExtensions(term) : term;
+  #adoptTimes(deadline: Term, atMs: number): void {
+    if (this.#phase === 'tried' && deadline.stopMs > atMs) this.#phase = 'held';
+    this.#deadline = this.#hasNotActed ? this.#withExtensions(deadline) : deadline;
     this.#endStallDelay();
   }
 
@@ -222,25 +238,29 @@ export class Hold {
    */
   keep(untilMs: number): void {
     if (!this.#hasNotActed || this.endMs >= untilMs) return;
-    this.#term = this.#withExtensions(this.#term);
-    if (this.#term.scope === 'service') this.#endStallDelay();
+    this.#deadline = this.#withExtensions(this.#deadline);
+    if (this.#deadline.scope === 'service') this.#endStallDelay();
   }
 
   /**
-   * Applies the long lease that the guard has requested. The request counts only if it completed
-   * (`atMs`) before the deadline, because another node looks for it only once the deadline has
-   * passed.
+   * Postpones the deadline after the guard's request for a longer lease, which completed at `atMs`.
+   * A request that completed after the deadline does not count, because another node may by then
+   * have looked for it, found none, and taken over.
    */
   grant(atMs: number): void {
-    if (this.#hasNotActed && atMs < this.endMs) this.#term = this.#withExtensions(this.#term);
+    if (this.#hasNotActed && atMs < this.endMs)
+      this.#deadline = this.#withExtensions(this.#deadline);
   }
 
-  /** Returns the term with the extensions from the lease watcher and the lease request applied. */
-  #withExtensions(term: Term): Term {
+  /** Returns the deadline, postponed as far as the lease watcher or a lease request allows. */
+  #withExtensions(deadline: Term): Term {
     const {keptMs, grantedMs} = this.#guard;
-    const endMs = Math.max(grantedMs[term.scope], term.scope === 'service' ? keptMs : -Infinity);
-    if (endMs <= term.endMs) return term;
-    return {...term, stopMs: term.stopMs + (endMs - term.endMs), endMs};
+    const endMs = Math.max(
+      grantedMs[deadline.scope],
+      deadline.scope === 'service' ? keptMs : -Infinity,
+    );
+    if (endMs <= deadline.endMs) return deadline;
+    return {...deadline, stopMs: deadline.stopMs + (endMs - deadline.endMs), endMs};
   }
 
   /**
@@ -248,18 +268,20 @@ export class Hold {
    * that has not passed yet is still met. An earlier delay is renewed only if `isAgain` is true.
    */
   awaitLeaseWatcher(nowMs: number, isAgain: boolean): void {
-    const {scope, stopMs, endMs} = this.#term;
+    const {scope, stopMs, endMs} = this.#deadline;
     if (scope !== 'service' || !this.#hasNotActed || nowMs < stopMs) return;
     if (this.#delayedUntilMs > 0 && !isAgain) return;
     this.#delayedUntilMs = Math.min(nowMs + watcherGraceMs, nowMs < endMs ? endMs : Infinity);
   }
 
   /**
-   * Ends the delay after a stall. While the guard waits for the lease watcher, only a term that
-   * reaches beyond the delay ends it, because any other may have been sent before the stall.
+   * Ends the delay after a stall, because new times have arrived. There is one exception: if the
+   * guard is waiting for the lease watcher, and the new `stopMs` lies within the delay, the delay
+   * continues. Such times may have been sent before the stall, and so do not show that the other
+   * nodes are still off.
    */
   #endStallDelay(): void {
-    const {scope, stopMs} = this.#term;
+    const {scope, stopMs} = this.#deadline;
     if (scope !== 'service' || !this.#guard.isAlone || stopMs > this.#delayedUntilMs)
       this.#delayedUntilMs = 0;
   }
@@ -285,18 +307,18 @@ export class Hold {
     this.#targetsDueMs = nowMs + killTargetsWaitMs;
   }
 
-  /** Records the result of the guard's normal stop. */
+  /** Records the result of the guard's normal stop. `isClean` is true if it succeeded. */
   stopEnded(isClean: boolean): void {
     if (this.#phase === 'stopping' && !isClean) this.#phase = 'tried';
     if (!isClean || (this.#phase !== 'stopping' && this.#phase !== 'ending')) return;
     this.#phase = 'over';
-    this.#tell('stopped', 0);
+    this.#report('stopped', 0);
   }
 
   /**
-   * Cleans up when the deadline is released. Paused processes are resumed if `isResumed` is true,
-   * and are otherwise killed, because nobody would resume them later. An order both resumes and
-   * releases a service after `ha freeze` or `ha daemon stop --keep`.
+   * Cleans up when the service no longer needs a deadline. Paused processes are resumed if
+   * `isResumed` is true, as after `ha freeze` or `ha daemon stop --keep`. Otherwise they are
+   * killed, because nobody would resume them later.
    */
   letGo(isResumed: boolean): void {
     if (this.#phase === 'suspended' && isResumed) this.#resume(0);
@@ -304,86 +326,87 @@ export class Hold {
     else if (this.#phase === 'held' && this.#resumeMs !== null) this.#resume(0);
   }
 
-  /**
-   * Takes the steps that are due up to and including the deadline. Like `watch` and `check`, it
-   * returns when it must be called again.
-   */
+  /** Resumes, stops, suspends or kills the service if one of these actions is due. */
   tend(nowMs: number): number {
     if (!this.#hasNotActed && !this.isInStop) return Infinity;
-    if (this.#term.scope === 'addresses') return this.#tendAddresses(nowMs);
+    if (this.#deadline.scope === 'addresses') return this.#enforceAddressDeadline(nowMs);
     if (nowMs < this.#delayedUntilMs) return this.#delayedUntilMs;
-    if (nowMs >= this.#term.stopMs && this.#isUntouched) this.#guard.verify(this.#service);
+    if (nowMs >= this.#deadline.stopMs && this.#expectsMainProcesses)
+      this.#guard.verify(this.#service);
     // A service that is already suspended is not killed merely because a new daemon has not sent
     // its kill targets yet.
-    const isAble = canSuspend(this.#killTargets.values());
-    if (!isAble && nowMs < this.#targetsDueMs) return this.#targetsDueMs;
-    const suspends = isAble && this.#term.suspendMs !== undefined;
+    const canSuspendAll = canSuspend(this.#killTargets.values());
+    if (!canSuspendAll && nowMs < this.#targetsDueMs) return this.#targetsDueMs;
+    const willSuspend = canSuspendAll && this.#deadline.suspendMs !== undefined;
     return nowMs >= this.endMs
-      ? this.#atDeadline(nowMs, suspends)
-      : this.#beforeDeadline(nowMs, suspends);
+      ? this.#atDeadline(nowMs, willSuspend)
+      : this.#beforeDeadline(nowMs, willSuspend);
   }
 
-  /** True if neither a stop nor a suspension can have terminated a main process. */
-  get #isUntouched(): boolean {
-    return this.#hasNotActed && !this.#term.isStopping && this.#term.isSuspended !== true;
+  /** True if the main processes should still exist, because no stop or suspension has begun. */
+  get #expectsMainProcesses(): boolean {
+    return this.#hasNotActed && !this.#deadline.isStopping && this.#deadline.isSuspended !== true;
   }
 
-  /** Handles a service of class `address`, of which the guard only removes the IP addresses. */
-  #tendAddresses(nowMs: number): number {
-    const {endMs} = this.#term;
+  /**
+   * Removes the IP addresses at the deadline. That is all that a service of class `address` needs.
+   */
+  #enforceAddressDeadline(nowMs: number): number {
+    const {endMs} = this.#deadline;
     // A pending resume means that the service's class was changed to `address` during a suspension.
     if (this.#resumeMs !== null && nowMs < endMs) this.#resume(0);
+    // If the guard is late, the daemon has probably stalled too, and gets one chance to catch up.
     if (nowMs - endMs > stalledMs && this.#delayedUntilMs === 0)
-      this.#delayedUntilMs = nowMs + graceMs;
+      this.#delayedUntilMs = nowMs + addressGraceMs;
     const dueMs = Math.max(endMs, this.#delayedUntilMs);
     return nowMs < dueMs ? dueMs : this.#kill(nowMs);
   }
 
   /** Takes the steps before the deadline: a pending resume, or the start of the normal stop. */
-  #beforeDeadline(nowMs: number, suspends: boolean): number {
-    const {stopMs, endMs} = this.#term;
+  #beforeDeadline(nowMs: number, willSuspend: boolean): number {
+    const {stopMs, endMs} = this.#deadline;
     if (this.#resumeMs !== null && nowMs < this.#resumeMs) return this.#resumeMs;
     if (this.#resumeMs !== null) this.#resume(nowMs - this.#resumeMs);
-    if (!suspends) return this.#stopInTime(nowMs);
+    if (!willSuspend) return this.#beginStopIfDue(nowMs);
     // Wake at `stopMs` to verify the main processes. A server that was restarted outside its cgroup
     // cannot be suspended, and must be noticed while there is still time for a normal stop.
-    const hasMains = [...this.#killTargets.values()].some(({mains}) => mains !== undefined);
-    return hasMains && nowMs < stopMs ? stopMs : endMs;
+    const hasMainProcesses = [...this.#killTargets.values()].some(({mains}) => mains !== undefined);
+    return hasMainProcesses && nowMs < stopMs ? stopMs : endMs;
   }
 
   /**
    * Begins the normal stop when it is due. If the daemon is stopping the service itself, the guard
    * steps in only when the daemon is absent.
    */
-  #stopInTime(nowMs: number): number {
-    const {stopMs, endMs, isStopping} = this.#term;
+  #beginStopIfDue(nowMs: number): number {
+    const {stopMs, endMs, isStopping} = this.#deadline;
     const {isExpecting, absentMs, ports} = this.#guard;
-    // A daemon that is just starting (`isExpecting`) gets half of the stop time to renew the lease.
-    const idleMs = isExpecting ? (stopMs + endMs) / 2 : stopMs;
-    const beginMs = isStopping ? Math.max(stopMs, absentMs) : idleMs;
+    // A daemon that is just starting gets half of the stop time to renew the lease.
+    const usualBeginMs = isExpecting ? (stopMs + endMs) / 2 : stopMs;
+    const beginMs = isStopping ? Math.max(stopMs, absentMs) : usualBeginMs;
     if (this.#phase !== 'held') return endMs;
     if (nowMs < beginMs) return Math.min(beginMs, endMs);
     if (ports.stop(this.#service)) {
       this.#phase = 'stopping';
-      this.#tell('stopping', nowMs - beginMs);
+      this.#report('stopping', nowMs - beginMs);
     }
     return endMs;
   }
 
   /**
-   * Suspends or kills the service at its deadline. A guard that has just woken from a stall first
-   * suspends what it can of any service, so that the daemon can find out whether there was a
-   * takeover.
+   * Suspends or kills the service at its deadline. Right after a stall, the guard pauses what it
+   * can even of a service that it would normally kill. That gives the daemon time to find out
+   * whether another node has taken over.
    */
-  #atDeadline(nowMs: number, suspends: boolean): number {
-    const {endMs, isStopping, isTaken, suspendMs = 0} = this.#term;
+  #atDeadline(nowMs: number, willSuspend: boolean): number {
+    const {endMs, isStopping, isTaken, suspendMs = 0} = this.#deadline;
     const lateMs = nowMs + this.#guard.lagMs - endMs;
-    const hasWoken = nowMs - this.#guard.wokeMs < watcherGraceMs;
+    const hasJustWoken = nowMs - this.#guard.wokeMs < watcherGraceMs;
     this.#resumeMs = null;
-    this.#isMissed = lateMs > lastStepsMs && hasWoken;
+    this.#hasMissedDeadline = lateMs > lastStepsMs && hasJustWoken;
     // A service that is being stopped, or was taken over, is killed rather than suspended.
-    const isIdle = this.#hasNotActed && !isStopping && isTaken !== true;
-    if (!isIdle || !(suspends || hasWoken)) return this.#kill(nowMs);
+    const maySuspend = this.#hasNotActed && !isStopping && isTaken !== true;
+    if (!maySuspend || !(willSuspend || hasJustWoken)) return this.#kill(nowMs);
     this.#phase = 'suspended';
     this.#suspension = new Suspension(this.#guard.ports, this.#killTargets);
     // If the guard is on time, the pause may also use the margin that is reserved for the backup
@@ -394,12 +417,12 @@ export class Hold {
     const killMs = hasIncompleteTarget(this.#killTargets)
       ? this.#resetMs
       : this.#resetMs - killMsMin;
-    this.#pauseDueMs = this.#isMissed ? nowMs + takeoverInquiryMs : killMs;
+    this.#pauseDueMs = this.#hasMissedDeadline ? nowMs + takeoverInquiryMs : killMs;
     // A suspension that the daemon has allowed lasts up to `suspendMs`. One that only follows a
     // stall ends at `#pauseDueMs`.
-    const limitMs = Math.max(this.#pauseDueMs, suspends ? nowMs + suspendMs : 0);
+    const limitMs = Math.max(this.#pauseDueMs, willSuspend ? nowMs + suspendMs : 0);
     this.#giveUpMs = Math.min(this.#giveUpMs, limitMs);
-    this.#tell('suspended', nowMs - endMs);
+    this.#report('suspended', nowMs - endMs);
     return Infinity;
   }
 
@@ -411,15 +434,14 @@ export class Hold {
     if (this.#phase !== 'suspended') return Infinity;
     const suspension = this.#suspension!;
     if (nowMs >= this.#giveUpMs) return this.#kill(nowMs);
-    if (nowMs >= this.#watchMs) {
-      // Check that nothing of the service runs right now. `isSettled` records that this was once
-      // so.
+    if (nowMs >= this.#nextCheckMs) {
+      // Something that still runs is tolerated only while the pause is first taking effect.
       if (suspension.isNothingRunning()) suspension.isSettled = true;
       else if (suspension.isSettled || nowMs >= this.#pauseDueMs) return this.#kill(nowMs);
       const soonMs = Math.min(nowMs + pollMs, this.#pauseDueMs);
-      this.#watchMs = suspension.isSettled ? nowMs + watchMs : soonMs;
+      this.#nextCheckMs = suspension.isSettled ? nowMs + suspendedPollMs : soonMs;
     }
-    return Math.min(this.#watchMs, this.#giveUpMs);
+    return Math.min(this.#nextCheckMs, this.#giveUpMs);
   }
 
   /** Resumes the paused processes, including those that an earlier guard has paused. */
@@ -428,40 +450,44 @@ export class Hold {
       if (killTarget.suspend === 'freeze') this.#guard.ports.thaw(killTarget);
     }
     this.#clearSuspension();
-    this.#tell('resumed', lateMs);
+    this.#report('resumed', lateMs);
   }
 
   /** Returns to the phase `held`, and forgets the suspension and all delays. */
   #clearSuspension(): void {
     this.#phase = 'held';
-    this.#delayedUntilMs = this.#targetsDueMs = this.#watchMs = 0;
+    this.#delayedUntilMs = this.#targetsDueMs = this.#nextCheckMs = 0;
     this.#suspension = this.#resumeMs = null;
     this.#giveUpMs = Infinity;
-    this.#isMissed = false;
+    this.#hasMissedDeadline = false;
   }
 
-  /** Kills the service's processes, and prepares the checks that `check` runs afterwards. */
+  /** Kills the service's processes, and prepares the checks that `confirmKill` runs afterwards. */
   #kill(nowMs: number): number {
     const {ports} = this.#guard;
     const suspension = this.#suspension;
     this.#phase = 'ending';
     this.#killedMs = nowMs;
-    // A failed attempt to pause the processes has already used part of the time before the reset.
-    if (suspension?.isSettled !== false || this.#isMissed) this.#resetMs = nowMs + checkMs;
+    // The reset normally follows `checkMs` after the kill. After a failed attempt to pause the
+    // processes, the earlier reset time stands, but a kill that can succeed gets at least
+    // `killMsMin`.
+    if (suspension?.isSettled !== false || this.#hasMissedDeadline) this.#resetMs = nowMs + checkMs;
     else if (!hasIncompleteTarget(suspension.killTargets))
       this.#resetMs = Math.max(this.#resetMs, nowMs + killMsMin);
     // Kill the processes of every resource first. Each check then removes the addresses on its
     // first call, and returns a description of what is left, or null.
-    const isAll = this.#term.scope === 'service';
+    const killsProcesses = this.#deadline.scope === 'service';
     for (const [rid, killTarget] of suspension?.killTargets ??
       this.#guard.killTargets.get(this.#service) ??
       []) {
-      const rest = isAll ? ports.kill({...killTarget, addresses: []}) : () => null;
-      const unheld = isAll && !killTarget.isWhole ? 'only its own stop ends it' : null;
+      const processesLeft = killsProcesses
+        ? ports.kill({...killTarget, addresses: []})
+        : () => null;
+      const unkillable = killsProcesses && !killTarget.isWhole ? 'only its own stop ends it' : null;
       const removal = removalOf(ports, killTarget);
-      this.#checks.set(rid, () => {
+      this.#leftoverChecks.set(rid, () => {
         const address = removal();
-        return rest() ?? address ?? unheld;
+        return processesLeft() ?? address ?? unkillable;
       });
     }
     return Infinity;
@@ -475,14 +501,14 @@ export class Hold {
     if (this.#phase !== 'ending') return Infinity;
     const {ports, mayReset} = this.#guard;
     const killTargets = this.#guard.killTargets.get(this.#service);
-    const remains = [...this.#checks].flatMap(([rid, check]) => {
+    const remains = [...this.#leftoverChecks].flatMap(([rid, check]) => {
       const left = killTargets?.has(rid) === true ? check() : null;
       return left === null ? [] : [`${rid}: ${left}`];
     });
     if (killTargets === undefined) remains.push('the daemon has not described its resources');
     if (remains.length > 0 && nowMs < this.#resetMs) return Math.min(this.#resetMs, nowMs + pollMs);
     this.#phase = 'over';
-    const isService = this.#term.scope === 'service';
+    const isService = this.#deadline.scope === 'service';
     const lateMs = this.#suspension === null ? Math.max(0, this.#killedMs - this.endMs) : 0;
     const news = {service: this.#service, remains, lateMs};
     if (remains.length === 0) ports.tell({...news, kind: isService ? 'ended' : 'unplugged'});
@@ -492,7 +518,7 @@ export class Hold {
   }
 
   /** Reports an action to the daemon. `lateMs` is how long after its due time it began. */
-  #tell(kind: GuardNews['kind'], lateMs: number): void {
+  #report(kind: GuardNews['kind'], lateMs: number): void {
     this.#guard.ports.tell({service: this.#service, kind, remains: [], lateMs});
   }
 }

@@ -53,17 +53,17 @@ interface Entry {
 
 /**
  * A resource can gain or lose processes without any action of the daemon. So every `remeasureMs`,
- * up to `againMax` services are measured again, in rotation.
+ * up to `remeasuredMax` services are measured again, in rotation.
  */
 export const remeasureMs = 2_000;
-const againMax = 32;
+const remeasuredMax = 32;
 
 /** Holds the kill targets of every service that has a deadline. */
 export class KillTargetBook {
   readonly #ports: KillTargetsPorts;
   readonly #entries = new Map<ServiceName, Entry>();
   readonly #inherited = new Set<ServiceName>();
-  #turn = 0;
+  #rotationIndex = 0;
 
   constructor(ports: KillTargetsPorts) {
     this.#ports = ports;
@@ -78,8 +78,8 @@ export class KillTargetBook {
   }
 
   /**
-   * Tracks the services to which an order gives a deadline, and returns those whose deadline it
-   * releases. Call this before the guard receives the order.
+   * Tracks the services to which an order gives a deadline, and returns those whose
+   * deadline it releases. Call this before the guard receives the order.
    */
   follow({terms, released}: GuardOrder): readonly ServiceName[] {
     for (const term of terms) for (const name of term.services) this.#track(name, term);
@@ -93,7 +93,7 @@ export class KillTargetBook {
    * changed. Until then, a new service gets empty targets, unless the guard has inherited some.
    */
   #track(name: ServiceName, {isStopping}: Term): void {
-    const isKnown = this.#inherited.delete(name);
+    const isInherited = this.#inherited.delete(name);
     const config = this.#ports.service(name);
     const known = this.#entries.get(name);
     if (config === undefined) return;
@@ -110,7 +110,7 @@ export class KillTargetBook {
     entry.config = config;
     entry.told = '';
     this.#entries.set(name, entry);
-    if (known === undefined && !isKnown) this.#publish(entry, false);
+    if (known === undefined && !isInherited) this.#publish(entry, false);
     this.#measure(entry);
   }
 
@@ -143,9 +143,9 @@ export class KillTargetBook {
   /** Measures the next services again. Call this every `remeasureMs` while `mayChange` is true. */
   measureNext(): void {
     const entries = [...this.#entries.values()].filter(hasChangeableTarget);
-    for (let count = 0; count < Math.min(againMax, entries.length); count += 1) {
-      this.#turn = (this.#turn + 1) % entries.length;
-      this.#measure(entries[this.#turn]!);
+    for (let count = 0; count < Math.min(remeasuredMax, entries.length); count += 1) {
+      this.#rotationIndex = (this.#rotationIndex + 1) % entries.length;
+      this.#measure(entries[this.#rotationIndex]!);
     }
   }
 
@@ -183,13 +183,15 @@ export class KillTargetBook {
  * suspension removes, and whether the service can be suspended.
  */
 export function reportOf(service: ServiceName, killTargets: KillTargets): GuardReport {
-  const those = (test: (killTarget: KillTarget) => boolean) =>
+  const resourcesWhere = (test: (killTarget: KillTarget) => boolean) =>
     Object.keys(killTargets).filter((rid) => test(killTargets[rid]!));
   return {
     kind: 'kill-targets',
     service,
-    loose: those(({isWhole}) => !isWhole),
-    removed: those(({suspend, addresses = []}) => suspend === 'end' || addresses.length > 0),
+    loose: resourcesWhere(({isWhole}) => !isWhole),
+    removed: resourcesWhere(
+      ({suspend, addresses = []}) => suspend === 'end' || addresses.length > 0,
+    ),
     canSuspend: canSuspend(Object.values(killTargets)),
   };
 }
@@ -210,6 +212,8 @@ function mayChange(resource: ResourceConfig, killTarget: KillTarget | undefined)
   const lacksCgroup =
     killTarget?.suspend === undefined && killTarget?.processes?.some((set) => 'marks' in set);
   // A wrapper program may at any time turn into a mere client of a server that runs elsewhere.
-  const isOpen = lacksCgroup === true || traitsOf(resource).mayHide === true;
-  return reach === 'measured' || (reach === 'always' && (killTarget?.isWhole !== true || isOpen));
+  const mayBeOutdated = lacksCgroup === true || traitsOf(resource).mayHide === true;
+  return (
+    reach === 'measured' || (reach === 'always' && (killTarget?.isWhole !== true || mayBeOutdated))
+  );
 }

@@ -1,15 +1,16 @@
 /**
  * The main loop of the guard process, which suspends or stops services when the node's lease
- * expires, even if the daemon hangs. The daemon sets and postpones the deadlines with orders, and
- * guard.ts decides what to do at each deadline.
+ * expires, even if the daemon hangs. The daemon sets and postpones the deadlines with messages
+ * called orders, and guard.ts decides what to do at each deadline. If an order would only postpone
+ * the deadlines, the daemon may write the new times to shared memory instead (renewals.ts).
  *
  * A daemon starts the guard, and any later daemon may connect to it. The guard exits when no daemon
  * is connected and no deadline is left. Work that may block on a disk or the network runs in a
- * helper process: see stop-helper.ts, lease-watcher.ts and lease-request.ts.
- *
- * To avoid waking the guard for every lease renewal, the daemon may write the later times of its
- * last order to shared memory (renewals.ts). A `Parcel` holds packed instructions that the guard
- * passes to a helper without reading them.
+ * helper process:
+ * - The stop helper runs the normal stop of a service.
+ * - The lease watcher postpones the deadlines while all other nodes are off.
+ * - With `lease = short`, a third helper requests the full-length ("long") lease if the daemon
+ *   fails.
  */
 
 import {checkMs, noteMs} from '../base/common/ending.ts';
@@ -65,13 +66,13 @@ export class GuardProcess {
   readonly wake: () => void;
   readonly #ports: ProcessPorts;
   readonly #guard: Guard;
-  readonly #stops: Stops;
+  readonly #stops: NormalStops;
   readonly #requests: Requests;
   readonly #renewals: RenewalReader | null;
   readonly #reasonsToStay = new Set<() => void>();
   readonly #endInitialWait: () => void;
   #daemon: Connection | null = null;
-  #endWatch: (() => void) | undefined;
+  #stopLeaseWatcher: (() => void) | undefined;
   /**
    * The deadlines that this process has saved since its last order, as text. Null until it has
    * received an order.
@@ -82,7 +83,7 @@ export class GuardProcess {
   constructor(ports: ProcessPorts) {
     const {host} = ports;
     // Both a kill or pause and each later check of its result run under the reset timer.
-    const stepInTime = (step: () => () => string | null): (() => string | null) => {
+    const underResetTimer = (step: () => () => string | null): (() => string | null) => {
       const check = this.#withResetTimer(step);
       return () => this.#withResetTimer(check);
     };
@@ -92,14 +93,14 @@ export class GuardProcess {
       stop: (service) => this.#withResetTimer(() => this.#stops.stop(service)),
       release: (service) => this.#stops.release(service),
       holds: (target) => host.resources.holds(target),
-      kill: (target) => stepInTime(() => host.resources.kill(target)),
-      freeze: (target) => stepInTime(() => host.resources.freeze(target)),
+      kill: (target) => underResetTimer(() => host.resources.kill(target)),
+      freeze: (target) => underResetTimer(() => host.resources.freeze(target)),
       thaw: (target) => host.resources.thaw(target),
       reset: (news) => this.#reset(news),
-      tell: (news) => this.#tell(news),
+      tell: (news) => this.#reportAction(news),
     });
     this.wake = ticker(host, () => this.#tick());
-    this.#stops = new Stops(ports, this.#guard, this.wake);
+    this.#stops = new NormalStops(ports, this.#guard, this.wake);
     this.#requests = new Requests({
       nowMs: () => host.nowMs(),
       start: (listener) => ports.startLeaseWatcher(listener),
@@ -165,13 +166,13 @@ export class GuardProcess {
    * Handles the notice that a daemon is starting, which delays the guard's normal stops a little.
    */
   hearStartupNotice(): void {
-    this.#renew();
+    this.#applyRenewal();
     this.#guard.expectDaemon();
     this.wake();
   }
 
   /** Applies a lease renewal from the shared memory, if there is a new one. */
-  #renew(nowMs = this.#ports.host.nowMs()): void {
+  #applyRenewal(nowMs = this.#ports.host.nowMs()): void {
     const renewal = this.#renewals?.read(nowMs) ?? null;
     if (renewal !== null) this.#guard.renew(renewal);
   }
@@ -181,7 +182,7 @@ export class GuardProcess {
    * ticket with which the daemon may renew the new order.
    */
   #switchRenewals(order: GuardOrder | null): number | undefined {
-    this.#renew();
+    this.#applyRenewal();
     return this.#renewals?.follow(order, this.#ports.host.nowMs());
   }
 
@@ -193,10 +194,10 @@ export class GuardProcess {
     // Read the clock before the renewal. In the other order, a stall between the two reads would
     // compare an old renewal with a later time.
     const nowMs = this.#ports.host.nowMs();
-    this.#renew(nowMs);
+    this.#applyRenewal(nowMs);
     const dueMs = this.#guard.tick(nowMs);
     this.#stops.endIdleHelper();
-    this.#save();
+    this.#saveDeadlines();
     const askMs = this.#requests.tend(this.#guard.ask, this.#daemon === null);
     const isBusy = this.#stops.isBusy || this.#requests.isBusy(nowMs);
     const isNeeded = this.#daemon !== null || this.#reasonsToStay.size > 0 || isBusy;
@@ -208,7 +209,7 @@ export class GuardProcess {
    * Saves the deadlines while no daemon is connected to do so. A guard that has not received an
    * order yet knows less than the file, and so does not overwrite it.
    */
-  #save(): void {
+  #saveDeadlines(): void {
     if (this.#daemon !== null || this.#savedText === null) return;
     const saved = this.#guard.toSave();
     const text = JSON.stringify(saved);
@@ -226,8 +227,10 @@ export class GuardProcess {
     return this.#ports.deadMan(leftMs + checkMs + noteMs, call);
   }
 
-  /** Reports an action to the daemon, and also writes a note if the daemon is absent. */
-  #tell(news: GuardNews): void {
+  /**
+   * Reports an action to the daemon. If the daemon is absent, the action is also written to a file.
+   */
+  #reportAction(news: GuardNews): void {
     const {host} = this.#ports;
     host.observe?.(news);
     if (this.#guard.isDaemonAbsent(host.nowMs())) host.note(news, this.#delayExit());
@@ -238,7 +241,7 @@ export class GuardProcess {
   #reset(news: GuardNews): void {
     const done = this.#delayExit();
     resetNode(this.#ports.host, news, (left) => {
-      this.#tell(left);
+      this.#reportAction(left);
       done();
     });
   }
@@ -263,8 +266,8 @@ export class GuardProcess {
    */
   #replaceLeaseWatcher(order: Parcel | null): void {
     const {host} = this.#ports;
-    this.#endWatch?.();
-    this.#endWatch = undefined;
+    this.#stopLeaseWatcher?.();
+    this.#stopLeaseWatcher = undefined;
     if (order === null) return;
     const watcher = this.#ports.startLeaseWatcher({
       hear: (message) => {
@@ -274,9 +277,10 @@ export class GuardProcess {
         if (!this.#guard.isDaemonAbsent(host.nowMs())) this.#daemon?.say({keptMs});
         this.wake();
       },
-      ended: () => (this.#endWatch = host.later(pauseMs, () => this.#replaceLeaseWatcher(order))),
+      ended: () =>
+        (this.#stopLeaseWatcher = host.later(pauseMs, () => this.#replaceLeaseWatcher(order))),
     });
-    this.#endWatch = () => watcher.kill();
+    this.#stopLeaseWatcher = () => watcher.kill();
     watcher.tell(order);
   }
 }
@@ -285,11 +289,11 @@ export class GuardProcess {
  * Runs the guard's normal stops in the stop helper, which exists only while there is something to
  * stop.
  */
-class Stops {
+class NormalStops {
   readonly #ports: ProcessPorts;
   readonly #guard: Guard;
   readonly #wake: () => void;
-  readonly #orders = new Map<ServiceName, Parcel>();
+  readonly #stopInstructions = new Map<ServiceName, Parcel>();
   readonly #running = new Set<ServiceName>();
   #helper: Child<ToStopHelper> | null = null;
   #state: 'loading' | 'ready' | 'failed' = 'loading';
@@ -306,7 +310,7 @@ class Stops {
 
   /** Stores the instructions that the helper needs in order to stop the service. */
   describe(service: ServiceName, order: Parcel): void {
-    this.#orders.set(service, order);
+    this.#stopInstructions.set(service, order);
   }
 
   /**
@@ -314,11 +318,11 @@ class Stops {
    * returns in that time keeps its services.
    */
   stop(service: ServiceName): boolean {
-    const stop = this.#orders.get(service);
+    const stop = this.#stopInstructions.get(service);
     if (stop === undefined || this.#state === 'failed') return false;
     this.#helper ??= this.#ports.startStopHelper({
       hear: (message) => this.#hear(message),
-      ended: () => this.#fail(),
+      ended: () => this.#helperDied(),
     });
     if (this.#state !== 'ready') return false;
     this.#running.add(service);
@@ -328,7 +332,7 @@ class Stops {
 
   /** Forgets the service, and cancels its stop if one is running. */
   release(service: ServiceName): void {
-    this.#orders.delete(service);
+    this.#stopInstructions.delete(service);
     if (this.#running.has(service)) this.#helper?.tell({cancel: service});
   }
 
@@ -344,12 +348,12 @@ class Stops {
   #hear(message: FromStopHelper): void {
     if ('ready' in message) this.#state = 'ready';
     else if ('rid' in message) this.#guard.stepDone(message.service, message.rid);
-    else this.#end(message.service, message.isClean);
+    else this.#reportStopResult(message.service, message.isClean);
     this.#wake();
   }
 
   /** Passes the result of a stop to the guard. `isClean` is true if the stop succeeded. */
-  #end(service: ServiceName, isClean: boolean): void {
+  #reportStopResult(service: ServiceName, isClean: boolean): void {
     this.#running.delete(service);
     this.#guard.stopEnded(service, isClean);
   }
@@ -358,10 +362,10 @@ class Stops {
    * Handles the death of the helper. Its stops count as failed, and the guard still enforces the
    * deadlines.
    */
-  #fail(): void {
+  #helperDied(): void {
     this.#helper = null;
     this.#state = 'failed';
-    for (const service of this.#running) this.#end(service, false);
+    for (const service of this.#running) this.#reportStopResult(service, false);
     this.#ports.host.later(pauseMs, () => {
       this.#state = 'loading';
       this.#wake();

@@ -1,15 +1,12 @@
 /**
  * Passes lease renewals from the daemon to the guard, the process that enforces the lease, without
- * waking the guard. The daemon normally sends its deadlines in a message called an order, in which
- * each `Term` holds the times for some services. If a new order only moves these times later, the
- * daemon instead writes them to shared memory, which the guard reads before it does anything.
+ * waking the guard. The daemon normally sends its deadlines (`terms`) in a message called an order.
+ * If a new order only moves the times later, the daemon instead writes them to shared memory, which
+ * the guard reads before it does anything.
  *
  * The guard answers each order with a ticket number, and a renewal must quote that ticket. So a
  * renewal can never overtake a message, and it becomes invalid with the next order or the next
  * daemon.
- *
- * An order's `ask` holds the times at which the guard requests the long lease if the daemon fails
- * to. These times move with each renewal too.
  */
 
 import {askTimes, type GuardOrder} from './types.ts';
@@ -26,7 +23,8 @@ export interface SharedMemory {
 /**
  * The memory holds the time of the guard's last read, followed by two slots. The slots are written
  * alternately, so that one is intact while the other is being written. A slot holds a checksum, the
- * ticket, the renewal's serial number, `atMs`, the times of `ask`, and the two times of each term.
+ * ticket, the renewal's serial number, when it was issued, the times for the guard's own request
+ * for a longer lease (`ask`), and the `stopMs` and `endMs` of each deadline.
  */
 const slotSize = 255;
 const askAt = 4;
@@ -46,7 +44,7 @@ export class RenewalWriter {
   readonly #memory: SharedMemory;
   #last: {readonly order: GuardOrder; readonly shape: string} | null = null;
   #ticket: number | undefined;
-  #count = 0;
+  #serial = 0;
   readonly #guardReadMs = new Float64Array(1);
 
   constructor(memory: SharedMemory) {
@@ -76,26 +74,27 @@ export class RenewalWriter {
   write(order: GuardOrder, nowMs: number): boolean {
     // A renewal needs a ticket, the same order apart from its times, times that only move later,
     // and a guard that still reads the memory.
-    const shape = shapeOf(order);
+    const shape = textWithoutTimes(order);
     const last = this.#last;
     if (this.#ticket === undefined || last?.shape !== shape) return false;
-    if (!isLater(order, last.order, nowMs) || !this.#hasGuardReadRecently(nowMs)) return false;
-    this.#count += 1;
+    if (!onlyPostpones(order, last.order, nowMs) || !this.#hasGuardReadRecently(nowMs))
+      return false;
+    this.#serial += 1;
     const slot = new Float64Array(headSize + 2 * order.terms.length);
     slot.set(
-      [this.#ticket, this.#count, order.atMs, ...askTimes.map((name) => order.ask?.[name] ?? 0)],
+      [this.#ticket, this.#serial, order.atMs, ...askTimes.map((name) => order.ask?.[name] ?? 0)],
       1,
     );
     order.terms.forEach(({stopMs, endMs}, at) => slot.set([stopMs, endMs], headSize + 2 * at));
     slot[0] = checksumOfSlot(slot);
-    if (!this.#memory.write(slotAt(this.#count), slot)) return false;
+    if (!this.#memory.write(slotAt(this.#serial), slot)) return false;
     this.#last = {order, shape};
     return true;
   }
 
   /** Invalidates the ticket. Call this before an order is sent as a message. */
   sent(order: GuardOrder): void {
-    this.#last = {order, shape: shapeOf(order)};
+    this.#last = {order, shape: textWithoutTimes(order)};
     this.#ticket = undefined;
   }
 
@@ -125,7 +124,7 @@ export class RenewalReader {
   /** The last order with its renewals applied. Null if it cannot be renewed. */
   #order: GuardOrder | null = null;
   #ticket = 0;
-  #count = 0;
+  #serial = 0;
 
   constructor(memory: SharedMemory) {
     this.#memory = memory;
@@ -142,7 +141,7 @@ export class RenewalReader {
    */
   follow(order: GuardOrder | null, nowMs: number): number | undefined {
     this.#ticket += 1;
-    this.#count = 0;
+    this.#serial = 0;
     this.#order = order !== null && isRenewable(order) ? order : null;
     this.read(nowMs);
     return this.#order === null ? undefined : this.#ticket;
@@ -159,12 +158,12 @@ export class RenewalReader {
       // messages.
       if (!this.#memory.read(at, slot)) return null;
       // Use the slot with our ticket (index 1), the highest serial number (2) and a valid checksum.
-      if (slot[1] !== this.#ticket || slot[2]! <= (newest?.[2] ?? this.#count)) continue;
+      if (slot[1] !== this.#ticket || slot[2]! <= (newest?.[2] ?? this.#serial)) continue;
       if (slot[0] === checksumOfSlot(slot)) newest = slot;
     }
     this.#memory.write(0, Float64Array.of(nowMs));
     if (newest === null) return null;
-    this.#count = newest[2]!;
+    this.#serial = newest[2]!;
     this.#order = withTimes(before, newest);
     return {order: this.#order, atMs: newest[3]!, movedMs: leastMoveMs(this.#order, before)};
   }
@@ -173,8 +172,8 @@ export class RenewalReader {
 /** Returns the order with its times replaced by those in the slot. */
 function withTimes(order: GuardOrder, slot: Float64Array): GuardOrder {
   const times = slot.subarray(headSize);
-  const terms = order.terms.map((term, at) => {
-    return {...term, stopMs: times[2 * at]!, endMs: times[2 * at + 1]!};
+  const terms = order.terms.map((deadline, at) => {
+    return {...deadline, stopMs: times[2 * at]!, endMs: times[2 * at + 1]!};
   });
   if (order.ask === undefined) return {...order, terms};
   const ask = {...order.ask};
@@ -193,19 +192,19 @@ function isRenewable({terms, released, resumed, isAlone}: GuardOrder): boolean {
 }
 
 /** Returns the order without its times, as text that can be compared. */
-function shapeOf(order: GuardOrder): string {
-  const terms = order.terms.map((term) => ({...term, stopMs: 0, endMs: 0}));
+function textWithoutTimes(order: GuardOrder): string {
+  const terms = order.terms.map((deadline) => ({...deadline, stopMs: 0, endMs: 0}));
   return JSON.stringify({...order, atMs: 0, terms, ask: order.ask?.sinceMs});
 }
 
 /** Returns true if no time moves earlier, and none of the previous times has been reached. */
-function isLater(order: GuardOrder, before: GuardOrder, nowMs: number): boolean {
-  const isAhead = before.terms.every(({stopMs, endMs}) => nowMs < Math.min(stopMs, endMs));
-  return isAhead && leastMoveMs(order, before) > -roundingMs;
+function onlyPostpones(order: GuardOrder, before: GuardOrder, nowMs: number): boolean {
+  const isNoneDue = before.terms.every(({stopMs, endMs}) => nowMs < Math.min(stopMs, endMs));
+  return isNoneDue && leastMoveMs(order, before) > -roundingMs;
 }
 
 /**
- * Returns the smallest amount by which a term's time has moved. It is negative for an earlier time.
+ * Returns the smallest amount by which a deadline has moved. It is negative for an earlier time.
  */
 function leastMoveMs({terms}: GuardOrder, before: GuardOrder): number {
   return terms.reduce((ms, {stopMs, endMs}, at) => {

@@ -2,15 +2,11 @@
  * Manages the guard from inside the daemon. The guard is a separate process that suspends or stops
  * each service at a deadline, so that none outlives the node's lease.
  *
- * The supervisor keeps a guard running, and passes it the engine's orders, which set the deadlines,
- * and the kill targets, which describe how to stop each resource. It adopts the guard of the
- * previous daemon, and replaces a guard that has exited, hangs, or has a different version. In case
- * the guard still misses a deadline, the daemon runs a backup guard (`#backupGuard`) that acts
+ * The supervisor keeps a guard running. It adopts the guard of the previous daemon, and replaces a
+ * guard that has exited, hangs, or has a different version. It passes the guard the engine's
+ * orders, which set the deadlines, and the kill targets, which list each resource's processes and
+ * addresses. In case the guard still misses a deadline, the daemon runs a backup guard that acts
  * slightly later.
- *
- * A `Line` is the connection to one guard process, and `found` lists the deadlines that an existing
- * guard held when this daemon connected. The guard and the engine use different clocks, so times
- * are converted with `offsetMs` in both directions.
  */
 
 import {backupMs} from '../base/common/ending.ts';
@@ -52,6 +48,7 @@ export interface SupervisorPorts extends Pick<KillTargetsPorts, 'ask'> {
   /** The guard's clock minus the engine's clock. */
   readonly offsetMs: number;
   readonly version: string;
+  /** Returns what the guard needs for the normal stop of the service. `pack` serializes it. */
   service(name: ServiceName): StopOrder | undefined;
   pack(order: StopOrder): Parcel;
   /**
@@ -60,16 +57,18 @@ export interface SupervisorPorts extends Pick<KillTargetsPorts, 'ask'> {
    */
   watch(): Parcel;
   /**
-   * Returns what the guard needs in order to request the long lease. `packRequest` serializes it.
+   * Returns what the guard needs in order to request the full-length ("long") lease, which it does
+   * if the daemon fails while the node has a short lease. `packRequest` serializes the result.
    */
   request(): RequestOrder;
   packRequest(order: RequestOrder): Parcel;
   /** Preloads what the backup guard needs, because the disk may hang by the time of a deadline. */
   prepare(): void;
   /** Starts a guard process. It never throws. */
-  start(done: (line: Result<Line, string>) => void): void;
+  start(done: (connection: Result<Line, string>) => void): void;
   /** Returns why this daemon could not reset its machine, or null if it could. */
   resetFault(): string | null;
+  /** Deletes the notes in which the guard has recorded its actions for an absent daemon. */
   dropNotes(): void;
   /**
    * Returns the deadlines that earlier processes have saved since the boot, or null if there is no
@@ -96,39 +95,39 @@ export class Supervisor {
   readonly #backupGuard: Guard;
   readonly #wakeBackupGuard: () => void;
   /** The configuration of each service, as it was last sent to the guard for its normal stop. */
-  readonly #described = new Map<ServiceName, ServiceConfig>();
+  readonly #sentConfigs = new Map<ServiceName, ServiceConfig>();
   /**
    * The saved deadlines that no guard held when this daemon started, for the services whose kill
    * targets are not known yet. The guard gets a later, provisional deadline for these services, and
    * that one must not be saved for the next daemon.
    */
   readonly #recoveredMs = new Map<ServiceName, number>();
-  #line: Line | null = null;
+  #connection: Line | null = null;
   #renewals: RenewalWriter | null = null;
   /** Earlier guards, which keep running until their successor has answered its first order. */
   #former: Line[] = [];
   /** How many orders the current guard has not answered yet. */
   #unanswered = 0;
   /** The instructions that the guard has for its lease watcher. Undefined if that is not known. */
-  #watch: Parcel | null | undefined;
+  #sentWatcherInstructions: Parcel | null | undefined;
   /** The instructions that the guard has for requesting the long lease. */
-  #request: RequestOrder | undefined;
-  #isWanted = false;
+  #sentRequestInstructions: RequestOrder | undefined;
+  #isGuardNeeded = false;
   /**
    * False until the first order. Until then the backup guard knows less than the saved deadlines,
    * and must not overwrite them.
    */
   #hasOrder = false;
-  #fault = '';
+  #lastStartError = '';
   /** Cancels the next poll, or the next attempt to start a guard. */
   #cancelWait: (() => void) | undefined;
-  #cancelMeasuring: (() => void) | undefined;
+  #cancelTargetRefresh: (() => void) | undefined;
 
   constructor(ports: SupervisorPorts) {
     const {host} = ports;
     const tell = (news: GuardNews): void => {
       host.observe?.(news);
-      this.#save();
+      this.#saveDeadlines();
       ports.report({kind: 'news', news});
     };
     const reset = (news: GuardNews): void => resetNode(host, news, tell);
@@ -147,20 +146,21 @@ export class Supervisor {
   }
 
   /**
-   * Adopts an existing guard or starts a new one. `lines` are the connections to the guards that
+   * Adopts an existing guard or starts a new one. `connections` lead to the guards that
    * earlier daemons have left, normally one or none. The first report is made before `done` is
    * called.
    */
-  open(config: ClusterConfig, lines: readonly Line[], done?: () => void): void {
-    if (lines.length > 0 || needsGuard(config)) this.#recover(lines);
-    if (lines.length === 0) return this.apply(config, done);
+  open(config: ClusterConfig, connections: readonly Line[], done?: () => void): void {
+    if (connections.length > 0 || needsGuard(config)) this.#reportOrphanedDeadlines(connections);
+    if (connections.length === 0) return this.apply(config, done);
     const {offsetMs, version} = this.#ports;
-    const found = lines
+    // Collect the deadlines that the existing guards hold, and convert them to the engine's clock.
+    const found = connections
       .flatMap(({hello}) => hello?.found ?? [])
       .map((one) => ({...one, endMs: one.endMs - offsetMs}));
     // Only a guard of our own version is adopted. The others run until their replacement answers.
-    const own = lines.find(({hello}) => hello?.version === version);
-    this.#former = lines.filter((line) => line !== own);
+    const own = connections.find(({hello}) => hello?.version === version);
+    this.#former = connections.filter((connection) => connection !== own);
     this.#enable();
     if (own === undefined) return this.#start(found, done);
     for (const {service} of found) this.#killTargetBook.inherit(service);
@@ -173,7 +173,7 @@ export class Supervisor {
    * keeps running until the daemon exits.
    */
   apply(config: ClusterConfig, done?: () => void): void {
-    if (this.#isWanted || !needsGuard(config)) return done?.();
+    if (this.#isGuardNeeded || !needsGuard(config)) return done?.();
     this.#enable();
     this.#start([], done);
   }
@@ -182,17 +182,17 @@ export class Supervisor {
    * Passes an order of the engine to the guard and to the backup guard, and saves the deadlines.
    */
   order(order: GuardOrder): void {
-    for (const name of this.#killTargetBook.follow(order)) this.#described.delete(name);
+    for (const name of this.#killTargetBook.follow(order)) this.#sentConfigs.delete(name);
     // `ask` is set while the lease is short, and `isAlone` while all other nodes are off.
     if (order.ask !== undefined) this.#sendLeaseRequestOrder();
     this.#sendOrder(shifted(order, this.#ports.offsetMs));
     const watch = order.isAlone === true ? this.#ports.watch() : null;
-    if (watch !== this.#watch) this.#line?.send({watch});
-    this.#watch = watch;
+    if (watch !== this.#sentWatcherInstructions) this.#connection?.send({watch});
+    this.#sentWatcherInstructions = watch;
     const wasIdle = this.#backupGuard.isIdle;
     this.#backupGuard.order(order);
     this.#hasOrder = true;
-    this.#save();
+    this.#saveDeadlines();
     if (order.terms.length > 0 || !wasIdle) this.#wakeBackupGuard();
   }
 
@@ -203,10 +203,10 @@ export class Supervisor {
 
   /** Disconnects from all guards, and returns the result of each connection's `close`. */
   close(): readonly unknown[] {
-    this.#isWanted = false;
+    this.#isGuardNeeded = false;
     this.#cancelWait?.();
-    this.#cancelMeasuring?.();
-    return this.#lines.map((line) => line.close());
+    this.#cancelTargetRefresh?.();
+    return this.#allConnections.map((connection) => connection.close());
   }
 
   /**
@@ -214,7 +214,7 @@ export class Supervisor {
    * extended with the long lease (`grant`) or through the lease watcher (`keptMs`), or its answer
    * to an order.
    */
-  hear(line: Line, message: GuardUpdate): void {
+  hear(connection: Line, message: GuardUpdate): void {
     if ('news' in message) {
       const {news, atMs} = message;
       const ageMs = this.#ports.host.nowMs() + this.#ports.offsetMs - atMs;
@@ -223,17 +223,17 @@ export class Supervisor {
       this.#ports.dropNotes();
       this.#renewals?.allow(undefined);
       this.#backupGuard.settle(news, this.#ports.host.nowMs() - backupMs);
-      this.#save();
+      this.#saveDeadlines();
       this.#ports.report({kind: 'news', news, ...(ageMs > pollMs && {ageMs})});
     } else if ('grant' in message) {
       this.#backupGuard.grant(shiftedGrant(message.grant, -this.#ports.offsetMs));
-      this.#save();
+      this.#saveDeadlines();
       this.#wakeBackupGuard();
     } else if ('keptMs' in message) {
       this.#backupGuard.keep(message.keptMs - this.#ports.offsetMs);
-      this.#save();
+      this.#saveDeadlines();
       this.#wakeBackupGuard();
-    } else if (line === this.#line) {
+    } else if (connection === this.#connection) {
       // The current guard has answered an order. Once it has answered all of them, its ticket
       // permits renewals through shared memory. The earlier guards are no longer needed.
       this.#unanswered -= 1;
@@ -244,23 +244,25 @@ export class Supervisor {
   }
 
   /** Starts a new guard if the connection to the current one has ended. */
-  closed(line: Line): void {
-    if (line === this.#line && this.#isWanted) this.#replace();
+  closed(connection: Line): void {
+    if (connection === this.#connection && this.#isGuardNeeded) this.#replace();
   }
 
-  get #lines(): readonly Line[] {
-    return this.#line === null ? this.#former : [this.#line, ...this.#former];
+  get #allConnections(): readonly Line[] {
+    return this.#connection === null ? this.#former : [this.#connection, ...this.#former];
   }
 
   /** Reports to the engine the saved deadlines that none of the existing guards holds. */
-  #recover(lines: readonly Line[]): void {
+  #reportOrphanedDeadlines(connections: readonly Line[]): void {
     const ports = this.#ports;
     const saved = ports.saved();
     if (saved === null) {
-      if (lines.length === 0) ports.report({kind: 'recovered', saved});
+      if (connections.length === 0) ports.report({kind: 'recovered', saved});
       return;
     }
-    const held = new Set(lines.flatMap(({hello}) => hello?.found ?? []).map((one) => one.service));
+    const held = new Set(
+      connections.flatMap(({hello}) => hello?.found ?? []).map((one) => one.service),
+    );
     const rest = saved.deadlines.filter(({service}) => !held.has(service));
     for (const {service, endMs} of rest) this.#recoveredMs.set(service, endMs);
     const deadlines = rest.map(({service, endMs}) => ({service, endMs: endMs - ports.offsetMs}));
@@ -272,7 +274,7 @@ export class Supervisor {
    * renewals with a delay, and a deadline that moves earlier must be saved before the heartbeat
    * that announces the short lease.
    */
-  #save(): void {
+  #saveDeadlines(): void {
     if (!this.#hasOrder) return;
     const saved = this.#backupGuard.toSave();
     const deadlines = saved.deadlines.map(({service, endMs}) => ({
@@ -285,9 +287,13 @@ export class Supervisor {
   /** Sends the guard the instructions for requesting the long lease, if they have changed. */
   #sendLeaseRequestOrder(): void {
     const order = this.#ports.request();
-    if (order.config === this.#request?.config && order.leaseId === this.#request.leaseId) return;
-    this.#request = order;
-    this.#line?.send({request: this.#ports.packRequest(order)});
+    if (
+      order.config === this.#sentRequestInstructions?.config &&
+      order.leaseId === this.#sentRequestInstructions.leaseId
+    )
+      return;
+    this.#sentRequestInstructions = order;
+    this.#connection?.send({request: this.#ports.packRequest(order)});
   }
 
   /** Sends an order as a renewal in shared memory if possible, and otherwise as a message. */
@@ -296,17 +302,17 @@ export class Supervisor {
     if (this.#renewals?.write(order, nowMs) === true) return;
     const silentMs = this.#renewals?.silentMs(nowMs) ?? 0;
     this.#renewals?.sent(order);
-    if (this.#line !== null) this.#unanswered += 1;
+    if (this.#connection !== null) this.#unanswered += 1;
     // Earlier guards get the order too. One of a different version may not understand it, but
     // without it the guard would act on outdated deadlines.
-    for (const line of this.#lines) line.send({order});
+    for (const connection of this.#allConnections) connection.send({order});
     if (this.#unanswered === 1) this.#awaitAnswer(silentPollsMax - Math.floor(silentMs / pollMs));
-    this.#measureLater();
+    this.#scheduleTargetRefresh();
   }
 
   /** Notes that a guard must run from now on, and prepares the backup guard. */
   #enable(): void {
-    this.#isWanted = true;
+    this.#isGuardNeeded = true;
     this.#ports.prepare();
   }
 
@@ -314,11 +320,11 @@ export class Supervisor {
    * Schedules a refresh of the kill targets. The timer repeats only while a target may change by
    * itself.
    */
-  #measureLater(): void {
-    if (!this.#isWanted) return;
-    this.#cancelMeasuring ??= this.#ports.host.later(remeasureMs, () => {
-      this.#cancelMeasuring = undefined;
-      if (this.#killTargetBook.mayChange) this.#measureLater();
+  #scheduleTargetRefresh(): void {
+    if (!this.#isGuardNeeded) return;
+    this.#cancelTargetRefresh ??= this.#ports.host.later(remeasureMs, () => {
+      this.#cancelTargetRefresh = undefined;
+      if (this.#killTargetBook.mayChange) this.#scheduleTargetRefresh();
       this.#killTargetBook.measureNext();
     });
   }
@@ -326,7 +332,7 @@ export class Supervisor {
   /** Replaces the guard if it does not answer within `pollsLeft` polls. */
   #awaitAnswer(pollsLeft: number): void {
     this.#cancelWait?.();
-    if (this.#unanswered === 0 || !this.#isWanted) return;
+    if (this.#unanswered === 0 || !this.#isGuardNeeded) return;
     if (pollsLeft === 0) return this.#replace();
     this.#cancelWait = this.#ports.host.later(pollMs, () => this.#awaitAnswer(pollsLeft - 1));
   }
@@ -336,8 +342,8 @@ export class Supervisor {
    * outdated deadlines.
    */
   #replace(): void {
-    const old = this.#line;
-    this.#line = this.#renewals = null;
+    const old = this.#connection;
+    this.#connection = this.#renewals = null;
     this.#unanswered = 0;
     this.#cancelWait?.();
     try {
@@ -347,13 +353,16 @@ export class Supervisor {
     }
   }
 
-  /** Starts a guard process and adopts it. `done` is called whether or not that succeeds. */
+  /**
+   * Starts a guard process and adopts it. `found` lists the deadlines of the earlier guards. `done`
+   * is called whether or not the start succeeds.
+   */
   #start(found: readonly FoundHold[], done?: () => void): void {
-    this.#ports.start((begun) => {
+    this.#ports.start((started) => {
       try {
-        if (!begun.ok) this.#fail(begun.error);
-        else if (this.#isWanted) this.#adopt(begun.value, found);
-        else begun.value.close();
+        if (!started.ok) this.#retryStartLater(started.error);
+        else if (this.#isGuardNeeded) this.#adopt(started.value, found);
+        else started.value.close();
       } finally {
         done?.();
       }
@@ -361,22 +370,23 @@ export class Supervisor {
   }
 
   /** Schedules another attempt to start a guard, and reports the failure unless it is a repeat. */
-  #fail(detail: string): void {
-    if (this.#isWanted) this.#cancelWait = this.#ports.host.later(retryMs, () => this.#start([]));
-    if (detail !== this.#fault) this.#ports.report({kind: 'failed', detail});
-    this.#fault = detail;
+  #retryStartLater(detail: string): void {
+    if (this.#isGuardNeeded)
+      this.#cancelWait = this.#ports.host.later(retryMs, () => this.#start([]));
+    if (detail !== this.#lastStartError) this.#ports.report({kind: 'failed', detail});
+    this.#lastStartError = detail;
   }
 
-  /** Makes `line` the current guard, sends it all kill targets, and reports it to the engine. */
-  #adopt(line: Line, found: readonly FoundHold[]): void {
+  /** Makes this the current guard, sends it all kill targets, and reports it to the engine. */
+  #adopt(connection: Line, found: readonly FoundHold[]): void {
     const ports = this.#ports;
-    this.#line = line;
-    this.#renewals = line.memory && new RenewalWriter(line.memory);
-    this.#fault = '';
-    this.#described.clear();
-    this.#watch = this.#request = undefined;
+    this.#connection = connection;
+    this.#renewals = connection.memory && new RenewalWriter(connection.memory);
+    this.#lastStartError = '';
+    this.#sentConfigs.clear();
+    this.#sentWatcherInstructions = this.#sentRequestInstructions = undefined;
     this.#killTargetBook.resendAll();
-    ports.report({kind: 'holding', pid: line.pid, resetFault: ports.resetFault(), found});
+    ports.report({kind: 'holding', pid: connection.pid, resetFault: ports.resetFault(), found});
   }
 
   /**
@@ -386,12 +396,14 @@ export class Supervisor {
    */
   #sendKillTargets(service: ServiceName, targets: KillTargets, isMeasured: boolean): void {
     const known = this.#ports.service(service);
-    const isNews = known !== undefined && this.#described.get(service) !== known.config;
-    if (isNews) this.#described.set(service, known.config);
-    const stop = isNews && {stop: this.#ports.pack({config: known.config, epoch: known.epoch})};
-    this.#line?.send({service, grips: targets, ...stop});
+    const hasNewConfig = known !== undefined && this.#sentConfigs.get(service) !== known.config;
+    if (hasNewConfig) this.#sentConfigs.set(service, known.config);
+    const stop = hasNewConfig && {
+      stop: this.#ports.pack({config: known.config, epoch: known.epoch}),
+    };
+    this.#connection?.send({service, grips: targets, ...stop});
     this.#backupGuard.setKillTargets(service, targets);
-    this.#measureLater();
+    this.#scheduleTargetRefresh();
     if (isMeasured) this.#recoveredMs.delete(service);
     if (isMeasured) this.#ports.report(reportOf(service, targets));
   }

@@ -52,7 +52,7 @@ export interface Ask {
   readonly addressesMs: number;
 }
 
-/** The times of an `Ask` that move with each renewal. */
+/** The fields of `LeaseRequestTimes` that move with each renewal. */
 export const askTimes = ['atMs', 'diskMs', 'arbiterMs', 'addressesMs'] as const;
 
 /** The result of a successful request for the long lease, with the new deadlines in `untilMs`. */
@@ -69,14 +69,16 @@ export interface GuardOrder {
   readonly atMs: number;
   /** The daemon counts as absent if no further order follows within this time. */
   readonly quietMs: number;
+  /** True if the guard may reset the node when something survives a kill. */
   readonly mayReset: boolean;
   /**
    * Set while all other nodes are off. The guard's lease watcher then also postpones the deadlines
-   * (see `Guard.keep`).
+   * (see `Guard.extendByWatcher`).
    */
   readonly isAlone?: true;
   /** Set while a shared disk or etcd may show this node's lease as short. */
   readonly ask?: Ask;
+  /** The deadlines to set or postpone. */
   readonly terms: readonly Term[];
   /** The suspended services that are permitted to resume. `terms` has their new deadline. */
   readonly resumed?: readonly ServiceName[];

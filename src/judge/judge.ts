@@ -17,13 +17,8 @@
  * - P3: in addition, the peer's watchdog has had time to reset it (class `data`).
  * - P4: the peer is powered off, or has shut down cleanly.
  *
- * The code calls an unreachable peer `silent`, and the witness (an etcd server that stores the
- * leases) `arbiter`.
- *
- * Each `judge…` function returns a `Part`, which is a decision with its reason, or null if its
- * rules do not apply and the next question must be asked. Only the decision `take` permits the
- * takeover. `peer.left` means a clean shutdown, and `peer.outdated` that a peer which was known to
- * be off may have restarted unnoticed.
+ * Each `judge…` function returns a decision with its reason, or null if the next question must be
+ * asked. Only the decision `take` permits the takeover.
  */
 
 import {proofMeanings, byAddition} from '../base/common/proof.ts';
@@ -55,12 +50,12 @@ export function judge(question: JudgeQuestion): Verdict {
     evidence,
   });
   return build(
-    judgeSelf(question) ??
+    judgeOwnFaults(question) ??
       signOfLife(question.peer) ??
-      judgeDeclarations(question.peer) ??
-      judgeSilence(question.peer) ??
+      judgeAnnouncements(question.peer) ??
+      judgeDeadTime(question.peer) ??
       judgeFreeze(question.peer) ??
-      explainOutdated(question.peer, judgeProof(question)),
+      explainPossibleRestart(question.peer, judgeProof(question)),
   );
 }
 
@@ -68,7 +63,7 @@ export function judge(question: JudgeQuestion): Verdict {
  * Blocks the takeover if this node has a fault itself: its daemon was stalled, or another machine
  * uses its name (rules D18, D21).
  */
-function judgeSelf({own}: JudgeQuestion): Part | null {
+function judgeOwnFaults({own}: JudgeQuestion): Part | null {
   if (own.stalled)
     return refusal(
       'hold',
@@ -87,7 +82,8 @@ function judgeSelf({own}: JudgeQuestion): Part | null {
  * Permits the takeover if the peer shut down cleanly, or if an operator confirmed that it is dead.
  * Otherwise waits if the peer announced maintenance (rules D15, D23, D16).
  */
-function judgeDeclarations(peer: PeerEvidence): Part | null {
+function judgeAnnouncements(peer: PeerEvidence): Part | null {
+  // `left` means a clean shutdown, and `outdated` that the peer may have restarted unnoticed since.
   if (peer.left && peer.outdated !== true) {
     const detail = `${peer.node} stopped its services and shut down cleanly`;
     return take('P4', 'clean-leave', detail, 'D15');
@@ -101,6 +97,7 @@ function judgeDeclarations(peer: PeerEvidence): Part | null {
         : `${by} confirmed that ${peer.node} is dead`;
     return waitForDeadTime(peer) ?? take('P4', 'operator-confirmed-dead', detail, 'D23');
   }
+  // `keepingMs` is the time that remains of the announced maintenance.
   if (peer.keepingMs !== null && peer.keepingMs > 0) {
     const detail = `${peer.node} announced maintenance and left its services running`;
     return {...refusal('wait', 'peer-maintenance', detail, 'D16'), waitMs: peer.keepingMs};
@@ -121,7 +118,7 @@ function judgeFreeze({node, frozen}: PeerEvidence): Part | null {
  * Adds to a refusal that the peer's clean shutdown, fencing or confirmation did not count, because
  * the peer may have been started again since (rule D24).
  */
-function explainOutdated({node, outdated}: PeerEvidence, part: Part): Part {
+function explainPossibleRestart({node, outdated}: PeerEvidence, part: Part): Part {
   if (outdated !== true || part.decision !== 'refuse') return part;
   const detail =
     `${part.detail}; ${node} was off, but may have been started again since. If it is still off, ` +
@@ -134,7 +131,7 @@ function explainOutdated({node, outdated}: PeerEvidence, part: Part): Part {
  * takeover while heartbeats with a wrong signature arrive, because they may come from the live peer
  * (rules D1, D2).
  */
-function judgeSilence(peer: PeerEvidence): Part | null {
+function judgeDeadTime(peer: PeerEvidence): Part | null {
   // A fence device has reported the power as off since the last heartbeat, so no wait is needed.
   if (peer.wentOff === true) return null;
   const auth = peer.links.find((link) => link.authFailing);
@@ -189,13 +186,15 @@ function judgeProof(question: JudgeQuestion): Part {
     return refusal('refuse', 'no-quorum', detail, 'D22');
   }
   // A peer that announced maintenance keeps its services running after its lease expires, so its
-  // lease proves nothing. `judgeDeclarations` has already handled a maintenance that is still in
+  // lease proves nothing. `judgeAnnouncements` has already handled a maintenance that is still in
   // progress. So any maintenance that is seen here has run past its announced end.
   const lease =
-    peer.keepingMs === null ? rejectUnenforcedLease(peer, judgeLeases(peer)) : overdue(peer);
+    peer.keepingMs === null
+      ? rejectUnenforcedLease(peer, judgeLeases(peer))
+      : refuseOverdueMaintenance(peer);
   // An expired lease that is proof enough makes fencing unnecessary. Otherwise fence the peer if
   // possible, and failing that, decide on the weaker evidence.
-  if (lease?.decision === 'take' && isEnough(question, lease))
+  if (lease?.decision === 'take' && isProofEnough(question, lease))
     return requireEnoughProof(question, lease);
   return (
     judgeFence(question, lease) ??
@@ -221,7 +220,7 @@ function rejectUnenforcedLease({node, unguarded}: PeerEvidence, lease: Part | nu
 }
 
 /** Returns true if the proof is at least as strong as the service's class requires. */
-function isEnough({serviceClass}: JudgeQuestion, {proof}: Part): boolean {
+function isProofEnough({serviceClass}: JudgeQuestion, {proof}: Part): boolean {
   return proofRank(proof ?? 'P0') >= proofRank(proofNeeded[serviceClass]);
 }
 
@@ -255,7 +254,7 @@ function judgeWithoutFencing(question: JudgeQuestion, lease: Part | null): Part 
  * Refuses to take over from a peer that announced maintenance and has not come back in time. Its
  * services may still run.
  */
-function overdue(peer: PeerEvidence): Part {
+function refuseOverdueMaintenance(peer: PeerEvidence): Part {
   const detail =
     `${peer.node} announced maintenance, left its services running and did not come back; ` +
     `if it is off, type: ha confirm-dead ${peer.node} --i-have-checked`;

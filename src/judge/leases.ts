@@ -5,7 +5,7 @@
  * - Shared disk: a node that is cut off may run services only while it can write heartbeats to its
  *   own area of the disk, its slot. So a slot that stays unchanged for long enough is a proof.
  * - Witness (an etcd server, `arbiter` in the code): a missing lease is not enough, because the
- *   peer could get a new one at any moment. So this node first writes a takeover claim (`mark`),
+ *   peer could get a new one at any moment. So this node first writes a takeover claim,
  *   which denies the peer a new lease until it has stopped its services. The write succeeds only if
  *   the peer has used the witness before and has no lease now.
  * - Quorum: a node may run services only while a majority acknowledges its heartbeats. So it is a
@@ -63,13 +63,15 @@ export function hasLostLease(
   {leaseMs, deadMs}: {readonly leaseMs: number; readonly deadMs: number},
 ): boolean {
   if (quorum !== null) return quorum.quietMs.filter((ms) => ms >= deadMs).length >= quorum.needed;
-  const still = disks.filter(
+  const expired = disks.filter(
     (disk) =>
       isUsable(disk) &&
       (short?.onDisks === true || seenUnchangedMs(disk) >= Math.max(leaseMs, disk.deadMs)),
   );
-  const isOffDisks = disks.length === 0 || 2 * still.length > disks.length;
-  return isOffDisks && (arbiter === null || arbiter.markedMs !== null);
+  const hasLostDisks = disks.length === 0 || 2 * expired.length > disks.length;
+  // `markedMs` is the age of our takeover claim, which the witness accepts only if the lease is
+  // gone.
+  return hasLostDisks && (arbiter === null || arbiter.markedMs !== null);
 }
 
 /**
@@ -91,13 +93,15 @@ function judgeDisks(peer: PeerEvidence): Part | null {
     const detail = `${names(unusable)} ${verb} nothing: ${why}`;
     return {decision: 'refuse', reason: 'disk-unreadable', detail, clauses: ['D9']};
   }
+  // `short.onDisks` is true if the peer's short lease has ended, and the disks show no request for
+  // the long one.
   if (peer.short?.onDisks !== true) return judgeLongLease(peer, usable);
-  const detail = `${shortEnded(peer)}, and ${names(usable)} has no request for the long one`;
+  const detail = `${shortLeaseEndedText(peer)}, and ${names(usable)} has no request for the long one`;
   return {decision: 'take', proof: 'P2', reason: 'disk-lease-expired', detail, clauses: ['D27']};
 }
 
 /** Returns the message that the peer's short lease has ended. */
-function shortEnded({node}: PeerEvidence): string {
+function shortLeaseEndedText({node}: PeerEvidence): string {
   return `the short lease of ${node} has ended`;
 }
 
@@ -227,7 +231,7 @@ function judgeQuorum(peer: PeerEvidence): Part | null {
   if (quorum === null) return null;
   const {needed, waitMs, stopMs, stepMs} = quorum;
   if (peer.short?.byMajority === true) {
-    const detail = `${shortEnded(peer)}, and ${needed} nodes have heard no request for more`;
+    const detail = `${shortLeaseEndedText(peer)}, and ${needed} nodes have heard no request for more`;
     return {decision: 'take', proof: 'P2', reason: 'quorum-granted', detail, clauses: ['D27']};
   }
   // `quietMs` becomes the time for which a whole majority has had no heartbeat from the peer.

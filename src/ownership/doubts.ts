@@ -4,28 +4,16 @@
  *
  * Each replicated service has a replication record, which names the last primary (`writer`) and the
  * replicas (`copies`) that have its confirmed writes. A primary that loses contact with a standby
- * may drop that standby from the record and continue alone. It first stores the new record on a
- * lease medium, that is, on the shared disks or the witness (`arbiter`), or on a majority of the
- * nodes. The standby's own record is then out of date.
+ * may drop that standby from the record and continue alone, provided that the standby has promised
+ * to read the stored record before any takeover. The record is stored on a medium (the shared disks
+ * or the witness, `arbiter`), or on a majority of the nodes.
  *
- * A node therefore keeps a `Doubt` (state/replica.ts) about each peer that may have made a record
- * unnoticed. The doubt ends only with a later report from that peer: either a heartbeat, or the
- * last record that the peer stored on a medium which this node has been reading the whole time.
+ * For example, node1 loses contact with node2, stores a record without it, accepts more writes, and
+ * dies. node2 reads the stored record, finds that it was dropped, and refuses the promotion.
  *
- * The primary may drop a standby in this way only if that standby has promised, in its heartbeats
- * (`readsStore`), to read the stored record before any takeover. For example, node1 loses contact
- * with node2, stores a record without it, accepts more writes, and dies. node2 keeps its promise,
- * finds that it was dropped, and refuses the promotion.
- *
- * Other terms in this file:
- * - `copies.sent.word` is our own report about the replicas, and `copies.heard` holds the peers'.
- * - `copies.earlierQuorums` lists the replica sets of earlier records that another node may still
- *   act on.
- * - `copying.isSynchronous` means synchronous replication, and the kind `awaited` that commits wait
- *   for the standbys.
- * - `leavesByStore` is true if the configuration lets a primary drop a standby by storing a record.
- * - A doubt's `cause` is `unheard` (no report since this daemon started), `lapsed` (this node has
- *   been without its lease) or `leased` (the peer is the primary, and may drop us at any time).
+ * A node therefore keeps a `Doubt` about each peer that may have changed the record unnoticed. The
+ * doubt ends only with a heartbeat from that peer, or by reading the last record that the peer
+ * stored.
  */
 
 import {isComplete} from '../base/common/copy-record.ts';
@@ -81,11 +69,12 @@ export function refuseIfNewerDataMayExist(
   const removed = doubted.find(
     (name) => !isServiceNode(service, name) && wasInRecord(service, name),
   );
-  if (removed !== undefined) return unheard(removed, `${removed} was removed unheard`);
+  if (removed !== undefined) return bringBackRefusal(removed, `${removed} was removed unheard`);
   // Third, each unreachable node may have accepted writes before it stopped the service.
-  const silent = gone.filter(({name}) => replicatesToUs(question, name));
+  const unreachable = gone.filter(({name}) => replicatesToUs(question, name));
   return (
-    silent.map((peer) => refuseIfPeerMayBeAhead(question, peer)).find((one) => one !== null) ?? null
+    unreachable.map((peer) => refuseIfPeerMayBeAhead(question, peer)).find((one) => one !== null) ??
+    null
   );
 }
 
@@ -111,6 +100,7 @@ export function hasPromisedToRead(
   service: ServiceRuntime,
   peer: PeerRuntime,
 ): boolean {
+  // `heard` holds each peer's last report about the replicas, and `readsStore` is its promise.
   const report = service.copies.heard.get(peer.name);
   if (report?.readsStore === true && report.record?.writer === engine.node) return true;
   // peer 0.5: that release announces no promise if the settings that both nodes share (those in the
@@ -125,6 +115,7 @@ export function hasPromisedToRead(
 function takesOverByLease({config}: Engine, service: ServiceRuntime): boolean {
   const isExclusive = service.config.serviceClass === 'exclusive';
   const isLeased = isExclusive || isLeasedByMajority(config) || config.fences.length === 0;
+  // `leavesByStore` is true if the configuration lets a primary drop a standby by storing a record.
   return isLeased && leavesByStore(config, service.config);
 }
 
@@ -139,8 +130,10 @@ function willReadRecord(engine: Engine, service: ServiceRuntime, writer: PeerRun
   if (takesOverByLease(engine, service)) return true;
   // peer 0.5: if that release has a watchdog in its configuration, it expects us to read the
   // record, even if the watchdog has failed.
-  const isWatched = writer.watchdogMs > 0 || config.watchdogs.has(writer.name);
-  return isWatched ? leavesByStore(config, service.config) : canReadRecord(engine, service, writer);
+  const hasWatchdog = writer.watchdogMs > 0 || config.watchdogs.has(writer.name);
+  return hasWatchdog
+    ? leavesByStore(config, service.config)
+    : canReadRecord(engine, service, writer);
 }
 
 /**
@@ -156,8 +149,9 @@ export function mayContinueWithoutUs(
   const {sent, hasPromised} = service.copies;
   if (willReadRecord(engine, service, peer)) return true;
   if (!hasPromised || sent === null) return false;
-  // If our heartbeats have no room for all services (`isPartial`), the peer's acknowledgement does
-  // not show that it has received the withdrawal.
+  // `sent.word` is the report in our own heartbeats. The promise is in effect if that report still
+  // contains it, or if the peer has not acknowledged the report. If our heartbeats have no room for
+  // all services (`isPartial`), an acknowledgement does not show that the peer has received it.
   return (
     sent.word.readsStore === true ||
     engine.isPartial ||
@@ -171,6 +165,7 @@ export function mayContinueWithoutUs(
  */
 function canReadRecord(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const {config, arbiter} = engine;
+  // The kind `awaited` means that commits wait for the standbys.
   if (service.replica.copyingOf(service.config)?.kind !== 'awaited') return false;
   if (!leavesByStore(config, service.config)) return false;
   if (arbiter.fault === null && arbiter.rows.get(peer.name)?.member != null) return true;
@@ -209,8 +204,9 @@ export function hasForgotten(engine: Engine, service: ServiceRuntime, node: Node
 }
 
 /**
- * Returns true if no record that may still apply names the node. Its replica can then have been
- * promoted only with `--force`.
+ * Returns true if the node is named neither in the current record, nor possibly in an earlier one
+ * that another node may still act on (`earlierQuorums`). Its replica can then have been promoted
+ * only with `--force`.
  */
 function isOutsideAllRecords(service: ServiceRuntime, node: NodeName): boolean {
   const {replica, copies} = service;
@@ -250,14 +246,20 @@ function isNamedInRecord({replica: {record}}: ServiceRuntime, name: NodeName): b
 
 /**
  * Returns true if the record names the node, so that it could have been promoted. If there is no
- * record yet, any node could have started the service while this node had no lease.
+ * record yet, any node could have started the service while this node had no lease (`lapsed`).
  */
 function wasInRecord(service: ServiceRuntime, name: NodeName): boolean {
   const {record, doubts} = service.replica;
   return record === null ? doubts.get(name)!.cause === 'lapsed' : isNamedInRecord(service, name);
 }
 
-/** Returns the doubt about the node if it could hide a confirmed write, and null otherwise. */
+/**
+ * Returns the doubt about the node if it could hide a confirmed write, and null otherwise. A doubt
+ * has one of three causes:
+ * - `unheard`: the node has sent no report since this daemon started.
+ * - `lapsed`: this node has been without its lease, so the other node may have taken over.
+ * - `leased`: the node is the primary, and may drop this standby at any time.
+ */
 function doubtAbout({service: {replica}, copying}: Question, name: NodeName): Doubt | null {
   const doubt = replica.doubts.get(name) ?? null;
   if (doubt === null || doubt.cause === 'unheard') return doubt;
@@ -268,7 +270,7 @@ function doubtAbout({service: {replica}, copying}: Question, name: NodeName): Do
 }
 
 /** Builds the refusal that asks the operator to bring node `name` back. */
-function unheard(name: NodeName, why: string): Refusal {
+function bringBackRefusal(name: NodeName, why: string): Refusal {
   return unsafe(
     'copy-unheard',
     `${why}, and its replica might have newer data: bring ${name} back`,
@@ -283,22 +285,26 @@ function refuseIfPeerMayBeAhead(question: Question, peer: PeerRuntime): Refusal 
   const {name} = peer;
   const doubt = doubtAbout(question, name);
   if (doubt?.cause === 'unheard')
-    return unheard(name, `${name} has not been heard since this daemon started`);
+    return bringBackRefusal(name, `${name} has not been heard since this daemon started`);
   if (peer.left) return null;
-  const isLapsed = doubt?.cause === 'lapsed';
-  if (mayHaveStartedAlone(question, peer, isLapsed))
-    return unheard(name, `${name} was about to start the service`);
-  if (isLapsed && !storesRecords(question, name))
-    return unheard(name, `${name} may have taken over while this node had no lease`);
+  const wasWithoutLease = doubt?.cause === 'lapsed';
+  if (mayHaveStartedAlone(question, peer, wasWithoutLease))
+    return bringBackRefusal(name, `${name} was about to start the service`);
+  if (wasWithoutLease && !storesRecords(question, name))
+    return bringBackRefusal(name, `${name} may have taken over while this node had no lease`);
   return doubt === null ? null : refuseIfRecordUnread(question, peer, doubt);
 }
 
 /**
  * Returns true if the peer was starting the service when it last reported, and may have gone on to
- * accept writes that the local replica lacks. `isLapsed` is true if this node has been without a
- * lease since then.
+ * accept writes that the local replica lacks. `wasWithoutLease` is true if this node has been
+ * without a lease since then.
  */
-function mayHaveStartedAlone(question: Question, peer: PeerRuntime, isLapsed: boolean): boolean {
+function mayHaveStartedAlone(
+  question: Question,
+  peer: PeerRuntime,
+  wasWithoutLease: boolean,
+): boolean {
   const {engine, service} = question;
   const {record} = service.replica;
   const state = claimOf(service, peer)?.state;
@@ -308,7 +314,7 @@ function mayHaveStartedAlone(question: Question, peer: PeerRuntime, isLapsed: bo
     witnessEntryOf(question, peer.name)?.starts === true;
   if (!wasStarting) return false;
   // While this node had no lease, the peer may have started and run the service unnoticed.
-  if (isLapsed) return true;
+  if (wasWithoutLease) return true;
   // If the record lists the local replica as up to date, a start that this node has acknowledged
   // keeps that replica in the record, so no confirmed write can be missing.
   return record !== null && record.writer !== peer.name && !isComplete(record, engine.node);
@@ -340,16 +346,19 @@ function refuseIfRecordUnread(
   const detail = `${name} may have gone on alone, and what it has stored for the cluster`;
   // The media that are in use now cannot show what was stored before a reload set them up.
   if (Math.max(viewSinceMs, arbiter.bornMs) > sinceMs)
-    return unheard(name, `${detail} was not read before the cluster was changed`);
+    return bringBackRefusal(name, `${detail} was not read before the cluster was changed`);
   if (hasReadLastRecord(question, peer, sinceMs)) return null;
   const broken = [...question.engine.trust.keys()].find(
     (id) => !isUnbrokenSince(question.engine, id, sinceMs),
   );
   if (broken !== undefined)
-    return unheard(name, `${detail} may be lost, because ${broken} was replaced or restored`);
+    return bringBackRefusal(
+      name,
+      `${detail} may be lost, because ${broken} was replaced or restored`,
+    );
   // The read may still be in progress, so wait for it for one heartbeat timeout.
   if (nowMs > peer.stateSinceMs + config.timing.deadMs)
-    return unheard(name, `${detail} can not be read`);
+    return bringBackRefusal(name, `${detail} can not be read`);
   return {...no('copy-unheard', `${detail} is being read`), waitMs: config.timing.beatMs};
 }
 

@@ -1,14 +1,13 @@
 /**
- * Tracks the evidence that a peer is down for good. There are three kinds, which this file calls
- * endings: the peer's clean-shutdown message (`goodbye`, `peer.left`), a successful fencing, and an
- * operator's `ha confirm-dead` (a confirmation).
+ * Tracks the evidence that a peer's daemon has ended for good. Such an "ending" is one of these:
+ * - The peer has sent a clean-shutdown message (`peer.left`).
+ * - The peer was fenced, or an operator has confirmed with `ha confirm-dead` that it is dead.
+ *   `isOff` is true in both cases.
  *
- * An ending applies to one incarnation, that is, to one run of the daemon on one machine. This file
- * saves confirmations, cancels all three kinds when a later incarnation appears, and decides when a
- * later incarnation could exist without this node seeing it.
- *
- * `isOff` is true for a peer that is fenced or confirmed dead. A service's `serviceClass`
- * determines which proof its takeover needs, and so whether an expired lease is enough.
+ * An ending applies to one incarnation, that is, to one run of the daemon on one machine. For
+ * example, if node2 is fenced and then boots again, its new daemon cancels the fencing result. This
+ * file records and cancels endings, and decides when a later incarnation could exist without this
+ * node seeing it.
  */
 
 import {heardAgeMs, markAllDirty, writable, type Engine} from '../state/state.ts';

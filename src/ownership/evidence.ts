@@ -4,11 +4,7 @@
  * engine, so that all decisions in that turn use the same data. Services of the same class, which
  * need the same proof, share the result.
  *
- * In the code, `arbiter` is the witness (an etcd server that stores the leases), and a `mark` is a
- * takeover claim that this node has written there.
- *
- * `isEndingOutdated` tells whether a peer that was known to be off may have restarted unnoticed,
- * and `shortEvidence` whether its short lease (`lease = short`) has ended.
+ * In the code, `arbiter` is the witness, an etcd server that stores the leases.
  */
 
 import type {MemberEntry} from '../arbitration/arbiter.ts';
@@ -82,6 +78,7 @@ export class Reading {
     this.#judged ??= new Map();
     const known = this.#judged.get(key);
     if (known !== undefined) return known;
+    // A clean shutdown or a fencing is outdated if the peer may have restarted unnoticed since.
     const outdated = isEndingOutdated(this.#engine, peer, serviceClass)
       ? {outdated: true as const}
       : {};
@@ -145,10 +142,13 @@ export function peerEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence {
     left: peer.left,
     keepingMs: peer.keepingUntilMs === null ? null : peer.keepingUntilMs - engine.nowMs,
     confirmedDead: peer.confirmedDead === null ? null : {by: peer.confirmedDead.by},
+    // `twinMs` is set while a second machine may use the name of the peer, and `hearsay` if a third
+    // node reports heartbeats from the peer.
     ...(twinMs > 0 ? {twinMs} : {}),
     ...(hearsay === null ? {} : {hearsay}),
     fence: fenceEvidence(engine, peer),
     ...(wentOff(engine, peer) && {wentOff: true}),
+    // With `lease = short`, this adds whether the short lease of the peer has ended.
     ...shortEvidence(engine, peer),
     arbiter: arbiterEvidence(engine, peer),
     quorum: quorumEvidence(engine, peer, links),
@@ -173,18 +173,18 @@ function arbiterEvidence(engine: Engine, peer: PeerRuntime): ArbiterEvidence | n
   const {config, arbiter, nowMs} = engine;
   if (config.arbiter === null) return null;
   const {member = null, present = null} = arbiter.rows.get(peer.name) ?? {};
-  const mark = takeoverClaimAgainst(engine, peer.name);
+  const claim = takeoverClaimAgainst(engine, peer.name);
   const lease = leaseOf(engine, peer);
   return {
     medium: config.arbiter.id,
     // A fault of the witness is ignored if this node has already written its takeover claim against
     // the peer. That claim is valid until this node's own lease on the witness expires.
     fault:
-      (mark === null ? arbiterFault(engine) : null) ?? distrustOf(engine, config.arbiter.id, peer),
+      (claim === null ? arbiterFault(engine) : null) ?? distrustOf(engine, config.arbiter.id, peer),
     member: member && memberEvidence(member),
     present: present !== null,
     ...(lease === null ? {} : {lease}),
-    markedMs: mark === null ? null : nowMs - mark.atMs,
+    markedMs: claim === null ? null : nowMs - claim.atMs,
     ...stopAndResetTimes(engine, peer, member ?? {ttlMs: 0, watchdogMs: 0}),
   };
 }

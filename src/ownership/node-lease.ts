@@ -8,14 +8,11 @@
  * - Every other node acknowledges its heartbeats. An acknowledgement is a promise not to take over
  *   for one dead time (the heartbeat timeout).
  *
- * Each of these conditions grants the ordinary, long lease. With `lease = short`, a healthy node
- * instead has a short lease, which ends less than one dead time after its last acknowledged
- * heartbeat, and it requests the long lease only when it is in trouble (engine/proof/own-lease.ts).
- * A peer, disk or witness that has not confirmed this request is listed in `ownLease.unaware`, and
- * grants no long lease. When all other nodes have shut down, the remaining node gets an extended
- * lease (`lastLease`, engine/proof/last-node.ts).
- *
  * The permission always ends before another node may take over (timing rules I5 and I13).
+ *
+ * With `lease = short`, a healthy node has only a short lease, which ends within one dead time. A
+ * node in trouble requests the ordinary, long lease, which counts on each peer, disk or witness
+ * once the request is confirmed there.
  */
 
 import {
@@ -49,6 +46,7 @@ import type {Engine} from '../state/state.ts';
  * A presumed lease never extends a deadline that an earlier daemon has left (deadline.ts).
  */
 export type LeaseBasis = 'presumed' | 'proven';
+
 /**
  * Captures when this node's leases expire under the current configuration, and until when its peers
  * have promised not to take over. Call this before a reload applies a new configuration, because
@@ -59,7 +57,7 @@ export function leasesLeft(engine: Engine, basis: LeaseBasis = 'presumed'): Leas
   return {
     atMs: nowMs,
     disksMs: new Map(config.disks.map((disk) => [disk.id, leaseEndOnDiskMs(engine, disk, basis)])),
-    promisesMs: promisesOf(engine, basis),
+    promisesMs: promiseEndTimes(engine, basis),
     promisedMs: promiseMs(config),
     leases: leasesOf(config),
     quorumMs: quorumMs(engine, basis),
@@ -93,10 +91,6 @@ export function mayAttestP3({config, node, watchdog}: Engine): boolean {
 /**
  * Computes until when this node is allowed to run services, from its leases and from the heartbeats
  * that its peers have acknowledged. Each object of this class is valid for one engine turn.
- *
- * The constructor's `basis` matters for a daemon that has just started, and has neither leases nor
- * acknowledgements yet. `presumed` assumes that the daemon obtained both when it started. `proven`
- * counts only those that it has really obtained.
  */
 export class NodeLease {
   readonly #engine: Engine;
@@ -109,7 +103,8 @@ export class NodeLease {
    * those from before a reload, as long as they could still be in effect.
    */
   readonly #leases: Leases;
-  readonly #linkDeadMs: number;
+  readonly #promiseDurationMs: number;
+  /** When the leases from the disks, the witness and the quorum expire. */
   readonly #diskMs: number;
   readonly #arbiterMs: number;
   readonly #quorumMs: number;
@@ -119,7 +114,7 @@ export class NodeLease {
    */
   readonly #shortQuorumMs: number;
   /** After a stall, the daemon leaves the stop of the services to the guard until this time. */
-  readonly #trustedMs: number;
+  readonly #leftToGuardUntilMs: number;
   /**
    * A peer that acknowledges our heartbeat promises not to take over for a while. This map holds
    * the time when each peer's promise expires.
@@ -134,15 +129,17 @@ export class NodeLease {
     this.#mayAttest = mayAttestP3(engine);
     this.#byMajority = isLeasedByMajority(engine.config);
     this.#leases = [...leases, ...former.leases];
-    this.#linkDeadMs = Math.min(promiseMs(engine.config), former.promisedMs);
+    this.#promiseDurationMs = Math.min(promiseMs(engine.config), former.promisedMs);
+    // `unaware` lists the peers, disks and witness that have not confirmed our request for the long
+    // lease. `lastLease` is the extended lease that a node gets when all others have shut down.
     this.#diskMs = diskLeaseEndMs(engine, basis, engine.ownLease.unaware);
     this.#arbiterMs = witnessKnowsLongLease(engine)
       ? Math.max(arbiterMs(engine, basis), engine.lastLease?.arbiterMs ?? -Infinity)
       : -Infinity;
     this.#quorumMs = quorumMs(engine, basis);
     this.#shortQuorumMs = shortQuorumEndMs(engine);
-    this.#trustedMs = basis === 'presumed' ? engine.guard.trustedMs : -Infinity;
-    this.#promisesMs = promisesOf(engine, basis);
+    this.#leftToGuardUntilMs = basis === 'presumed' ? engine.guard.trustedMs : -Infinity;
+    this.#promisesMs = promiseEndTimes(engine, basis);
   }
 
   /** When the last of the leases from the disks, the witness and the quorum expires. */
@@ -163,12 +160,15 @@ export class NodeLease {
     // At most half of the shortest lease can be reserved for the stop.
     const stopMs = stopReserveMs(service.config, this.#leases);
     const lease = this.#leaseEndMs - stopMs;
-    const promise = this.#firstPromiseEndMs(service, -promiseReserveMs(stopMs, this.#linkDeadMs));
+    const promise = this.#firstPromiseEndMs(
+      service,
+      -promiseReserveMs(stopMs, this.#promiseDurationMs),
+    );
     // After a stall of the daemon, the guard may have extended the lease. If the guard holds a
     // deadline for the service, the daemon therefore postpones its own stop.
-    const isTrusted =
-      this.#trustedMs > lease && this.#engine.guard.deadlines.has(service.config.name);
-    return Math.max(isTrusted ? this.#trustedMs : lease, promise, this.#shortQuorumMs);
+    const isLeftToGuard =
+      this.#leftToGuardUntilMs > lease && this.#engine.guard.deadlines.has(service.config.name);
+    return Math.max(isLeftToGuard ? this.#leftToGuardUntilMs : lease, promise, this.#shortQuorumMs);
   }
 
   /** Returns how many ms before the end of the lease are reserved for stopping the service. */
@@ -186,7 +186,7 @@ export class NodeLease {
     const shortestMs = Math.min(...this.#leases.map(({leaseMs}) => leaseMs));
     const promisedMs = this.#firstPromiseEndMs(
       service,
-      promiseSlackMs(shortestMs, this.#linkDeadMs),
+      promiseSlackMs(shortestMs, this.#promiseDurationMs),
     );
     return Math.max(this.#diskMs, arbiterEndMs, this.#quorumMs, promisedMs);
   }
@@ -264,7 +264,7 @@ export function contenders({node, peers}: Engine, {config}: ServiceRuntime): rea
   return config.nodes.filter((one) => site.includes(one) || peers.get(one)?.isSkewed === true);
 }
 
-const noTimes = {promisedMs: Infinity, leases: []} as const;
+const noFormerDurations = {promisedMs: Infinity, leases: []} as const;
 
 /**
  * Returns the lease durations from before the last reload, for as long as those leases can still be
@@ -277,9 +277,9 @@ function durationsBeforeReload({
   leasesLeft: before,
   nowMs,
 }: Engine): Pick<LeasesLeft, 'promisedMs' | 'leases'> {
-  if (before === null) return noTimes;
+  if (before === null) return noFormerDurations;
   const longestMs = Math.max(before.promisedMs, ...before.leases.map(({leaseMs}) => leaseMs));
-  return nowMs - before.atMs < longestMs ? before : noTimes;
+  return nowMs - before.atMs < longestMs ? before : noFormerDurations;
 }
 
 /**
@@ -325,7 +325,7 @@ function leaseEndOnDiskMs(engine: Engine, disk: DiskConfig, basis: LeaseBasis): 
  * without our knowledge, and could take over if it cannot reach this node. Only an operator's `ha
  * confirm-dead` replaces the promise.
  */
-function promisesOf(engine: Engine, basis: LeaseBasis): ReadonlyMap<NodeName, number> {
+function promiseEndTimes(engine: Engine, basis: LeaseBasis): ReadonlyMap<NodeName, number> {
   const deadMs = promiseMs(engine.config);
   const promises = new Map<NodeName, number>();
   for (const peer of engine.peers.values()) {

@@ -3,9 +3,6 @@
  * against split brain. Each other node of the service must either be reachable and report that it
  * does not run the service, or be proven to have stopped it. The verdict on an unreachable node
  * comes from src/judge.
- *
- * In this file, `claimOf` returns what a peer last reported about a service, and `ours` flags a
- * refusal whose reason concerns only this node, so that the other nodes do not wait for it.
  */
 
 import type {Verdict} from '../judge/types.ts';
@@ -35,8 +32,8 @@ export function passPeers(
   service: ServiceRuntime,
   reading: Reading,
 ): Refusal | {readonly ok: true; readonly over: readonly Over[]} {
-  const unlearned = refuseIfDirectivesMissing(engine);
-  if (unlearned !== null) return unlearned;
+  const missingDirectives = refuseIfDirectivesMissing(engine);
+  if (missingDirectives !== null) return missingDirectives;
   const over: Over[] = [];
   for (const node of service.config.nodes) {
     const peer = engine.peers.get(node);
@@ -46,8 +43,12 @@ export function passPeers(
       if (outcome.judged !== null) over.push({peer, ...outcome.judged});
       continue;
     }
-    const isElsewhere = outcome.cause.reason === 'peer-runs-it';
-    return isElsewhere && lacksProof(engine, service, reading) ? ours(outcome) : outcome;
+    // While a peer runs the service, this node is a possible switchover target. A refusal that is
+    // flagged as local tells the other nodes that it is not.
+    const runsOnPeer = outcome.cause.reason === 'peer-runs-it';
+    return runsOnPeer && wouldSwitchoverLackProof(engine, service, reading)
+      ? ours(outcome)
+      : outcome;
   }
   return {ok: true, over};
 }
@@ -57,7 +58,11 @@ export function passPeers(
  * not proven to have stopped the service, and waiting will not bring that proof. This node then
  * reports that it is unable to start the service, so that no switchover chooses it as its target.
  */
-function lacksProof(engine: Engine, service: ServiceRuntime, reading: Reading): boolean {
+function wouldSwitchoverLackProof(
+  engine: Engine,
+  service: ServiceRuntime,
+  reading: Reading,
+): boolean {
   const unproven = unprovenPeers(engine, service, {reading, target: engine.node});
   return unproven.some(({peer, judged, weak}) => {
     noteVerdict(engine, {service, peer, judged});
@@ -123,11 +128,11 @@ type PeerAnswer = Refusal | {readonly ok: true; readonly judged: Judged | null};
  */
 export function passPeer(question: PeerQuestion): PeerAnswer {
   const {engine, service, peer, reading} = question;
-  const unjudged = {ok: true, judged: null} as const;
+  const passedByReport = {ok: true, judged: null} as const;
   if (isAlive(peer))
-    return refuseIfReportsUnreliable(question) ?? refuseIfMayRunThere(question) ?? unjudged;
+    return refuseIfReportsUnreliable(question) ?? refuseIfMayRunThere(question) ?? passedByReport;
   // A node at the disaster site needs no proof if it last reported the service as down.
-  if (isDownByReport(engine, service, peer)) return unjudged;
+  if (isDownByReport(engine, service, peer)) return passedByReport;
   // A service that an operator has frozen while it was running is never taken over, whatever has
   // happened to its node.
   if (lastStateOn(service, peer) === 'FROZEN_START') {

@@ -1,6 +1,7 @@
 /**
- * Defines the results of the start rules: a `Refusal` says why this node may not start a service
- * now, and an `Over` holds the proof that allows a start although a peer is absent.
+ * Defines the results of the checks that precede the start of a service. A `Refusal` says why this
+ * node may not start the service now. A `StoppedPeer` says why an absent peer does not block the
+ * start.
  */
 
 import type {JudgeQuestion, Verdict} from '../judge/types.ts';
@@ -10,13 +11,14 @@ import {cause} from '../state/emit.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {Engine} from '../state/state.ts';
 
-/**
- * An absent peer that no longer runs the service, with the verdict that proves this and the
- * evidence (`question`) on which the verdict was based.
- */
+/** An absent peer that is proven to have stopped the service, for example because it was fenced. */
 export interface Over {
   readonly peer: PeerRuntime;
+  /** The decision that the service may be taken over, with the level of proof. */
   readonly verdict: Verdict;
+  /**
+   * The input from which `verdict` was computed: the evidence about the peer and about this node.
+   */
   readonly question: JudgeQuestion;
 }
 
@@ -35,7 +37,7 @@ export interface Refusal {
   readonly isOurs?: true;
 }
 
-/** Flags a refusal as concerning only this node (see `isOurs`). */
+/** Flags a refusal as concerning only this node, so that the other nodes do not wait for it. */
 export function ours(refusal: Refusal): Refusal {
   return {...refusal, isOurs: true};
 }

@@ -4,14 +4,12 @@
  * nothing of what happens meanwhile. So it is not enough that no other node runs the service now:
  * no other node may have run it at any time since the suspension.
  *
+ * A node that takes over on an expired lease first stores a takeover claim, on the shared disks or
+ * on the witness (an etcd server, `arbiter` in the code). So the absence of a claim shows that even
+ * an unreachable node has not taken over.
+ *
  * Each exported function is one rule, and returns a refusal or null. After a permanent refusal, the
  * processes are killed and the service goes through an ordinary start.
- *
- * A node that takes over on an expired lease first stores a takeover claim, on the shared disks or
- * on the witness (an etcd server, `arbiter` in the code). `arbiter.markedUs` is such a claim
- * against this node. Two names are unrelated to this: `claimOf` returns what a peer last reported
- * about the service, and `peer.witness` lists the heartbeats that a peer has received from third
- * nodes.
  */
 
 import {isClusterWide, rivalriesOf} from '../config/service/rivals.ts';
@@ -30,14 +28,14 @@ import {contenders, witnessKnowsLongLease, NodeLease} from './node-lease.ts';
 import {passPeer} from './pass-peers.ts';
 import {no, type Refusal} from './refusal.ts';
 
-interface Question {
+interface ResumeCheck {
   readonly engine: Engine;
   readonly service: ServiceRuntime;
   readonly reading: Reading;
 }
 
 /** Refuses permanently if another node is known to have started the service. */
-export function takenOver({engine, service}: Question): Refusal | null {
+export function takenOver({engine, service}: ResumeCheck): Refusal | null {
   const taken = takeoverEvidence(engine, service);
   return taken === null ? null : no('higher-epoch', taken);
 }
@@ -47,7 +45,7 @@ export function takenOver({engine, service}: Question): Refusal | null {
  * configured with one of the same resources. That other service may have started the resource
  * meanwhile, and the remaining rules only establish that this service has stayed down elsewhere.
  */
-export function refuseIfChangedOrShared({engine, service: {config}}: Question): Refusal | null {
+export function refuseIfChangedOrShared({engine, service: {config}}: ResumeCheck): Refusal | null {
   // `older` marks a resource whose definition has changed while it was running. `engine.holds`
   // lists the resources that a service still holds although they now belong to another one.
   const isChanged = config.resources.some(({older}) => older !== undefined && older !== 'renamed');
@@ -68,12 +66,12 @@ export function refuseIfChangedOrShared({engine, service: {config}}: Question): 
  * Refuses unless this node has really obtained a new lease, or all other nodes acknowledge its
  * heartbeats again.
  */
-export function refuseUnlessLeaseRenewed(question: Question): Refusal | null {
+export function refuseUnlessLeaseRenewed(question: ResumeCheck): Refusal | null {
   const {engine, service} = question;
   if (engine.duplicateNode) return no('duplicate-node', `another machine is called ${engine.node}`);
   if (!new NodeLease(engine, 'proven').mustBeginStop(service)) return null;
   const lack = `${engine.node} has no lease, and not all other nodes acknowledge it`;
-  return refuseIfClaimCannotClear(question) ?? no('no-right', lack);
+  return refuseIfClaimBlocksLease(question) ?? no('no-right', lack);
 }
 
 /**
@@ -82,8 +80,9 @@ export function refuseUnlessLeaseRenewed(question: Question): Refusal | null {
  * acknowledge its heartbeats. Waiting is therefore pointless if all missing acknowledgements would
  * have to come from nodes that are off.
  */
-function refuseIfClaimCannotClear({engine, service}: Question): Refusal | null {
+function refuseIfClaimBlocksLease({engine, service}: ResumeCheck): Refusal | null {
   const {config, arbiter, peerView} = engine;
+  // `markedUs` is the takeover claim against this node, if there is one.
   const {markedUs} = arbiter;
   if (markedUs === null || config.disks.length > 0) return null;
   const rivals = contenders(engine, service);
@@ -104,6 +103,8 @@ function refuseIfClaimCannotClear({engine, service}: Question): Refusal | null {
  */
 function seemsPoweredOff({arbiter, config, nowMs, peers}: Engine, peer: PeerRuntime): boolean {
   const {present, member} = arbiter.rows.get(peer.name) ?? {};
+  // `witness` is unrelated to etcd here: it lists the heartbeats that a peer has received from
+  // others.
   const hears = ({witness}: PeerRuntime): boolean =>
     nowMs < (witness.get(peer.name)?.advancedMs ?? -Infinity) + config.timing.deadMs;
   const isKept = peer.keepingUntilMs !== null || member?.keeping === true;
@@ -114,15 +115,15 @@ function seemsPoweredOff({arbiter, config, nowMs, peers}: Engine, peer: PeerRunt
  * Refuses if another node may have started the service since it was suspended. A refusal with the
  * reason `outcome-unknown` is permanent, and any other may end by waiting.
  */
-export function refuseIfRunElsewhere(question: Question): Refusal | null {
+export function refuseIfRunElsewhere(question: ResumeCheck): Refusal | null {
   const {engine, service} = question;
   const rivals = contenders(engine, service);
-  const doubts = peersOf(engine, service)
+  const refusals = peersOf(engine, service)
     .filter((peer) => isAlive(peer) || rivals.includes(peer.name))
     .flatMap((peer) => refuseIfPeerMayHaveRun(question, peer) ?? []);
   // For a clone, each peer that may have run the service counts as one instance.
-  if (doubts.length < (service.config.flex?.max ?? 1)) return null;
-  return doubts.find(({cause}) => cause.reason === 'outcome-unknown') ?? doubts[0]!;
+  if (refusals.length < (service.config.flex?.max ?? 1)) return null;
+  return refusals.find(({cause}) => cause.reason === 'outcome-unknown') ?? refusals[0]!;
 }
 
 /**
@@ -132,13 +133,14 @@ function takeoverEvidence(engine: Engine, service: ServiceRuntime): string | nul
   const {flex} = service.config;
   const peers = peersOf(engine, service);
   if (flex !== undefined) {
-    const ahead = peers.filter((one) => isAlive(one) && keepsInstance(engine, service, one));
+    const ahead = peers.filter((one) => isAlive(one) && hasPrecedence(engine, service, one));
     return ahead.length < flex.max ? null : `other nodes fill flex_max = ${flex.max}`;
   }
+  // Look for a peer whose last report about the service (`claimOf`) shows a start.
   const rival = peers.find((peer) => {
-    const claim = claimOf(service, peer);
+    const report = claimOf(service, peer);
     // An equal epoch counts too, because a node that never learned our epoch may have reused it.
-    const hasStarted = claim?.owner === true && claim.epoch >= service.epoch;
+    const hasStarted = report?.owner === true && report.epoch >= service.epoch;
     return hasStarted || (isAlive(peer) && claimsToRun(service, peer));
   });
   if (rival !== undefined) return `${rival.name} has taken the service over`;
@@ -154,30 +156,30 @@ function takeoverEvidence(engine: Engine, service: ServiceRuntime): string | nul
  * reports UNKNOWN too, but only until its first probe, so the state must have lasted for a dead
  * time (the heartbeat timeout).
  */
-function keepsInstance(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
-  const claim = claimOf(service, peer);
-  if (claim?.state === 'STARTED' || claim?.state === 'FROZEN_START') return true;
-  if (claim?.state !== 'UNKNOWN' || !claim.owner) return false;
+function hasPrecedence(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
+  const report = claimOf(service, peer);
+  if (report?.state === 'STARTED' || report?.state === 'FROZEN_START') return true;
+  if (report?.state !== 'UNKNOWN' || !report.owner) return false;
   const {nodes} = service.config;
-  const isLasting = engine.nowMs - claim.sinceMs >= engine.config.timing.deadMs;
+  const isLasting = engine.nowMs - report.sinceMs >= engine.config.timing.deadMs;
   return isLasting && nodes.indexOf(peer.name) < nodes.indexOf(engine.node);
 }
 
 /** Returns a refusal if this peer may have run the service since the suspension. */
-function refuseIfPeerMayHaveRun(question: Question, peer: PeerRuntime): Refusal | null {
+function refuseIfPeerMayHaveRun(question: ResumeCheck, peer: PeerRuntime): Refusal | null {
   const {service} = question;
   // After a pause of this machine, an unreachable peer still counts as alive for one dead time. So
   // the time of its last heartbeat is checked as well.
   const {endMs} = service.lease.suspension!;
-  const isSilent = !isAlive(peer) || peer.signMs < endMs;
-  if (isSilent && isTakeoverRuledOut(question, peer)) return null;
+  const isUnreachable = !isAlive(peer) || peer.signMs < endMs;
+  if (isUnreachable && isTakeoverRuledOut(question, peer)) return null;
   const forgetful = refuseIfPeerMayHaveForgotten(question, peer);
   if (forgetful !== null) return forgetful;
   // The peer must not run the service now. In addition, a reachable peer must know of the
   // suspension, and an absent one must have shut down cleanly after reporting all its services.
   const passed = passPeer({...question, peer});
   if (!passed.ok) return passed;
-  if (isAlive(peer)) return unacknowledged(question, peer);
+  if (isAlive(peer)) return refuseUntilAcknowledged(question, peer);
   if (peer.left && peer.complete) return null;
   return no('outcome-unknown', `${peer.name} is out now, but may have run the service meanwhile`);
 }
@@ -187,7 +189,7 @@ function refuseIfPeerMayHaveRun(question: Question, peer: PeerRuntime): Refusal 
  * saved state or its daemon has restarted. The refusal is permanent, unless the witness can still
  * show that there was no takeover.
  */
-function refuseIfPeerMayHaveForgotten(question: Question, peer: PeerRuntime): Refusal | null {
+function refuseIfPeerMayHaveForgotten(question: ResumeCheck, peer: PeerRuntime): Refusal | null {
   const {engine, service} = question;
   if (claimOf(service, peer)?.unseen === true || hasForgotten(engine, service, peer.name))
     return no('outcome-unknown', `${peer.name} has lost its saved state, and may have run it`);
@@ -216,7 +218,7 @@ function isWitnessAwaited(engine: Engine, sinceMs: number): boolean {
  * has both shared disks and a witness, a takeover needs a claim on both, so it is enough that one
  * of them shows no claim.
  */
-function isTakeoverRuledOut(question: Question, peer: PeerRuntime): boolean {
+function isTakeoverRuledOut(question: ResumeCheck, peer: PeerRuntime): boolean {
   const {engine, service} = question;
   if (isLeasedByMajority(engine.config)) return wasUnheardByMajority(engine, service, peer);
   return witnessHasNoClaim(question, peer) || findsNoClaim(engine, service, peer);
@@ -227,7 +229,7 @@ function isTakeoverRuledOut(question: Question, peer: PeerRuntime): boolean {
  * full-length lease shows that, because the witness neither grants a new lease nor extends a short
  * one while a claim exists.
  */
-function witnessHasNoClaim({engine, service}: Question, peer: PeerRuntime): boolean {
+function witnessHasNoClaim({engine, service}: ResumeCheck, peer: PeerRuntime): boolean {
   const isUnclaimed =
     holdsWitnessLease(engine) && witnessKnowsLongLease(engine) && engine.arbiter.markedUs === null;
   return isUnclaimed && witnessVouches(engine, peer, service.lease.suspension!.endMs);
@@ -237,7 +239,10 @@ function witnessHasNoClaim({engine, service}: Question, peer: PeerRuntime): bool
  * Refuses unless the peer has acknowledged the heartbeat that announced the suspension, has
  * reported all its services since, and is still bound by a recent acknowledgement not to take over.
  */
-function unacknowledged({engine, service}: Question, peer: PeerRuntime): Refusal | null {
+function refuseUntilAcknowledged(
+  {engine, service}: ResumeCheck,
+  peer: PeerRuntime,
+): Refusal | null {
   const echoMs = engine.peerView.echoSentMs(peer.name) ?? -Infinity;
   const isRecent = engine.nowMs < echoMs + promiseMs(engine.config) / 2;
   if (isRecent && peer.complete && hasReceivedStates(engine, peer, service.announcement.sequence))
@@ -255,10 +260,11 @@ function wasUnheardByMajority(engine: Engine, {lease}: ServiceRuntime, peer: Pee
   const {config, peerView, peers} = engine;
   const {endMs} = lease.suspension!;
   const others = [...peers.values()].filter(isAlive);
+  // Find when each reachable node last received a new heartbeat from the peer.
   const heardMs = others.map(({witness}) => witness.get(peer.name)?.advancedMs ?? -Infinity);
   if (Math.max(peer.signMs, ...heardMs) + config.timing.deadMs >= endMs) return false;
-  const witnesses = others.filter(
+  const confirming = others.filter(
     ({name, daemonSinceMs}) => daemonSinceMs < endMs && (peerView.echoSentMs(name) ?? 0) > endMs,
   );
-  return 2 * (witnesses.length + 1) > config.nodes.length;
+  return 2 * (confirming.length + 1) > config.nodes.length;
 }

@@ -69,7 +69,9 @@ const rules: Readonly<Record<Exclude<Rule, Preference>, Check>> = {
   unshared,
   alone,
   peersProbed: ({engine, service}) =>
-    firstOfLiving(engine, service, (peer) => refuseUntilPeerProbe(engine, service, peer)),
+    firstRefusalOfReachablePeers(engine, service, (peer) =>
+      refuseUntilPeerProbe(engine, service, peer),
+    ),
   vouched,
   awake: ({engine, reading}) => (reading.own.stalled ? stalled(engine) : null),
   copyWhole,
@@ -160,7 +162,7 @@ function peersOut(request: StartRequest): Refusal | null {
  * service to another node by hand.
  */
 function alone({engine, service}: StartRequest): Refusal | null {
-  return firstOfLiving(engine, service, (peer) =>
+  return firstRefusalOfReachablePeers(engine, service, (peer) =>
     claimsToRun(service, peer) ? no('peer-runs-it', `the service runs on ${peer.name}`) : null,
   );
 }
@@ -215,7 +217,7 @@ export function livingPeers({peers}: Engine, {config}: ServiceRuntime): readonly
 }
 
 /** Runs `check` for each reachable peer of the service, and returns the first refusal. */
-function firstOfLiving(
+function firstRefusalOfReachablePeers(
   engine: Engine,
   service: ServiceRuntime,
   check: (peer: PeerRuntime) => Refusal | null,

@@ -90,14 +90,14 @@ export const guard: readonly Defect[] = [
   {
     name: 'a deadline that moves earlier is not told to the guard',
     file: 'guard/renewals.ts',
-    find: 'return isAhead && leastMoveMs(order, before) > -roundingMs;',
-    replace: 'return isAhead;',
+    find: 'return isNoneDue && leastMoveMs(order, before) > -roundingMs;',
+    replace: 'return isNoneDue;',
     by: {test: 'test/guard/renewals.test.ts'},
   },
   {
     name: 'a renewal in shared memory hides that the lease had lapsed',
     file: 'guard/renewals.ts',
-    find: 'return isAhead && leastMoveMs(',
+    find: 'return isNoneDue && leastMoveMs(',
     replace: 'return leastMoveMs(',
     by: {test: 'test/guard/renewals.test.ts'},
   },
