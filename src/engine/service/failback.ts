@@ -44,7 +44,7 @@ const recordsMax = 16;
 
 /**
  * Decides whether and when the service fails back, and stores that decision in
- * `service.failback.word`. Call this whenever the service is evaluated.
+ * `service.failback.status`. Call this whenever the service is evaluated.
  */
 export function tendFailback(engine: Engine, service: ServiceRuntime): void {
   const {config, state} = service;
@@ -55,8 +55,8 @@ export function tendFailback(engine: Engine, service: ServiceRuntime): void {
     Object.assign(failback, createFailback());
     return persistChanged(engine, service);
   }
-  // Decide afresh. Only `fit` is carried over: the previous target, and since when it has been
-  // ready without interruption.
+  // Decide afresh. Only `candidate` is carried over: the previous target, and since when it has
+  // been ready without interruption.
   const {fit} = failback;
   failback.fit = failback.word = failback.reviewMs = null;
   // Note since when the service has been away, so that `noteArrival` can tell whether a failback
@@ -236,7 +236,7 @@ function windowOpensMs(
 function logDecision(engine: Engine, service: ServiceRuntime, decision: FailbackWord): void {
   const {failback, config} = service;
   const {cause: why, to, dueMs} = decision;
-  // `sent` holds the reason in the last journal record, and the number of records so far.
+  // `lastRecorded` holds the reason in the last journal record, and the number of records so far.
   const count = failback.sent?.count ?? 0;
   if (failback.sent?.reason === why.reason || count >= recordsMax) return;
   writable(failback).sent = {reason: why.reason, count: count + 1};
