@@ -1,7 +1,7 @@
 /**
  * Finds out whether clients can reach a service on this node, or could if it ran here, from the
  * network interfaces, the ping targets and the service's `[track#N]` checks. Each node announces
- * its verdict (`word`) in its heartbeats, and this file also stores the peers' verdicts.
+ * its verdict in its heartbeats, and this file also stores the peers' verdicts.
  *
  * For example, if eth0 loses its carrier, the verdict becomes `unreachable`. When eth0 returns, the
  * verdict becomes `reachable` only after a hold-down time, so that a flapping link does not attract

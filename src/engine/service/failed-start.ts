@@ -5,9 +5,9 @@
  * - The start failed and was undone. It is repeated after a pause.
  * - The start failed, and a part of the service may still run: see failed-stop.ts.
  *
- * A failure also sets the *failure mark* (`retry.mark`), which tells the other nodes that the
- * service has failed here. A refusal sets `retry.obstacle` instead. retry.ts acts on what this file
- * records.
+ * A failure also sets the *failure mark* (`retry.failureMark`), which tells the other nodes that
+ * the service has failed here. A refusal sets `retry.obstacle` instead. retry.ts acts on what this
+ * file records.
  */
 
 import {retryDefaults} from '../../config/declare/deadlines.ts';
