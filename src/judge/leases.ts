@@ -96,12 +96,12 @@ function judgeDisks(peer: PeerEvidence): Part | null {
   // `short.onDisks` is true if the peer's short lease has ended, and the disks show no request for
   // the long one.
   if (peer.short?.onDisks !== true) return judgeLongLease(peer, usable);
-  const detail = `${shortLeaseEndedText(peer)}, and ${names(usable)} has no request for the long one`;
+  const detail = `${shortEndedText(peer)}, and ${names(usable)} has no request for the long one`;
   return {decision: 'take', proof: 'P2', reason: 'disk-lease-expired', detail, clauses: ['D27']};
 }
 
 /** Returns the message that the peer's short lease has ended. */
-function shortLeaseEndedText({node}: PeerEvidence): string {
+function shortEndedText({node}: PeerEvidence): string {
   return `the short lease of ${node} has ended`;
 }
 
@@ -231,7 +231,7 @@ function judgeQuorum(peer: PeerEvidence): Part | null {
   if (quorum === null) return null;
   const {needed, waitMs, stopMs, stepMs} = quorum;
   if (peer.short?.byMajority === true) {
-    const detail = `${shortLeaseEndedText(peer)}, and ${needed} nodes have heard no request for more`;
+    const detail = `${shortEndedText(peer)}, and ${needed} nodes have heard no request for more`;
     return {decision: 'take', proof: 'P2', reason: 'quorum-granted', detail, clauses: ['D27']};
   }
   // `quietMs` becomes the time for which a whole majority has had no heartbeat from the peer.
