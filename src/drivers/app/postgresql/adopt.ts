@@ -1,6 +1,10 @@
 /**
  * Adopts a primary and standbys that were set up without ha, whether by hand, by another cluster
  * manager or by a script.
+ *
+ * Before such data may become the primary, the daemons exchange reports on their data directories
+ * to make sure that it is the right database. An existing standby has its former replication
+ * settings commented out, and cannot be promoted without `--force` until it has caught up.
  */
 
 import {readOrNull} from '../../../base/common/fields.ts';
@@ -12,15 +16,17 @@ import {adoptionObstacle, told, type Objection, type Stored, type Told} from './
 import {sharedLimits} from './rules/settings.ts';
 import {PgFailure, type Server, type Target} from './server.ts';
 
+/** The file in which `alter system` stores its settings. */
 export const autoFile = 'postgresql.auto.conf';
 /**
- * A standby has this file from its adoption until it has caught up. Whatever the record says, such
- * a standby may lack commits, because its former primary may not have waited for it. The file
- * contains the name of the slot that the standby used before.
+ * A standby has this file from its adoption until it has caught up. Until then it may lack commits,
+ * even if ha lists it as a synchronous standby, because its former primary may not have waited for
+ * it. The file contains the name of the slot that the standby used before.
  */
 const adoptedFile = 'ha-adopted';
 /** Matches the settings that ha controls. A value from `alter system` would override ha's. */
-const ownSetting = /^\s*(primary_conninfo|primary_slot_name|synchronous_standby_names|port)\b/i;
+const settingOwnedByHa =
+  /^\s*(primary_conninfo|primary_slot_name|synchronous_standby_names|port)\b/i;
 
 /**
  * How long a start waits for the operator to stop the other servers, or for their daemons to
@@ -28,20 +34,29 @@ const ownSetting = /^\s*(primary_conninfo|primary_slot_name|synchronous_standby_
  */
 const transientWaitMs = 30_000;
 
-/** Returns this node's report on its data directory, which the other nodes request. */
+/**
+ * Returns this node's report on its data directory, which the other nodes request. `stored` is null
+ * if there is no database, and `raised` is the result of `raisedLimitsState`.
+ */
 export async function reportDataDirectory(
   server: Server,
 ): Promise<Told & {readonly raised?: string}> {
   if (!(await hasFile(server, 'PG_VERSION'))) return {stored: null};
-  const [stored, raised] = await Promise.all([storedHere(server), raisedLimits(server)]);
+  const [stored, raised] = await Promise.all([
+    inspectDataDirectory(server),
+    raisedLimitsState(server),
+  ]);
   return {stored, ...(raised && {raised})};
 }
 
 /**
- * Returns null unless the server runs with higher limits than `settings_file` specifies. Otherwise
- * it returns whether the replayed WAL still requires those limits.
+ * Reports on limits such as `max_connections` that ha has raised on a standby's command line,
+ * because the primary had higher values than `settings_file` specifies. It returns:
+ * - null if no limit is raised, or the service has no `settings_file`;
+ * - `needed` if the replayed WAL still requires a raised value;
+ * - `needless` if the configured values would now be enough.
  */
-async function raisedLimits(server: Server): Promise<'needed' | 'needless' | null> {
+async function raisedLimitsState(server: Server): Promise<'needed' | 'needless' | null> {
   const here = server.resource.carried?.settings ? await findPostmaster(server) : null;
   const words = here?.isOurs === true ? await os.processes.wordsOf(here.pid) : null;
   const raised = (words ?? [])
@@ -54,17 +69,21 @@ async function raisedLimits(server: Server): Promise<'needed' | 'needless' | nul
   return 'needless';
 }
 
-async function storedHere(server: Server): Promise<Stored> {
+/** Describes the local data directory from its files, without connecting to the server. */
+async function inspectDataDirectory(server: Server): Promise<Stored> {
   const control = await readControl(server);
   const {system, state, checkpoint} = control;
-  const unmarked = (await hasFile(server, 'standby.signal'))
+  // `unsignalled` means that pg_control shows a recovery, as on a standby, but `standby.signal` is
+  // missing.
+  const kindWithoutMarker = (await hasFile(server, 'standby.signal'))
     ? 'standby'
     : /in (?:archive )?recovery/.test(state)
       ? 'unsignalled'
       : 'primary';
   return {
     system,
-    kind: (await hasFile(server, markFile)) ? 'marked' : unmarked,
+    // `marked` means that the data has the marker file that ha writes on its primaries.
+    kind: (await hasFile(server, markFile)) ? 'marked' : kindWithoutMarker,
     timeline: Math.max(control.timeline, control.consistentTimeline),
     checkpoint,
     position: Math.max(checkpoint, control.consistentAt),
@@ -80,11 +99,12 @@ async function storedHere(server: Server): Promise<Stored> {
 export async function requireAuthoritativeData(server: Server, isStart: boolean): Promise<void> {
   const {host, context, resource, node, others, lastRun} = server;
   if (others.length === 0 || context.forced === true) return;
-  const own = await storedHere(server);
+  const own = await inspectDataDirectory(server);
   const {name, nodes} = context.service.current ?? context.service;
   const ask = async (other: (typeof others)[number]) =>
     [other, readOrNull(told, await host.dataOn?.(other, name, resource.rid))] as const;
   let objection = null as Objection | null;
+  // A start waits for a transient objection to go away, whereas a readiness check asks only once.
   await server.until(isStart ? Math.min(transientWaitMs, server.restMs / 2) : 0, async () => {
     const answers = new Map(await Promise.all(others.map(ask)));
     objection = adoptionObstacle({
@@ -104,12 +124,16 @@ export async function requireAuthoritativeData(server: Server, isStart: boolean)
   throw new PgFailure('no-proof', `${what} (${objection.detail}); ${remedy}`);
 }
 
-/** Returns true if ha must not stop a server that somebody else has started on this data. */
+/**
+ * Returns true if ha must not stop a server that somebody else has started on this data, because ha
+ * has not taken control of the data yet.
+ */
 export async function isLeftAlone(server: Server): Promise<boolean> {
+  // ha controls data that it has marked as a primary, but not a primary without that marker.
   if (await dataFile(server, markFile)) return false;
   if (!(await hasFile(server, 'standby.signal'))) return true;
-  // Once the service has run, commits may be waiting for this standby, so ha must take control of
-  // it.
+  // A standby is left running only until the service first runs, which the last run or a non-blank
+  // replication record shows. From then on, commits may be waiting for this standby.
   const record = server.context.roles?.record;
   return server.lastRun === null && (record === undefined || record.isBlank === true);
 }
@@ -122,14 +146,18 @@ export async function dropFormerSettings(server: Server): Promise<void> {
   const {data} = server.resource;
   const lines = ((await dataFile(server, autoFile)) ?? '').split('\n');
   const found = lines.flatMap((line, at) => {
-    const name = ownSetting.exec(line)?.[1]?.toLowerCase();
+    const name = settingOwnedByHa.exec(line)?.[1]?.toLowerCase();
     return name === undefined ? [] : [{name, line: at + 1}];
   });
   const names = [...new Set(found.map(({name}) => name))];
   const follows = names.includes('primary_conninfo');
-  const wasOurs = (await dataFile(server, 'postmaster.opts'))?.includes(settingsFile(server));
+  const wasStartedByHa = (await dataFile(server, 'postmaster.opts'))?.includes(
+    settingsFile(server),
+  );
   const isStandby = (await hasFile(server, 'standby.signal')) && !(await hasFile(server, markFile));
-  if (isStandby && (follows || wasOurs !== true) && !(await isAdopted(server))) {
+  // A standby comes from an earlier setup if it has its own upstream, or its own slot and was last
+  // started by something other than ha.
+  if (isStandby && (follows || wasStartedByHa !== true) && !(await isAdopted(server))) {
     const slot = await settingOf(server, 'primary_slot_name', usersFile(server));
     const script = 'printf %s "$2" >"$1" && sync "$1"';
     if (follows || slot !== '')
@@ -142,6 +170,7 @@ export async function dropFormerSettings(server: Server): Promise<void> {
   server.context.log(`ha sets ${names.join(', ')}: now comments in ${data}/${autoFile}`);
 }
 
+/** Returns true if this standby comes from an earlier setup, and has not caught up yet. */
 export const isAdopted = (server: Server): Promise<boolean> => hasFile(server, adoptedFile);
 
 /**

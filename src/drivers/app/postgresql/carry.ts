@@ -33,7 +33,7 @@ function hostsOf({host, resource}: Server): readonly string[] {
 }
 
 /** Resolves those hosts to IP addresses, for ha's rules in pg_hba.conf. */
-async function sourcesOf(server: Server): Promise<readonly string[]> {
+async function nodeIpsOf(server: Server): Promise<readonly string[]> {
   const found = hostsOf(server).map((name) =>
     // A failed lookup is ignored, because the standby itself reports it if its login is rejected.
     onDisk(`resolve all of ${name}`, () => lookup(name, {all: true})).catch(() => null),
@@ -59,7 +59,7 @@ export function installFilesInBackground(server: Server): Promise<void> {
     // A start or a stop must not cancel this work, because the next start needs its result.
     const own = server.apart(workMs, new AbortController().signal);
     try {
-      state.fault = await carry(own, texts);
+      state.fault = await installIfValid(own, texts);
     } catch (error) {
       state.fault = `its files could not be checked or copied: ${(error as Error).message}`;
       state.dueMs = performance.now() + againMs;
@@ -84,9 +84,9 @@ export async function installFilesForStart(server: Server): Promise<void> {
  * Installs `texts` if they are valid, and otherwise the last valid contents. Returns the reason why
  * `texts` were not used, or null.
  */
-async function carry(server: Server, texts: Carried | undefined): Promise<string | null> {
+async function installIfValid(server: Server, texts: Carried | undefined): Promise<string | null> {
   const state = server.memory.carrying;
-  const sources = await sourcesOf(server);
+  const sources = await nodeIpsOf(server);
   const former = await lastValidContents(server);
   if (texts === undefined || isDeepStrictEqual(texts, former)) {
     if (former !== null) await install(server, former, sources);
@@ -162,7 +162,7 @@ export async function validateManagedFiles(server: Server, texts: Carried = {}):
   await state.work;
   const former = await lastValidContents(server);
   if (isDeepStrictEqual(texts, former)) return {faults: [], restart: null};
-  const faults = await faultsOf(server, texts, await sourcesOf(server)).catch((error: unknown) => [
+  const faults = await faultsOf(server, texts, await nodeIpsOf(server)).catch((error: unknown) => [
     `PostgreSQL could not check the files of ${server.resource.rid}: ${asPgFailure(error).message}`,
   ]);
   if (faults.length > 0) return {faults, restart: null};

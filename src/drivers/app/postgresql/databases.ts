@@ -15,14 +15,14 @@ const againMs = 10_000;
 const badParameter = '22023';
 
 /**
- * Returns the needs of the databases, from the cache where possible. With `isWary`, any inserted
- * row makes a database due for another query.
+ * Returns the needs of the databases, from the cache where possible. With `isThorough`, any
+ * inserted row makes a database due for another query.
  */
 export async function needsOfDatabases(
   server: Server,
   here: Postmaster,
   databases: readonly Database[],
-  isWary: boolean,
+  isThorough: boolean,
 ): Promise<readonly DatabaseWithNeeds[]> {
   const {memory} = server;
   const sinceMs = performance.now();
@@ -30,7 +30,7 @@ export async function needsOfDatabases(
   const isDue = ({name, stamp, inserts}: Database): boolean => {
     const last = known.get(name);
     if (last?.stamp !== stamp) return true;
-    const mayDiffer = typeof last.needs === 'string' || (isWary && last.inserts !== inserts);
+    const mayDiffer = typeof last.needs === 'string' || (isThorough && last.inserts !== inserts);
     return mayDiffer && (sinceMs - last.atMs >= againMs || server.context.isForMove === true);
   };
   const askedAt = ({name}: Database): number => known.get(name)?.atMs ?? 0;

@@ -12,6 +12,7 @@ import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {shortAmong, timelinesOf} from './timelines.ts';
 import {endOfWal} from './waldump.ts';
 
+/** A replica's status as read from its files. */
 export interface Stored extends Copy {
   /** True if a primary was shut down cleanly on this data, so it can restart without recovery. */
   readonly isClean: boolean;
@@ -78,6 +79,8 @@ export async function replicaStatusFromFiles(server: Server, checked = {upTo: 0}
     dataFile(server, 'PG_VERSION'),
     hasFile(server, 'backup_label'),
   ]);
+  // Find the end of the valid WAL, ignoring truncated segments (`short`). `begins` maps each
+  // timeline to the position at which it starts.
   const {history, begins} = await timelinesOf(server, control, names);
   const short = await shortAmong(server, control, begins);
   const files = {control, begins, names: new Set(names.filter((name) => !short.includes(name)))};
@@ -87,6 +90,7 @@ export async function replicaStatusFromFiles(server: Server, checked = {upTo: 0}
   const position = end ?? control.checkpoint;
   const reached = [...begins].filter(([one, at]) => one <= (last?.timeline ?? 0) && at <= position);
   const written = last && (await onDisk(`stat ${folder}`, () => stat(`${folder}/${last.name}`)));
+  // A fresh clone or rewind is not consistent until it has replayed the WAL that belongs to it.
   const isCopying = hasLabel || control.isCopying;
   return {
     system: control.system,

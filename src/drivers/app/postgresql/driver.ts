@@ -41,27 +41,28 @@ const parts = {
 
 const partOf = ({part = 'instance'}: PostgresqlResource) => parts[part];
 
-type Asked = [resource: PostgresqlResource, service: ServiceConfig];
+type ResourceAndService = [resource: PostgresqlResource, service: ServiceConfig];
 
 interface PostgresqlDriver extends DefinedDriver<PostgresqlResource> {
   /**
    * Reports the state of the local data directory to other nodes. Returns null if it is unreadable.
    */
-  stored(...asked: Asked): Promise<unknown>;
+  stored(...asked: ResourceAndService): Promise<unknown>;
   /** Prepares the data of a stopped service for running without ha (see hand-back.ts). */
-  handBack(isDry: boolean, ...asked: Asked): Promise<HandedBack>;
+  handBack(isDry: boolean, ...asked: ResourceAndService): Promise<HandedBack>;
   /**
    * Has PostgreSQL validate new contents of the managed files, before `ha apply` activates them.
    */
-  tryFiles(texts: Carried | undefined, ...asked: Asked): Promise<Tried>;
+  tryFiles(texts: Carried | undefined, ...asked: ResourceAndService): Promise<Tried>;
   /** Installs the managed files of the active configuration, in the background. */
-  useFiles(...asked: Asked): void;
+  useFiles(...asked: ResourceAndService): void;
   close(): void;
 }
 
 /** The time limits of those calls. A hand-back may spend half of its limit waiting for the stop. */
 const callLimitMs = {stored: 5_000, handBack: 100_000, files: 45_000};
 
+/** Creates the driver. Both resources of a database share one `Memory`. */
 export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
   const memories = new Map<string, Memory>();
   const serverOf = (act: Act<PostgresqlResource>): Server => {
@@ -86,7 +87,7 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
       if (act.resource.part === 'primary') return unmeasured('the check of the standby covers it');
       const server = serverOf(act);
       const found = await readiness(server).catch(asPgFailure);
-      if (!(found instanceof PgFailure)) return withRefusal(server, found);
+      if (!(found instanceof PgFailure)) return withLoginRejection(server, found);
       return {...(found.code === 'cancelled' ? unknown : refusal)(found.message), bars: true};
     },
     async start(act) {
@@ -101,7 +102,7 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
   const close = (): void => {
     for (const memory of memories.values()) memory.close();
   };
-  const serverFor = (deadlineMs: number, ...[resource, service]: Asked): Server => {
+  const serverFor = (deadlineMs: number, ...[resource, service]: ResourceAndService): Server => {
     const {signal} = new AbortController();
     const context = {service, epoch: 0, deadlineMs, signal, log: () => undefined};
     return serverOf(actOf(host, resource, context));
@@ -140,7 +141,7 @@ async function probePart(server: Server): Promise<ProbeOutcome> {
  * Reports the node as not ready if PostgreSQL rejects new logins from ha. The connections that are
  * already open would be enough for a takeover, but they do not survive a restart of the server.
  */
-function withRefusal({memory, leader, context}: Server, found: Readiness): Readiness {
+function withLoginRejection({memory, leader, context}: Server, found: Readiness): Readiness {
   const isWorse = found.word === 'not-ready' || found.word === 'behind';
   if (memory.refusal === null || leader === null || isWorse) return found;
   const warns = context.isForMove !== true && {isMendedByMove: true as const};
@@ -180,11 +181,13 @@ async function runAction(
 
 const stuckText = 'its recovery makes no progress';
 
+/** The outcome for a server that must be restarted or repaired. */
 const broken = (detail: string): ProbeOutcome => ({
   ...answer('unknown', detail, 'degraded'),
   broken: true,
 });
 
+/** The outcome for a server that keeps running, but has a fault. */
 const impaired = (detail: string): ProbeOutcome => ({
   ...answer('up', detail, 'degraded'),
   impaired: true,
@@ -193,12 +196,14 @@ const impaired = (detail: string): ProbeOutcome => ({
 /** Probes the instance, and decides whether a failed check means impaired, broken or unknown. */
 async function probeInstance(server: Server): Promise<ProbeOutcome> {
   const beganMs = performance.now();
-  const seen = await probe(server).catch(asPgFailure);
+  const seen = await checkServer(server).catch(asPgFailure);
   const silence = await silenceOf(server, seen instanceof PgFailure ? seen : null, beganMs);
   if (!(seen instanceof PgFailure)) {
     const {refusal: why} = server.memory;
     return why === null || seen.state !== 'up' ? seen : {...seen, ...impaired(why)};
   }
+  // The query has failed. A rejected login is only a fault, whereas a stuck recovery or a long time
+  // without a response needs a restart.
   if (isRefusal(seen.state)) return impaired(seen.message);
   if (seen.state === states.notNow && closureOf(server) === 'stuck') return broken(stuckText);
   if (silence === 'hangs')
@@ -213,13 +218,14 @@ async function probeInstance(server: Server): Promise<ProbeOutcome> {
  * Checks the local server, and throws if it cannot be queried. On a standby, this also starts the
  * background work that keeps it following the primary.
  */
-async function probe(server: Server): Promise<ProbeOutcome> {
+async function checkServer(server: Server): Promise<ProbeOutcome> {
   const {memory, leader} = server;
   const {run} = memory;
   const here = await findPostmaster(server);
   const left = here === null ? await survivorsOf(server) : null;
   if (left !== null) return broken(left);
   if (here === null) memory.refusal = memory.entry = null;
+  // A former primary that is left shut down until its next promotion counts as up.
   if (here === null && rests(server)) return {...answer('up', restingText), role: 'standby'};
   if (here === null) return answer('down', memory.failure ?? 'PostgreSQL does not run');
   if (!here.isOurs)
@@ -250,7 +256,10 @@ async function probe(server: Server): Promise<ProbeOutcome> {
       replica: {...probationWarning(server), ...pending, ...commitsWait(server, own)},
     };
   }
+  // From here on the server is a standby. If it needs a rewind or a new clone, it is reported as
+  // broken, because the next start performs that repair.
   if (leader !== null && memory.mending !== null) return broken(memory.mending.why);
+  // PostgreSQL pauses replay if a limit such as `max_connections` is lower than on the primary.
   if (isOpen(own) && own.isPaused) {
     const [low] =
       (await readControl(server)).limits.find(([name, least]) => own.limits[name]! < least) ?? [];
@@ -280,6 +289,7 @@ async function followDespiteRejection(
   throw why;
 }
 
+/** Lists the changes that take effect only after a restart, or returns null if there are none. */
 function pendingRestart(here: Postmaster, own: PgStatus): {pendingRestart: string} | null {
   const changed = [...(isOutdated(here) ? ['the program'] : []), ...own.pending];
   return changed.length === 0 ? null : {pendingRestart: `changed: ${changed.join(', ')}`};

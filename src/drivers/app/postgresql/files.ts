@@ -74,12 +74,17 @@ export function dataBytes(
   });
 }
 
+/** Returns true if the file exists in the data directory. */
 export async function hasFile({resource}: Server, name: string): Promise<boolean> {
   const path = `${resource.data}/${name}`;
   return (await onDisk(`stat ${path}`, () => stat(path))) !== null;
 }
 
-/** Returns true if the data has neither ha's primary marker nor a `standby.signal`. */
+/**
+ * Returns true if the data is a primary's that ha has never managed: it has neither
+ * `standby.signal` nor the marker file that ha writes on its primaries (see
+ * rules/primary-marker.ts).
+ */
 export async function isNewcomer(server: Server): Promise<boolean> {
   return !(await dataFile(server, markFile)) && !(await hasFile(server, 'standby.signal'));
 }
@@ -189,8 +194,8 @@ export const settingsFile = ({folder}: Server): string => `${folder}/postgresql.
 export const standInFile = ({folder}: Server): string => `${folder}/stand-in.conf`;
 
 /**
- * Returns the paths of the managed files that carry.ts has installed so far. Missing files are
- * omitted, because a reference to one would make every reload fail.
+ * Returns the paths of the managed files that managed-files.ts has installed so far. Missing files
+ * are omitted, because a reference to one would make every reload fail.
  */
 function copiesOf({resource: {carried}, folder}: Server): Copies {
   const names = (['both', 'hba', 'ident'] as const).filter(
@@ -216,6 +221,7 @@ export async function settingOf(
   return (await server.program('postgres', words)).replace(/\n$/, '');
 }
 
+/** Returns the generated configuration file, or an empty string if there is none yet. */
 export const readSettings = (server: Server): string => textOf(settingsFile(server), '');
 
 /**

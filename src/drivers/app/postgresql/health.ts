@@ -16,7 +16,7 @@ import {knock} from './session.ts';
 /** The probes of one round start within this time of each other, and share a status query. */
 const roundMs = 100;
 /** The interval between connection tests, each of which makes the postmaster fork a process. */
-const knockMs = 5_000;
+const connectionTestMs = 5_000;
 /** The timeout of the login that follows an unanswered connection test. */
 const loginMs = 2_500;
 /**
@@ -82,9 +82,10 @@ export function closureOf({memory}: Server): Closure {
 }
 
 /**
- * Checks whether a new connection would succeed, and records a rejection in `memory.refusal`.
- * Throws if the postmaster does not respond. Only a real login is conclusive, but it requires
- * running a helper program, so it is tried only when there is reason for doubt.
+ * Checks whether a new connection would succeed, and records a rejection in
+ * `memory.loginRejection`. Throws if the postmaster does not respond. Only a real login is
+ * conclusive, but it requires running a helper program, so it is tried only when there is reason
+ * for doubt.
  */
 export async function checkNewConnections(
   server: Server,
@@ -93,10 +94,12 @@ export async function checkNewConnections(
 ): Promise<void> {
   const {memory} = server;
   const nowMs = performance.now();
-  const entry = (memory.entry ??= {dueMs: nowMs + knockMs, rules: own.rules});
+  const entry = (memory.entry ??= {dueMs: nowMs + connectionTestMs, rules: own.rules});
   const isDue = nowMs >= entry.dueMs;
   let needsLogin = hasNewRules(entry.rules, own.rules) || (isDue && memory.refusal !== null);
   let isDeaf = false;
+  // The cheap test opens a TCP connection without logging in. If the postmaster ignores it, a real
+  // login decides.
   if (isDue && !needsLogin && here.address !== null) {
     const reaction = await knock({host: here.address, port: here.port}, server.context.signal);
     if (reaction === 'refused') {
@@ -112,7 +115,7 @@ export async function checkNewConnections(
     if (end instanceof PgFailure && !isRefusal(end.state)) throw end;
     memory.refusal = end instanceof PgFailure ? end.message : null;
   }
-  memory.entry = {dueMs: isDue ? nowMs + knockMs : entry.dueMs, rules: own.rules};
+  memory.entry = {dueMs: isDue ? nowMs + connectionTestMs : entry.dueMs, rules: own.rules};
 }
 
 /**

@@ -11,6 +11,7 @@ import {asPgFailure, Server, PgFailure} from './server.ts';
 import {surround} from './surroundings.ts';
 import {removeShortFiles} from './timelines.ts';
 
+/** The command line setting that turns off `restore_command`. */
 export const withoutArchive = 'restore_command=';
 /** These settings send the cause of a failed start to the log file that ha reads, in English. */
 const plainLog = ['logging_collector=off', 'log_destination=stderr', 'lc_messages=C'];
@@ -21,7 +22,7 @@ const plainLog = ['logging_collector=off', 'log_destination=stderr', 'lc_message
  */
 const restoreMsMax = {vacant: 5_000, following: 30_000} as const;
 /** A standby that has waited this long for WAL will not start accepting connections by itself. */
-const closedMs = 1_000;
+const waitsForWalMs = 1_000;
 /** After this time the start returns, and the probes monitor the rest of the standby's recovery. */
 const replayMs = 60_000;
 
@@ -124,6 +125,10 @@ async function launchWith(
   return failureIn(server, logFile, log?.size ?? 0, end);
 }
 
+/**
+ * The results of `watchStartup`: `restore_command` hangs, or the standby runs but does not accept
+ * connections yet (`closed`).
+ */
 const hangs = Symbol('hangs');
 const closed = Symbol('closed');
 
@@ -135,16 +140,16 @@ async function watchStartup(server: Server): Promise<typeof hangs | typeof close
   const isStuck = restoreWatch(server);
   const sinceMs = performance.now();
   let [busyMs, isHanging] = [sinceMs, false];
-  const hasEnded = await server.until(Infinity, async () => {
+  const isFinished = await server.until(Infinity, async () => {
     const here = await findPostmaster(server);
     if (here === null) return false;
     const {isWaiting, restorer} = await recoveryOf(here);
     if (!isWaiting) busyMs = performance.now();
     isHanging = isStuck(restorer);
     const nowMs = performance.now();
-    return isHanging || nowMs - busyMs >= closedMs || nowMs - sinceMs >= replayMs;
+    return isHanging || nowMs - busyMs >= waitsForWalMs || nowMs - sinceMs >= replayMs;
   });
-  if (!hasEnded) throw new PgFailure('timed-out', 'PostgreSQL does not start in time');
+  if (!isFinished) throw new PgFailure('timed-out', 'PostgreSQL does not start in time');
   return isHanging ? hangs : closed;
 }
 

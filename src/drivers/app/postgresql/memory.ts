@@ -69,7 +69,7 @@ export class Memory {
   readonly looks = new Map<string, {glance: string | null; look: PgStatus; atMs: number}>();
   /** The state that is discarded at the next start, stop or change of primary. */
   run: Run = {};
-  /** The state of the installation of the managed files (see carry.ts). */
+  /** The state of the installation of the managed files (see managed-files.ts). */
   readonly carrying: Carrying = {
     key: '',
     dueMs: 0,
@@ -98,6 +98,7 @@ export class Memory {
     this.looks.clear();
   }
 
+  /** Returns the connection pool for a server, and creates it on first use. */
   sessionsTo(place: Place): Sessions {
     const key = JSON.stringify(place);
     if (!this.#sessions.has(key)) this.#sessions.set(key, new Sessions(place));
@@ -139,9 +140,11 @@ interface Carrying {
   accepted?: Carried;
 }
 
+/** The state that lasts until the next start, stop or change of primary. */
 interface Run {
   /** The latest status query to the local server, which the probes of one round share. */
   look?: {readonly sinceMs: number; readonly seen: Promise<PgStatus>} | null;
+  /** Set while the server rejects connections because it is starting, recovering or stopping. */
   closed?: Closed | null;
   /**
    * The consecutive probes that got no response. `isDeaf` is true if the postmaster does not accept
@@ -167,27 +170,26 @@ interface Run {
   stuck?: {readonly position: number; readonly sinceMs: number} | null;
   /** On the primary, true while a probe is adjusting the synchronous standbys. */
   isLeading?: boolean;
-  /**
-   * The first checkpoint after the promotion. `barrier` is the first one since synchronous
-   * replication was turned on.
-   */
+  /** The first checkpoint after the promotion. */
   checkpoint?: Promise<boolean>;
+  /** The first checkpoint since synchronous replication was turned on. */
   barrier?: Promise<boolean> | null;
+  /** True once a move of the service has been requested because the disk is full. */
   hasAskedToMove?: boolean;
   /**
-   * The primary's review of its own files (see offer.ts). `dueMs` is infinite while one is running.
+   * The primary's review of its own files (see client-environment.ts). `dueMs` is infinite while
+   * one is running.
    */
   review?: {dueMs: number; loaded?: number; fault: string | null; published: string};
   /** This and the next two fields belong to the test writes (see flush.ts). */
   flow?: Flow;
   trial?: Promise<void> | null;
   trialFault?: string | null;
-  /**
-   * The quorum that is known to have every commit. `told` is the one that was reported for the next
-   * record, and `position` is the WAL position at that time (see rules/waiting.ts).
-   */
+  /** The quorum that is known to have every commit (see rules/sync-standbys.ts). */
   shown?: Quorum;
+  /** The quorum that was last reported to the engine, for the next replication record. */
   told?: Quorum;
+  /** The WAL position at the time of that report. */
   position?: number;
   /** Since when `told` has been waiting to become the record. */
   proposedMs?: number | null;
@@ -195,6 +197,7 @@ interface Run {
   watch?: {readonly untilMs: number; readonly pid: number; look(): Promise<boolean>};
   /** The last healthy outcome of each resource's probe, which may be reused (see watch.ts). */
   calm?: Map<string, {grounds: string; look: PgStatus; outcome: ProbeOutcome; atMs: number}>;
+  /** The replication progress of each standby (see rules/pace.ts). */
   paces?: Map<string, Pace>;
   /** The status on which the last upkeep of the slots and the archive was based. */
   tended?: PgStatus;

@@ -1,6 +1,7 @@
 /**
- * Checks whether the local server serves all clients, or would do so after a promotion. This file
- * gathers the facts, and rules/offer.ts compares a standby's with the primary's.
+ * Checks the local server's client environment, that is, the authentication rules, settings,
+ * libraries and certificates on which clients depend. The primary checks its own and publishes it,
+ * and a standby compares its own with the published one (see rules/client-environment.ts).
  */
 
 import {X509Certificate} from 'node:crypto';
@@ -17,13 +18,13 @@ import type {Postmaster} from './postmaster.ts';
 import {isOn, listIn, valueIn, type Settings} from './config/loading.ts';
 import {admissionFault, factsCommand, followerFault, offeredBy} from './rules/offer.ts';
 import {publishCommand, publishedCommand, settingsFault, sortingFault} from './rules/offer.ts';
-import type {Facts, DatabaseWithNeeds, Offer, Pair, Published} from './rules/offer.ts';
+import type {Facts, Database, DatabaseWithNeeds, Offer, Pair, Published} from './rules/offer.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 
 /** The primary reviews its own files at this interval, and after every reload. */
 const reviewMs = 30_000;
 
-interface Survey {
+interface Inspection {
   readonly settings: Settings;
   readonly facts: Facts;
   readonly offer: Offer;
@@ -34,13 +35,14 @@ interface Survey {
 }
 
 /**
- * Gathers the facts about the local server. Returns an error text if it cannot read one of its
- * files.
+ * Collects the local server's client environment. Returns an error text instead if the server
+ * cannot read one of its files.
  */
-async function survey(server: Server, here: Postmaster): Promise<Survey | string> {
+async function inspectEnvironment(server: Server, here: Postmaster): Promise<Inspection | string> {
   const {settings, fault: loading} = await checkedSettings(server, here);
   const answer = await server.sql(here, [factsCommand]).catch(asPgFailure);
   if (answer instanceof PgFailure) {
+    // These SQLSTATEs mean a system error, a configuration file error, or a denied permission.
     if (/^(?:58|F0|42501)/.test(answer.state ?? '')) return loading ?? answer.message;
     throw answer;
   }
@@ -53,7 +55,7 @@ async function survey(server: Server, here: Postmaster): Promise<Survey | string
   const offer = {
     ...offeredBy(settings, facts),
     libraries: (await Promise.all(lists)).flatMap((names) => names ?? []),
-    certified: certified(facts.certificate, serviceAddresses(server)),
+    certified: namesValidFor(facts.certificate, serviceAddresses(server)),
     addresses: addressesOf(server),
   };
   const bad = facts.rules.find(({type}) => type === null);
@@ -68,7 +70,7 @@ async function survey(server: Server, here: Postmaster): Promise<Survey | string
 /**
  * Returns those `names` for which the certificate is valid, or null if it is missing or expired.
  */
-function certified(text: string | null, names: readonly string[]): readonly string[] | null {
+function namesValidFor(text: string | null, names: readonly string[]): readonly string[] | null {
   try {
     const own = new X509Certificate(text ?? '');
     if (own.validToDate < new Date()) return null;
@@ -92,6 +94,7 @@ export async function exists(path: string): Promise<boolean> {
   return ((await onDisk(`stat ${path}`, () => stat(path)))?.size ?? 0) > 0;
 }
 
+/** Returns true if the shared library `name` exists in one of `folders`. */
 export async function hasLibrary(name: string, folders: readonly string[]): Promise<boolean> {
   const paths = folders.map((folder) => resolve(folder, name.replace(/^\$libdir\//, '')));
   for (const path of paths) if ((await exists(`${path}.so`)) || (await exists(path))) return true;
@@ -136,10 +139,11 @@ export function reviewInBackground(
   const review = (server.memory.run.review ??= {dueMs: 0, fault: null, published: ''});
   const isOld = review.loaded !== loaded || performance.now() >= review.dueMs;
   const isDue = isUrgent || review.fault !== null || isOld;
+  // `dueMs` is infinite while a review is running.
   if (!isDue || review.dueMs === Infinity) return review.fault;
   Object.assign(review, {dueMs: Infinity, loaded});
   const work = async (own: Server): Promise<void> => {
-    const found = await survey(own, here);
+    const found = await inspectEnvironment(own, here);
     review.fault = typeof found === 'string' ? found : found.fault;
     if (typeof found === 'string' || own.others.length === 0) return;
     const text = Buffer.from(JSON.stringify(found.offer)).toString('base64');
@@ -157,13 +161,13 @@ export function reviewInBackground(
 export async function shortfall(server: Server, here: Postmaster): Promise<string | null> {
   const {resource, context, node} = server;
   const leader = server.leader!;
-  const found = await survey(server, here);
+  const found = await inspectEnvironment(server, here);
   if (typeof found === 'string') return found;
   if (found.fault !== null) return found.fault;
   const {base64, inserts} = JSON.parse(await server.sql(leader, [publishedCommand])) as Published;
-  const primary = offerIn(base64);
+  const primary = decodeEnvironment(base64);
   if (primary === null) return null;
-  const pair = {own: found.offer, primary, leader};
+  const pair: Pair = {own: found.offer, primary, leader};
   const role = resource.replicationUser;
   const hosts = [...resource.addresses].flat().concat(pair.own.addresses, primary.addresses);
   // pg_hba.conf is compared only within a site, because the other site has different clients.
@@ -175,17 +179,17 @@ export async function shortfall(server: Server, here: Postmaster): Promise<strin
     followerFault(pair, role) ??
     settingsFault(pair, (name) => found.settings.rows.some((row) => row.name === name));
   if (fault !== null) return fault;
-  const lacked = primary.libraries.filter((name) => !pair.own.libraries.includes(name));
+  const missingLibraries = primary.libraries.filter((name) => !pair.own.libraries.includes(name));
   // Inspecting a database costs a connection, so inserts trigger it only before a switchover, or if
   // a library is missing here. An inserted row might define the first function that uses that
   // library.
-  const isWary = lacked.length > 0 || context.isForMove === true;
-  const databases = found.facts.databases.map(({oid, name, stamp}) => ({
+  const isThorough = missingLibraries.length > 0 || context.isForMove === true;
+  const databases = found.facts.databases.map(({oid, name, stamp}): Database => ({
     name,
-    stamp: `${oid} ${stamp} ${lacked.length}`,
+    stamp: `${oid} ${stamp} ${missingLibraries.length}`,
     inserts: inserts[oid] ?? 0,
   }));
-  for (const one of await needsOfDatabases(server, here, databases, isWary)) {
+  for (const one of await needsOfDatabases(server, here, databases, isThorough)) {
     const why = await unmetNeed(one, pair, found.folders);
     if (why !== null) return `the database ${one.name} ${why}`;
   }
@@ -193,14 +197,14 @@ export async function shortfall(server: Server, here: Postmaster): Promise<strin
 }
 
 /**
- * Decodes the primary's published facts. Returns null if there are none, or the file is half
- * written.
+ * Decodes the primary's published client environment. Returns null if there is none, or if the file
+ * is half written.
  */
-function offerIn(base64: string | null): Offer | null {
+function decodeEnvironment(base64: string | null): Offer | null {
   try {
     return JSON.parse(Buffer.from(base64 ?? '', 'base64').toString()) as Offer;
   } catch {
-    return null; // What can not be compared is no fault.
+    return null; // The comparison is skipped, which is not a fault.
   }
 }
 

@@ -1,7 +1,11 @@
 /**
  * Implements the probe of the primary resource. Besides checking health, this probe maintains
- * `synchronous_standby_names`, and reports to the engine which standbys have every commit.
- * rules/waiting.ts makes those decisions.
+ * `synchronous_standby_names`, and reports to the engine which standbys have every commit. The
+ * engine distributes that report as the replication record ("the record"), by which the nodes
+ * decide who may take over.
+ *
+ * A standby is added to the setting before it is reported, and is removed from the setting only
+ * after the record has dropped it. rules/sync-standbys.ts decides each step.
  */
 
 import {implies, isSameQuorum, type Quorum} from '../../../base/common/copy-record.ts';
@@ -48,7 +52,7 @@ import {watchPrimary} from './watch.ts';
  */
 const briefWaitMs = 1_000;
 const checkpointMs = 3_600_000;
-const standby = answer('down', 'this copy is a standby');
+const downAsStandby = answer('down', 'this copy is a standby');
 
 /** Reports whether the local server is a working primary, and adjusts its synchronous standbys. */
 export async function probePrimary(server: Server): Promise<ProbeOutcome> {
@@ -58,43 +62,44 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
   const here = await findPostmaster(server);
   if (here === null) return answer('down', 'PostgreSQL does not run');
   if (!here.isOurs && (await isNewcomer(server))) return answer('unknown', foreignText, 'busy');
-  const isMarked = await hasFile(server, markFile);
-  if (here.isOurs && !isMarked && (await seemsStandby(server))) return standby;
+  const hasPrimaryMarker = await hasFile(server, markFile);
+  if (here.isOurs && !hasPrimaryMarker && (await seemsStandby(server))) return downAsStandby;
   const own = await localPgStatus(server, here).catch(asPgFailure);
   // The server may be one that pg_upgrade has started, and pg_upgrade waits for all clients to
   // leave.
   if (!here.isOurs) memory.hangUp();
   if (own instanceof PgFailure || !own.writes) {
-    if (await seemsStandby(server)) return standby;
+    if (await seemsStandby(server)) return downAsStandby;
     if (own instanceof PgFailure) return probeWithoutStatus(background, here, own);
     return {...answer('unknown', 'its promotion has not ended', 'busy'), broken: true};
   }
   if (!here.isOurs || own.mark === null) {
     // ha did not promote this server, so its commits cannot be assumed to wait for a standby.
-    await changeMark(server, own, {isAlone: true});
+    await updateMarker(server, own, {isAlone: true});
     return {...answer('up', 'this copy writes, but ha has not promoted it'), quorum: nobody};
   }
   const full = await fullDisk(server, own.segmentBytes);
   if (!mayManageReplication(server)) return answer('up', 'this copy writes');
   const stall = stallIn(server, own);
+  // `run.told` is the quorum that was last reported to the engine.
   const hasSyncStandby = (): boolean => (run.told?.acks ?? 0) > 0;
   if (full !== null && hasSyncStandby() && run.hasAskedToMove !== true) {
     // The move is requested before the quorum is adjusted. If the full disk crashes the server now,
     // the standbys lose their connections, and they must not be dropped from the record for that.
     run.hasAskedToMove = true;
-    if (overridden(own, awaitedIn(readSettings(server))) === null) return unfit(full);
+    if (overridden(own, awaitedIn(readSettings(server))) === null) return unfitOutcome(full);
   }
   run.hasAskedToMove = full !== null;
   if (stall?.hasFailed === true) return cannotCommit(server, stall.why);
   memory.isUseless = false;
   const found = await exclusively(server, () => manageReplication(background, here, own));
-  const word = {quorum: run.told ?? nobody};
+  const report = {quorum: run.told ?? nobody};
   await tryFlush(background, here, own);
-  if (full !== null && hasSyncStandby()) return {...unfit(full), ...word};
+  if (full !== null && hasSyncStandby()) return {...unfitOutcome(full), ...report};
   if (found instanceof PgFailure)
-    return {...answer('up', found.message, found.code), ...word, impaired: true};
+    return {...answer('up', found.message, found.code), ...report, impaired: true};
   const fault = full ?? stall?.why;
-  return {...answer('up', fault ?? found), ...word, ...(fault !== undefined && {impaired: true})};
+  return {...answer('up', fault ?? found), ...report, ...(fault !== undefined && {impaired: true})};
 }
 
 /** Returns true if this node owns the service, and no action or other probe is changing it. */
@@ -121,7 +126,7 @@ function exclusively<Value>(
  */
 function cannotCommit({memory}: Server, why: string): ProbeOutcome {
   memory.isUseless = true;
-  return unfit(why);
+  return unfitOutcome(why);
 }
 
 /**
@@ -163,7 +168,10 @@ async function estimateStatus(server: Server): Promise<SyncRepStatus> {
   return {...found, waits: false, names: namesOf(awaited), mark};
 }
 
-const unfit = (detail: string): ProbeOutcome => ({
+/**
+ * Returns the outcome for a primary that runs but cannot do its work, so the service should move.
+ */
+const unfitOutcome = (detail: string): ProbeOutcome => ({
   ...answer('unknown', detail, 'degraded'),
   unfit: true,
 });
@@ -182,11 +190,16 @@ async function adjustSyncStandbys(
   const before = awaitedIn(readSettings(server));
   const wanted = desiredQuorum(server, first, before);
   const isApplied = overridden(first, before) === null;
+  // `shown` is the quorum that is known to have every commit. Nothing is known if one of the user's
+  // settings overrides ha's.
   const shown = isApplied ? (run.shown ?? recordedQuorum(server, before)) : nobody;
   const {awaited, ...known} = stepToward(wanted, {awaited: before, shown}, context.record);
+  // This updates `run.shown`, and the quorum to report (`run.told`).
   Object.assign(run, known, {position: first.position});
   run.proposedMs = isSameQuorum(awaited, wanted) ? null : (run.proposedMs ?? performance.now());
+  // Commits are not waiting for any standby, so `awaitSyncCheckpoint` will need a new checkpoint.
   if (!isApplied || before.acks === 0) run.barrier = null;
+  // Each removal is counted, so that a flapping standby is not added back at once.
   for (const node of before.copies.filter((one) => !awaited.copies.includes(one))) {
     const pace = run.paces?.get(node);
     if (pace !== undefined) run.paces!.set(node, withLoss(pace, performance.now()));
@@ -194,7 +207,7 @@ async function adjustSyncStandbys(
   // A node that was shut down or powered off returns by booting, which does not count as flapping.
   for (const node of context.roles?.out ?? []) run.paces?.delete(node);
   // The marker must be on disk BEFORE the primary acknowledges a commit that no standby has.
-  if (awaited.acks === 0 || !isApplied) await changeMark(server, first, {isAlone: true});
+  if (awaited.acks === 0 || !isApplied) await updateMarker(server, first, {isAlone: true});
   if (writeSettings(server, {awaited}) || first.names !== namesOf(awaited)) reload(here);
   return {awaited, wanted};
 }
@@ -213,6 +226,7 @@ async function manageReplication(
   const told = run.told;
   watchPrimary(server, here);
   const {awaited, wanted} = await adjustSyncStandbys(server, here, first);
+  // Disconnect the nodes that are known to be off, and wait for the server to load the new quorum.
   const dead = (context.roles?.out ?? []).filter((node) => standbyOf(first, node) !== undefined);
   if (dead.length > 0) await server.sql(here, dead.map(disconnect));
   let own = first;
@@ -233,6 +247,7 @@ async function manageReplication(
   // An unchanged status needs no upkeep, except that the archiver progresses without changing it.
   if (own !== run.tended || archiveSlot in own.slots) await maintainPrimary(server, here, own);
   run.tended = own;
+  // Finally, report a fault in the server's files, or a setting that overrides ha's.
   const setting = overridden(own, awaited);
   const fault = reviewInBackground(server, here, setting !== null, own.rules?.loaded);
   if (fault !== null) throw new PgFailure('degraded', fault);
@@ -258,6 +273,8 @@ function desiredQuorum(server: Server, own: SyncRepStatus, awaited: Quorum): Quo
   const isUrgent = own.waits && roles?.isCutOff !== true;
   const isFit = (node: NodeName): boolean => {
     const pace = server.memory.run.paces?.get(node);
+    // A synchronous standby is dropped only if it is stuck while commits wait. Any other standby is
+    // added only if it is neither stuck nor on probation after flapping.
     if (awaited.copies.includes(node)) return !(isUrgent && hangs(pace, own, node));
     return (
       pace === undefined || !(hangs(pace, own, node) || isOnProbation(pace, performance.now()))
@@ -307,7 +324,7 @@ async function confirmQuorum(
   const {run} = server.memory;
   const shown = run.shown ?? nobody;
   if (!implies(shown, awaited)) {
-    if (shown.acks === 0 && !(await passBarrier(server, here))) return;
+    if (shown.acks === 0 && !(await awaitSyncCheckpoint(server, here))) return;
     let end: number | undefined;
     const hasAll = await server.until(briefWaitMs, async () => {
       const now = await server.look(here);
@@ -315,8 +332,9 @@ async function confirmQuorum(
     });
     if (!hasAll) return;
   }
+  // A forced promotion stops mattering once every other node streams from this primary.
   const allFollow = server.others.every((node) => streamsTo(own, node));
-  await changeMark(server, own, {isAlone: false, ...(allFollow && {isForced: false})});
+  await updateMarker(server, own, {isAlone: false, ...(allFollow && {isForced: false})});
   run.shown = run.told = awaited;
 }
 
@@ -325,7 +343,7 @@ async function confirmQuorum(
  * only start to wait after the checkpointer has reloaded the settings, and a finished checkpoint
  * shows that it has.
  */
-async function passBarrier(server: Server, here: Postmaster): Promise<boolean> {
+async function awaitSyncCheckpoint(server: Server, here: Postmaster): Promise<boolean> {
   const {run} = server.memory;
   run.barrier ??= checkpoint(server, here);
   const isPassed = await Deadline.in(briefWaitMs).race(run.barrier, null);
@@ -342,7 +360,11 @@ function checkpoint(server: Server, here: Postmaster): Promise<boolean> {
   );
 }
 
-async function changeMark(
+/**
+ * Changes fields of the primary marker (see rules/primary-marker.ts), and creates it if it is
+ * missing.
+ */
+async function updateMarker(
   server: Server,
   {mark}: SyncRepStatus,
   change: Partial<Mark>,

@@ -49,23 +49,28 @@ const endSlotSync = `select pg_terminate_backend(pid) from pg_stat_activity
  */
 export async function promote(server: Server): Promise<string> {
   const {context, memory} = server;
+  // A cleanly shut down primary may have been left shut down on purpose. `here` is then null.
   const here = rests(server) ? await findPostmaster(server) : await running(server);
   if (here?.isOurs === false) throw new PgFailure('busy', foreignText);
   const candidate = await candidateOf(server, here);
   const {own} = candidate;
   if (own.writes) return 'PostgreSQL writes already';
-  const doubt = promotionObstacle(candidate);
+  const obstacle = promotionObstacle(candidate);
   const isForced = context.forced === true;
-  if (doubt !== null && (doubt.code !== 'outdated' || !isForced)) {
-    throw new PgFailure(doubt.code, doubt.detail);
+  if (obstacle !== null && (obstacle.code !== 'outdated' || !isForced)) {
+    throw new PgFailure(obstacle.code, obstacle.detail);
   }
-  const gone: readonly string[] = [...(context.gone ?? []), ...(context.roles?.out ?? [])];
-  const staysOnTimeline = here === null && keepsTimeline(candidate, isForced && gone.length > 0);
-  // A restart in place can happen while the record is changing, and then no record is passed. In
-  // that case commits wait for all standbys, until the next probe relaxes the quorum.
+  const downNodes: readonly string[] = [...(context.gone ?? []), ...(context.roles?.out ?? [])];
+  const staysOnTimeline =
+    here === null && keepsTimeline(candidate, isForced && downNodes.length > 0);
+  // Commits wait for the standbys in the replication record. A restart in place gets no record if
+  // that is just changing, and commits then wait for all standbys until the next probe.
   const awaited = context.record ?? allOf(server.others);
   server.isTouched = true;
   memory.resting = memory.mending = null;
+  // The primary marker (see rules/primary-marker.ts) must be on disk BEFORE the server accepts
+  // writes. It keeps the timeline and flags of an earlier promotion, if this data has not followed
+  // anyone since.
   await writeMark(server, {
     epoch: Math.max(1, context.epoch),
     timeline: own.mark?.timeline || (staysOnTimeline ? 0 : own.timeline + 1),
@@ -75,13 +80,13 @@ export async function promote(server: Server): Promise<string> {
   writeSettings(server, {awaited, ...(!staysOnTimeline && {isPromoting: true})});
   if (staysOnTimeline) await restartAsPrimary(server);
   else await endRecovery(server, here ?? (await launch(server)), own);
-  if (isOpen(own) && own.isRaised && gone.length === 0) {
+  if (isOpen(own) && own.isRaised && downNodes.length === 0) {
     // A limit that was raised for the standby can only be lowered by a restart as the primary. A
     // takeover skips that restart to save time.
     await halt(server);
     await launch(server);
   }
-  return `PostgreSQL writes${doubt === null ? '' : `, although ${doubt.detail}`}`;
+  return `PostgreSQL writes${obstacle === null ? '' : `, although ${obstacle.detail}`}`;
 }
 
 /** Starts a cleanly shut down primary as the primary again, without recovery or a new timeline. */
@@ -108,11 +113,11 @@ async function endRecovery(server: Server, first: Postmaster, own: Copy): Promis
   reload(here);
   // If the server accepts connections, the slots are created BEFORE the promotion, because the
   // promotion's checkpoint removes WAL.
-  const [short] = await Promise.all([
+  const [truncatedSegments] = await Promise.all([
     shortFiles(server),
     isOpen(own) && createPeerSlots(server, here),
   ]);
-  if (short.length > 0) {
+  if (truncatedSegments.length > 0) {
     await halt(server);
     here = await launch(server);
   }
@@ -139,7 +144,7 @@ async function requestPromotion(server: Server, here: Postmaster): Promise<boole
     await server.run([...request, resource.data, `${here.pid}`], {action: 'start'});
   const [sinceMs, isStuck] = [performance.now(), restoreWatch(server)];
   let hangs = false;
-  const hasEnded = await server.until(Infinity, async () => {
+  const isFinished = await server.until(Infinity, async () => {
     if ((await findPostmaster(server)) === null)
       throw new PgFailure(
         'exited',
@@ -150,7 +155,7 @@ async function requestPromotion(server: Server, here: Postmaster): Promise<boole
     await server.sql(here, [endReaders, endSlotSync]).catch(asPgFailure);
     return (hangs = isStuck((await recoveryOf(here)).restorer));
   });
-  if (!hasEnded) throw new PgFailure('timed-out', 'the promotion does not end');
+  if (!isFinished) throw new PgFailure('timed-out', 'the promotion does not end');
   memory.isPromoting = hangs;
   return !hangs;
 }
@@ -181,6 +186,9 @@ export async function demote(server: Server): Promise<string> {
   return stopInstance(server);
 }
 
+/**
+ * Returns true if the files show a standby, and the server does not report that it is a primary.
+ */
 async function isStandby(server: Server, here: Postmaster): Promise<boolean> {
   if (!(await seemsStandby(server))) return false;
   const own = await server.look(here).catch(asPgFailure);

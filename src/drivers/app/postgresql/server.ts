@@ -71,7 +71,7 @@ export const answerMs = 4_000;
 /**
  * How long a primary's cached status may be reused while the change-detection query is unchanged.
  */
-const lookMsMax = 30_000;
+const statusCacheMsMax = 30_000;
 const outputBytesMax = 4 * 2 ** 20;
 
 /** The context of one driver call. State that outlives the call is kept in `memory`. */
@@ -147,6 +147,7 @@ export class Server implements Site {
     return address !== node || byName?.includes(node) === true ? address : null;
   }
 
+  /** Returns the cache key for a node, which changes if its configured address does. */
   #routeKey(node: string): string {
     return `${node} ${this.#written(node)}`;
   }
@@ -216,7 +217,7 @@ export class Server implements Site {
     if (how.action !== undefined) for (const one of commands) this.context.log(`sql: ${hide(one)}`);
     const deadline = this.context.deadline.atMost(withinMs);
     const where = `PostgreSQL${typeof target === 'string' ? ` on ${target}` : ''}`;
-    const troubleOf = (error: Error): PgFailure => {
+    const toPgFailure = (error: Error): PgFailure => {
       const state = stateOf(error);
       const hasRemedy = typeof target !== 'string' && isRefusal(state);
       const remedy = hasRemedy ? `; ${remedyFor(state!, this.resource.user)}` : '';
@@ -226,12 +227,14 @@ export class Server implements Site {
     const end = new AbortController();
     this.heedCancel();
     const question = {commands, signal: end.signal, isLong, kind, isFresh};
-    const asked = this.#sessionsTo(target).ask(question).catch(troubleOf);
+    const asked = this.#sessionsTo(target).ask(question).catch(toPgFailure);
     const answer = await deadline.race(asked, null, this.context.signal);
     if (typeof answer === 'string') return answer;
     const isRejected = typeof target === 'string' && answer?.state === states.notAdmitted;
+    // A remote server may have rejected the login because it requires a client certificate.
     if (isRejected && (await this.#findsIdentity())) return this.sql(target, commands, how);
     if (answer !== null) throw answer;
+    // No answer has arrived, so the query has timed out or was cancelled.
     end.abort();
     this.heedCancel();
     const limit = formatDuration(Math.round(deadline.limitMs));
@@ -260,8 +263,10 @@ export class Server implements Site {
     const {looks} = this.memory;
     const key = typeof target === 'string' ? target : '';
     const known = looks.get(key);
+    // A primary's cached status is reused while the cheap change-detection query returns the same.
     const glance = known === undefined ? null : await this.sql(target, [changeDetectionQuery]);
-    if (known?.glance === glance && performance.now() - known.atMs < lookMsMax) return known.look;
+    if (known?.glance === glance && performance.now() - known.atMs < statusCacheMsMax)
+      return known.look;
     looks.delete(key);
     const facts = await this.sql(target, pgStatusQueries(role));
     // Only the replication protocol reveals which timeline a standby is replaying.
@@ -289,6 +294,10 @@ export class Server implements Site {
     return memory.identity !== '' && memory.identity !== before;
   }
 
+  /**
+   * Returns the connection pool for a server. A local one is accessed as the database user, and a
+   * remote one as the replication user.
+   */
   #sessionsTo(target: Target): Sessions {
     const {user, replicationUser, port} = this.resource;
     const place: Place =
@@ -304,6 +313,7 @@ export class Server implements Site {
         : {user, path: `${target.socket}/.s.PGSQL.${target.port}`};
     if (typeof target === 'string' || (target.database ?? 'postgres') === 'postgres')
       return this.memory.sessionsTo(place);
+    // Another database gets a pool that is closed already, so that it keeps no idle connection.
     const once = new Sessions({...place, database: target.database!});
     once.close();
     return once;
@@ -320,6 +330,7 @@ export class Server implements Site {
   }
 }
 
+/** Returns the outcome code for a failed connection or query. */
 function codeFor(error: Error): OutcomeCode {
   const state = stateOf(error);
   if (state === null) return error instanceof NotTried ? 'not-run' : 'unreachable';

@@ -72,6 +72,7 @@ async function follow(server: Server, here: Postmaster, own: Copy): Promise<void
   server.heedCancel();
   memory.mending = replicaRepairFor(own, primary) ?? repairIfStuck(server, own, primary);
   if (memory.mending !== null) return;
+  // A former primary loses its primary marker before it receives any WAL from the new one.
   if (own.mark !== null) await removeMark(server);
   const hasSlot = typeof primary.slots[slotOf(node)] === 'number';
   if (!hasSlot) await server.sql(leader, renewSlots([node]));
@@ -79,7 +80,7 @@ async function follow(server: Server, here: Postmaster, own: Copy): Promise<void
   const via = await streamAddress(server, own, primary);
   const isNew = writeSettings(server, {awaited: allOf(server.others), follows: leader, via});
   if (isNew || !own.receives) reload(here);
-  await measureLag(
+  await recordLagAndCheckSync(
     server,
     own,
     isNew ? await pollPrimary(server, (one) => streamsTo(one, node)) : primary,
@@ -114,28 +115,34 @@ function repairIfStuck(
  * Records the replication lag. Returns true if this standby has caught up and is synchronous. A
  * standby that is configured as asynchronous only needs to have caught up.
  */
-async function measureLag(server: Server, own: Copy, primary: PgStatus): Promise<boolean> {
+async function recordLagAndCheckSync(
+  server: Server,
+  own: Copy,
+  primary: PgStatus,
+): Promise<boolean> {
   const {memory, node} = server;
   const isAwaitable = server.mayAwait(server.leader!);
   const follows = (look: PgStatus, position = 0): boolean =>
     isAwaitable ? isSyncStandby(look, node, position) : streamsTo(look, node, position);
   // The primary keeps writing, so the test is whether the standby soon reaches this position.
   const hasAll = (look: PgStatus): boolean => look.writes && follows(look, primary.position);
-  const isWhole =
+  const isInSync =
     hasAll(primary) || (follows(primary) && hasAll(await pollPrimary(server, hasAll)));
   server.heedCancel();
   const position = standbyOf(primary, node)?.position ?? own.position;
-  memory.run.lagBytes = isWhole ? 0 : Math.max(0, primary.position - position);
-  if (isWhole) await endAdoption(server);
-  return isWhole;
+  memory.run.lagBytes = isInSync ? 0 : Math.max(0, primary.position - position);
+  if (isInSync) await endAdoption(server);
+  return isInSync;
 }
 
 /**
  * Reports whether this node could be promoted. While there is a primary, the local replica is
  * compared with it. Otherwise it is compared with the other replicas, and gets a promotion score.
+ * `bars` in the result forbids a promotion, and is more than a warning.
  */
 export async function readiness(server: Server): Promise<Readiness> {
   const here = await findPostmaster(server);
+  // The server is not running, and has not been left shut down on purpose as the next primary.
   if (here === null && !rests(server)) {
     await admit(server);
     return {
@@ -149,20 +156,21 @@ export async function readiness(server: Server): Promise<Readiness> {
     return readinessWithPrimary(server.apart(server.restMs), here);
   const candidate = await collectCandidate(server, here);
   const {own, record} = candidate;
-  const doubt = own.writes ? null : promotionObstacle(candidate);
-  const grows = own.isSettled ? mayStillGrow(server, candidate) : !own.writes;
-  // Without a record no score is reported, because the right node to promote may run release 0.3,
-  // which has no score.
-  const score = record !== undefined && !grows && {score: scoreOf(candidate)};
+  const obstacle = own.writes ? null : promotionObstacle(candidate);
+  const mayGetMoreWal = own.isSettled ? mayStillGrow(server, candidate) : !own.writes;
+  // Without a replication record no score is reported, because the right node to promote may run
+  // release 0.3, which has no score.
+  const score = record !== undefined && !mayGetMoreWal && {score: scoreOf(candidate)};
+  // `reach` says how far this replica has come: its timeline, WAL position and last commit's age.
   const reach = {era: own.timeline, bytes: own.position, ms: own.replayedAgeMs};
   const measured = {...score, ...(own.isSettled && {reach})};
-  if (doubt !== null) return {...notReady(doubt.detail), bars: true, ...measured};
-  const found = grows
+  if (obstacle !== null) return {...notReady(obstacle.detail), bars: true, ...measured};
+  const found = mayGetMoreWal
     ? unknown('its copy may still get WAL')
     : ready('no copy that counts is further');
   // There is no primary to compare with now, so the last warning is repeated. Another standby may
   // be able to serve more of the clients.
-  const warning = own.mark === null && !grows ? server.memory.warning : null;
+  const warning = own.mark === null && !mayGetMoreWal ? server.memory.warning : null;
   return {...((await localObstacle(server, own)) ?? warning ?? found), ...measured};
 }
 
@@ -226,12 +234,14 @@ async function readinessWithPrimary(server: Server, here: Postmaster): Promise<R
   }
   const mismatch = identityMismatch(own, primary, leader);
   if (mismatch !== null) return notReady(`its copy ${mismatch}`);
-  const mending = replicaRepairFor(own, primary);
-  if (mending !== null) return notReady(mending.why);
-  const isWhole = await measureLag(server, own, primary);
-  const unfit = await localObstacle(server, own);
-  if (unfit !== null) return unfit;
-  const bytes = isWhole ? 0 : (server.memory.run.lagBytes ?? 0);
+  const repair = replicaRepairFor(own, primary);
+  if (repair !== null) return notReady(repair.why);
+  const isInSync = await recordLagAndCheckSync(server, own, primary);
+  const localFault = await localObstacle(server, own);
+  if (localFault !== null) return localFault;
+  const bytes = isInSync ? 0 : (server.memory.run.lagBytes ?? 0);
+  // The replica can follow the primary. The remaining checks are whether it is connected, has
+  // caught up, is synchronous, would serve all clients, and has all replication slots.
   const copy = {writer: leader, isWhole: true, lacks: {bytes}};
   if (standbyOf(primary, server.node) === undefined) {
     // A faulty settings file may have kept the server from loading its new `primary_conninfo`.
@@ -240,12 +250,12 @@ async function readinessWithPrimary(server: Server, here: Postmaster): Promise<R
     return copyReadiness(copy, 'cut', {why: fault ?? (await whyNotStreaming(server))});
   }
   if (bytes > 0) return copyReadiness(copy, 'flowing');
-  if (!isWhole)
+  if (!isInSync)
     return {word: 'behind', detail: `commits on ${leader} do not wait for its copy yet`, copy};
-  const hindrance = await clientObstacle(server, here).catch(asPgFailure);
-  if (hindrance instanceof PgFailure)
-    return {...unknown(`it is not known whom it would serve: ${hindrance.message}`), copy};
-  if (hindrance !== null) return {...hindrance, copy};
+  const clientFault = await clientObstacle(server, here).catch(asPgFailure);
+  if (clientFault instanceof PgFailure)
+    return {...unknown(`it is not known whom it would serve: ${clientFault.message}`), copy};
+  if (clientFault !== null) return {...clientFault, copy};
   const found = server.mayAwait(leader)
     ? copyReadiness(copy, 'flowing')
     : {...ready(`its copy follows ${leader}, whose commits do not wait for it`), copy};
@@ -255,6 +265,7 @@ async function readinessWithPrimary(server: Server, here: Postmaster): Promise<R
   return loses === null ? found : {...found, loses, detail: `${found.detail}; it lacks ${loses}`};
 }
 
+/** Explains why the primary's status could not be queried, with a remedy for a wrong password. */
 function whyUncompared({leader, resource}: Server, {state, message}: PgFailure): string {
   if (state !== states.wrongPassword)
     return `its copy can not be compared with that of ${leader}: ${message}`;
@@ -281,5 +292,6 @@ async function clientObstacle(server: Server, here: Postmaster): Promise<Readine
   const found = lack === null ? await slowReplay(server, here) : notReady(lack);
   const warning = found?.word === 'not-ready' ? {...found, isMendedByMove: true as const} : null;
   server.memory.warning = warning;
+  // `isMendedByMove` makes the fault a mere warning, so a check for a switchover omits that flag.
   return server.context.isForMove === true ? found : (warning ?? found);
 }

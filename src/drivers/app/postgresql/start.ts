@@ -45,7 +45,10 @@ const logged = {action: 'start'} as const;
 /** A promotion that is in progress usually finishes within this time. */
 const promotionMs = 1_000;
 
-/** Starts the server as a standby, or leaves a cleanly shut down primary resting. */
+/**
+ * Starts the server as a standby. A cleanly shut down primary that is likely to be promoted again
+ * is left shut down instead.
+ */
 export async function startInstance(server: Server): Promise<string> {
   const {memory} = server;
   const found = await findPostmaster(server);
@@ -59,10 +62,13 @@ export async function startInstance(server: Server): Promise<string> {
   server.isTouched = true;
   const isUnused = (await prepareNode(server, data !== 'none')) || data === 'unused';
   await endStandIn(server);
+  // Some data is replaced by a clone at once: a package's empty database, an empty directory, or a
+  // replica of an older major version (`outgrown`).
   if (isUnused) return cloneStandby(server, leader!, `unused-${dateNow()}`);
   if (data === 'none') return cloneStandby(server, leader!, 'old');
   if (data === 'outgrown') return repairReplica(server, leader!, upgradeRepair);
   await dropFormerSettings(server);
+  // A primary from before ha gets a primary marker, which records that it has accepted writes.
   if (data === 'newcomer') await writeMark(server, newcomer);
   await signalStandby(server);
   // The standby gets no upstream until its history has been compared with the primary's.
@@ -72,18 +78,21 @@ export async function startInstance(server: Server): Promise<string> {
     memory.resting = own;
     return restingText;
   }
+  // Compare the histories, and either repair the replica or choose its upstream.
   const primary = await primaryFor(server, own);
-  const mending = primary && ((await repairNeeded(server, own, primary)) ?? memory.mending);
+  const repair = primary && ((await repairNeeded(server, own, primary)) ?? memory.mending);
   memory.mending = null;
-  if (mending) return repairReplica(server, server.leader!, mending);
+  if (repair) return repairReplica(server, server.leader!, repair);
   const source = primary === null ? await caughtUpTarget(server, own) : server.leader;
   if (source !== null) await follow(server, own, source);
   await launch(server);
   return 'PostgreSQL runs as a standby';
 }
 
+/** The error for a server that something other than ha has started. */
 export const foreignText =
   'PostgreSQL runs, but ha has not started it: stop it, and disable its unit';
+/** The status of a former primary that is left shut down until its promotion. */
 export const restingText = 'PostgreSQL is shut down, and will start as the primary';
 
 /** Returns the primary's status, or null unless it accepts writes and runs the same database. */
@@ -108,6 +117,7 @@ async function repairNeeded(
   primary: PgStatus,
 ): Promise<ReplicaRepair | null> {
   const isBehind = own.position < primary.oldest;
+  // `hasAsked` makes the missing WAL count as a reason for a new clone.
   const hasAsked = isBehind && (await settingOf(server, 'restore_command')) === '';
   return replicaRepairFor({...own, hasAsked}, primary);
 }
@@ -119,8 +129,8 @@ async function repairNeeded(
  */
 async function caughtUpTarget(server: Server, own: Stored): Promise<string | null> {
   const {heir, record} = server.context.roles ?? {};
-  // Following removes the primary marker. Without a record, or after a forced start, that marker is
-  // still needed if the switchover fails.
+  // `heir` is the target. Following it removes the primary marker, which is still needed after a
+  // failed switchover if there is no replication record, or if the last promotion was forced.
   if (heir === undefined || record === undefined || !own.isClean || own.mark?.isForced !== false)
     return null;
   const other = await server.look(heir).catch(asPgFailure);
@@ -181,7 +191,7 @@ async function rewind(server: Server, leader: string): Promise<ReplicaRepair | n
   ]);
   await noteWalPlace(server);
   await discardOld(server);
-  await move(server, data, old);
+  await renameDurably(server, data, old);
   if (state !== 'shut down') await recover(server, old, limits);
   const source = `--source-server=${connectionTo(server, leader)}`;
   const words = ['-D', old, source, '--no-ensure-shutdown'];
@@ -241,7 +251,7 @@ async function cloneStandby(server: Server, leader: string, aside: string): Prom
   if (hasOld) {
     await noteWalPlace(server);
     if (aside === 'old') await discardOld(server);
-    await move(server, data, `${data}.${aside}`);
+    await renameDurably(server, data, `${data}.${aside}`);
   } else if (await hasFile(server, '.')) await server.run(['rmdir', data], logged);
   await moveIntoRealLocations(server, major);
   await activateDataDirectory(server, fresh, leader);
@@ -253,12 +263,13 @@ async function cloneStandby(server: Server, leader: string, aside: string): Prom
 async function activateDataDirectory(server: Server, copy: string, leader: string): Promise<void> {
   // The primary's marker was copied along with its data.
   await removeMark(server, copy);
-  await move(server, copy, server.resource.data);
+  await renameDurably(server, copy, server.resource.data);
   writeSettings(server, {awaited: allOf(server.others), follows: leader});
   await launch(server);
 }
 
-async function move(server: Server, from: string, to: string): Promise<void> {
+/** Renames a directory, and flushes the rename to disk. */
+async function renameDurably(server: Server, from: string, to: string): Promise<void> {
   await server.run(['mv', from, to], logged);
   await server.run(['sync', dirname(to)]);
 }

@@ -1,7 +1,7 @@
 /**
  * Handles the empty database that Debian's package creates, runs, and starts at every boot. If the
- * service has managed files (see carry.ts), ha stops and disables that server so that the operator
- * does not have to. No data is ever deleted.
+ * service has managed files (see managed-files.ts), ha stops and disables that server so that the
+ * operator does not have to. No data is ever deleted.
  */
 
 import {existsSync} from 'node:fs';

@@ -30,10 +30,10 @@ const fullProbeMs = 5_000;
 export function watchPrimary(server: Server, here: Postmaster): void {
   const {memory} = server;
   const {run} = memory;
-  const isOn = run.watch !== undefined;
+  const isPolling = run.watch !== undefined;
   const untilMs = performance.now() + server.context.service.monitorMs + orphanMs;
   run.watch = {untilMs, pid: here.pid, look: () => pollOnce(server.apart(answerMs), here)};
-  if (isOn) return;
+  if (isPolling) return;
   const isWanted = (): boolean => run === memory.run && performance.now() < run.watch!.untilMs;
   const watch = async (): Promise<void> => {
     do await sleep(pauseMs(run.paces?.values() ?? [], performance.now()), null, {ref: false});
@@ -90,6 +90,8 @@ export async function probeOrReuse(
   const calm = (run.calm ??= new Map());
   const [last, nowMs] = [calm.get(resource.rid), performance.now()];
   const grounds = JSON.stringify([context.roles, context.record]);
+  // An outcome is reused only by a scheduled probe, and only if the roles and the replication
+  // record (`grounds`) are the same as when it was produced.
   if (context.regular === true && last?.grounds === grounds && nowMs - last.atMs < fullProbeMs) {
     const isFresh = run.look && nowMs - run.look.sinceMs < 1.5 * watchMs;
     // A query that is still pending may be hanging. It is left to the probe, which measures that
@@ -101,8 +103,10 @@ export async function probeOrReuse(
   calm.delete(resource.rid);
   const look = memory.looks.get('')?.look;
   const outcome = await probe(server);
-  const isSettled = look === memory.looks.get('')?.look && !run.trial && !run.proposedMs;
-  const isWell = outcome.state === 'up' && outcome.impaired !== true && look?.waits === false;
-  if (isSettled && isWell) calm.set(resource.rid, {grounds, look, outcome, atMs: nowMs});
+  // The new outcome is cached only if the status did not change during the probe, and neither a
+  // test write nor a change of synchronous standbys is in progress.
+  const isStable = look === memory.looks.get('')?.look && !run.trial && !run.proposedMs;
+  const isHealthy = outcome.state === 'up' && outcome.impaired !== true && look?.waits === false;
+  if (isStable && isHealthy) calm.set(resource.rid, {grounds, look, outcome, atMs: nowMs});
   return outcome;
 }

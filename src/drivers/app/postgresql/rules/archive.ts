@@ -118,12 +118,14 @@ export function stepOf(before: Backlog, archiver: Archiver, own: PgStatus, nowMs
   const {ready, accepted, refused, lastRefused} = archiver;
   const doubted = new Map(before.doubted);
   const [setAside, offer, givenUp]: [string[], string[], string[]] = [[], [], []];
+  // Once the archive has accepted another file, a file that was set aside is retried or given up.
   for (const [name, {rounds, since}] of before.doubted) {
     if (since === null && !ready.includes(name)) doubted.delete(name);
     if (since === null || since === accepted) continue;
     (rounds < roundsMax ? offer : givenUp).push(name);
     doubted.set(name, {rounds, since: null});
   }
+  // A newly rejected file is set aside only if it is from an earlier timeline.
   const isNewFailure =
     lastRefused !== null && refused !== before.refused && ready.includes(lastRefused);
   if (isNewFailure && timelineOf(lastRefused) < own.timeline) {
@@ -133,6 +135,7 @@ export function stepOf(before: Backlog, archiver: Archiver, own: PgStatus, nowMs
       since: accepted,
     });
   }
+  // Track how long the first waiting file has been stuck.
   const [name] = ready;
   const isSame = before.head?.name === name && before.head?.accepted === accepted;
   const head = name === undefined ? null : isSame ? before.head : {name, accepted, sinceMs: nowMs};
@@ -141,6 +144,7 @@ export function stepOf(before: Backlog, archiver: Archiver, own: PgStatus, nowMs
   return {backlog: {doubted, refused, head}, setAside, offer, givenUp, needsProof, warning};
 }
 
+/** Returns a warning if archiving has been failing or stalled for too long, or null. */
 function warningOf({ready, lastRefused}: Archiver, stalledMs: number): string | null {
   const fails = lastRefused !== null && ready.includes(lastRefused);
   if (stalledMs < (fails ? failsMs : hangsMs)) return null;

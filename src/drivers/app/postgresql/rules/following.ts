@@ -1,5 +1,10 @@
 /**
- * Decides whether a replica can follow the primary as it is, or must be rewound or cloned again.
+ * Decides what to do with a replica that is not the primary:
+ * - whether a former primary stays shut down, or starts as a standby;
+ * - whether a replica can follow the primary as it is, or must be rewound or cloned again;
+ * - which error in its log explains why a standby is not streaming.
+ *
+ * A replica has a primary marker (`mark`) from its promotion until it follows another primary.
  */
 
 import type {NodeName} from '../../../../base/common/ids.ts';
@@ -28,6 +33,7 @@ export type Copy = Pick<
 /** Returns true if this status came from a server that accepts queries, and not from its files. */
 export const isOpen = (copy: Copy): copy is PgStatus => 'slots' in copy;
 
+/** The local node, the service's other nodes, and their roles as the engine sees them. */
 interface NodeView {
   readonly node: NodeName;
   readonly others: readonly NodeName[];
@@ -35,26 +41,32 @@ interface NodeView {
 }
 
 /**
- * Returns true if a cleanly shut down primary should be left shut down ("resting") instead of being
- * started as a standby. Any recovery empties the unlogged tables, so this is done while the node is
- * likely to become the primary again. It rests until it or another node is promoted.
+ * Returns true if a cleanly shut down primary should be left shut down, because it is likely to
+ * become the primary again. Starting it as a standby in the meantime would run a recovery, which
+ * empties the unlogged tables.
  */
 export function mayStayShutDown({mark}: Copy, {node, others, context: {roles}}: NodeView): boolean {
+  // A standby must run, and so must a primary that is switching over to another node (`heir`).
   if (mark === null || roles?.heir !== undefined) return false;
   const leader = roles?.primary ?? roles?.promoting ?? null;
+  // If a primary has been chosen, the server stays down only if it is that primary.
   if (leader !== null) return leader === node;
+  // Otherwise the replication record decides. A blank one, from a failed first start, is ignored.
   const record = roles?.record?.isBlank === true ? undefined : roles?.record;
   // Without a record, the nodes find the last primary by querying each other's servers, so the
-  // server must run. Nodes of release 0.3 always do that.
+  // server must run. That is unnecessary before the first promotion (epoch 0), or on a single node.
   if (record === undefined) return mark.epoch === 0 || others.length === 0;
+  // The last primary stays down, unless a node of release 0.3 (`isMixed`) needs to query it.
   return record.writer === node && roles?.isMixed !== true;
 }
 
 /** The repair that a replica needs before it can follow the primary. */
 export interface ReplicaRepair {
   /**
-   * `rewind` runs pg_rewind, and `fetch` clones the primary again. `keep` also clones it, but the
-   * old data directory is never deleted.
+   * - `rewind`: run pg_rewind.
+   * - `fetch`: clone the primary again. The old data directory is deleted by a later repair.
+   * - `keep`: clone the primary again, and keep the old data directory permanently, because it may
+   *   hold acknowledged commits that exist nowhere else.
    */
   readonly way: 'rewind' | 'fetch' | 'keep';
   readonly why: string;
@@ -67,12 +79,16 @@ export interface ReplicaRepair {
 export function replicaRepairFor(own: Copy, primary: PgStatus): ReplicaRepair | null {
   const isDivergent = hasDivergentTimeline(own, primary);
   if (isDivergent || isPastFork(own, primary)) {
+    // The WAL that only this replica has can contain acknowledged commits if it ran as a primary
+    // without a synchronous standby (`isAlone`), or if the new primary was promoted with `--force`.
     if (own.mark?.isAlone === true || primary.mark?.isForced === true) {
       return {way: 'keep', why: 'this copy may have confirmed commits that the primary lacks'};
     }
     const why = 'this copy has unconfirmed changes that the primary lacks';
     return {way: isDivergent ? 'fetch' : 'rewind', why};
   }
+  // The histories agree. A clone is still needed if the standby has asked for more WAL, and the
+  // primary has already removed that WAL.
   if (!own.hasAsked || own.position >= primary.oldest) return null;
   return {way: 'fetch', why: 'the primary no longer has the WAL that this copy lacks'};
 }
@@ -88,9 +104,12 @@ export function isPrefix(own: Copy, other: Copy): boolean {
  * number, and neither PostgreSQL nor pg_rewind can then tell that the timelines differ.
  */
 function hasDivergentTimeline(own: Copy, primary: Copy): boolean {
-  const began = ({mark}: Copy): boolean =>
+  // The marker names the first timeline that a replica created by its own promotion. If the local
+  // timeline is 3 and both markers say 3, each replica has created a different timeline 3.
+  const createdTimelineItself = ({mark}: Copy): boolean =>
     mark !== null && mark.timeline > 0 && mark.timeline <= own.timeline;
-  if (began(own) && began(primary)) return true;
+  if (createdTimelineItself(own) && createdTimelineItself(primary)) return true;
+  // Otherwise, each earlier timeline must end at the same position in both histories.
   return own.history.some(({timeline, end}, index) => {
     const other = primary.history[index];
     return other?.timeline !== timeline || other.end !== end;

@@ -7,6 +7,7 @@
 import {markFile, readMark, type Mark} from './mark.ts';
 import {sharedLimits} from './settings.ts';
 
+/** Identifies the database cluster to which a replica belongs. */
 export interface Identity {
   /** The system identifier, which all replicas of a database cluster have in common. */
   readonly system: string;
@@ -36,6 +37,10 @@ export interface PgStatus extends Identity {
   /** The start of the oldest WAL segment that is still in pg_wal. */
   readonly oldest: number;
   readonly segmentBytes: number;
+  /**
+   * The primary marker, a file that the data has from its promotion until it follows another
+   * primary (see primary-marker.ts). It is null on an ordinary standby.
+   */
   readonly mark: Mark | null;
   /** True if the standby has replayed its local WAL, and has asked a primary for more. */
   readonly hasAsked: boolean;
@@ -43,6 +48,7 @@ export interface PgStatus extends Identity {
   readonly isSettled: boolean;
   /** True if the standby's WAL receiver is streaming. */
   readonly receives: boolean;
+  /** True if the standby's WAL replay is paused. */
   readonly isPaused: boolean;
   readonly standbys: readonly Standby[];
   /** True if a commit is currently waiting for a synchronous standby. */
@@ -52,8 +58,9 @@ export interface PgStatus extends Identity {
    * for example because it was invalidated for exceeding its limit.
    */
   readonly slots: Readonly<Record<string, number | null>>;
-  /** The values of `synchronous_standby_names` and, in the next field, `synchronous_commit`. */
+  /** The value of `synchronous_standby_names`. */
   readonly names: string;
+  /** The value of `synchronous_commit`. */
   readonly commitLevel: string;
   /**
    * The start time of the oldest statement that is waiting for a standby, or null if none has been
@@ -112,7 +119,7 @@ const fileText = (path: string): string =>
  */
 export const preparedPrefix = '/* often */ ';
 
-const waiting = `from pg_stat_get_activity(null) where wait_event = 'SyncRep'`;
+const syncWaits = `from pg_stat_get_activity(null) where wait_event = 'SyncRep'`;
 
 /**
  * A cheap query that detects changes on a primary. A standby returns no row for it. As long as its
@@ -124,7 +131,7 @@ export const changeDetectionQuery = `${preparedPrefix}select pg_current_wal_flus
   ${fileText(`'${markFile}'`)},
   array(select row(pid, state, sent_lsn, flush_lsn, sync_state) from pg_stat_get_wal_senders()),
   array(select row(query_start,
-    query_start < now() - interval '1s') ${waiting}),
+    query_start < now() - interval '1s') ${syncWaits}),
   array(select row(slot_name, restart_lsn, wal_status, active) from pg_get_replication_slots())
   where not pg_is_in_recovery()`;
 
@@ -171,8 +178,8 @@ export function pgStatusQueries(role: string | null): readonly string[] {
       'streams', state = 'streaming', 'isAwaited', sync_state in ('sync', 'quorum'),
       'position', least(sent_lsn, flush_lsn) - '0/0')
       from pg_stat_replication where flush_lsn is not null),
-    'waits', exists(select ${waiting}),
-    'waitsSince', (select min(query_start) ${waiting} and query_start < now() - interval '1s'),
+    'waits', exists(select ${syncWaits}),
+    'waitsSince', (select min(query_start) ${syncWaits} and query_start < now() - interval '1s'),
     'slots', (select coalesce(jsonb_object_agg(slot_name,
       case when wal_status <> 'lost' then restart_lsn - '0/0' end), '{}')
       from pg_replication_slots where slot_name ~ '^ha_' and slot_type = 'physical'),
@@ -193,6 +200,7 @@ export function pgStatusQueries(role: string | null): readonly string[] {
   return [preparedPrefix + facts, preparedPrefix + identity];
 }
 
+/** The fields that the query returns as raw text, which must still be parsed. */
 type Texts = Readonly<Record<'history' | 'oldest' | 'mark', string | null>>;
 
 /** Parses the output of the status queries. Returns null if it is incomplete or malformed. */
@@ -233,6 +241,7 @@ export function positionOf(lsn: string): number {
   return hex(high) * 2 ** 32 + hex(low);
 }
 
+/** Returns the primary's `pg_stat_replication` row for `node`, or undefined if it has none. */
 export function standbyOf(
   {standbys}: Pick<PgStatus, 'standbys'>,
   node: string,

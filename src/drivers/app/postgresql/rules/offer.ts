@@ -1,8 +1,12 @@
 /**
- * Compares what a standby and the primary offer their clients apart from the data, such as
- * authentication rules, settings, libraries and certificates. Each node queries only its own
- * server, and the primary publishes its result in a file that the standbys read. That way the
- * replication role needs no additional privileges, and no secret leaves a node.
+ * Compares the client environment of a standby with that of the primary. That is everything on
+ * which clients depend but which PostgreSQL does not replicate: authentication rules, settings,
+ * libraries, collations and certificates. For example, a standby whose pg_hba.conf lacks one of the
+ * primary's rules would reject some clients after a failover.
+ *
+ * This file has the queries and the comparisons. Each node queries only its own server, and the
+ * primary publishes its result in a file that the standbys read. That way the replication role
+ * needs no additional privileges, and no secret leaves a node.
  */
 
 import {
@@ -15,8 +19,9 @@ import {
 import {isOn, listIn, valueIn, type Settings} from '../config/loading.ts';
 import {preparedPrefix} from './look.ts';
 
-/** The facts about one server that are compared. */
+/** One server's client environment, in the form in which it is published and compared. */
 export interface Offer {
+  /** The rules of pg_hba.conf. */
   readonly rules: readonly Rule[];
   /** The lines of pg_ident.conf to which these rules refer. */
   readonly maps: readonly string[];
@@ -36,47 +41,60 @@ export interface Offer {
   readonly addresses: readonly string[];
 }
 
-/** The file in which the primary publishes its facts. Backups and pg_rewind skip this directory. */
+/**
+ * The file in which the primary publishes its client environment. Backups and pg_rewind skip this
+ * directory.
+ */
 export const offerFile = 'pg_stat_tmp/ha-offer';
 /**
- * Identifies the format of the file and the server's start time, so that a stale file is ignored.
+ * SQL for the start of that file: the format version and the server's start time. A file with any
+ * other header is left over from an earlier run, and is ignored.
  */
-const stamp = `'1 ' || extract(epoch from pg_postmaster_start_time())`;
+const fileHeader = `'1 ' || extract(epoch from pg_postmaster_start_time())`;
 
+/** Returns SQL with which the primary writes its encoded client environment to that file. */
 export function publishCommand(data: string, base64: string): string {
-  return `copy (select ${stamp} || ' ${base64}') to '${data}/${offerFile}'`;
+  return `copy (select ${fileHeader} || ' ${base64}') to '${data}/${offerFile}'`;
 }
 
 const textOf = (path: string): string =>
   `encode(pg_read_binary_file(${path}, 0, 2000000, true), 'escape')`;
 
+/** The result of `publicationQuery`. */
 export interface Published {
-  /** The primary's encoded facts, or null if it has published none, as with release 0.3. */
+  /** The primary's encoded `ClientEnvironment`, or null if it has published none (release 0.3). */
   readonly base64: string | null;
   /** The number of rows that have been inserted into each database, by its OID. */
   readonly inserts: Readonly<Record<string, number>>;
 }
 
+/** The query with which a standby reads the published file from the primary. */
 export const publishedCommand = `${preparedPrefix}select jsonb_build_object(
-  'base64', case when starts_with(found, ${stamp} || ' ') then split_part(found, ' ', 3) end,
+  'base64', case when starts_with(found, ${fileHeader} || ' ') then split_part(found, ' ', 3) end,
   'inserts', (select jsonb_object_agg(datid, tup_inserted) from pg_stat_database))
   from ${textOf(`'${offerFile}'`)} found`;
 
+/** The raw result of `environmentQuery`, from which the local `ClientEnvironment` is built. */
 export interface Facts extends Pick<Offer, 'sorting'> {
   /** The rules of pg_hba.conf. A line that does not load has no type. */
   readonly rules: readonly (Rule | (Pick<Rule, 'file' | 'line'> & {readonly type: null}))[];
+  /** The contents of pg_ident.conf. */
   readonly ident: string | null;
+  /** The server's certificate in PEM format, or null if it has none. */
   readonly certificate: string | null;
   readonly libraryFolder: string;
-  /** The databases. `stamp` changes within a few minutes after a function is created in one. */
+  /**
+   * The databases. `stamp` is the modification time of the database's `pg_proc` file, which changes
+   * within a few minutes after a function is created.
+   */
   readonly databases: readonly {oid: string; name: string; stamp: string | null}[];
 }
 
 const sortsByLocale = (name: string): string => `${name} !~ '^(C|POSIX)([.]|$)'`;
 
 /**
- * The query for `Facts`. It omits a rule's error text and its other options, because they may
- * contain a password.
+ * Queries the local server for its client environment. It omits a rule's error text and most of its
+ * options, because they may contain a password.
  */
 export const factsCommand = `select jsonb_build_object(
   'rules', array(select jsonb_build_object('line', line_number, 'type', type,
@@ -105,22 +123,26 @@ export interface Needs {
   readonly sorting: readonly string[];
 }
 
+/** A database, with the values that show whether its cached `Needs` may be out of date. */
 export interface Database {
   readonly name: string;
   /** The database is queried again whenever this value changes. */
   readonly stamp: string;
   /**
-   * The number of inserted rows. A change causes a new query only in a thorough check (`isWary`).
+   * The number of inserted rows. A change causes a new query only before a switchover, or if this
+   * host lacks a library that the primary has.
    */
   readonly inserts: number;
 }
 
+/** A database with its cached `Needs`, which were queried at `atMs`. */
 export interface DatabaseWithNeeds extends Database {
   /** The database's needs, or the error text if it cannot be opened. */
   readonly needs: Needs | string;
   readonly atMs: number;
 }
 
+/** Queries the `Needs` of the database to which the session is connected. */
 export const needsCommand = `select jsonb_build_object(
   'libraries', array(select distinct probin from pg_proc where oid >= 16384 and probin <> ''),
   'sorting', array(select coalesce(to_jsonb(one) ->> 'datlocprovider', 'c') from pg_database one
@@ -131,18 +153,19 @@ export const needsCommand = `select jsonb_build_object(
         and (collprovider = 'i' or collprovider = 'c' and ${sortsByLocale('collcollate')})))`;
 
 /** Returns true if a standby with the value `own` can serve clients that rely on `primary`. */
-type Serves = (own: string, primary: string) => boolean;
+type IsCompatible = (own: string, primary: string) => boolean;
 
 const plain = (value: string): string => value.toLowerCase().replaceAll(/^etc\/|[\s"]/g, '');
-const isSame: Serves = (own, primary) => plain(own) === plain(primary);
+const isSame: IsCompatible = (own, primary) => plain(own) === plain(primary);
 const archives = (mode: string): boolean => isOn(mode) || plain(mode) === 'always';
-const hasAll: Serves = (own, primary) => listIn(primary).every((one) => listIn(own).includes(one));
+const hasAll: IsCompatible = (own, primary) =>
+  listIn(primary).every((one) => listIn(own).includes(one));
 
 /**
  * The settings whose difference would make clients fail or get different results. Memory sizes and
  * timeouts are not compared, because they may legitimately differ between nodes.
  */
-const compared: Readonly<Record<string, Serves>> = {
+const comparedSettings: Readonly<Record<string, IsCompatible>> = {
   ssl: (own, primary) => isOn(own) || !isOn(primary),
   wal_level: (own, primary) => plain(own) === 'logical' || plain(primary) !== 'logical',
   archive_mode: (own, primary) => archives(own) || !archives(primary),
@@ -160,8 +183,13 @@ const compared: Readonly<Record<string, Serves>> = {
   default_transaction_read_only: isSame,
 };
 
-export const comparedNames = Object.keys(compared);
+/** The names of those settings. */
+export const comparedNames = Object.keys(comparedSettings);
 
+/**
+ * Builds the part of a `ClientEnvironment` that comes from the server's settings and from the query
+ * result. The caller adds the libraries, the certificate's names and the addresses.
+ */
 export function offeredBy(
   settings: Settings,
   facts: Facts,
@@ -179,6 +207,7 @@ export function offeredBy(
   };
 }
 
+/** The client environments of the local standby and the primary, with the primary's node name. */
 export interface Pair {
   readonly own: Offer;
   readonly primary: Offer;
@@ -187,7 +216,7 @@ export interface Pair {
 
 /**
  * Returns an error text if the standby would authenticate the primary's clients differently, or
- * null.
+ * null. `insiders` identifies the connections between the cluster's own nodes.
  */
 export function admissionFault({own, primary, leader}: Pair, insiders: Insiders): string | null {
   const rule = unmatchedRule(primary.rules, own.rules, insiders);
@@ -209,7 +238,7 @@ export function followerFault({own, primary, leader}: Pair, role: string): strin
 
 /** Returns an error text if the standby's settings or certificate fall short of the primary's. */
 export function settingsFault({own, primary, leader}: Pair, hasName: (name: string) => boolean) {
-  for (const [name, serves] of Object.entries(compared)) {
+  for (const [name, serves] of Object.entries(comparedSettings)) {
     const [here, there] = [own.settings[name], primary.settings[name]];
     if (here === undefined || there === undefined || serves(here, there)) continue;
     return `it has ${name} = '${here}', but ${leader} has '${there}': set the same on both`;

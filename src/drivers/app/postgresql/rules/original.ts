@@ -58,6 +58,7 @@ export interface Claim {
   readonly others: ReadonlyMap<string, Told | null>;
 }
 
+/** A reason why the local data cannot be taken as the original. */
 export interface Objection {
   readonly detail: string;
   /** True if the objection may go away shortly, so that waiting is worthwhile. */
@@ -71,10 +72,11 @@ const lastRecordBytes = 256;
 export function adoptionObstacle(claim: Claim): Objection | null {
   const {node, first, writer, own, others} = claim;
   if (writer !== null && writer !== node) return {detail: `${writer} wrote last`};
-  const isPresumed = writer === null && node === first;
+  // Before the first start, the first node's data is the original unless a report contradicts that.
+  const isDefaultOriginal = writer === null && node === first;
   const copies = [...others].flatMap(([name, one]) => (one?.stored ? {name, ...one.stored} : []));
   for (const other of copies) {
-    const detail = competingClaim(own, other, isPresumed);
+    const detail = competingClaim(own, other, isDefaultOriginal);
     if (detail !== null) return {detail: `${other.name} ${detail}`};
   }
   const sameDatabase = copies.filter(({system}) => system === own.system);
@@ -84,7 +86,9 @@ export function adoptionObstacle(claim: Claim): Objection | null {
     const detail = `PostgreSQL on ${running.name} runs without ha: stop it, and disable its unit`;
     return {detail, passes: true};
   }
-  if (isPresumed) return null;
+  if (isDefaultOriginal) return null;
+  // Any other node needs evidence: a standby of its database. Before the first start, every node
+  // must also have answered.
   const [unanswered] = [...others].find(([, one]) => one === null) ?? [];
   const hasStandby = sameDatabase.some(({kind}) => kind === 'standby');
   if (unanswered !== undefined && (writer === null || !hasStandby))
@@ -94,16 +98,16 @@ export function adoptionObstacle(claim: Claim): Objection | null {
 }
 
 /**
- * Returns the reason why `other` could be the original instead of `own`, or null. `isPresumed` is
- * true on the first of `nodes` before the service has ever run.
+ * Returns the reason why `other` could be the original instead of `own`, or null.
+ * `isDefaultOriginal` is true on the first of `nodes` before the service has ever run.
  */
-function competingClaim(own: Stored, other: Stored, isPresumed: boolean): string | null {
+function competingClaim(own: Stored, other: Stored, isDefaultOriginal: boolean): string | null {
   if (other.kind === 'marked') return 'has the data that ha has used as the primary';
   if (other.system !== own.system)
     return other.kind === 'standby' ? 'has a standby of another database' : null;
   if (other.kind === 'primary') {
     // Machines that were cloned from one image have the same empty database.
-    const isClone = isPresumed && own.kind === 'primary' && own.timeline === other.timeline;
+    const isClone = isDefaultOriginal && own.kind === 'primary' && own.timeline === other.timeline;
     return isClone ? null : 'has run this database as a primary';
   }
   const isAhead =

@@ -1,7 +1,12 @@
 /**
- * Decides whether the local replica may be promoted, by comparing the replicas' WAL while there is
- * no primary. The replication record (base/common/copy-record.ts) says which replicas may have
- * acknowledged commits. Two WAL positions are comparable only if their timeline histories agree.
+ * Decides whether the local replica may be promoted while there is no primary, from which node it
+ * should first catch up, and how it ranks among the other replicas. It compares WAL positions,
+ * which are comparable only if the timeline histories agree.
+ *
+ * Two more inputs are used. The replication record (base/common/copy-record.ts) names the last
+ * primary (`writer`) and its synchronous standbys (`copies`), of which at least `acks` have each
+ * commit. The primary marker (`mark`) is a file that a replica has from its promotion until it
+ * follows another primary, so a non-null `mark` identifies a former primary.
  */
 
 import {isCoveredBy, type CopyRecord} from '../../../../base/common/copy-record.ts';
@@ -16,6 +21,7 @@ export interface Candidate {
   readonly own: Copy;
   /** The status of each other server that has responded. */
   readonly others: ReadonlyMap<NodeName, PgStatus>;
+  /** The replication record, or undefined if the service has none yet. */
   readonly record: CopyRecord | undefined;
   /** False if no node knows of any earlier start of the service. */
   readonly hasRun: boolean;
@@ -53,14 +59,16 @@ export function promotionObstacle(candidate: Candidate): Doubt | null {
 }
 
 /**
- * Returns true if a cleanly shut down primary may restart on its current timeline. If it may not,
- * another replica could have different WAL at the same positions, and only a new timeline tells the
- * two apart. `isBlind` is set for a forced start while some nodes are down.
+ * Returns true if a cleanly shut down primary may restart on its current timeline. It needs a new
+ * timeline whenever another replica could have different WAL at the same positions, because only
+ * the timeline then tells the two apart.
  */
-export function keepsTimeline(candidate: Candidate, isBlind: boolean): boolean {
+export function keepsTimeline(candidate: Candidate, isForcedWithNodesDown: boolean): boolean {
   const {own, others} = candidate;
-  if (isBlind || promotionObstacle(candidate) !== null) return false;
+  if (isForcedWithNodesDown || promotionObstacle(candidate) !== null) return false;
+  // A later timeline is already known here, so the current one has ended.
   if (own.history.some(({timeline}) => timeline >= own.timeline)) return false;
+  // No other replica may be on a later timeline, or further ahead on the same one.
   return [...others.values()].every(
     (other) => (other.timeline - own.timeline || other.position - own.position) <= 0,
   );
@@ -74,10 +82,15 @@ function nodesAheadByRecord(candidate: Candidate, record: CopyRecord): readonly 
   const {writer, copies} = record;
   const source = sourceFor(candidate);
   if (source !== undefined) return [source];
+  // The last primary has every acknowledged commit, unless its data was replaced.
   if (node === writer)
-    return [...others.keys()].filter((name) => hasLostWal(own, others.get(name)!));
-  const isNotAhead = (name: NodeName): boolean => {
+    return [...others.keys()].filter((name) => isStandbyAheadOfPrimary(own, others.get(name)!));
+  // Returns true only if `name` is certain to have no commit that is missing here. If in doubt it
+  // returns false, because a wrong answer would lose acknowledged commits.
+  const isKnownNotAhead = (name: NodeName): boolean => {
     const other = others.get(name);
+    // No comparison is possible if the other server has not responded or is still replaying its
+    // WAL, or if the local WAL is from an earlier primary. Only the local node itself then passes.
     if (other?.isSettled !== true || isEarlierPrimary(record, node, own)) return name === node;
     // A standby that has not started following the last primary has no WAL from its timeline.
     if (copies.includes(node) && other.timeline < own.timeline) return true;
@@ -85,17 +98,21 @@ function nodesAheadByRecord(candidate: Candidate, record: CopyRecord): readonly 
   };
   // A record of version 0 comes from release 0.3, which did not report which standby it waited for.
   const acks = record.version === 0 ? Math.min(1, record.acks) : record.acks;
-  if (isNotAhead(writer) || isCoveredBy({copies, acks}, copies.filter(isNotAhead))) return [];
-  return [writer, ...copies].filter((name) => !isNotAhead(name));
+  // This replica has every commit if it has all WAL of the last primary, or of so many standbys
+  // that each commit reached one of them. If commits waited for 2 of 3 standbys, any 2 are enough.
+  if (isKnownNotAhead(writer) || isCoveredBy({copies, acks}, copies.filter(isKnownNotAhead)))
+    return [];
+  return [writer, ...copies].filter((name) => !isKnownNotAhead(name));
 }
 
 /**
- * Returns true if a standby has replayed more of the last primary's WAL than that primary itself
+ * Returns true if `other` is a standby that has replayed more WAL than the last primary (`own`)
  * still has. This happens when the primary's data has been restored from a backup.
  */
-function hasLostWal(own: Copy, other: PgStatus): boolean {
-  // The local promotion was interrupted. This replica had every acknowledged commit at that time,
-  // so any additional WAL on the other node was never acknowledged.
+function isStandbyAheadOfPrimary(own: Copy, other: PgStatus): boolean {
+  // The marker is written before a promotion, so if it names a timeline that the WAL has not
+  // reached, the promotion was interrupted. This replica had every acknowledged commit when that
+  // promotion began, so any additional WAL on the standby was never acknowledged.
   if ((own.mark?.timeline ?? 0) > own.timeline) return false;
   return other.mark === null && other.applied > own.position && isPrefix(own, other);
 }
@@ -120,9 +137,11 @@ export function sourceFor({own, others, record}: Candidate): NodeName | undefine
     if (other === undefined || other.writes || isEarlierPrimary(record, name, other)) return false;
     return other.system === own.system && other.position > own.position && isPrefix(own, other);
   });
-  const order = (one: PgStatus, other: PgStatus): number =>
+  const mostAdvancedFirst = (one: PgStatus, other: PgStatus): number =>
     other.timeline - one.timeline || other.position - one.position;
-  return sources.toSorted((one, other) => order(others.get(one)!, others.get(other)!))[0];
+  return sources.toSorted((one, other) =>
+    mostAdvancedFirst(others.get(one)!, others.get(other)!),
+  )[0];
 }
 
 /**
@@ -148,6 +167,7 @@ function nodesAheadWithoutRecord(candidate: Candidate): readonly NodeName[] {
 
 /**
  * Returns true for the service's very first start, when the other nodes have no replica to query.
+ * Epoch 0 in the marker means that ha has never promoted this data.
  */
 export function isFirstStart({own, others, hasRun}: Candidate): boolean {
   return own.mark?.epoch === 0 && !hasRun && others.size === 0;
@@ -160,6 +180,7 @@ export function isFirstStart({own, others, hasRun}: Candidate): boolean {
 function wroteAfter(own: Copy, other: PgStatus | undefined): boolean {
   if (own.mark === null || other === undefined) return false;
   if (own.mark.epoch <= (other.mark?.epoch ?? -1)) return false;
+  // If the local promotion was interrupted before it created its timeline, only timelines count.
   if (own.mark.timeline > own.timeline) return own.timeline >= other.timeline;
   return own.timeline === other.timeline
     ? own.position >= other.applied

@@ -37,8 +37,8 @@ const lagBytesMax = 16 * 2 ** 20;
  * Returns the quorum that commits should wait for. With several standbys, all but one must
  * acknowledge, so losing one standby delays no commit, and any two together have every commit.
  */
-export function chooseSyncQuorum(primary: SyncRepStatus, company: SyncRepPeers): Quorum {
-  const {others, awaited, living, out, earlier, needsAll} = company;
+export function chooseSyncQuorum(primary: SyncRepStatus, peers: SyncRepPeers): Quorum {
+  const {others, awaited, living, out, earlier, needsAll} = peers;
   const streaming = others.filter((node) => {
     const one = standbyOf(primary, node);
     if (out.includes(node) || one?.streams !== true) return false;
@@ -54,6 +54,7 @@ export function chooseSyncQuorum(primary: SyncRepStatus, company: SyncRepPeers):
   return needsAll || copies.length < 2 ? allOf(copies) : {copies, acks: copies.length - 1};
 }
 
+/** The quorum that is configured, and the one that is verified. */
 export interface Waiting {
   /** The quorum in `synchronous_standby_names`. */
   readonly awaited: Quorum;
@@ -66,16 +67,19 @@ export interface Waiting {
 
 /**
  * Takes one step from the current quorum towards `wanted`, and returns in `told` what to report for
- * the next record. The quorum may be tightened at any time, but relaxed only as far as `granted`
- * allows. `granted` is the current record, and is undefined while any node could still act on an
- * older one.
+ * the next replication record. The quorum may be tightened at any time, but relaxed only as far as
+ * the current `record` allows. `record` is undefined while any node could still act on an older
+ * one.
+ *
+ * For example, to drop node3, one call reports a quorum without node3 but still waits for it. A
+ * later call gets that quorum as `record`, and only then stops waiting.
  */
 export function stepToward(
   wanted: Quorum,
   {awaited, shown}: Waiting,
-  granted: Quorum | undefined,
+  record: Quorum | undefined,
 ): Waiting & {readonly told: Quorum} {
-  const mayChange = implies(wanted, awaited) || (granted !== undefined && implies(wanted, granted));
+  const mayChange = implies(wanted, awaited) || (record !== undefined && implies(wanted, record));
   const next = mayChange ? wanted : awaited;
   return {awaited: next, shown: commonGuarantee(shown, next), told: commonGuarantee(shown, wanted)};
 }
