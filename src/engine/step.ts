@@ -77,27 +77,28 @@ import {onCopied} from './service/copy-record.ts';
 export function takeStep(engine: Engine, input: Input, nowMs: number): readonly Effect[] {
   engine.out = [];
   engine.nowMs = Math.max(engine.nowMs, nowMs);
+  // Check for a stall. Once the recovery from a stall is complete, handle the inputs that waited.
   const stalled = detectStall(engine, engine.nowMs, input.waitedMs);
   if (engine.deferred.length > 0 && !isReviewing(engine)) {
-    for (const late of engine.deferred.splice(0)) handle(engine, late);
+    for (const late of engine.deferred.splice(0)) dispatchInput(engine, late);
   }
-  handle(engine, input);
+  dispatchInput(engine, input);
   refreshHolds(engine);
   // If more inputs are queued (`hasMore`), act only after the last of them.
   const isLast = input.hasMore !== true || engine.stall.isDraining;
   const mayAct = isLast && !engine.stall.isDraining && !stalled && engine.fenced === null;
-  const touched = mayAct ? act(engine) : [];
+  const touched = mayAct ? decideAndSend(engine) : [];
   // Skip the invariant checks if this node is resetting itself, because a failed assertion must not
   // prevent the reset.
   if (engine.fenced === null) checkInvariants(engine, touched);
-  if (isLast) engine.dueMs = nextDue(engine);
+  if (isLast) engine.dueMs = nextStepMs(engine);
   const effects = engine.out;
   engine.out = [];
   return effects;
 }
 
 /** Passes an input to the function that handles its type. */
-function handle(engine: Engine, input: Input): void {
+function dispatchInput(engine: Engine, input: Input): void {
   switch (input.type) {
     case 'packet':
       return onPacket(engine, input);
@@ -150,7 +151,7 @@ function handle(engine: Engine, input: Input): void {
     case 'load':
     case 'local-time':
     case 'patching':
-      return onHostNews(engine, input);
+      return onHostReport(engine, input);
     case 'too-old':
       return onTooOld(engine, input);
     case 'arbiter-answer':
@@ -187,7 +188,7 @@ function onTooOld({peers}: Engine, {node, life}: Input & {readonly type: 'too-ol
 }
 
 /** Stores a report about the host: its load, whether it is being patched, or its local time. */
-function onHostNews(
+function onHostReport(
   engine: Engine,
   input: Input & {readonly type: 'load' | 'local-time' | 'patching'},
 ): void {
@@ -217,7 +218,7 @@ function deferCommand(engine: Engine, input: Input & {readonly type: 'command'})
  * information about the peers. Returns the services whose invariants must be checked, which are all
  * services at a regular heartbeat, and otherwise those that were evaluated.
  */
-function act(engine: Engine): readonly ServiceRuntime[] {
+function decideAndSend(engine: Engine): readonly ServiceRuntime[] {
   const {nowMs} = engine;
   const beat = nowMs >= engine.nextBeatMs;
   // First update what is known about the peers, and about this node's ability to take services
@@ -385,7 +386,7 @@ function onStorageState(engine: Engine, input: Input & {readonly type: 'storage-
 }
 
 /** Returns when the engine must run its next step, even if no input arrives. */
-function nextDue(engine: Engine): number {
+function nextStepMs(engine: Engine): number {
   if (engine.stall.isDraining || engine.fenced !== null)
     return engine.nowMs + engine.config.timing.beatMs;
   if (engine.dirty.length > 0 || engine.deferred.length > 0) return engine.nowMs;

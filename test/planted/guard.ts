@@ -48,15 +48,15 @@ export const guard: readonly Defect[] = [
   {
     name: 'the guard lets go before the freeze is known',
     file: 'engine/proof/guard.ts',
-    find: 'return wasHeld && !isKnown(engine, service, announced);',
+    find: 'return hadDeadline && !isKnown(engine, service, announced);',
     replace: 'return false;',
     by: {scenario: 'guard-unheard-freeze'},
   },
   {
     name: 'the guard holds on although the freeze is known',
     file: 'engine/proof/guard.ts',
-    find: 'return wasHeld && !isKnown(engine, service, announced);',
-    replace: 'return wasHeld;',
+    find: 'return hadDeadline && !isKnown(engine, service, announced);',
+    replace: 'return hadDeadline;',
     by: {scenario: 'guard-spares'},
   },
   {
@@ -104,8 +104,8 @@ export const guard: readonly Defect[] = [
   {
     name: 'a right that has passed makes the guard hold a stopped service again',
     file: 'engine/proof/guard.ts',
-    find: '(term.endMs <= spentMs || term.stopMs <= nowMs)',
-    replace: 'term.endMs <= spentMs',
+    find: '(deadline.endMs <= enforcedMs || deadline.stopMs <= nowMs)',
+    replace: 'deadline.endMs <= enforcedMs',
     by: {scenario: 'guard-write-during-hang'},
   },
   {

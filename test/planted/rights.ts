@@ -55,8 +55,9 @@ export const rights: readonly Defect[] = [
   {
     name: 'nobody fences itself',
     file: 'engine/proof/watchdog.ts',
-    find: 'if (nowMs >= endMs && mayOverrun) return fence(engine, service, endMs);',
-    replace: 'if (nowMs >= endMs && endMs === null) return fence(engine, service, endMs);',
+    find: 'if (nowMs >= endMs && resetsIfLate) return resetForLateStop(engine, service, endMs);',
+    replace:
+      'if (nowMs >= endMs && endMs === null) return resetForLateStop(engine, service, endMs);',
     by: {scenario: 'watchdog-stop-hangs'},
   },
   {
@@ -113,8 +114,8 @@ export const rights: readonly Defect[] = [
   {
     name: 'what queued up during a stall counts as news',
     file: 'engine/turn/peers.ts',
-    find: '{draining: engine.stall.isDraining};\n  const got = engine.peerView.receive(',
-    replace: '{draining: false};\n  const got = engine.peerView.receive(',
+    find: '{draining: engine.stall.isDraining};\n  const result = engine.peerView.receive(',
+    replace: '{draining: false};\n  const result = engine.peerView.receive(',
     by: {scenario: 'pause-long'},
   },
   {

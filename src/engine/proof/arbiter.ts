@@ -1,21 +1,11 @@
 /**
- * Decides which requests this node sends to the witness, the etcd that the code calls the *arbiter*
- * (docs/reference/rules.md). A request is called a *question*, and the main ones are:
- * - Acquiring this node's lease, and renewing it at regular intervals.
- * - Writing a takeover claim against an unreachable peer, before taking over from it. The code
- *   calls such a claim a *mark*. The marked peer cannot get a new lease while it runs a service
- *   (see `mayAcquire`).
- * - Writing the entry `term`, which says whether this node has the short lease or the long one
- *   (own-lease.ts).
+ * Sends this node's requests to the witness, an etcd that the code calls the *arbiter*, and handles
+ * the responses (docs/reference/rules.md). Only one request is pending at a time, and a timeout is
+ * never taken as proof of anything.
  *
- * Only one request is pending at a time. A timeout is never taken as proof of anything. In the
- * stored entries, `life` is the incarnation of the daemon that wrote them.
- *
- * In the state `engine.arbiter`, `asked` is the pending request, and `rows` is our copy of each
- * node's entries in the witness. `wanted` lists the peers against which a claim is yet to be
- * written, and `markedUs` is set while there is a claim against this node. The `member` record is
- * what a node publishes about itself (arbiter-member.ts). `releasing` tracks the release of our
- * lease: it goes from `no` to `asked` (the release is due or pending) to `over`.
+ * Each node holds a lease in the witness, and renews it regularly. Before node2 takes over from an
+ * unreachable node1, it writes a takeover claim (a `mark`) against node1. That claim keeps node1
+ * from getting a new lease while it may still run a service (see `mayAcquire`).
  */
 
 import type {
@@ -79,10 +69,16 @@ export function arbiterDueMs(engine: Engine): number {
   const {arbiter, config, leaving, ownLease} = engine;
   if (config.arbiter === null || leaving === 'gone') return Infinity;
   if (arbiter.asked !== null) return arbiter.asked.untilMs;
+  // The release of our lease is either due (`asked`), or finished (`over`), after which nothing
+  // more is sent.
   if (arbiter.releasing !== 'no') return arbiter.releasing === 'asked' ? -Infinity : Infinity;
-  const isWanted = arbiter.wanted.size > 0 && arbiter.lease.id !== null;
-  const termMs = termQuestion(engine) === null ? Infinity : ownLease.nextWriteMs;
-  return Math.min(arbiter.nextMs, termMs, isWanted ? arbiter.nextMarkMs : Infinity);
+  const hasClaimToWrite = arbiter.wanted.size > 0 && arbiter.lease.id !== null;
+  const leaseLengthDueMs = termQuestion(engine) === null ? Infinity : ownLease.nextWriteMs;
+  return Math.min(
+    arbiter.nextMs,
+    leaseLengthDueMs,
+    hasClaimToWrite ? arbiter.nextMarkMs : Infinity,
+  );
 }
 
 /**
@@ -107,26 +103,31 @@ export function tendArbiter(engine: Engine, beat: boolean): void {
   // retry it.
   if (arbiter.asked?.question.kind === 'release') arbiter.releasing = 'over';
   arbiter.asked = null;
-  // Send the most urgent request: the release, then `term`, then the regular request (early if our
-  // `member` record has changed), and last a takeover claim.
-  if (arbiter.releasing !== 'no') return release(engine, config.arbiter);
-  const term = nowMs < engine.ownLease.nextWriteMs ? null : termQuestion(engine);
-  if (term !== null) {
+  // Send the most urgent request. The order is:
+  // - The release of our lease.
+  // - A change between the short and the long lease (own-lease.ts).
+  // - The regular request. It is sent early if what we publish about this node (its `member`
+  //   record) has changed.
+  // - A takeover claim.
+  if (arbiter.releasing !== 'no') return sendRelease(engine, config.arbiter);
+  const leaseLengthWrite = nowMs < engine.ownLease.nextWriteMs ? null : termQuestion(engine);
+  if (leaseLengthWrite !== null) {
     // Pause between attempts, so that a write that keeps failing leaves time for lease renewals.
     engine.ownLease.nextWriteMs = nowMs + 2 * config.arbiter.timeoutMs;
-    return sendRequest(engine, config.arbiter, term);
+    return sendRequest(engine, config.arbiter, leaseLengthWrite);
   }
-  const hasNews = beat && arbiter.lease.id !== null && changedMember(engine) !== null;
-  if (nowMs >= arbiter.nextMs || hasNews) {
+  const hasMemberChanged =
+    beat && arbiter.lease.id !== null && unwrittenMemberRecord(engine) !== null;
+  if (nowMs >= arbiter.nextMs || hasMemberChanged) {
     arbiter.nextMs = nowMs + config.arbiter.renewMs;
-    sendRequest(engine, config.arbiter, dueQuestion(engine, config.arbiter));
+    sendRequest(engine, config.arbiter, regularRequest(engine, config.arbiter));
     return;
   }
-  if (nowMs >= arbiter.nextMarkMs) markNext(engine, config.arbiter);
+  if (nowMs >= arbiter.nextMarkMs) sendNextTakeoverClaim(engine, config.arbiter);
 }
 
-/** Sends a takeover claim against the next peer in `wanted`, if there is one. */
-function markNext(engine: Engine, config: ArbiterConfig): void {
+/** Sends a takeover claim against the next peer for which one is `wanted`, if there is one. */
+function sendNextTakeoverClaim(engine: Engine, config: ArbiterConfig): void {
   const {arbiter, nowMs} = engine;
   const [peer] = arbiter.wanted;
   const leaseId = arbiter.lease.id;
@@ -135,6 +136,7 @@ function markNext(engine: Engine, config: ArbiterConfig): void {
   // Each call sends the claim against one peer. Start the pause between claims only when no peer is
   // left in `wanted`, because the remaining claims would otherwise be delayed.
   if (arbiter.wanted.size === 0) arbiter.nextMarkMs = nowMs + markEveryMs(config.ttlMs);
+  // In the witness's entries, `life` is the incarnation of the daemon that wrote them.
   const entry = {by: engine.node, life: engine.incarnation};
   const known = engine.peers.get(peer);
   // If the peer's short lease has expired, the claim need not wait for its lease in etcd to end.
@@ -158,7 +160,7 @@ export function releaseWitnessLease({arbiter, config}: Engine): boolean {
  * Asks the witness to end our lease. The request is sent only once, because if it fails, the lease
  * expires by itself.
  */
-function release(engine: Engine, config: ArbiterConfig): void {
+function sendRelease(engine: Engine, config: ArbiterConfig): void {
   const {arbiter} = engine;
   const leaseId = arbiter.lease.id;
   if (leaseId === null) arbiter.releasing = 'over';
@@ -187,12 +189,18 @@ function sendRequest(engine: Engine, config: ArbiterConfig, question: ArbiterQue
  * Returns the regular request: a renewal if this node holds a lease, an acquisition if it may
  * acquire one, and otherwise a plain read.
  */
-function dueQuestion(engine: Engine, config: ArbiterConfig): ArbiterQuestion {
+function regularRequest(engine: Engine, config: ArbiterConfig): ArbiterQuestion {
   const {arbiter, node, incarnation: life, nonce} = engine;
   if (arbiter.lease.id !== null) {
-    const test = isWriteDue(engine, config) && {testsWrite: true as const};
-    return {kind: 'renew', leaseId: arbiter.lease.id, member: changedMember(engine), ...test};
+    const test = isTestWriteDue(engine, config) && {testsWrite: true as const};
+    return {
+      kind: 'renew',
+      leaseId: arbiter.lease.id,
+      member: unwrittenMemberRecord(engine),
+      ...test,
+    };
   }
+  // `rows` is our copy of each node's entries in the witness.
   const own = arbiter.rows.get(node);
   if (own === undefined || !mayAcquire(engine)) return {kind: 'read'};
   // The acquisition is a compare-and-swap on the revisions of our lease entry (`present`) and of
@@ -219,8 +227,9 @@ function dueQuestion(engine: Engine, config: ArbiterConfig): ArbiterQuestion {
  */
 function mayAcquire(engine: Engine): boolean {
   const {arbiter, peers, peerView, services} = engine;
+  // `markedUs` is set while the witness has a takeover claim against this node.
   const {markedUs} = arbiter;
-  if (isDuplicate(engine)) return false;
+  if (isNameInUseElsewhere(engine)) return false;
   if (markedUs === null) return true;
   const isIdle = services.every(
     (service) =>
@@ -237,7 +246,7 @@ function mayAcquire(engine: Engine): boolean {
  * True if a daemon on another machine holds the lease under this node's name. A lease left by our
  * own previous daemon does not count.
  */
-function isDuplicate({arbiter, node, incarnation, nonce}: Engine): boolean {
+function isNameInUseElsewhere({arbiter, node, incarnation, nonce}: Engine): boolean {
   const present = arbiter.rows.get(node)?.present ?? null;
   if (present === null || present.life < incarnation) return false;
   return present.life > incarnation || present.nonce !== nonce;
@@ -246,7 +255,7 @@ function isDuplicate({arbiter, node, incarnation, nonce}: Engine): boolean {
 /**
  * Returns this node's `member` record if it has changed since the last write, and otherwise null.
  */
-function changedMember(engine: Engine): ReturnType<typeof memberOf> | null {
+function unwrittenMemberRecord(engine: Engine): ReturnType<typeof memberOf> | null {
   const member = memberOf(engine, engine.config.arbiter!);
   const {written} = engine.arbiter;
   return written !== null && isSameMember(member, written) ? null : member;
@@ -254,7 +263,7 @@ function changedMember(engine: Engine): ReturnType<typeof memberOf> | null {
 
 /** Returns true if the witness has everything that other nodes must know about this node. */
 export function isMemberWritten(engine: Engine): boolean {
-  return engine.config.arbiter === null || changedMember(engine) === null;
+  return engine.config.arbiter === null || unwrittenMemberRecord(engine) === null;
 }
 
 /** Handles the response to the pending request. A response to any other request is ignored. */
@@ -281,9 +290,9 @@ export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
   arbiter.answeredMs = issuedMs;
   arbiter.rows = new Map(outcome.rows.map((row) => [row.node, row]));
   noteArbiterRows(engine, gapMs);
-  noteMarkAgainstUs(engine);
+  noteClaimAgainstUs(engine);
   hearStoredCopies(engine);
-  if (isDuplicate(engine)) {
+  if (isNameInUseElsewhere(engine)) {
     const detail = `another machine holds a lease under this node's name (${engine.node})`;
     return onRequestFailed(engine, {ok: false, fault: 'foreign', detail});
   }
@@ -297,19 +306,19 @@ export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
   const wasHeld = holdsWitnessLease(engine);
   applyResponse(engine, config.arbiter, {question: asked.question, issuedMs, outcome});
   refreshWitnessReceipt(engine, {isAnswered: true});
-  reportChange(engine, wasHeld);
+  logLeaseChange(engine, wasHeld);
   wakeWaitingServices(engine);
 }
 
 /** A request, the time when it was sent, and its successful response. */
-interface Answered {
+interface CompletedRequest {
   readonly question: ArbiterQuestion;
   readonly issuedMs: number;
   readonly outcome: ArbiterOutcome & {readonly ok: true};
 }
 
 /** Applies a valid response, according to the kind of request that it answers. */
-function applyResponse(engine: Engine, config: ArbiterConfig, answered: Answered): void {
+function applyResponse(engine: Engine, config: ArbiterConfig, answered: CompletedRequest): void {
   const {arbiter, nowMs} = engine;
   const {question, issuedMs, outcome} = answered;
   // `outcome.done` is false if the witness has answered but has not carried out the request.
@@ -330,7 +339,8 @@ function applyResponse(engine: Engine, config: ArbiterConfig, answered: Answered
       else dropLease(engine);
       return;
     case 'term':
-      // Only a request for the long lease needs a confirmation.
+      // This request wrote whether our lease is short or long. Only the long lease needs a
+      // confirmation, because we must not rely on it before the witness has stored the request.
       if (question.entry.isShort) return;
       return outcome.done ? noteRequestStored(engine, config.id) : dropLease(engine);
     case 'mark': {
@@ -361,7 +371,7 @@ function applyResponse(engine: Engine, config: ArbiterConfig, answered: Answered
 function noteLeaseGranted(
   engine: Engine,
   config: ArbiterConfig,
-  {question, issuedMs, outcome}: Answered,
+  {question, issuedMs, outcome}: CompletedRequest,
 ): void {
   const {arbiter} = engine;
   if (question.kind !== 'acquire' && question.kind !== 'renew') return;
@@ -372,7 +382,7 @@ function noteLeaseGranted(
   if (question.member !== null) arbiter.written = question.member;
   noteLeaseHeld(engine);
   if (question.kind === 'acquire' || question.testsWrite === true) {
-    noteWrite(arbiter, outcome.writeFault ?? null, issuedMs);
+    noteWriteResult(arbiter, outcome.writeFault ?? null, issuedMs);
   }
   if (question.kind === 'acquire') arbiter.nextMs = engine.nowMs + config.renewMs;
 }
@@ -388,7 +398,7 @@ function dropLease(engine: Engine): void {
 }
 
 /** Notes whether the witness holds a takeover claim against this node. */
-function noteMarkAgainstUs(engine: Engine): void {
+function noteClaimAgainstUs(engine: Engine): void {
   const {arbiter, node, nowMs} = engine;
   const revision = arbiter.rows.get(node)?.mark?.revision;
   if (revision === undefined) arbiter.markedUs = null;
@@ -410,7 +420,7 @@ function noteMarkAgainstUs(engine: Engine): void {
  */
 function onRequestFailed(engine: Engine, {fault: kind, detail}: Fault): void {
   const {arbiter, config, nowMs} = engine;
-  const isNews = arbiter.fault?.kind !== kind;
+  const isNewFault = arbiter.fault?.kind !== kind;
   const wasHeld = holdsWitnessLease(engine);
   arbiter.fault = {kind, detail};
   if (kind === 'foreign') {
@@ -421,14 +431,14 @@ function onRequestFailed(engine: Engine, {fault: kind, detail}: Fault): void {
   const {timeoutMs = 0} = config.arbiter ?? {};
   const pauseMs = kind === 'unreachable' ? timeoutMs / 4 : timeoutMs;
   arbiter.nextMs = nowMs + pauseMs;
-  reportChange(engine, wasHeld);
-  if (isNews) wakeWaitingServices(engine);
+  logLeaseChange(engine, wasHeld);
+  if (isNewFault) wakeWaitingServices(engine);
 }
 
 type Fault = ArbiterOutcome & {readonly ok: false};
 
 /** Records in the journal and the log that the lease was gained or lost. */
-function reportChange(engine: Engine, wasHeld: boolean): void {
+function logLeaseChange(engine: Engine, wasHeld: boolean): void {
   const {arbiter, config} = engine;
   const holds = holdsWitnessLease(engine);
   if (holds === wasHeld) return;
@@ -463,22 +473,22 @@ function wakeWaitingServices(engine: Engine): void {
  * How many consecutive test writes must time out before that counts as a fault. One timeout is not
  * enough, because a test write gets only the time that is left after the renewal.
  */
-const lostMin = 3;
+const writeTimeoutsMin = 3;
 
 /**
  * Returns true if the next renewal should include a test write. An etcd that is out of space still
  * renews leases, but refuses the claim that a takeover needs. So writing is tested once per `ttl`,
  * and with each renewal after a failed test. A failed test never causes the loss of the lease.
  */
-function isWriteDue({arbiter, nowMs}: Engine, {ttlMs, renewMs}: ArbiterConfig): boolean {
+function isTestWriteDue({arbiter, nowMs}: Engine, {ttlMs, renewMs}: ArbiterConfig): boolean {
   return arbiter.write.fault !== null || nowMs - arbiter.write.atMs > ttlMs - renewMs / 2;
 }
 
 /**
  * Records the result of a write. A refusal counts at once, but a timeout only if it is repeated.
  */
-function noteWrite(arbiter: ArbiterRuntime, fault: WriteFault | null, atMs: number): void {
+function noteWriteResult(arbiter: ArbiterRuntime, fault: WriteFault | null, atMs: number): void {
   const lostCount = fault?.isRefused === false ? arbiter.write.lostCount + 1 : 0;
-  const counts = lostCount === 0 || lostCount >= lostMin;
+  const counts = lostCount === 0 || lostCount >= writeTimeoutsMin;
   arbiter.write = counts ? {atMs, fault, lostCount} : {...arbiter.write, lostCount};
 }

@@ -5,18 +5,12 @@
  *
  * This file sends our record, and adopts newer ones from heartbeats, from the heartbeat disks and
  * from the witness (`arbiter`). The newer record always wins, no matter which node relayed it,
- * because only a primary can create one. A peer's `claim` is its heartbeat's report on one service.
+ * because only a primary can create one.
  *
- * A primary may drop an unreachable standby from the record and continue alone, but only if that
- * standby has *promised* to read the record from the disks or the witness before it promotes
- * itself. A standby makes this promise with the flag `readsStore` in its report. While it may have
- * missed a record from a peer, it keeps a *doubt* about that peer, which blocks a promotion
- * (ownership/doubts.ts).
- *
- * `service.replica` holds our record and our doubts. Its flag `isUnsure` means that our saved state
- * may have been lost or restored from a backup. In `service.copies`, `sent` is the report that we
- * send (its content is `word`), and `heard` has each peer's last report. `earlierQuorums` lists the
- * replica sets of earlier records on which another node might still base a promotion.
+ * For example, the primary node1 loses contact with its standby node2, drops it from the record,
+ * and continues alone. That is safe only if node2 has *promised* (`readsStore`) to read the record
+ * from the disks or the witness before it promotes itself. Until node2 has done so, it keeps a
+ * *doubt* about node1, which blocks the promotion (ownership/doubts.ts).
  */
 
 import type {StoredCopies} from '../../arbitration/arbiter.ts';
@@ -51,7 +45,7 @@ const entryCharsMax = 12_000;
 /**
  * The prefix of a placeholder name for a node that a record lists but our configuration does not.
  */
-const strangerPrefix = 'removed-';
+const removedNodePrefix = 'removed-';
 
 /** Returns true if a service in this state is running, whether or not it is frozen. */
 export const runs = (state: ServiceState): boolean =>
@@ -73,8 +67,10 @@ export function updateCopyReport(engine: Engine, service: ServiceRuntime): boole
     copies.warnsOldPeer = false;
     return false;
   }
-  // `follows` says that our instance replicates from the current primary, and `isReloaded` that it
-  // has crashed or exited since it last held its role, so that it may have lost writes.
+  // Build the report. `isUnsure` says that our saved state may have been lost or restored from a
+  // backup. `follows` says that our instance replicates from the current primary. `isReloaded` says
+  // that the instance has crashed or exited since it last held its role, so it may have lost
+  // writes.
   const {record, isUnsure} = replica;
   const word = {
     record: record && toWire(record),
@@ -88,14 +84,15 @@ export function updateCopyReport(engine: Engine, service: ServiceRuntime): boole
   // peer 0.4: Such a peer may really run release 0.3, which ignores records. It understands only
   // one flag, `warnsOldPeer`, which says that some replica is not up to date. The flag applies only
   // to synchronous replication (`isSynchronous`).
-  const isMisled = (node: NodeName): boolean =>
+  const isOldPeerBehind = (node: NodeName): boolean =>
     !copies.heard.has(node) && (record === null || !isComplete(record, node));
-  const isAhead = copying.isSynchronous && otherNodes(engine, service).some(isMisled);
+  const mustWarnOldPeer =
+    copying.isSynchronous && otherNodes(engine, service).some(isOldPeerBehind);
   const {sent} = copies;
   const isSame = sent?.starts === starts && JSON.stringify(sent.word) === JSON.stringify(word);
-  if (isSame && isAhead === copies.warnsOldPeer) return false;
+  if (isSame && mustWarnOldPeer === copies.warnsOldPeer) return false;
   copies.sent = {word, starts, sequence: 0, stored: 'no'};
-  copies.warnsOldPeer = isAhead;
+  copies.warnsOldPeer = mustWarnOldPeer;
   return true;
 }
 
@@ -113,7 +110,7 @@ function fromWire(engine: Engine, service: ServiceRuntime, word: CopyReport): He
   const nameOf = (hash: number): string =>
     engine.peersByHash.get(hash)?.name ??
     known.find((name) => hashName(name) === hash) ??
-    strangerPrefix + hex32(hash);
+    removedNodePrefix + hex32(hash);
   const {record} = word;
   const named = record && {
     ...record,
@@ -138,7 +135,7 @@ export function hearCopies(
   const before = {isInDoubt: replica.mayHaveMissed(), report: copies.heard.get(peer.name)};
   // Only a heartbeat with a new sequence number is news, because an unchanged disk slot is read
   // repeatedly.
-  const isNews = isCurrent && peer.signMs === engine.nowMs;
+  const isNewHeartbeat = isCurrent && peer.signMs === engine.nowMs;
   const reported = claim.copy && fromWire(engine, service, claim.copy);
   // Ignore the peer's promise to read the stored record (`readsStore`) if the report may be old,
   // because the peer may have withdrawn it in a heartbeat to our previous daemon.
@@ -148,7 +145,7 @@ export function hearCopies(
   const isLeased = mayWrite && mayContinueWithoutUs(engine, service, peer);
   const heard = {nowMs: engine.nowMs, isLeased};
   if (replica.copyingOf(config) === null)
-    return isNews ? replica.hear(peer.name, heard) : undefined;
+    return isNewHeartbeat ? replica.hear(peer.name, heard) : undefined;
   if (report === undefined) copies.heard.delete(peer.name);
   else copies.heard.set(peer.name, report);
   const record =
@@ -159,18 +156,26 @@ export function hearCopies(
   const isLive = isWriter && (runs(claim.state) || claim.state === 'STARTING');
   if (record !== null)
     adoptIfNewer(engine, service, record, {isLive, isDerived: report === undefined});
-  if (isNews && !hasForgotten(engine, service, peer.name)) replica.hear(peer.name, heard);
+  if (isNewHeartbeat && !hasForgotten(engine, service, peer.name)) replica.hear(peer.name, heard);
   // A running primary whose record agrees with ours confirms that record, which ends `isUnsure`.
   // Two records are rivals if they name different primaries for the same epoch.
-  const isNewest = isNews && isWriter && runs(claim.state) && !isNewer(replica.record!, record);
+  const isFromCurrentPrimary =
+    isNewHeartbeat && isWriter && runs(claim.state) && !isNewer(replica.record!, record);
   const wasUnsure = replica.isUnsure;
-  if (isNewest && !isRival(replica.record!, record)) replica.hearWriter();
+  if (isFromCurrentPrimary && !isRival(replica.record!, record)) replica.hearWriter();
   if (wasUnsure !== replica.isUnsure) persistChanged(engine, service);
   // Re-evaluate the service if the peer's report or our promise has changed, or if a decision may
   // have been waiting for this report.
   const isSame = JSON.stringify(before.report) === JSON.stringify(report);
-  const isSent = promisesToRead(engine, service) === (copies.sent?.word.readsStore === true);
-  if (!isSame || !isSent || before.isInDoubt || copies.earlierQuorums.length > 0 || wasUnsure)
+  const isPromiseAnnounced =
+    promisesToRead(engine, service) === (copies.sent?.word.readsStore === true);
+  if (
+    !isSame ||
+    !isPromiseAnnounced ||
+    before.isInDoubt ||
+    copies.earlierQuorums.length > 0 ||
+    wasUnsure
+  )
     markDirty(engine, service);
 }
 
@@ -214,18 +219,24 @@ function adoptIfNewer(
   const isRevised =
     isDerived && own?.epoch === record.epoch && !(own.version === 0 && isSameQuorum(own, record));
   if (!isRevised && (!isNewer(record, own) || isRival(record, own))) return;
-  const isNamed = record.writer === engine.node || record.copies.includes(engine.node);
+  const listsThisNode = record.writer === engine.node || record.copies.includes(engine.node);
   // Detect a gap in our records. A power failure can lose the last record, but if more are missing,
   // this node's state, and perhaps its data, may have been restored from a backup.
-  const isGap =
+  const hasMissedRecords =
     !isLive &&
     !isDirectSuccessor(engine, own, record) &&
     record.isBlank !== true &&
     [...replica.doubts.values()].some(({cause}) => cause === 'unheard');
   // If records are stored by a majority of the nodes, a node without any record may have lost one
   // for which it was part of that majority.
-  const isVoter = own === null && isLeasedByMajority(engine.config) && awaitsCopies(service);
-  replica.believe({record, isUnsure: replica.isUnsure || ((isNamed || isVoter) && isGap)});
+  const mayHaveLostStoredRecord =
+    own === null && isLeasedByMajority(engine.config) && hasSynchronousStandbys(service);
+  replica.believe({
+    record,
+    isUnsure: replica.isUnsure || ((listsThisNode || mayHaveLostStoredRecord) && hasMissedRecords),
+  });
+  // `earlierQuorums` lists the replica sets of earlier records on which another node might still
+  // base a promotion. If this node was the primary, those records are unknown, so assume the worst.
   copies.earlierQuorums =
     record.writer === engine.node ? eachAlone(otherNodes(engine, service)) : [];
   // Repeat the readiness check, because the drivers assess their replicas against the last primary.
@@ -252,7 +263,7 @@ function isDirectSuccessor({node}: Engine, own: CopyRecord | null, record: CopyR
 }
 
 /** Returns true if commits wait for synchronous standbys, as with PostgreSQL. */
-function awaitsCopies({replica, config}: ServiceRuntime): boolean {
+function hasSynchronousStandbys({replica, config}: ServiceRuntime): boolean {
   return replica.copyingOf(config)?.kind === 'awaited';
 }
 
@@ -274,10 +285,10 @@ export function hearStoredCopies(engine: Engine): void {
       const service = engine.byName.get(name as never) ?? engine.byOldName.get(name as never);
       if (service === undefined || service.copies.sent === null) continue;
       if (record !== undefined) adoptIfNewer(engine, service, record, {});
-      const isUnmet = engine.peers.get(node)?.incarnation === 0;
+      const hasNoHeartbeatYet = engine.peers.get(node)?.incarnation === 0;
       // For a peer from which no heartbeat has arrived yet, the entry stands in for its report.
       const word = {record: record ?? null, isUnsure: false, follows: false};
-      if (isUnmet) service.copies.heard.set(node, word);
+      if (hasNoHeartbeatYet) service.copies.heard.set(node, word);
     }
   }
   wakeCopies(engine);
@@ -327,8 +338,9 @@ export function noteStored(engine: Engine, {copies: {sent}, config}: ServiceRunt
   const {disks, arbiter} = engine.config;
   const slots = engine.media.filter(({kind}) => kind === 'disk');
   const entry = arbiter === null ? null : storedCopies(engine)[config.name];
-  const isNone = (disks.length === 0 && arbiter === null) || isLeasedByMajority(engine.config);
-  if (isNone || entry === undefined || slots.some(({isCramped}) => isCramped === true)) {
+  const storesNoRecords =
+    (disks.length === 0 && arbiter === null) || isLeasedByMajority(engine.config);
+  if (storesNoRecords || entry === undefined || slots.some(({isCramped}) => isCramped === true)) {
     sent.stored = 'never';
     return;
   }
@@ -347,10 +359,10 @@ export function noteStored(engine: Engine, {copies: {sent}, config}: ServiceRunt
  */
 export function lapseCopies(engine: Engine, nodeLease: NodeLease): void {
   // `markedUs` is set if a peer has written a takeover claim against this node in the witness.
-  const isMarked = engine.arbiter.markedUs !== null;
+  const hasClaimAgainstUs = engine.arbiter.markedUs !== null;
   for (const service of engine.services) {
     if (service.copies.sent === null || !nodeLease.appliesTo(service)) continue;
-    if (isMarked || engine.nowMs >= nodeLease.untilMs(service))
+    if (hasClaimAgainstUs || engine.nowMs >= nodeLease.untilMs(service))
       service.replica.lapse(otherNodes(engine, service), engine.nowMs);
   }
 }

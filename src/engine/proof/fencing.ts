@@ -4,22 +4,13 @@
  *
  * An automatic attempt against an unreachable (`silent`) node has two phases. The fence agent first
  * queries the device, and sends `off` only after the engine has rechecked that the node is still
- * unreachable. Any sign of life cancels (*recalls*) the attempt.
+ * unreachable. Any sign of life cancels the attempt.
  *
- * Only a verified "off" is a proof. If a heartbeat arrives from the node after that, there are two
- * cases:
+ * Only a verified "off" is a proof (the state `confirmed`). If a heartbeat arrives from the node
+ * after that, there are two cases:
  * - A new daemon sends the heartbeat. The node has booted again, so the proof is no longer valid.
  * - The same daemon as before sends it. The node was never off, and the fence device has given a
  *   false answer (`lied`). The device is not trusted until an operator has checked it.
- *
- * In a peer's state `fence`:
- * - `state` is `pending` during an attempt, and `confirmed` once the peer is verified to be off.
- * - `recheck` is set for an attempt with two phases. Its `goMs` is when the agent may send `off`.
- * - `asked` lists the `ha fence` commands that are waiting for the result.
- * - `strayMs` is set while `lied` is only a suspicion, because the heartbeats that contradict the
- *   device may be delayed packets.
- * - `power` holds the tests of the devices (fence-test.ts). `power.known` is a checksum of the
- *   first device's settings, and is set once that device has reported "on" for the running peer.
  */
 
 import {powerDeviceOf, promptMs, secondLookMs} from '../../config/times/fence-time.ts';
@@ -88,6 +79,7 @@ export function rememberFences(engine: Engine): void {
     const spent = fence.autoAtMs !== null;
     const {known} = fence.power;
     const reported = known === null ? {} : {saidOn: known};
+    // While `strayMs` is set, the false answer is only a suspicion, and is not saved.
     const lied = fence.lied && fence.strayMs === null;
     if (lied || spent || known !== null) fences.push({node: name, lied, spent, ...reported});
   }
@@ -121,6 +113,7 @@ export function orderFence(engine: Engine, node: NodeName, asked: Asked): void {
     reply(engine, asked.id, answer(exitCodes.failed, text));
     return;
   }
+  // `fence.asked` lists the `ha fence` commands that are waiting for the result.
   if (peer.fence.asked.length >= ordersMax) {
     reply(
       engine,
@@ -150,6 +143,8 @@ export function beginFence(engine: Engine, peer: PeerRuntime, why: Cause): void 
   fence.power.testing = null;
   fence.state = 'pending';
   fence.attempt += 1;
+  // `recheck` is set for an attempt with two phases. `goMs` is when the agent may send `off`,
+  // `isSent` means that it was told to, and `isRecalled` that the attempt was cancelled.
   const rechecks = fence.automatic && peer.state === 'silent';
   fence.recheck = rechecks ? {goMs: Infinity, isSent: false, isRecalled: false} : null;
   fence.incarnation = peer.incarnation;
@@ -168,8 +163,8 @@ export function beginFence(engine: Engine, peer: PeerRuntime, why: Cause): void 
   // Tell the agent which devices have reported "on" before, so that their answer "off" is credible.
   const known = wasSeenOn(engine, peer) ? {known: true as const} : {};
   const trusted = trustedDevices(engine, peer).map(({device}) => device.level);
-  const second = rechecks ? {rechecks: {trusted}} : {};
-  engine.out.push({type: 'fence', node: peer.name, attempt, ...known, ...second});
+  const twoPhases = rechecks ? {rechecks: {trusted}} : {};
+  engine.out.push({type: 'fence', node: peer.name, attempt, ...known, ...twoPhases});
   markAllDirty(engine);
 }
 
@@ -183,12 +178,12 @@ export function onFenceNews(
   news: Input & {readonly type: 'fence-ready' | 'fence-tried' | 'fence-result'},
 ): void {
   if (news.type === 'fence-ready') onFenceReady(engine, news);
-  else if (news.type === 'fence-tried') noteError(engine, news, news.detail);
+  else if (news.type === 'fence-tried') noteDeviceError(engine, news, news.detail);
   else onFenceResult(engine, news);
 }
 
 /** Stores or clears the last error of one of the node's fence devices, for `ha status`. */
-function noteError(
+function noteDeviceError(
   {peers}: Engine,
   {node, level}: {readonly node: NodeName; readonly level: number | null},
   error: string | null,
@@ -210,11 +205,12 @@ function onFenceReady(engine: Engine, ready: Input & {readonly type: 'fence-read
     engine.out.push({type: 'fence-word', node, attempt, word: 'stop'});
     return;
   }
-  noteError(engine, ready, null);
+  noteDeviceError(engine, ready, null);
   const recheckMs = secondLookMs(engine.config.timing);
-  const tryMs = fencesOf(engine, node).find((one) => one.level === level)?.timeoutMs ?? 0;
-  const isLate = engine.nowMs - fence.sinceMs > promptMs;
-  fence.recheck.goMs = engine.nowMs + (isLate ? Math.min(recheckMs, tryMs / 3) : 0);
+  const deviceTimeoutMs = fencesOf(engine, node).find((one) => one.level === level)?.timeoutMs ?? 0;
+  const wasDeviceSlow = engine.nowMs - fence.sinceMs > promptMs;
+  fence.recheck.goMs =
+    engine.nowMs + (wasDeviceSlow ? Math.min(recheckMs, deviceTimeoutMs / 3) : 0);
 }
 
 /**
@@ -285,7 +281,7 @@ function onFenceResult(
   if ((fence.state !== 'pending' && !isRecalled) || fence.attempt !== result.attempt) return;
   fence.recheck = null;
   const {off, detail, level, durationMs, before} = result.report;
-  if (off) noteError(engine, {node: peer.name, level}, null);
+  if (off) noteDeviceError(engine, {node: peer.name, level}, null);
   if (isRecalled && !off) {
     const why = cause('peer-alive', `${peer.name} was not seen to go off: ${detail}`);
     if (isSent) notice(engine, 'info', null, why);
@@ -293,7 +289,7 @@ function onFenceResult(
   }
   if (!off) for (const test of fence.power.tests) test.error ??= detail;
   // An "off" is no proof if the peer has already booted again.
-  const isBack = off && hasStartedSince(peer, fence.begunMs + (result.report.offAfterMs ?? 0));
+  const isBack = off && mayHaveBootedSince(peer, fence.begunMs + (result.report.offAfterMs ?? 0));
   fence.state = isBack ? 'none' : off ? 'confirmed' : 'failed';
   if (fence.state === 'confirmed') {
     fence.incarnation = peer.incarnation;
@@ -335,7 +331,7 @@ function onFenceResult(
  * off. Any daemon that was seen before that time ended with the power, even if it is newer than the
  * one that was running when the attempt began.
  */
-function hasStartedSince(peer: PeerRuntime, offMs: number): boolean {
+function mayHaveBootedSince(peer: PeerRuntime, offMs: number): boolean {
   const {fence, incarnation, latestIncarnation, daemonSinceMs} = peer;
   if (latestIncarnation > Math.max(fence.latestIncarnation, incarnation)) return true;
   return incarnation !== fence.incarnation && daemonSinceMs >= offMs;
@@ -343,9 +339,11 @@ function hasStartedSince(peer: PeerRuntime, offMs: number): boolean {
 
 /**
  * Forgets the result of fencing a node. Call this when a new daemon of that node sends a heartbeat,
- * because the result was valid only for the old daemon. A fence device that has given a false
- * answer stays untrusted, unless the only evidence against it was possibly delayed heartbeats of
- * the old daemon (`strayMs`).
+ * because the result was valid only for the old daemon.
+ *
+ * A fence device that has certainly given a false answer stays untrusted. A mere suspicion
+ * (`strayMs`) is dropped, because the heartbeats that caused it may have been delayed packets of
+ * the old daemon.
  */
 export function forgetFence({fence, incarnation}: PeerRuntime): void {
   fence.failures = 0;
@@ -376,10 +374,12 @@ export function doubtFence(engine: Engine, peer: PeerRuntime, pathMs: number): v
   if (fence.state === 'confirmed' && fence.reportedBy !== null) forgetFence(peer);
   confirmFalseOff(engine, peer);
   // The device is wrong if the very daemon that it reported as off is still sending.
-  const isSame = fence.state === 'confirmed' && fence.incarnation === peer.incarnation;
-  if (!isSame || engine.nowMs <= fence.sinceMs + pathMs) return;
+  const isFencedDaemon = fence.state === 'confirmed' && fence.incarnation === peer.incarnation;
+  if (!isFencedDaemon || engine.nowMs <= fence.sinceMs + pathMs) return;
   fence.state = 'failed';
-  if (!fence.lied && !hasAnswered(engine, peer)) fence.strayMs = engine.nowMs;
+  // Without a new acknowledgement from the node, this heartbeat could be a delayed packet.
+  // `strayMs` then marks the false answer as only suspected.
+  if (!fence.lied && !hasAcknowledgedSinceOff(engine, peer)) fence.strayMs = engine.nowMs;
   fence.lied = true;
   // Forget that the fence device has ever reported "on". Before it is trusted again, it must once
   // more report "on" while the node is alive.
@@ -406,14 +406,14 @@ function confirmFalseOff(engine: Engine, peer: PeerRuntime): void {
   const {fence} = peer;
   if (fence.strayMs === null) return;
   if (!isAlive(peer)) fence.strayMs = engine.nowMs;
-  const isLasting = engine.nowMs - fence.strayMs >= engine.config.timing.deadMs;
-  if (!isLasting && !hasAnswered(engine, peer)) return;
+  const hasKeptSending = engine.nowMs - fence.strayMs >= engine.config.timing.deadMs;
+  if (!hasKeptSending && !hasAcknowledgedSinceOff(engine, peer)) return;
   fence.strayMs = null;
   rememberFences(engine);
 }
 
 /** True if the peer has acknowledged a heartbeat that was sent after the device said "off". */
-function hasAnswered({peerView}: Engine, {name, fence}: PeerRuntime): boolean {
+function hasAcknowledgedSinceOff({peerView}: Engine, {name, fence}: PeerRuntime): boolean {
   return (peerView.echoSentMs(name) ?? -Infinity) > fence.sinceMs;
 }
 
@@ -432,7 +432,7 @@ export function fenceView(engine: Engine, peer: PeerRuntime): FenceView | null {
     error === null ? [] : `[${sectionOf(device)}] ${error}`,
   );
   const dampedMs = fenceCooldownMs(engine, peer);
-  const coming = {
+  const optionalFields = {
     ...(errors.length > 0 && {errors}),
     ...(dueMs !== Infinity && {leftMs: Math.max(0, dueMs - engine.nowMs)}),
     ...(dampedMs > 0 && {dampedMs}),
@@ -440,5 +440,5 @@ export function fenceView(engine: Engine, peer: PeerRuntime): FenceView | null {
   };
   const {callMs, isTimed} = typicalFenceCallTimes(engine, peer);
   const timed = callMs !== undefined && {callMs, isTimed};
-  return {state, levels, detail, lied, seenOn, ageMs, ...coming, ...timed};
+  return {state, levels, detail, lied, seenOn, ageMs, ...optionalFields, ...timed};
 }

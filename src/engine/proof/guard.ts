@@ -1,24 +1,12 @@
 /**
- * Decides which services the guard watches, and with which deadlines (docs/safety.md). The guard is
- * a separate process that suspends or kills a service when this node's lease expires, even if the
- * daemon hangs.
+ * Sends the guard a deadline for each service that another node could take over, and handles the
+ * guard's reports (docs/safety.md). The guard is a separate process that suspends or kills a
+ * service at its deadline, even if the daemon hangs.
  *
- * The guard *holds* a service while it has a deadline for it. That is the case from the service's
- * start until it has stopped, or until no other node could take it over on an expired lease. The
- * engine sends the guard an *order*, which contains a *term* for each held service: its deadline,
- * and what to do when the deadline passes. This file also handles the guard's reports.
- *
- * The state `engine.guard` has these collections of services:
- * - `deadlines`: the held services, each with its deadline.
- * - `spent`: the services whose deadline the guard has already enforced.
- * - `doomed`: the services that the guard has begun to stop or kill.
- * - `measured`: for each running service, whether the guard can suspend it, and which of its
- *   resources the guard cannot kill (`loose`).
- * - `unguarded`: the services that could outlive the lease.
- *
- * `guard.sent` is set while our heartbeats announce a freeze of this node or the cluster, or a
- * shutdown with `--keep` (`isKeep`), which leaves the services running. `guard.isStale` means that
- * the next order must cover all services.
+ * For example, while `db` runs here, the daemon keeps moving its deadline to the end of this node's
+ * renewed lease. If the daemon hangs, the deadline stops moving, and the guard suspends or kills
+ * `db` before another node may start it. The deadline is removed when `db` stops, or when the other
+ * nodes know that they must not take it over.
  */
 
 import {
@@ -69,8 +57,9 @@ export function guardFlags({guard, config}: Engine): Pick<Frame, 'guard'> {
  * of that kind is included.
  */
 export function unkillableResources({guard}: Engine, {config}: ServiceRuntime): readonly string[] {
-  const doubtful = () => leasedResources(config).filter((one) => reachOf(one) !== 'always');
-  return guard.measured.get(config.name)?.loose ?? doubtful().map(({rid}) => rid);
+  const possiblyUnkillable = () =>
+    leasedResources(config).filter((one) => reachOf(one) !== 'always');
+  return guard.measured.get(config.name)?.loose ?? possiblyUnkillable().map(({rid}) => rid);
 }
 
 /**
@@ -92,55 +81,59 @@ export function suspendMsOf(engine: Engine, service: ServiceRuntime): number {
 export function willSuspend(engine: Engine, service: ServiceRuntime): boolean {
   const {state, measured, deadlines} = engine.guard;
   const {name} = service.config;
-  const isAble =
+  const isGuardAble =
     state === 'holding' && measured.get(name)?.canSuspend === true && deadlines.has(name);
-  return isAble && suspendMsOf(engine, service) > 0;
+  return isGuardAble && suspendMsOf(engine, service) > 0;
 }
 
 /**
- * Sends the guard its updated deadlines. The order covers all services at each regular heartbeat
- * and after a relevant lease renewal, and otherwise only the services that have changed. The engine
- * calls this once per step, before heartbeats are sent.
+ * Sends the guard its updated deadlines. A full update covers all services, and a partial update
+ * only those that have changed. The engine calls this once per step, before heartbeats are sent.
+ * `beat` is true if a regular heartbeat is due.
  */
 export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void {
   const {guard, nowMs} = engine;
   if (beat) guard.beatMs = nowMs;
   if (guard.state === 'off') return;
   const {beatMs, stallMs} = engine.config.timing;
-  // Decide whether the order must cover all services. The `proven` lease is the one that this
-  // daemon has obtained itself, without the lease that a new daemon is presumed to have. Its
-  // `stamp` changes with renewals, which matter only if some deadline depends on the lease
-  // (`followsLeases`). `alone` means that all other nodes are off.
+  // Check whether a renewal has extended the lease by at least half a heartbeat interval since the
+  // last full update. This compares sums of expiry times, which grow with each renewal. The check
+  // is skipped if no deadline depends on the lease (`followsLeases`).
   let proven = guard.followsLeases ? new NodeLease(engine, 'proven') : null;
   const isRenewed = proven !== null && Math.abs(proven.stamp - guard.stamp) >= beatMs / 2;
+  // The guard must be told whether all other nodes are off, so a change requires a full update.
   const alone = guard.state === 'holding' && isAlone(engine);
   if (alone !== guard.isAlone) guard.isStale = true;
   guard.isAlone = alone;
-  const isAll = beat || isRenewed || guard.isStale || engine.leaving === 'keeping';
-  if (!isAll && guard.changed.size === 0) return;
+  const isFullUpdate = beat || isRenewed || guard.isStale || engine.leaving === 'keeping';
+  if (!isFullUpdate && guard.changed.size === 0) return;
+  // The `proven` lease is what this daemon has obtained itself. The `presumed` lease also includes
+  // the time that a newly started daemon is assumed to have left from its predecessor.
   proven ??= new NodeLease(engine, 'proven');
   const nodeLease = {presumed: reading.nodeLease, proven};
-  const ask = longLeaseRequestOf(engine);
-  if (isAll) guard.followsLeases = ask !== null;
+  const ask = longLeaseFallbackOf(engine);
+  if (isFullUpdate) guard.followsLeases = ask !== null;
   noteAnnouncedFreezeOrKeep(engine);
-  // Compute the terms. Services with identical terms share one entry in the order.
+  // Compute the deadlines. Services with the same deadline and action share one entry.
   const changed = () => [...guard.changed].flatMap((name) => engine.byName.get(name) ?? []);
   const terms: (Term & {readonly services: ServiceName[]})[] = [];
   const released: ServiceName[] = [];
-  for (const service of isAll ? engine.services : changed()) {
-    const term = updateTerm(engine, service, nodeLease);
-    if (term === null) released.push(service.config.name);
+  for (const service of isFullUpdate ? engine.services : changed()) {
+    const deadline = refreshDeadline(engine, service, nodeLease);
+    if (deadline === null) released.push(service.config.name);
     else {
-      const same = terms.findLast((one) => termFields.every((key) => one[key] === term[key]));
-      if (same === undefined) terms.push({services: [service.config.name], ...term});
+      const same = terms.findLast((one) =>
+        deadlineFields.every((key) => one[key] === deadline[key]),
+      );
+      if (same === undefined) terms.push({services: [service.config.name], ...deadline});
       else same.services.push(service.config.name);
     }
   }
-  if (isAll) forgetRemoved(engine);
-  if (isAll) guard.stamp = proven.stamp;
+  if (isFullUpdate) forgetRemoved(engine);
+  if (isFullUpdate) guard.stamp = proven.stamp;
   guard.isStale = false;
   guard.changed.clear();
-  const watched = alone && guard.deadlines.size > 0 ? {isAlone: true as const} : {};
+  const aloneFlag = alone && guard.deadlines.size > 0 ? {isAlone: true as const} : {};
   const resumed = guard.resumed.size > 0 ? {resumed: [...guard.resumed]} : {};
   guard.resumed.clear();
   engine.out.push({
@@ -150,20 +143,27 @@ export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void
       quietMs: beatMs + stallMs,
       mayReset: noResetWhy(engine) === null,
       terms,
-      released: isAll ? 'others' : released,
+      released: isFullUpdate ? 'others' : released,
       ...(ask && {ask}),
-      ...watched,
+      ...aloneFlag,
       ...resumed,
     },
   });
 }
 
 /**
- * Returns what the guard needs to request the long lease in place of a hung daemon (own-lease.ts).
- * Returns null if no such request can be needed, for example because the heartbeat disks and the
- * witness already have one.
+ * Returns the instructions with which the guard can extend this node's lease if the daemon hangs.
+ *
+ * With `lease = short`, a healthy node has a short lease, so that a crash is followed by a fast
+ * takeover. A node in trouble asks the heartbeat disks or the witness for a longer one, the long
+ * lease (own-lease.ts). A hung daemon cannot ask, so the guard asks in its place at `atMs`. The
+ * fields `diskMs`, `arbiterMs` and `addressesMs` are the deadlines that apply if the guard
+ * succeeds.
+ *
+ * Returns null if the disks and the witness already show the long lease, or if the daemon is
+ * exiting and all services are down.
  */
-function longLeaseRequestOf(engine: Engine): Ask | null {
+function longLeaseFallbackOf(engine: Engine): Ask | null {
   const {ownLease, guard, config, leaving, services} = engine;
   if (!mediumMayShowShortLease(engine)) return null;
   if (leaving !== 'no' && services.every(({state}) => isDown(state))) return null;
@@ -177,8 +177,8 @@ function longLeaseRequestOf(engine: Engine): Ask | null {
   };
 }
 
-/** The fields that must be equal for two services to share a term. */
-const termFields = Object.keys({
+/** The fields that must be equal for two services to share one entry in an update. */
+const deadlineFields = Object.keys({
   stopMs: true,
   endMs: true,
   scope: true,
@@ -186,13 +186,14 @@ const termFields = Object.keys({
   suspendMs: true,
   isSuspended: true,
   isTaken: true,
-} satisfies Record<TermField, true>) as readonly TermField[];
-type TermField = Exclude<keyof Term, 'services'>;
+} satisfies Record<DeadlineField, true>) as readonly DeadlineField[];
+type DeadlineField = Exclude<keyof Term, 'services'>;
 
 /**
- * Updates the guard state of one service. Returns its term, or null if the guard does not hold it.
+ * Recomputes the service's deadline, and stores it in `guard.deadlines`. Returns the deadline to
+ * send to the guard, or null if the service needs none.
  */
-function updateTerm(
+function refreshDeadline(
   engine: Engine,
   service: ServiceRuntime,
   nodeLease: BothLeases,
@@ -201,39 +202,44 @@ function updateTerm(
   const {name} = service.config;
   // `isBound` is true if the service may run only with a lease.
   const isBound = nodeLease.presumed.appliesTo(service);
+  // Once the service is down, forget what the guard knew about its last run and did to it.
   if (isDown(service.state) || service.state === 'START_READY') {
     if (guard.doomed.has(name)) markDirty(engine, service);
     for (const known of [guard.spent, guard.doomed, guard.measured]) known.delete(name);
     service.lease.endSuspension();
   }
-  // The guard is ending a service that still counts as running, so make the engine stop it too.
+  // If the guard has begun to stop or kill the service (`doomed`), the engine must stop it too.
   if (guard.doomed.has(name) && isRunningOrStarting(service)) {
     service.lease.noteLost(true);
     markDirty(engine, service);
   }
-  // Note whether lease renewals can change any term. They cannot for a running service without a
-  // lease, whose deadline depends only on our heartbeats, unless a freeze is being announced.
-  const isPlain = !isBound && service.state === 'STARTED' && guard.sent === null;
-  guard.followsLeases ||= !isPlain && !isDown(service.state);
-  noteUnguarded(engine, service, isBound);
-  // `endedBy` is null while the service is suspended and its processes have not been killed.
-  if (service.lease.suspension?.endedBy === null) return suspendedTerm(engine, service);
-  const term = needsGuard(engine, service) ? termOf(engine, service, {nodeLease, isBound}) : null;
-  if (term === null || isAlreadyEnforced(engine, name, term)) {
+  // Note whether a lease renewal could move this service's deadline, so that renewals must be sent
+  // to the guard. A stopped service has no deadline. A running service that needs no lease has a
+  // deadline that follows only our heartbeats. The exception is while we announce a freeze or a
+  // shutdown with `--keep`.
+  const ignoresRenewals = !isBound && service.state === 'STARTED' && guard.sent === null;
+  guard.followsLeases ||= !ignoresRenewals && !isDown(service.state);
+  noteWhetherUnguarded(engine, service, isBound);
+  // A suspended service keeps its old deadline, until the guard kills its processes (`endedBy`).
+  if (service.lease.suspension?.endedBy === null) return deadlineWhileSuspended(engine, service);
+  const deadline = needsDeadline(engine, service)
+    ? computeDeadline(engine, service, {nodeLease, isBound})
+    : null;
+  if (deadline === null || isAlreadyEnforced(engine, name, deadline)) {
     guard.deadlines.delete(name);
     guard.recovered.delete(name);
     return null;
   }
   guard.spent.delete(name);
-  guard.deadlines.set(name, term.endMs);
-  return term;
+  guard.deadlines.set(name, deadline.endMs);
+  return deadline;
 }
 
 /**
- * Returns the term of a suspended service. The term keeps the deadline that has already passed, so
- * that a replacement guard also suspends the service.
+ * Returns the deadline of a suspended service. It is the deadline that has already passed, so that
+ * a replacement guard also suspends the service.
  */
-function suspendedTerm(engine: Engine, service: ServiceRuntime): Omit<Term, 'services'> {
+function deadlineWhileSuspended(engine: Engine, service: ServiceRuntime): Omit<Term, 'services'> {
   const {endMs, givenUpBy} = service.lease.suspension!;
   const isStopping =
     service.state === 'STOPPING' || service.plan?.aborted === true || givenUpBy !== undefined;
@@ -270,18 +276,19 @@ function actionAtDeadline(
 function isAlreadyEnforced(
   {guard, nowMs}: Engine,
   name: ServiceName,
-  term: Omit<Term, 'services'>,
+  deadline: Omit<Term, 'services'>,
 ): boolean {
-  const spentMs = guard.spent.get(name);
-  return spentMs !== undefined && (term.endMs <= spentMs || term.stopMs <= nowMs);
+  const enforcedMs = guard.spent.get(name);
+  return enforcedMs !== undefined && (deadline.endMs <= enforcedMs || deadline.stopMs <= nowMs);
 }
 
 /**
- * Computes the term of a service, or null if it needs none. In a term, `stopMs` is when the stop
+ * Computes the deadline of a service, or returns null if it needs none. `stopMs` is when the stop
  * must begin, and `endMs` is when the service must be gone. `isBound` is true if the service needs
- * a lease. Otherwise only a service of class `address` gets a term, for removing its addresses.
+ * a lease. Among the other services, only those of class `address` get a deadline, at which the
+ * guard removes their addresses.
  */
-function termOf(
+function computeDeadline(
   engine: Engine,
   service: ServiceRuntime,
   {nodeLease, isBound}: {readonly nodeLease: BothLeases; readonly isBound: boolean},
@@ -290,10 +297,16 @@ function termOf(
   const isStopping = (state === 'STOPPING' && plan?.isHeld !== true) || plan?.aborted === true;
   if (isBound) {
     if (confirmationsReplaceLease(engine)) return null;
+    // Only a lease that this daemon has obtained may move the deadline later than `lastMs`, which
+    // is the previous deadline. That deadline may be pending, already enforced, or saved by the
+    // previous daemon.
     const {deadlines, spent} = engine.guard;
-    const heldMs = deadlines.get(config.name) ?? spent.get(config.name) ?? Infinity;
+    const currentEndMs = deadlines.get(config.name) ?? spent.get(config.name) ?? Infinity;
     const suspends = (): boolean => willSuspend(engine, service);
-    const lastMs = Math.min(heldMs, recoveredEndMs(engine, service, {...nodeLease, suspends}));
+    const lastMs = Math.min(
+      currentEndMs,
+      recoveredEndMs(engine, service, {...nodeLease, suspends}),
+    );
     const times = deadlineOf(engine, service, {nodeLease, lastMs});
     return times.endMs === Infinity
       ? null
@@ -303,6 +316,7 @@ function termOf(
   return endMs === null ? null : {scope: 'addresses', isStopping, stopMs: endMs, endMs};
 }
 
+/** Returns true if the service runs, or has a start in progress that was not aborted. */
 function isRunningOrStarting({state, plan}: ServiceRuntime): boolean {
   return state === 'STARTED' || (state === 'STARTING' && plan?.aborted !== true);
 }
@@ -311,7 +325,7 @@ function isRunningOrStarting({state, plan}: ServiceRuntime): boolean {
  * Tracks whether the service could outlive its lease because the guard can neither end it nor reset
  * the node. The peers are told, so that they do not take over on an expired lease.
  */
-function noteUnguarded(engine: Engine, service: ServiceRuntime, isBound: boolean): void {
+function noteWhetherUnguarded(engine: Engine, service: ServiceRuntime, isBound: boolean): void {
   const {guard} = engine;
   const {name} = service.config;
   const mayOutlive = (): boolean =>
@@ -333,34 +347,44 @@ function forgetRemoved({guard, byName}: Engine): void {
 }
 
 /**
- * Returns true if the guard must hold the service, because it may be running here and another node
- * could take it over. A freeze, a failed stop and a shutdown with `--keep` all forbid a takeover,
- * but only for nodes that know of them. Once the other nodes know, the service is released and is
- * not held again, even by the next daemon.
+ * Returns true if the service needs a deadline, because it may be running here and another node
+ * could take it over.
+ *
+ * A freeze, a failed stop and `ha daemon stop --keep` each forbid a takeover, but only on nodes
+ * that know of them. So an existing deadline remains until the other nodes know. After that, the
+ * service gets no new deadline, not even from the next daemon.
  */
-function needsGuard(engine: Engine, service: ServiceRuntime): boolean {
+function needsDeadline(engine: Engine, service: ServiceRuntime): boolean {
   const {guard} = engine;
   const {state, freeze, failed, interrupted} = service;
-  const wasHeld = guard.deadlines.has(service.config.name);
+  const hadDeadline = guard.deadlines.has(service.config.name);
   if (isDown(state) || state === 'START_READY') return false;
+  // Our heartbeats may be announcing a freeze of this node or the cluster (`isKeep` is false), or a
+  // shutdown with `--keep` (`isKeep` is true).
   const {sent} = guard;
-  // Release the service once the other nodes know of a shutdown with `--keep`.
+  // No deadline is needed once the peers have acknowledged the shutdown, or can read it from the
+  // heartbeat disks or the witness.
   if (sent?.isKeep === true && (isKeepKnown(engine) || isOnMedium(engine, sent.atMs))) return false;
-  // A service in an unknown state stays held. It becomes held if it may run and could be taken
-  // over.
+  // A service in an unknown state keeps its deadline. If it has none, it gets one if it may be
+  // running and a takeover is allowed.
   if (state === 'UNKNOWN') {
-    const isForbidden = freeze !== null || failed === 'stop' || sent !== null;
-    return wasHeld || (!isForbidden && (interrupted !== null || mayRun(engine, service)));
+    const isTakeoverForbidden = freeze !== null || failed === 'stop' || sent !== null;
+    return (
+      hadDeadline || (!isTakeoverForbidden && (interrupted !== null || mayRun(engine, service)))
+    );
   }
-  // A frozen service, or one whose stop has failed, stays held until the other nodes know that.
+  // A service that is frozen, or whose stop has failed, keeps its deadline until the other nodes
+  // know of that state.
   if (state === 'FROZEN_START' || state === 'STOP_FAILED') {
     const announced = {sequence: service.announcement.sequence, atMs: service.sinceMs};
-    return wasHeld && !isKnown(engine, service, announced);
+    return hadDeadline && !isKnown(engine, service, announced);
   }
 
-  // Any other service is held, unless this node is frozen and the other nodes know of the freeze.
+  // In all other states the service needs a deadline, unless this node is frozen and all peers
+  // respect freezes.
   if (sent?.isKeep !== false || !allHeedFreeze(engine)) return true;
-  return (wasHeld || state === 'STARTING') && !isKnown(engine, service, sent);
+  // This node is frozen, so the deadline is needed only until the other nodes know of the freeze.
+  return (hadDeadline || state === 'STARTING') && !isKnown(engine, service, sent);
 }
 
 /**
@@ -388,11 +412,11 @@ export function guardExitWarning({guard}: Engine): string {
  */
 export function guardKeepRisk(engine: Engine): string | null {
   const {guard} = engine;
-  const deaf = [...engine.peers.values()].filter(
+  const outOfContact = [...engine.peers.values()].filter(
     (peer) => !peer.left && !isExcludedAsDead(engine, peer) && !(isAlive(peer) && peer.proven),
   );
-  if (guard.deadlines.size === 0 || deaf.length === 0 || hasMedium(engine)) return null;
-  return `this node has no contact with ${deaf.map(({name}) => name).join(', ')}`;
+  if (guard.deadlines.size === 0 || outOfContact.length === 0 || hasMedium(engine)) return null;
+  return `this node has no contact with ${outOfContact.map(({name}) => name).join(', ')}`;
 }
 
 /** Handles a report about the guard, such as its start, its failure or an action that it took. */
@@ -404,13 +428,13 @@ export function onGuard(engine: Engine, report: GuardReport): void {
   if (report.kind === 'kill-targets') {
     const service = engine.byName.get(report.service);
     if (service === undefined || !guard.deadlines.has(report.service)) return;
-    const wasAble = willSuspend(engine, service);
+    const wouldSuspend = willSuspend(engine, service);
     guard.measured.set(report.service, report);
-    if (wasAble || service.lease.suspension !== null) markDirty(engine, service);
+    if (wouldSuspend || service.lease.suspension !== null) markDirty(engine, service);
     guard.changed.add(report.service);
     return;
   }
-  // The remaining reports give the guard's new state: `off`, `failed`, or `holding` (running).
+  // The remaining reports give the guard's new state: `failed`, or `holding`, which means running.
   const {pid} = guard;
   guard.state = report.kind;
   guard.isStale = engine.announce = true;
@@ -445,13 +469,14 @@ function onGuardAction(engine: Engine, report: GuardReport & {readonly kind: 'ne
   // The same report can arrive twice, because the daemon also enforces a deadline if the guard is
   // late.
   if (date === undefined && guard.spent.has(name)) return;
-  const isNoted =
+  const isAlreadyKnown =
     date === undefined && (service?.lease.suspension != null || guard.doomed.has(name));
-  if (kind === 'suspended' && isNoted) return;
+  if (kind === 'suspended' && isAlreadyKnown) return;
   if (kind === 'resumed') {
     guard.last = {news, atMs: engine.nowMs - ageMs};
     return service === null ? undefined : noteResumed(engine, service);
   }
+  // Work out when the guard acted, and log the action.
   const atMs = date === undefined ? engine.nowMs - ageMs : Date.parse(date) - engine.wallOffsetMs;
   const isNow = date === undefined && ageMs === 0;
   // A reset is always reported after the reboot, so a late report does not show that the daemon was
@@ -466,6 +491,7 @@ function onGuardAction(engine: Engine, report: GuardReport & {readonly kind: 'ne
     ...(!isNow && {ageMs: Math.round(engine.nowMs - atMs)}),
   });
   if (service === null) return;
+  // Bring the service's state in line with what the guard has done.
   const endMs = guard.deadlines.get(name);
   const mayRunHere = date === undefined ? endMs !== undefined : mayRun(engine, service);
   if (kind === 'suspended') {
@@ -481,6 +507,7 @@ function onGuardAction(engine: Engine, report: GuardReport & {readonly kind: 'ne
   guard.changed.add(name);
   if (kind !== 'unplugged' && service.state !== 'FROZEN_START') guard.doomed.add(name);
   if (kind === 'stopping') return;
+  // The guard has finished. Record the deadline as enforced, and probe what is left of the service.
   guard.spent.set(name, endMs);
   service.probes.planAt(engine.nowMs);
   service.dueMs = engine.serviceDueMs = engine.nowMs;

@@ -14,8 +14,8 @@ import type {Engine} from '../../state/state.ts';
 import {isMemberWritten} from './arbiter.ts';
 
 /**
- * Notes in `guard.sent` when our heartbeats began to say that this node is frozen, or is shutting
- * down with `--keep` (`isKeep`). The field is null if they say neither.
+ * Notes when our heartbeats began to say that this node is frozen, or is shutting down with
+ * `--keep` (`isKeep`). The note is cleared if they say neither.
  */
 export function noteAnnouncedFreezeOrKeep(engine: Engine): void {
   const {guard, facts} = engine;
@@ -71,7 +71,8 @@ export function isKnown(
 }
 
 /**
- * Returns true if the heartbeat disks or the witness hold what we have announced since `sinceMs`.
+ * Returns true if the heartbeat disks or the witness have stored what we have announced since
+ * `sinceMs`.
  */
 export function isOnMedium(engine: Engine, sinceMs: number): boolean {
   return (

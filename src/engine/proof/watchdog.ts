@@ -2,14 +2,13 @@
  * Decides when the hardware watchdog is armed, fed and disarmed (docs/reference/rules.md).
  *
  * A service of class `data` may be taken over without fencing only if the old owner's watchdog must
- * have reset it, which is the proof P3. So the watchdog is armed before the first start of such a
- * service, is fed only while this node may run these services, and is disarmed only when all of
- * them have stopped. If a service misses its deadline for stopping, this node resets itself.
+ * have reset it. That is the proof P3, and `needsP3` is true for such a service. So the watchdog is
+ * armed before the first start of such a service, is fed only while this node may run these
+ * services, and is disarmed (released) only when all of them have stopped. If a service misses its
+ * deadline for stopping, this node resets itself.
  *
- * A service that depends on this proof is recognized by `needsP3`. To *feed* the watchdog is to
- * restart its timer, and to *release* it is to disarm it. `engine.leaving` is `keeping` during `ha
- * daemon stop --keep`, which leaves the services running. `watchdog.isLeft` means that the previous
- * daemon may have left the watchdog armed.
+ * The file also decides whether the daemon can exit without causing a reset. That matters for `ha
+ * daemon stop --keep` (`engine.leaving` is `keeping`), which leaves the services running.
  */
 
 import type {WatchdogReport} from '../../arbitration/watchdog.ts';
@@ -87,6 +86,8 @@ export function tendWatchdog(
     watchdog.leaseEndsMs = Infinity;
     return;
   }
+  // `isLeft` means that the previous daemon may have left the watchdog armed. This daemon must then
+  // open the device, if only to disarm it.
   const isWanted = watchdog.isLeft || isWatchdogNeeded(engine);
   if (watchdog.state === 'off' || (watchdog.state === 'failed' && nowMs >= watchdog.retryMs)) {
     // Do not arm the watchdog during a shutdown: nothing would feed it after the daemon has exited.
@@ -95,7 +96,8 @@ export function tendWatchdog(
     else watchdog.state = 'off';
   }
   const isDue = nowMs >= Math.min(watchdog.nextFeedMs, watchdogDueMs(engine));
-  if (beat || resetsWithoutQuorum || isDue) feedOrFence(engine, reading.nodeLease);
+  if (beat || resetsWithoutQuorum || isDue) feedOrResetNode(engine, reading.nodeLease);
+  // Disarm the watchdog once it is no longer needed, unless the device forbids that (nowayout).
   if (isWanted) watchdog.withdrawnSequence = 0;
   else if (watchdog.state === 'armed' && watchdog.mayRelease && prepareDisarming(engine)) {
     watchdog.state = 'releasing';
@@ -135,11 +137,12 @@ function prepareDisarming(engine: Engine): boolean {
   const runs = engine.services.filter((service) => needsP3(service) && isLeftRunning(service));
   if (runs.length === 0) return true;
   if (leaving === 'keeping') return isKeepKnown(engine);
+  // `withdrawnSequence` is the first heartbeat that no longer announces our watchdog.
   if (watchdog.withdrawnSequence === 0) {
     watchdog.withdrawnSequence = engine.sequence + 1;
     engine.announce = true;
   }
-  return runs.every((service) => isKnown(engine, service, watchdog.withdrawnSequence));
+  return runs.every((service) => havePeersReceived(engine, service, watchdog.withdrawnSequence));
 }
 
 /** Handles a report from the daemon about the watchdog device. */
@@ -162,25 +165,25 @@ export function onWatchdog(engine: Engine, report: WatchdogReport): void {
       if (watchdog.state === 'failed') return;
       watchdog.state = 'off';
       watchdog.detail = 'disarmed: no service of class data runs here';
-      notify(engine, 'info', cause('watchdog-released', watchdog.detail));
+      logStateChange(engine, 'info', cause('watchdog-released', watchdog.detail));
       break;
     case 'failed': {
       // Decide whether this failure matters. `isLeft` means that the previous daemon may have left
       // the watchdog armed. If no service here needs the watchdog, that was our only reason to open
       // the device. The failure is then ignored: we take it to mean that another program has the
       // device open and feeds the watchdog.
-      const isMissed = !watchdog.isLeft || isWatchdogNeeded(engine);
+      const failureMatters = !watchdog.isLeft || isWatchdogNeeded(engine);
       watchdog.isLeft = false;
-      if (!isMissed) {
+      if (!failureMatters) {
         watchdog.state = 'off';
         return;
       }
-      const isNews = watchdog.detail !== report.detail;
+      const isNewFault = watchdog.detail !== report.detail;
       watchdog.state = 'failed';
       watchdog.detail = report.detail;
       watchdog.nextFeedMs = Infinity;
       watchdog.retryMs = nowMs + retryAfterMs;
-      if (isNews) notify(engine, 'alarm', cause('watchdog-failed', report.detail));
+      if (isNewFault) logStateChange(engine, 'alarm', cause('watchdog-failed', report.detail));
     }
   }
   engine.announce = true;
@@ -209,18 +212,18 @@ function onArmed(engine: Engine, report: WatchdogReport & {readonly state: 'arme
   watchdog.mayRelease = mayRelease;
   watchdog.fedMs = nowMs;
   watchdog.nextFeedMs = nowMs;
-  notify(engine, 'info', cause('watchdog-armed', describe(report)));
+  logStateChange(engine, 'info', cause('watchdog-armed', armedMessage(report)));
 }
 
 /** Returns the log message for a newly armed watchdog. */
-function describe(report: WatchdogReport & {readonly state: 'armed'}): string {
+function armedMessage(report: WatchdogReport & {readonly state: 'armed'}): string {
   const nowayout = report.mayRelease ? '' : '; it can not be disarmed (nowayout)';
   const worth = report.proof === 'P3' ? 'enough' : 'not enough';
   return `armed, ${report.timeoutMs} ms, ${worth} for class data: ${report.detail}${nowayout}`;
 }
 
 /** Writes a change of the watchdog's state to the journal and the log. */
-function notify(engine: Engine, level: 'info' | 'alarm', why: Cause): void {
+function logStateChange(engine: Engine, level: 'info' | 'alarm', why: Cause): void {
   const {state, timeoutMs, proof, detail} = engine.watchdog;
   const data = {watchdog: state, timeoutMs, proof, detail};
   record(engine, {kind: 'daemon', service: null, cause: why, data});
@@ -239,23 +242,24 @@ function arm(engine: Engine, config: WatchdogConfig): void {
  * request to feed carries a deadline (`untilMs`), which is checked again right before the write to
  * the device. Otherwise a delayed write would postpone a reset on which other nodes rely.
  */
-function feedOrFence(engine: Engine, nodeLease: NodeLease): void {
+function feedOrResetNode(engine: Engine, nodeLease: NodeLease): void {
   const {watchdog, nowMs} = engine;
   const proven = new NodeLease(engine, 'proven');
   let untilMs = nowMs + watchdog.timeoutMs;
   watchdog.leaseEndsMs = Infinity;
   for (const service of engine.services) {
-    if (!nodeLease.appliesTo(service) || isSpared(service)) continue;
-    // `isGuarded` means that other nodes rely on the watchdog to end this service, so the watchdog
-    // may be fed only until the service's lease expires.
-    const isGuarded = needsP3(service) && mayRun(engine, service);
-    if (!isGuarded && !isActiveState(service.state)) continue;
+    if (!nodeLease.appliesTo(service) || isExemptFromLease(service)) continue;
+    // If other nodes rely on the watchdog to end this service, the watchdog may be fed only until
+    // the service's lease expires.
+    const peersRelyOnWatchdog = needsP3(service) && mayRun(engine, service);
+    if (!peersRelyOnWatchdog && !isActiveState(service.state)) continue;
     const endMs = nodeLease.untilMs(service);
-    if (mustSelfFence(engine, service, nodeLease)) return fence(engine, service, nowMs);
-    const mayOverrun = isActiveState(service.state) && !isLeftToGuard(engine, service);
-    if (nowMs >= endMs && mayOverrun) return fence(engine, service, endMs);
-    if (mayOverrun) watchdog.leaseEndsMs = Math.min(watchdog.leaseEndsMs, endMs);
-    if (isGuarded) untilMs = Math.min(untilMs, proven.untilMs(service));
+    if (mustResetForNoQuorum(engine, service, nodeLease))
+      return resetForLateStop(engine, service, nowMs);
+    const resetsIfLate = isActiveState(service.state) && !willGuardEndInTime(engine, service);
+    if (nowMs >= endMs && resetsIfLate) return resetForLateStop(engine, service, endMs);
+    if (resetsIfLate) watchdog.leaseEndsMs = Math.min(watchdog.leaseEndsMs, endMs);
+    if (peersRelyOnWatchdog) untilMs = Math.min(untilMs, proven.untilMs(service));
   }
   if (watchdog.state !== 'armed' || nowMs < watchdog.nextFeedMs || nowMs >= untilMs) return;
   watchdog.nextFeedMs = nowMs + watchdog.timeoutMs / feedsPerTimeout;
@@ -266,7 +270,7 @@ function feedOrFence(engine: Engine, nodeLease: NodeLease): void {
  * Returns true if the guard, the process that enforces the lease, will end the service in time, so
  * that no reset is needed. That is never enough for a service that needs the proof P3.
  */
-function isLeftToGuard({guard, config}: Engine, service: ServiceRuntime): boolean {
+function willGuardEndInTime({guard, config}: Engine, service: ServiceRuntime): boolean {
   const {name} = service.config;
   const isHeld = guard.deadlines.has(name) || guard.spent.has(name);
   return isHeld && !guard.unguarded.has(name) && !needsP3(service) && !sharesMachine(config);
@@ -276,7 +280,7 @@ function isLeftToGuard({guard, config}: Engine, service: ServiceRuntime): boolea
  * True if this node must now reset itself instead of stopping the service. This is the policy
  * `no_quorum = self-fence`: the reset happens at the time when the stop would otherwise begin.
  */
-function mustSelfFence(
+function mustResetForNoQuorum(
   {config, nowMs}: Engine,
   service: ServiceRuntime,
   nodeLease: NodeLease,
@@ -286,7 +290,7 @@ function mustSelfFence(
 }
 
 /** Resets this node because `service` should have stopped at `endMs`. */
-function fence(engine: Engine, service: ServiceRuntime, endMs: number): void {
+function resetForLateStop(engine: Engine, service: ServiceRuntime, endMs: number): void {
   const overMs = Math.round(engine.nowMs - endMs);
   const why = cause(
     'self-fenced',
@@ -341,7 +345,9 @@ export function watchdogDelaysExit(engine: Engine): boolean {
   if (state !== 'armed' || !mayRelease) return false;
   const left = engine.services.filter((service) => needsP3(service) && isLeftRunning(service));
   if (engine.leaving === 'keeping') return left.length > 0 && !isKeepKnown(engine);
-  return left.length > 0 && left.every((one) => one.state === 'FROZEN_START' || isSpared(one));
+  return (
+    left.length > 0 && left.every((one) => one.state === 'FROZEN_START' || isExemptFromLease(one))
+  );
 }
 
 /**
@@ -370,20 +376,21 @@ export function keepRisk(engine: Engine): string | null {
   if (state !== 'armed' && state !== 'arming') return null;
   if (!mayRelease) return 'the watchdog can not be disarmed (nowayout)';
   if (!isWatchdogNeeded(engine)) return null;
-  const deaf = [...engine.peers.values()].filter(
-    (peer) => !isExcused(engine, peer) && !(isAlive(peer) && peer.proven),
+  const outOfContact = [...engine.peers.values()].filter(
+    (peer) => !needsNoKeepNotice(engine, peer) && !(isAlive(peer) && peer.proven),
   );
-  if (deaf.length === 0) return null;
-  const names = deaf.map(({name}) => name).join(', ');
+  if (outOfContact.length === 0) return null;
+  const names = outOfContact.map(({name}) => name).join(', ');
   return `this node has no contact with ${names}`;
 }
 
+/** Returns true if resources of the service may be up, whether or not it is frozen. */
 function isLeftRunning({state}: ServiceRuntime): boolean {
   return state === 'FROZEN_START' || isActiveState(state);
 }
 
 /** Returns true if the service runs under a freeze of this node that the other nodes know of. */
-function isSpared(service: ServiceRuntime): boolean {
+function isExemptFromLease(service: ServiceRuntime): boolean {
   return service.lease.isSpared && (service.state === 'STARTED' || service.state === 'UNKNOWN');
 }
 
@@ -403,7 +410,7 @@ function isActiveState(state: ServiceState): boolean {
 export function mayRun(engine: Engine, service: ServiceRuntime): boolean {
   const {state} = service;
   if (state === 'FROZEN_START') return !isFreezeKnown(engine, service);
-  if (isSpared(service)) return false;
+  if (isExemptFromLease(service)) return false;
   // A service in the state UNKNOWN counts as running only if a daemon has started it here since the
   // last boot.
   if (state === 'UNKNOWN') {
@@ -417,11 +424,11 @@ export function mayRun(engine: Engine, service: ServiceRuntime): boolean {
  * a service.
  */
 function isFreezeKnown(engine: Engine, service: ServiceRuntime): boolean {
-  return isKnown(engine, service, service.announcement.sequence);
+  return havePeersReceived(engine, service, service.announcement.sequence);
 }
 
 /** True if all other nodes of the service have received our heartbeat number `sequence`. */
-function isKnown(engine: Engine, service: ServiceRuntime, sequence: number): boolean {
+function havePeersReceived(engine: Engine, service: ServiceRuntime, sequence: number): boolean {
   const others = [...engine.peers.values()].filter(({name}) => service.config.nodes.includes(name));
   return others.every(
     (peer) => hasReceivedStates(engine, peer, sequence) || isExcludedAsDead(engine, peer),
@@ -437,12 +444,12 @@ export function isKeepKnown(engine: Engine): boolean {
   return (
     sequence > 0 &&
     [...engine.peers.values()].every(
-      (peer) => isExcused(engine, peer) || peer.ackSequence >= sequence,
+      (peer) => needsNoKeepNotice(engine, peer) || peer.ackSequence >= sequence,
     )
   );
 }
 
 /** Returns true if the peer need not be told that our services keep running without a daemon. */
-function isExcused(engine: Engine, peer: PeerRuntime): boolean {
+function needsNoKeepNotice(engine: Engine, peer: PeerRuntime): boolean {
   return peer.left || isExcludedAsDead(engine, peer);
 }

@@ -1,8 +1,11 @@
 /**
  * Completes the adoption of a service whose CARP address is master on this node only because it won
  * the CARP election, and not because the daemon started it. Such an address still has the `advskew`
- * (the CARP priority) from rc.conf. Running the resource's start action gives it the `advskew` of
- * an active node.
+ * from rc.conf. Running the resource's start action sets the `advskew` configured for an active
+ * node.
+ *
+ * The `advskew` delays a node's CARP advertisements, so the node with the LOWEST value wins the
+ * election.
  */
 
 import type {PlanOutcome} from '../../failover/types.ts';
@@ -20,14 +23,14 @@ import {beginSide, endSide} from './resource-plans.ts';
  * Runs the start action of any address that is merely elected. Called for a service that runs here.
  */
 export function claimElected(engine: Engine, service: ServiceRuntime): void {
-  const {state, plan, sidePlan: side, probes, held, sinceMs} = service;
-  if (state !== 'STARTED' || probes.isRunning || plan !== null || side !== null) return;
+  const {state, plan, sidePlan, probes, held, sinceMs} = service;
+  if (state !== 'STARTED' || probes.isRunning || plan !== null || sidePlan !== null) return;
   const elected = resourcesWhere(service, (one) => one.elected === true && one.state === 'up');
   // Leave out the addresses that an operator has stopped (`held`).
   const rids = elected.filter((rid) => !held.has(rid));
   if (rids.length === 0 || isUnderFreeze(engine, service)) return;
-  // Wait one dead time, because the start may raise our `advskew`. The other nodes must raise
-  // theirs first, or one of them could preempt the address.
+  // Wait one dead time, because the start may raise our `advskew`, which weakens this node in the
+  // election. The other nodes must raise theirs first, or one of them could take the address.
   const {deadMs} = engine.config.timing;
   if (engine.nowMs < sinceMs + deadMs) return service.probes.planBy(sinceMs + deadMs);
   const answered = askPermit('start.part', new StartRequest(engine, service, new Reading(engine)));
@@ -35,12 +38,12 @@ export function claimElected(engine: Engine, service: ServiceRuntime): void {
   if (!tryAfterBackoff(engine, service)) return;
   const why = cause('adopted', `${rids.join(', ')} was only elected; claiming it for the service`);
   notice(engine, 'info', service, why);
-  const order = {kind: 'start', purpose: 'claim', rids, order: null, next: null, why} as const;
-  const error = beginSide(engine, service, {...order, permit: answered.permit});
+  const action = {kind: 'start', purpose: 'claim', rids, order: null, next: null, why} as const;
+  const error = beginSide(engine, service, {...action, permit: answered.permit});
   if (error !== null) notice(engine, 'warning', service, cause('part-failed', error.message));
 }
 
-/** Handles the result of that start action. */
+/** Handles the result of the start action that was run for an elected address. */
 export function claimEnded(
   engine: Engine,
   service: ServiceRuntime,

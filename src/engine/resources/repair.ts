@@ -150,8 +150,8 @@ const hasRestartFailed = ({ailing}: FailedResource): boolean => ailing?.triedMs 
 function wouldMoveForAiling({config}: ServiceRuntime, one: FailedResource): boolean {
   const {ailing, left, policy} = one;
   const moves = policy.idleBy === null && policy.actions[0] !== 'freezestop';
-  const isSpent = left === 0 && moves && config.orchestrate === 'ha';
-  return hasRestartFailed(one) || (ailing !== undefined && isSpent);
+  const wouldMove = left === 0 && moves && config.orchestrate === 'ha';
+  return hasRestartFailed(one) || (ailing !== undefined && wouldMove);
 }
 
 /**
@@ -170,7 +170,7 @@ function handleAiling(
   if (stay === null) {
     if (!ailing.some(hasRestartFailed)) return handleFailure(engine, service, failure);
     const text = `the restart on this node failed: ${detail}`;
-    return takeAction(engine, service, {action: 'switch', fallback: null, detail: text});
+    return runMonitorAction(engine, service, {action: 'switch', fallback: null, detail: text});
   }
   // The service stays here. Grant one more restart to each ailing resource whose pause is over,
   // unless we are still asking the other nodes whether they could do better (`isAsking`).
@@ -189,30 +189,30 @@ function handleAiling(
 /** Restarts the failed resources, or takes the policy's action if one has no restarts left. */
 function handleFailure(engine: Engine, service: ServiceRuntime, failure: Failure): void {
   const {dead, probe, detail} = failure;
-  // `spent` are the resources without restarts left, and `given` those of them whose policy has an
-  // action for that case.
-  const spent = dead.filter(({left}) => left === 0);
-  const given = spent.filter(({policy}) => policy.idleBy === null);
-  if (given.length > 0) {
-    const [action, fallback = null] = given[0]!.policy.actions;
+  // If a resource has no restarts left and its policy has an action for that case, take the action.
+  const exhausted = dead.filter(({left}) => left === 0);
+  const needingAction = exhausted.filter(({policy}) => policy.idleBy === null);
+  if (needingAction.length > 0) {
+    const [action, fallback = null] = needingAction[0]!.policy.actions;
     if (
-      given.every(({unfit}) => unfit === true) &&
+      needingAction.every(({unfit}) => unfit === true) &&
       failoverTargetOf(engine, service) === undefined
     ) {
       const text = `${detail}; the service continues to run, because no other node can run it`;
       noteWaiting(engine, service, cause('monitor-none', text));
-    } else takeAction(engine, service, {action, fallback, detail});
+    } else runMonitorAction(engine, service, {action, fallback, detail});
     return;
   }
   // No action applies, so restart the resources that have restarts left.
-  const tried = dead.filter(({left}) => left > 0);
-  const idleBy = spent.find(({policy}) => isRequired(policy))?.policy.idleBy;
+  const toRestart = dead.filter(({left}) => left > 0);
+  const idleBy = exhausted.find(({policy}) => isRequired(policy))?.policy.idleBy;
   // Do not restart anything if a resource without restarts must stay failed, or if required storage
   // does not work. The restart could fail, and a failed restart would move the service.
-  const isStuck = spent.some(
+  const mustNotRestart = exhausted.some(
     ({unfit, policy}) => policy.idleBy === 'monitor_action' || (unfit && isRequired(policy)),
   );
-  if (tried.length > 0 && !isStuck) restart(engine, service, {dead: tried, probe, detail});
+  if (toRestart.length > 0 && !mustNotRestart)
+    restart(engine, service, {dead: toRestart, probe, detail});
   else if (idleBy != null) {
     const text = `${detail}; ${idleTexts[idleBy]}`;
     noteWaiting(engine, service, cause('monitor-none', text));
@@ -228,12 +228,12 @@ interface Failure {
 
 /** Proposes the restart of the failed resources to the state machine. */
 function restart(engine: Engine, service: ServiceRuntime, failure: Failure): void {
-  const {dead: tried, probe, detail} = failure;
+  const {dead: toRestart, probe, detail} = failure;
   // A service that this daemon merely found running was never proven to run only here. If it is
   // completely down and its start would need such a proof, it is stopped instead of restarted, and
   // the usual rules decide where it starts.
   const isUnproven = service.announcement.isFound && probe.state === 'down';
-  const waitMs = Math.max(...tried.map((one) => one.dueMs)) - engine.nowMs;
+  const waitMs = Math.max(...toRestart.map((one) => one.dueMs)) - engine.nowMs;
   const early = no(
     'restarting-resource',
     'waiting for restart_delay to pass before the restart on this node',
@@ -242,43 +242,44 @@ function restart(engine: Engine, service: ServiceRuntime, failure: Failure): voi
     due: () => (waitMs > 0 ? {...early, waitMs} : null),
   });
   const answered = askPermit('repair', request);
-  // The rule `vouched` refuses if an unreachable node may also run a service that was found
-  // running. `request.over` lists the absent nodes for which the start relies on a proof.
-  const isDoubted = request.refusal?.rule === 'vouched';
-  if (isUnproven && (isDoubted || request.over.length > 0)) {
-    const why = cause('resource-failed', `${detail}; ${foundText}`);
+  // For a service that was found running, the start rule `vouched` refuses if an unreachable node
+  // may also run it. The request also lists the absent nodes for which the start relies on a proof.
+  const mayRunElsewhere = request.refusal?.rule === 'vouched';
+  if (isUnproven && (mayRunElsewhere || request.over.length > 0)) {
+    const why = cause('resource-failed', `${detail}; ${foundRunningText}`);
     sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
-  } else if (isTakenByRival(engine, request) && tried.some(({policy}) => isRequired(policy))) {
+  } else if (isTakenByRival(engine, request) && toRestart.some(({policy}) => isRequired(policy))) {
     const why = cause('claimed-twice', `${detail}; ${request.refusal!.cause.detail}`);
     sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
   } else if (answered.ok) {
     service.waiting = null;
-    const extent = restartScopeOf(service, tried);
-    for (const {rid} of tried) if (!isNew(service, rid)) countRestart(engine, service, rid);
-    const left = Math.min(...tried.map((one) => one.left - 1));
-    const along = extent.followers.length === 0 ? '' : `; with it: ${extent.followers.join(', ')}`;
+    const restartScope = restartScopeOf(service, toRestart);
+    for (const {rid} of toRestart) if (!isNew(service, rid)) countRestart(engine, service, rid);
+    const left = Math.min(...toRestart.map((one) => one.left - 1));
+    const along =
+      restartScope.followers.length === 0 ? '' : `; with it: ${restartScope.followers.join(', ')}`;
     const why = cause('restarting-resource', `${detail}; ${left} restarts left${along}`);
     notice(engine, 'warning', service, why);
     const patient = failoverTargetOf(engine, service) === undefined;
-    const touched = new Set([...tried.map(({rid}) => rid), ...extent.followers]);
+    const touched = new Set([...toRestart.map(({rid}) => rid), ...restartScope.followers]);
     startPlan(engine, service, {
       type: 'start',
       cause: why,
       permit: answered.permit,
       patient,
       isOptional: service.config.resources.every((one) => one.optional || !touched.has(one.rid)),
-      ...extent,
+      ...restartScope,
     });
   } else {
-    const doubt = isDoubted ? `${foundText}; not restarted: ` : '';
+    const doubt = mayRunElsewhere ? `${foundRunningText}; not restarted: ` : '';
     noteWaiting(
       engine,
       service,
       cause(answered.cause.reason, `${detail}; ${doubt}${answered.cause.detail}`),
     );
-    const isEarly = request.refusal?.rule === 'due';
-    const againMs = engine.nowMs + (isEarly ? waitMs : blockedProbeMs);
-    if (isEarly) service.waitUntilMs = againMs;
+    const awaitsRestartDelay = request.refusal?.rule === 'due';
+    const againMs = engine.nowMs + (awaitsRestartDelay ? waitMs : blockedProbeMs);
+    if (awaitsRestartDelay) service.waitUntilMs = againMs;
     service.probes.planBy(againMs);
   }
 }
@@ -294,9 +295,9 @@ const isRequired = ({idleBy}: RepairPolicy): boolean => idleBy !== 'optional';
  */
 function restartScopeOf(
   service: ServiceRuntime,
-  tried: readonly FailedResource[],
+  toRestart: readonly FailedResource[],
 ): Record<'followers' | 'spared', readonly ResourceId[]> {
-  const rids = tried.map(({rid}) => rid);
+  const rids = toRestart.map(({rid}) => rid);
   const followers = followersOf(
     service.config,
     rids.filter((rid) => !isNew(service, rid)),
@@ -327,7 +328,7 @@ function isTakenByRival(engine: Engine, {service, refusal}: StartRequest): boole
   );
 }
 
-const foundText =
+const foundRunningText =
   'this daemon found the service already running, and can not rule out that it also runs on ' +
   'another node';
 
@@ -370,7 +371,7 @@ function repairStateOf({nowMs}: Engine, service: ServiceRuntime, rid: ResourceId
 }
 
 /** Carries out `monitor_action` for a service whose resource has no restarts left. */
-function takeAction(
+function runMonitorAction(
   engine: Engine,
   service: ServiceRuntime,
   {

@@ -2,10 +2,9 @@
  * Raises and clears alarms. An alarm lasts as long as its cause, and lists commands that an
  * operator can run. The journal records when each alarm begins and ends.
  *
- * `currentAlarms` collects the alarms that apply now in a map called `standing`, and
- * `refreshAlarms` compares that map with the previous one. A key, such as `silent/node2`,
- * identifies an alarm from one heartbeat to the next. An *absence* is one of the two alarms for a
- * service that should run but is not seen running: DOWN or NOT_KNOWN.
+ * At each heartbeat, all alarms are computed anew and compared with the previous ones by their
+ * keys, such as `silent/node2`. An *absence* is one of the two alarms for a service that should run
+ * but is not seen running: DOWN or NOT_KNOWN.
  */
 
 import {whyStaysOff} from '../proof/switch-on.ts';
@@ -42,11 +41,11 @@ const resourceAlarmSources = [healthAlarms, roleAlarms, removalAlarms];
 
 /** Recomputes all alarms, and records those that have begun or ended. */
 export function refreshAlarms(engine: Engine): void {
-  const standing = currentAlarms(engine);
+  const current = currentAlarms(engine);
   for (const key of engine.alarms.keys()) {
-    if (!standing.has(key)) lower(engine, key);
+    if (!current.has(key)) clearAlarm(engine, key);
   }
-  for (const [key, alarm] of standing) {
+  for (const [key, alarm] of current) {
     const known = engine.alarms.get(key);
     const sinceMs = known?.sinceMs ?? engine.nowMs;
     engine.alarms.set(key, {...alarm, sinceMs});
@@ -58,7 +57,7 @@ export function refreshAlarms(engine: Engine): void {
 /** Returns the current alarms with their ages, for the status. */
 export function standingViews(engine: Engine): readonly AlarmView[] {
   return [...engine.alarms]
-    .filter(([key, alarm]) => !isOver(engine, key, alarm))
+    .filter(([key, alarm]) => !hasCauseEnded(engine, key, alarm))
     .map(([, {sinceMs, ...alarm}]) => ({...alarm, ageMs: engine.nowMs - sinceMs}));
 }
 
@@ -67,37 +66,39 @@ export function standingViews(engine: Engine): readonly AlarmView[] {
  * heartbeat, so until then the status hides those that would contradict the node and service states
  * that it shows, or the reply to a command that has just finished.
  */
-function isOver(engine: Engine, key: string, {code, service}: Alarm): boolean {
+function hasCauseEnded(engine: Engine, key: string, {code, service}: Alarm): boolean {
   if (isOfAbsence(code)) {
     const about = service === undefined ? undefined : engine.byName.get(service);
-    return about !== undefined && (!isMissing(engine, about) || absenceOf(engine, about) !== code);
+    return (
+      about !== undefined && (!isMissing(engine, about) || absenceCodeOf(engine, about) !== code)
+    );
   }
   if (code !== 'CONFIG_SKEW' && code !== 'FENCE_FAILED' && code !== 'PEER_SILENT') return false;
-  const standing = new Map<string, Alarm>();
-  for (const peer of engine.peers.values()) addPeerAlarms(standing, engine, peer);
-  return !standing.has(key);
+  const current = new Map<string, Alarm>();
+  for (const peer of engine.peers.values()) addPeerAlarms(current, engine, peer);
+  return !current.has(key);
 }
 
 /** Records and logs that an alarm has begun. */
 function raise(engine: Engine, alarm: Alarm): void {
   const why = cause(alarms[alarm.code].reason, `${alarm.code}: ${alarm.text}`);
-  notify(engine, alarm, {why, raised: true});
+  logAlarm(engine, alarm, {why, raised: true});
 }
 
 /** Removes an alarm, and records and logs that it has ended. */
-function lower(engine: Engine, key: string): void {
+function clearAlarm(engine: Engine, key: string): void {
   const alarm = engine.alarms.get(key);
   engine.alarms.delete(key);
   if (alarm === undefined) return;
   const why = cause(alarms[alarm.code].reason, `${alarm.code} is over`);
-  notify(engine, alarm, {why, raised: false});
+  logAlarm(engine, alarm, {why, raised: false});
 }
 
 /**
  * Writes the beginning (`raised`) or end of an alarm to the journal and the log. The record of an
  * outage or a resource fault also gets details about its cause.
  */
-function notify(
+function logAlarm(
   engine: Engine,
   {code, severity, service: name}: Alarm,
   {why, raised}: {readonly why: Cause; readonly raised: boolean},
@@ -118,9 +119,9 @@ function notify(
  * healthy service.
  */
 function currentAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
-  const standing = new Map<string, Alarm>();
+  const current = new Map<string, Alarm>();
   if (engine.duplicateNode)
-    standing.set(
+    current.set(
       'dup',
       duplicateAlarm(
         `another machine also uses the name ${engine.node}; neither of them starts services`,
@@ -128,7 +129,7 @@ function currentAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
     );
   if (engine.storageFault !== null) {
     const text = `${engine.storageFault}: this node starts no service until it can save its state`;
-    standing.set('persist', alarmOf('PERSIST_FAILED', text, ['df -h', 'mount | grep ro,']));
+    current.set('persist', alarmOf('PERSIST_FAILED', text, ['df -h', 'mount | grep ro,']));
   }
   const {state, detail, config} = engine.watchdog;
   if (state === 'failed') {
@@ -137,36 +138,36 @@ function currentAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
     const text = `the watchdog can not be used: ${detail}`;
     const alarm = alarmOf('WATCHDOG_FAILED', text, remedies);
     const severity = config?.mode === 'required' ? 'critical' : 'warning';
-    standing.set('watchdog', {...alarm, severity});
+    current.set('watchdog', {...alarm, severity});
   }
   if (engine.guard.state === 'failed') {
     const text = `no guard enforces the lease of this node: ${engine.guard.detail}`;
-    standing.set('guard', alarmOf('GUARD_FAILED', text, ['ha events', 'df -h /var/run']));
+    current.set('guard', alarmOf('GUARD_FAILED', text, ['ha events', 'df -h /var/run']));
   }
   const targets = engine.config.pings.get(engine.node);
   if (targets !== undefined && pingReachable(engine) === false) {
     const remedies = ['ha hb', `ping ${targets.targets[0]}`];
-    standing.set('ping', alarmOf('PING_UNANSWERED', pingText(engine, targets), remedies));
+    current.set('ping', alarmOf('PING_UNANSWERED', pingText(engine, targets), remedies));
   }
   for (const service of engine.services) {
     const down = downAlarm(engine, service);
-    if (down !== null) standing.set(downKey(service, down.code), down);
-    addServiceAlarms(standing, engine, service);
-    addRivalAlarm(standing, engine, service);
+    if (down !== null) current.set(downKey(service, down.code), down);
+    addServiceAlarms(current, engine, service);
+    addSharedResourceAlarm(current, engine, service);
     for (const alarmsOf of resourceAlarmSources) {
       for (const alarm of alarmsOf(engine, service)) {
-        standing.set(`${alarm.code}/${service.config.name}`, alarm);
+        current.set(`${alarm.code}/${service.config.name}`, alarm);
       }
     }
     const restart = restartAlarm(engine, service);
-    if (restart !== null) standing.set(`${restart.code}/${service.config.name}`, restart);
+    if (restart !== null) current.set(`${restart.code}/${service.config.name}`, restart);
     const cutOff = reachAlarm(engine, service);
-    if (cutOff !== null) standing.set(`clients/${service.config.name}`, cutOff);
+    if (cutOff !== null) current.set(`clients/${service.config.name}`, cutOff);
   }
-  for (const peer of engine.peers.values()) addPeerAlarms(standing, engine, peer);
+  for (const peer of engine.peers.values()) addPeerAlarms(current, engine, peer);
   const arbiter = arbiterAlarm(engine);
-  if (arbiter !== null) standing.set('arbiter', arbiter);
-  if (engine.config.arbiter !== null) addWitnessWarnings(standing, engine);
+  if (arbiter !== null) current.set('arbiter', arbiter);
+  if (engine.config.arbiter !== null) addWitnessWarnings(current, engine);
   if (
     hasQuorum(engine) === false &&
     engine.nowMs - engine.startedMs > engine.config.timing.deadMs
@@ -174,9 +175,9 @@ function currentAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
     const text =
       `this node has no majority: it reaches fewer than ${majorityOf(engine)} ` +
       'nodes, counting itself';
-    standing.set('quorum', alarmOf('NO_QUORUM', text, ['ha hb', 'ha explain SVC']));
+    current.set('quorum', alarmOf('NO_QUORUM', text, ['ha hb', 'ha explain SVC']));
   }
-  return standing;
+  return current;
 }
 
 /**
@@ -218,11 +219,11 @@ function arbiterAlarm(engine: Engine): Alarm | null {
 }
 
 /** Adds the witness's warnings about its disk space, its certificate and its version. */
-function addWitnessWarnings(standing: Map<string, Alarm>, {arbiter}: Engine): void {
+function addWitnessWarnings(current: Map<string, Alarm>, {arbiter}: Engine): void {
   const {space, certificate, version} = arbiter.warnings;
   const remedies = ['ha witness check'];
   const add = (alarm: Alarm): void => {
-    standing.set(alarm.code, {...alarm, text: `the witness reports: ${alarm.text}`});
+    current.set(alarm.code, {...alarm, text: `the witness reports: ${alarm.text}`});
   };
   if (space !== undefined) add(alarmOf('WITNESS_SPACE', space, remedies));
   if (certificate !== undefined) add(alarmOf('WITNESS_CERTIFICATE', certificate, remedies));
@@ -238,7 +239,7 @@ function duplicateAlarm(text: string): Alarm {
  * failed stop.
  */
 function addServiceAlarms(
-  standing: Map<string, Alarm>,
+  current: Map<string, Alarm>,
   engine: Engine,
   service: ServiceRuntime,
 ): void {
@@ -255,7 +256,7 @@ function addServiceAlarms(
       `taken over${successors === '' ? '' : `, and ${successors} can not start until it stops`}`;
     const force = hasStandbyResourceUp(service) ? ' --force' : '';
     const remedies = [`ha stop ${name} --node ${node}${force}`, 'ha config rollback'];
-    standing.set(`removed/${name}`, {...alarmOf('NOT_CONFIGURED', text, remedies), service: name});
+    current.set(`removed/${name}`, {...alarmOf('NOT_CONFIGURED', text, remedies), service: name});
   }
   if (service.dual) {
     const text =
@@ -265,12 +266,12 @@ function addServiceAlarms(
         : `${name} runs on two nodes; ` +
           'it is frozen on this node until an operator chooses which node keeps it';
     const remedies = [`ha freeze-stop ${name} --node NODE`, `ha unfreeze ${name}`];
-    standing.set(`dual/${name}`, {...alarmOf('DUAL_ACTIVE', text, remedies), service: name});
+    current.set(`dual/${name}`, {...alarmOf('DUAL_ACTIVE', text, remedies), service: name});
   }
   if (service.state === 'STOP_FAILED') {
     const text = `${name} could not be stopped here and may still run`;
     const remedies = [`ha stop ${name}`, `ha clear ${name} --confirm-stopped`];
-    standing.set(`stop/${name}`, {...alarmOf('STOP_FAILED', text, remedies), service: name});
+    current.set(`stop/${name}`, {...alarmOf('STOP_FAILED', text, remedies), service: name});
   }
 }
 
@@ -278,8 +279,8 @@ function addServiceAlarms(
  * Adds the alarm for two services that are configured with the same resource. Only the service
  * whose name sorts later gets it, so that it appears once.
  */
-function addRivalAlarm(
-  standing: Map<string, Alarm>,
+function addSharedResourceAlarm(
+  current: Map<string, Alarm>,
   engine: Engine,
   {config}: ServiceRuntime,
 ): void {
@@ -288,7 +289,7 @@ function addRivalAlarm(
   for (const rivalry of rivalriesOf(engine.contests, name)) {
     if (rivalry.theirs.service.name > name) continue;
     const text = `${doubleText(rivalry)}; neither service starts while the other may hold it`;
-    standing.set(`twice/${name}`, {...alarmOf('CLAIMED_TWICE', text, ['ha check']), service: name});
+    current.set(`twice/${name}`, {...alarmOf('CLAIMED_TWICE', text, ['ha check']), service: name});
     return;
   }
 }
@@ -297,12 +298,12 @@ function addRivalAlarm(
  * Adds the alarms about one peer: its configuration, a duplicate of its name, its slots on the
  * heartbeat disks, its fencing, and the links to it.
  */
-function addPeerAlarms(standing: Map<string, Alarm>, engine: Engine, peer: PeerRuntime): void {
+function addPeerAlarms(current: Map<string, Alarm>, engine: Engine, peer: PeerRuntime): void {
   const alive = peer.state === 'alive' || peer.state === 'degraded';
   if (peer.greeting === 'turned-away' && !isExcludedAsDead(engine, peer)) {
     const text = `${turnedAwayText(peer)}; nothing is started here`;
     const remedies = ['systemctl disable --now ha', `ha join ${peer.name}`];
-    standing.set(`skew/${peer.name}`, alarmOf('CONFIG_SKEW', text, remedies));
+    current.set(`skew/${peer.name}`, alarmOf('CONFIG_SKEW', text, remedies));
     // Skip the other alarms. A peer that rejects this node is unreachable only from here, so the
     // operator must not be advised to confirm it dead.
     return;
@@ -319,11 +320,11 @@ function addPeerAlarms(standing: Map<string, Alarm>, engine: Engine, peer: PeerR
     const alarm = isTooOld(peer)
       ? alarmOf('CONFIG_SKEW', tooOldText(peer.name), [])
       : alarmOf('CONFIG_SKEW', text, ['ha config diff']);
-    standing.set(`skew/${peer.name}`, alarm);
+    current.set(`skew/${peer.name}`, alarm);
   }
   if (engine.peerView.hasStranger(peer.name, engine.nowMs)) {
     const text = `two machines use the name ${peer.name}; no service starts until this is fixed`;
-    standing.set(`dup/${peer.name}`, {...duplicateAlarm(text), node: peer.name});
+    current.set(`dup/${peer.name}`, {...duplicateAlarm(text), node: peer.name});
   }
   for (const {id} of engine.config.disks) {
     // A disk is evidently not shared if the peer's slot stayed unchanged (`isStill`) while its
@@ -332,21 +333,21 @@ function addPeerAlarms(standing: Map<string, Alarm>, engine: Engine, peer: PeerR
     if (!isDisqualified && peer.slots.get(id)?.isStill !== true) continue;
     const text = `${id} proves nothing: ${slotDoubt(engine, peer, id) ?? ''}`;
     const alarm = alarmOf('DISK_NOT_SHARED', text, ['ha hb']);
-    standing.set(`still/${peer.name}/${id}`, {...alarm, node: peer.name, part: id});
+    current.set(`still/${peer.name}/${id}`, {...alarm, node: peer.name, part: id});
   }
   // A node that has announced maintenance causes no alarm for being unreachable until the announced
   // time has passed.
   if (peer.keepingUntilMs !== null && engine.nowMs < peer.keepingUntilMs) return;
-  addFenceAlarm(standing, peer);
+  addFenceAlarm(current, peer);
   const staysOff = whyStaysOff(engine, peer);
   if (staysOff !== null) {
     const alarm = alarmOf('STAYS_OFF', staysOff, ['ha events']);
-    standing.set(`off/${peer.name}`, {...alarm, node: peer.name});
+    current.set(`off/${peer.name}`, {...alarm, node: peer.name});
   }
-  if (alive && !peer.fence.lied) addFenceTestAlarms(standing, peer);
+  if (alive && !peer.fence.lied) addFenceTestAlarms(current, peer);
   if (peer.state === 'silent') {
     const text = `${peer.name} is silent`;
-    standing.set(
+    current.set(
       `silent/${peer.name}`,
       alarmOf('PEER_SILENT', text, ['ha hb', `ha confirm-dead ${peer.name} --i-have-checked`]),
     );
@@ -358,13 +359,13 @@ function addPeerAlarms(standing: Map<string, Alarm>, engine: Engine, peer: PeerR
   const good = seen.filter(({state}) => state === 'up' || state === 'held-down').length;
   if (engine.media.length > 1 && good === 1) {
     const text = `only one of ${engine.media.length} links to ${peer.name} still works`;
-    standing.set(`jeopardy/${peer.name}`, {
+    current.set(`jeopardy/${peer.name}`, {
       ...alarmOf('JEOPARDY', text, ['ha hb']),
       node: peer.name,
     });
   } else {
     const text = `${good} of ${engine.media.length} links to ${peer.name} work properly`;
-    standing.set(`degraded/${peer.name}`, {
+    current.set(`degraded/${peer.name}`, {
       ...alarmOf('DEGRADED', text, ['ha hb']),
       node: peer.name,
     });
@@ -375,17 +376,17 @@ function addPeerAlarms(standing: Map<string, Alarm>, engine: Engine, peer: PeerR
  * Adds an alarm if fencing the peer has failed, or if the peer sent heartbeats after its fence
  * device had reported it off (`lied`).
  */
-function addFenceAlarm(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): void {
+function addFenceAlarm(current: Map<string, Alarm>, {name, fence}: PeerRuntime): void {
   if (fence.lied) {
     const text =
       `${name} kept sending heartbeats after its fence device reported "off": ` +
       'the device can not be trusted';
     const remedies = ['ha check', `ha fence ${name} --yes`];
-    standing.set(`lied/${name}`, {...alarmOf('FENCE_LIED', text, remedies), node: name});
+    current.set(`lied/${name}`, {...alarmOf('FENCE_LIED', text, remedies), node: name});
   } else if (fence.state === 'failed') {
     const text = `${name} could not be fenced: ${fence.detail}`;
     const remedies = ['ha check', `ha fence ${name} --yes`];
-    standing.set(`fence/${name}`, {...alarmOf('FENCE_FAILED', text, remedies), node: name});
+    current.set(`fence/${name}`, {...alarmOf('FENCE_FAILED', text, remedies), node: name});
   }
 }
 
@@ -393,13 +394,13 @@ function addFenceAlarm(standing: Map<string, Alarm>, {name, fence}: PeerRuntime)
  * Adds an alarm for each fence device that fails its test, even if a takeover could use another
  * proof, such as a lease.
  */
-function addFenceTestAlarms(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): void {
+function addFenceTestAlarms(current: Map<string, Alarm>, {name, fence}: PeerRuntime): void {
   for (const {last} of fence.power.tests) {
     if (last === null || last.check.word === 'ready') continue;
     const {about, detail} = last.check;
     const remedies = ['ha check', 'ha daemon reload'];
     const alarm = alarmOf('FENCE_UNSURE', `[${about}]: ${detail}`, remedies);
-    standing.set(about, {...alarm, node: name, part: about});
+    current.set(about, {...alarm, node: name, part: about});
   }
 }
 
@@ -420,7 +421,7 @@ function reachAlarm({node}: Engine, {state, reach, config}: ServiceRuntime): Ala
  * The alarm DOWN is raised after this many dead times, when no takeover can still be in progress.
  * It is needed because many causes of an outage, such as a frozen node, raise no other alarm.
  */
-const patienceDeads = 6;
+const downAlarmDeadTimes = 6;
 
 /**
  * Returns the alarm if the service should run but is down. Must be called at every heartbeat,
@@ -437,13 +438,14 @@ function downAlarm(engine: Engine, service: ServiceRuntime): Alarm | null {
   if (!absences.some((code) => engine.alarms.has(downKey(service, code)))) {
     if (dependenciesOf(engine, service).some((one) => isBeingStarted(engine, one)))
       service.downSinceMs = engine.nowMs;
-    const isOld = engine.nowMs - service.downSinceMs >= patienceDeads * engine.config.timing.deadMs;
+    const isOld =
+      engine.nowMs - service.downSinceMs >= downAlarmDeadTimes * engine.config.timing.deadMs;
     if (!isOld || isBeingStarted(engine, service)) return null;
   }
   const {name} = service.config;
   const {detail} = whyDown(service);
   const text = `${name} is not running on any reachable node: ${detail}`;
-  return {...alarmOf(absenceOf(engine, service), text, [`ha explain ${name}`]), service: name};
+  return {...alarmOf(absenceCodeOf(engine, service), text, [`ha explain ${name}`]), service: name};
 }
 
 /**
@@ -453,7 +455,7 @@ function downAlarm(engine: Engine, service: ServiceRuntime): Alarm | null {
 function isBeingStarted(engine: Engine, service: ServiceRuntime): boolean {
   const {state, ready, waiting} = service;
   if (ready.election !== undefined && waiting?.reason === 'waiting-for-probe') return true;
-  return isStarting(state) || isElsewhere(engine, service, isStarting);
+  return isStarting(state) || isStateOnSomePeer(engine, service, isStarting);
 }
 
 /**
@@ -473,7 +475,7 @@ function isMissing(engine: Engine, service: ServiceRuntime): boolean {
   if (
     mayBeRunning(service.state) ||
     !isExpectedToRun(engine, service) ||
-    isElsewhere(engine, service, mayBeRunning)
+    isStateOnSomePeer(engine, service, mayBeRunning)
   )
     return false;
   // A service is not missing during its node's announced maintenance, because it keeps running
@@ -483,7 +485,7 @@ function isMissing(engine: Engine, service: ServiceRuntime): boolean {
 }
 
 /** Returns NOT_KNOWN if an unreachable node may be running the service, and otherwise DOWN. */
-function absenceOf(engine: Engine, service: ServiceRuntime): (typeof absences)[number] {
+function absenceCodeOf(engine: Engine, service: ServiceRuntime): (typeof absences)[number] {
   return unheardRunners(engine, service).length > 0 ? 'NOT_KNOWN' : 'DOWN';
 }
 
@@ -516,14 +518,16 @@ function mayBeRunning(state: ServiceState): boolean {
 
 const isStarting = (state: ServiceState): boolean => state === 'STARTING';
 
-/** Returns true if some reachable peer reports a state of the service that satisfies `isSo`. */
-function isElsewhere(
+/** Returns true if some reachable peer reports a state of the service that satisfies `matches`. */
+function isStateOnSomePeer(
   {peers}: Engine,
   service: ServiceRuntime,
-  isSo: (state: ServiceState) => boolean,
+  matches: (state: ServiceState) => boolean,
 ): boolean {
   return service.config.nodes.some((node) => {
     const peer = peers.get(node);
-    return peer !== undefined && isAlive(peer) && isSo(claimOf(service, peer)?.state ?? 'UNKNOWN');
+    return (
+      peer !== undefined && isAlive(peer) && matches(claimOf(service, peer)?.state ?? 'UNKNOWN')
+    );
   });
 }

@@ -1,11 +1,11 @@
 /**
- * Evaluates one service, that is, decides what must be done in its current state. A service is
- * evaluated only if something about it has changed or one of its timers has expired. The evaluation
- * is repeated until it causes no further change.
+ * Evaluates one service, that is, decides what must be done in its current state, and computes when
+ * it must be evaluated next. For example, a stopped service is proposed for a start, and a running
+ * service is stopped if this node's lease is running out.
  *
- * A function named `tend...` does the routine work of one mechanism, and does nothing if no work is
- * due. `service.plan` is the running start or stop. The *guard* is the separate process that
- * suspends or kills a service when this node's lease expires.
+ * A service is evaluated only if something about it has changed or one of its timers has expired.
+ * Each function that an evaluation calls does nothing unless its own work is due. The *guard* is
+ * the separate process that suspends or kills a service when this node's lease expires.
  */
 
 import {isAcross} from '../../config/times/sites.ts';
@@ -60,30 +60,37 @@ import {tendRecord} from '../service/copy-record.ts';
 
 /** Evaluates the service once. `reading` caches this step's view of the leases and the peers. */
 export function reviewService(engine: Engine, service: ServiceRuntime, reading: Reading): void {
-  // `isLost` means that the lease has lapsed since the last evaluation, for example during a stall.
-  // The service must then stop even if the lease has been renewed.
+  // `leaseLost` is true if the lease ran out before the daemon could react, typically during a
+  // stall. Another node may have taken over in that gap, so the service must stop even if the lease
+  // has been renewed since.
   const leaseLost = service.lease.isLost;
   service.lease.noteLost(false);
-  // First do the bookkeeping that applies in every state, such as following a rename, applying
-  // cluster-wide directives, and updating the replication record.
-  dropOldWaits(engine, service);
+  // First apply what operators have changed: a rename, directives such as a freeze, and the removal
+  // of nodes. Under a freeze of this node, the service may become exempt from the lease.
+  clearWaitTimers(engine, service);
   settleName(engine, service);
   obeyOrders(engine, service);
   noteSpared(engine, service);
   keepFormerNodes(engine, service);
+  // Start the probes, checks and role hooks that are due, and notice a move that was made by hand.
   tendTakeoverCheck(engine, service);
   tendReprobe(engine, service);
   handleMovedAway(engine, service);
   tendChecks(engine, service);
   tendRole(engine, service);
+  // For a replicated service, update the record of which replicas are up to date. If the primary
+  // may now wait for fewer replicas, a probe passes that on to its driver.
   if (tendRecord(engine, service) && service.plan === null) probeAgain(engine, service);
+  // Update this node's candidacy in the election of a primary, before any start is proposed.
   tendBid(engine, service);
-  // A suspension by the guard, or a split brain, takes priority over the normal handling.
+  // A service that the guard has suspended is either resumed or ended before anything else happens.
   if (tendSuspension(engine, service, reading)) return reviewSuspended(engine, service);
+  // Stop putting back the addresses that the guard removed, if the service was stopped or frozen.
   tendRestoring(engine, service);
+  // If another node also runs the service (split brain) and this node gives way, skip the rest.
   if (resolveConflict(engine, service, reading)) return tendFailback(engine, service);
 
-  expireHandOver(engine, service);
+  endSwitchoverIfOver(engine, service);
   switch (service.state) {
     case 'UNKNOWN':
       reviewUnknown(engine, service, reading);
@@ -91,11 +98,11 @@ export function reviewService(engine: Engine, service: ServiceRuntime, reading: 
     case 'STOPPED':
       resumeChild(engine, service, reading);
       reviewStopped(engine, service, reading);
-      if (isAtRest(service)) keepStandby(engine, service);
-      if (isAtRest(service)) tendPassiveReplicas(engine, service);
+      if (isDownAndIdle(service)) keepStandby(engine, service);
+      if (isDownAndIdle(service)) tendPassiveReplicas(engine, service);
       break;
     case 'START_READY':
-      reviewReady(engine, service, reading);
+      reviewStartReady(engine, service, reading);
       break;
     case 'STARTING':
       // Undo the running start if this node has lost the lease for the service. A start that was
@@ -109,17 +116,20 @@ export function reviewService(engine: Engine, service: ServiceRuntime, reading: 
       if (mustStop(engine, service, {leaseLost, reading}))
         stopForLostLease(engine, service, {leaseLost, reading});
       else freezeOnceStarted(engine, service);
+      // Stop or move the service if a required check fails, a parent is down, an affinity rule is
+      // violated, or clients cannot reach it here.
       stopIfUnfit(engine, service);
       followParents(engine, service, reading);
       keepAffinity(engine, service);
       followClients(engine, service);
+      // Remove a clone instance that is no longer wanted, and finish adopting a CARP address.
       tendInstance(engine, service, reading);
       claimElected(engine, service);
       break;
     case 'START_FAILED':
       tendRetry(engine, service);
       keepStandby(engine, service);
-      if (isAtRest(service)) tendPassiveReplicas(engine, service);
+      if (isDownAndIdle(service)) tendPassiveReplicas(engine, service);
       break;
     case 'STOP_FAILED':
       fallBack(engine, service);
@@ -129,6 +139,8 @@ export function reviewService(engine: Engine, service: ServiceRuntime, reading: 
     case 'FROZEN_START':
       break;
   }
+  // In every state: begin a stop that was waiting for dependent services, plan a failback, run a
+  // probe that is due, and reply to the commands that have finished.
   awaitChildren(engine, service, {leaseLost, reading});
   tendFailback(engine, service);
   if (service.state !== 'UNKNOWN') probeDue(engine, service);
@@ -143,7 +155,7 @@ function reviewSuspended(engine: Engine, service: ServiceRuntime): void {
 }
 
 /** Clears the timers of the previous evaluation. Those that still apply are set again. */
-function dropOldWaits(engine: Engine, service: ServiceRuntime): void {
+function clearWaitTimers(engine: Engine, service: ServiceRuntime): void {
   // An expired timer must not wake the engine again. For a stopped service, `reviewStopped`
   // replaces the timer itself.
   const isPast = (service.waitUntilMs ?? Infinity) <= engine.nowMs;
@@ -154,7 +166,7 @@ function dropOldWaits(engine: Engine, service: ServiceRuntime): void {
 }
 
 /** True if the service is down here and is not about to start. */
-function isAtRest({state}: ServiceRuntime): boolean {
+function isDownAndIdle({state}: ServiceRuntime): boolean {
   return state === 'STOPPED' || state === 'START_FAILED';
 }
 
@@ -163,12 +175,12 @@ function reviewUnknown(engine: Engine, service: ServiceRuntime, reading: Reading
   if (service.probe === null) requestProbe(engine, service);
   probeDue(engine, service);
   const {interrupted, probe} = service;
-  // The state may be unknown because another service still holds one of the resources, or because
-  // processes of the previous daemon's action (a leftover) are still running.
-  const isHidden = probe !== null && isAwaitingThing(engine, service, probe);
-  const hidden = isHidden ? refuseIfResourceHeld({engine, service, reading})!.cause : null;
-  const left = whyLeftoverBlocksProbe(service) ?? hidden;
-  if (left !== null) return setWaitReason(service, left, null);
+  // Two obstacles can keep the state unknown: another service still holds one of the resources, or
+  // processes that the previous daemon started (leftovers) are still running.
+  const isResourceHeld = probe !== null && isAwaitingThing(engine, service, probe);
+  const heldCause = isResourceHeld ? refuseIfResourceHeld({engine, service, reading})!.cause : null;
+  const obstacle = whyLeftoverBlocksProbe(service) ?? heldCause;
+  if (obstacle !== null) return setWaitReason(service, obstacle, null);
   const detail =
     interrupted !== null
       ? `a ${interrupted.kind} action of the previous daemon may still be running`
@@ -197,8 +209,8 @@ function reviewStopped(engine: Engine, service: ServiceRuntime, reading: Reading
   const untilMs = refusal.waitMs === null ? null : engine.nowMs + refusal.waitMs;
   // Read the disks at once when the timed wait for a peer's lease has ended. Also read the disks
   // and the witness when the start begins to wait for a peer's stored replication record.
-  const isOver = untilMs === null && service.waitUntilMs !== null;
-  if (isOver && refusal.cause.reason === 'disk-wait') engine.readsAgain = true;
+  const hasTimedWaitEnded = untilMs === null && service.waitUntilMs !== null;
+  if (hasTimedWaitEnded && refusal.cause.reason === 'disk-wait') engine.readsAgain = true;
   if (refusal.cause.reason === 'copy-unheard' && service.waiting?.reason !== 'copy-unheard')
     requestStoreRead(engine);
   setWaitReason(service, refusal.cause, untilMs);
@@ -208,7 +220,7 @@ function reviewStopped(engine: Engine, service: ServiceRuntime, reading: Reading
  * Tries to advance a service from START_READY, the state in which this node has announced a start
  * and waits for the peers to acknowledge it.
  */
-function reviewReady(engine: Engine, service: ServiceRuntime, reading: Reading): void {
+function reviewStartReady(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   const refusal = proposeHere(engine, service, reading);
   if (refusal !== null && service.state === 'START_READY')
     setWaitReason(service, refusal.cause, null);
@@ -229,23 +241,20 @@ function freezeOnceStarted(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Returns true if the service must be stopped now because the lease is running out. A service that
- * the guard will suspend needs no time for a stop, so it runs until the very end of the lease.
+ * Returns true if the service must be stopped now because the lease is running out. A service on a
+ * frozen node needs no lease once the peers know of the freeze (`isSpared`). A service that the
+ * guard will suspend needs no time for a stop, so it runs until the very end of the lease.
  */
 function mustStop(engine: Engine, service: ServiceRuntime, {leaseLost, reading}: Review): boolean {
   if (service.lease.isSpared || willSuspend(engine, service)) return false;
   return leaseLost || reading.nodeLease.mustBeginStop(service);
 }
 
-/**
- * Stops a service because this node has lost both its lease and its contact with the peers. If that
- * happens repeatedly, the lease or the contact must be stable for some time before the next start
- * here. There is no such wait if the cause was a stall of this daemon (`leaseLost`).
- */
+/** Stops a service because this node has lost both its lease and its contact with the peers. */
 function stopForLostLease(
   engine: Engine,
   service: ServiceRuntime,
-  {leaseLost, reading}: Review,
+  {leaseLost: lapsedDuringStall, reading}: Review,
 ): void {
   const leftMs = Math.round(reading.nodeLease.untilMs(service) - engine.nowMs);
   const why = cause(
@@ -254,10 +263,13 @@ function stopForLostLease(
       `acknowledge its heartbeats (${leftMs} ms left for the stop)`,
   );
   notice(engine, 'alarm', service, why);
-  if (!leaseLost) {
+  // Count this stop towards flap damping: after repeated stops, the lease must be stable for some
+  // time before the next start here. A stop that a stall of the daemon has caused is not counted.
+  if (!lapsedDuringStall) {
     service.lease.noteStopped({nowMs: engine.nowMs, deadMs: engine.config.timing.deadMs});
     service.unableSinceMs = engine.nowMs;
   }
+  // No operator asked for this stop, so the service is started again when that is possible.
   service.resumes = true;
   abortPlan(engine, service);
   sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
@@ -268,31 +280,30 @@ function stopForLostLease(
  * service, turns out to be unable to run it, or has not started it in time. It is also over if the
  * stop on this node has failed.
  */
-function expireHandOver(engine: Engine, service: ServiceRuntime): void {
+function endSwitchoverIfOver(engine: Engine, service: ServiceRuntime): void {
   // `handTo` is the target's position in `nodes`, counted from 1, or 0 if there is no switchover.
   // `claim` below is the target's report on the service.
   if (service.handTo === 0 || service.state === 'STOPPING' || service.state === 'STARTED') return;
   const node = service.config.nodes[service.handTo - 1];
   const peer = node === undefined ? undefined : engine.peers.get(node);
   const claim = peer === undefined ? undefined : claimOf(service, peer);
-  const ends: readonly (ServiceState | undefined)[] = ['START_FAILED', 'FROZEN_STOP'];
-  const arrived = ends.includes(claim?.state) || runnerOf(engine, service) !== null;
-  const gone =
+  const notStartedStates: readonly (ServiceState | undefined)[] = ['START_FAILED', 'FROZEN_STOP'];
+  const hasOutcome = notStartedStates.includes(claim?.state) || runnerOf(engine, service) !== null;
+  const isTargetGone =
     peer === undefined || !isAlive(peer) || (claim?.state === 'STOPPED' && acceptsNoServices(peer));
-  const late = service.handUntilMs !== null && engine.nowMs >= service.handUntilMs;
-  const failed = service.state === 'STOP_FAILED';
-  const isBarred = claim?.unable === true && isBarredOn(service, node!);
-  if (!isBarred && !arrived && !gone && !late && !failed) return;
-  // The switchover may have failed because the service did not start on a target at the other site.
-  // This node would not take the service back from there automatically, so `withdrawHandOver`
-  // requests a local start. The same applies to an instance of a clone that only an operator
-  // starts.
+  const hasTimedOut = service.handUntilMs !== null && engine.nowMs >= service.handUntilMs;
+  const hasStopFailed = service.state === 'STOP_FAILED';
+  const isTargetUnable = claim?.unable === true && isBarredOn(service, node!);
+  if (!isTargetUnable && !hasOutcome && !isTargetGone && !hasTimedOut && !hasStopFailed) return;
+  // If the start failed on the target, the usual rules normally bring the service back. They do not
+  // if the target is at the other site, or if the service is a clone (`flex`) that only an operator
+  // starts. In those two cases, `withdrawHandOver` requests a start on this node.
   const {config} = service;
-  const isByOrder =
+  const isManualClone =
     config.flex !== undefined && config.orchestrate !== 'ha' && service.state === 'STOPPED';
-  const isRefused =
-    claim?.state === 'START_FAILED' && (isByOrder || isAcross(config, engine.node, node!));
-  if (isRefused && !failed) withdrawHandOver(engine, service);
+  const needsLocalRestart =
+    claim?.state === 'START_FAILED' && (isManualClone || isAcross(config, engine.node, node!));
+  if (needsLocalRestart && !hasStopFailed) withdrawHandOver(engine, service);
   else endHandOver(engine, service);
   markDirty(engine, service);
 }

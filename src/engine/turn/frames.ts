@@ -48,7 +48,7 @@ const burstOffsetsMs = [5, 20];
  * some of our states asks for a full report. Without this pause, two nodes could keep triggering
  * each other's reports.
  */
-const answerGapMs = 50;
+const fullReportGapMs = 50;
 /**
  * A full report of our service states is split into at most this many heartbeat packets. That is
  * enough for the maximum number of services.
@@ -56,39 +56,41 @@ const answerGapMs = 50;
 const fullFramesMax = 16;
 
 /** This many changes are sent without a delay. Further changes are collected first. */
-const newsAtOnceMax = 16;
+const unbatchedChangesMax = 16;
 /**
  * Returns for how many ms changes are batched. The time grows with the number of services, because
  * each of them makes a heartbeat more expensive to build.
  */
-const newsGapMs = ({services}: Engine): number => Math.max(5, services.length / 25);
+const changeBatchMs = ({services}: Engine): number => Math.max(5, services.length / 25);
 
 /**
- * Sends what must be sent now: a heartbeat, an additional copy, or changes. Returns true if
- * something was sent.
+ * Sends a heartbeat if one is due: the regular one, one that announces or repeats a change, or a
+ * full report that a peer has asked for. It also writes the disk slots that are due. Returns true
+ * if a heartbeat was due.
  */
 export function sendDue(engine: Engine): boolean {
   const {nowMs} = engine;
   const beat = nowMs >= engine.nextBeatMs;
-  const copy = engine.burst.length > 0 && nowMs >= engine.burst[0]!;
-  const wanted = engine.wanted && nowMs >= engine.answerFromMs;
-  if (wanted) {
+  const isRepeatDue = engine.burst.length > 0 && nowMs >= engine.burst[0]!;
+  const isFullReportDue = engine.wanted && nowMs >= engine.answerFromMs;
+  if (isFullReportDue) {
     engine.wanted = false;
-    engine.answerFromMs = nowMs + answerGapMs;
+    engine.answerFromMs = nowMs + fullReportGapMs;
   }
-  const news = takeNews(engine);
-  if (news) engine.burst = burstOffsetsMs.map((offsetMs) => nowMs + offsetMs);
-  else if (copy) engine.burst.shift();
-  const sends = beat || copy || wanted || news;
+  const hasChanges = takePendingChanges(engine);
+  if (hasChanges) engine.burst = burstOffsetsMs.map((offsetMs) => nowMs + offsetMs);
+  else if (isRepeatDue) engine.burst.shift();
+  const sends = beat || isRepeatDue || isFullReportDue || hasChanges;
   // `readsAgain` means that the shared disks must be read again. We trigger a write for that,
   // because the disk process has no separate read request: it reads all slots after every write.
-  const isUrgent = news || wanted || engine.readsAgain || (beat && awaitsResume(engine));
+  const isUrgent =
+    hasChanges || isFullReportDue || engine.readsAgain || (beat && needsStatesToResume(engine));
   // Write a routine slot update before the network heartbeat, so that it has the lower sequence
   // number. A peer that reads the slot late then does not take it for a more recent sign of life.
   if (beat && !isUrgent && hasShortLease(engine.config)) writeSlots(engine, nextBeat(engine));
   if (sends) {
     sendOnProposedLinks(engine);
-    sendOnLinks(engine, wanted);
+    sendOnLinks(engine, isFullReportDue);
   }
   writeSlots(engine, isUrgent ? Infinity : nowMs);
   engine.readsAgain = false;
@@ -101,25 +103,25 @@ export function sendDue(engine: Engine): boolean {
  * changes that may be sent at once.
  */
 export function createNews(nowMs: number): NewsRuntime {
-  return {credit: newsAtOnceMax, creditMs: nowMs};
+  return {credit: unbatchedChangesMax, creditMs: nowMs};
 }
 
 /** Returns when the batched changes will be sent, or Infinity if there are none. */
 export function newsDueMs(engine: Engine): number {
   const {announce, news} = engine;
-  return announce ? news.creditMs + (1 - news.credit) * newsGapMs(engine) : Infinity;
+  return announce ? news.creditMs + (1 - news.credit) * changeBatchMs(engine) : Infinity;
 }
 
 /**
- * Returns true if pending changes are to be sent now. One heartbeat per change would cost too much
- * if a thousand services change in a row. So the first few changes are sent at once, and later ones
- * are batched for a few ms.
+ * Returns true if pending changes are to be sent now, and if so counts them against the rate limit.
+ * One heartbeat per change would cost too much if a thousand services change in a row. So the first
+ * few changes are sent at once, and later ones are batched for a few ms.
  */
-function takeNews(engine: Engine): boolean {
+function takePendingChanges(engine: Engine): boolean {
   const {news, nowMs} = engine;
   if (!engine.announce || nowMs < newsDueMs(engine)) return false;
-  const earned = (nowMs - news.creditMs) / newsGapMs(engine);
-  news.credit = Math.min(newsAtOnceMax, news.credit + earned) - 1;
+  const earned = (nowMs - news.creditMs) / changeBatchMs(engine);
+  news.credit = Math.min(unbatchedChangesMax, news.credit + earned) - 1;
   news.creditMs = nowMs;
   engine.announce = false;
   return true;
@@ -144,7 +146,7 @@ function sendOnProposedLinks(engine: Engine): void {
   for (const link of engine.change.beside) {
     const services = selectServices(engine, claimsMax(frameBytesMax));
     const claims = services.map((service) => ownClaim(engine, service));
-    const frame = frameOf(engine, {hash: hashName(link.id)}, claims);
+    const frame = nextFrame(engine, {hash: hashName(link.id)}, claims);
     const {bytes} = encodeFrame(frame, {budgetBytes: frameBytesMax, auth: engine.auth});
     engine.out.push({type: 'send-beside', link, bytes});
   }
@@ -166,13 +168,13 @@ function sendOnLinks(engine: Engine, all: boolean): void {
     let pieceSent = 0;
     // Extra heartbeats that are sent only for the parcel can omit the services. This is safe once
     // our heartbeats are partial anyway, because the peers then expect services to be missing.
-    const isBare = round > count && engine.isPartial;
-    const services = isBare ? [] : selectServices(engine, claimsMax(frameBytesMax));
+    const omitsServices = round > count && engine.isPartial;
+    const services = omitsServices ? [] : selectServices(engine, claimsMax(frameBytesMax));
     const claims = services.map((service) => ownClaim(engine, service));
     let written = 0;
     for (const medium of engine.media) {
       if (medium.kind !== 'link') continue;
-      const frame = frameOf(engine, medium, claims);
+      const frame = nextFrame(engine, medium, claims);
       Object.assign(frame, {orders, receipts}, offReports(engine));
       const options = {budgetBytes: frameBytesMax, auth: engine.auth};
       const {bytes, claimsWritten, pieceWritten} = encodeFrame(frame, options);
@@ -211,7 +213,7 @@ function writeSlots(engine: Engine, untilMs: number): void {
     const slotBlocks = disk.slotBlocks - (hasShortLease(engine.config) ? requestBlocks : 0);
     const services = selectServices(engine, slotBlocks * claimsMax(recordBytes));
     const claims = services.map((service) => ownClaim(engine, service));
-    const frame = frameOf(engine, medium, claims);
+    const frame = nextFrame(engine, medium, claims);
     const due = parcelDue(engine);
     const orders = due && {piece: nextPiece(due.parcel, medium.id), isUrgent: due.isUrgent};
     const slot = encodeSlot(frame, {slotBlocks, auth: engine.auth, ...orders});
@@ -227,9 +229,9 @@ function writeSlots(engine: Engine, untilMs: number): void {
 }
 
 /**
- * Returns the bytes to write to our slot. If the guard process has left a request for the long
- * lease at the end of the slot, the bytes are padded with zeros to erase it. That is done only once
- * the slot itself carries the daemon's own request.
+ * Returns the bytes to write to our slot. While the daemon hangs, the guard process may write a
+ * request for a longer lease at the end of the slot (proof/own-lease.ts). Once the slot carries the
+ * daemon's own request, the bytes are padded with zeros to erase the guard's.
  */
 function padToEraseGuardRequest(
   engine: Engine,
@@ -248,7 +250,7 @@ function padToEraseGuardRequest(
 }
 
 /** Creates the next heartbeat, with a new sequence number. */
-function frameOf(
+function nextFrame(
   engine: Engine,
   medium: Pick<MediumRuntime, 'hash'>,
   claims: readonly ServiceClaim[],
@@ -268,7 +270,10 @@ function frameOf(
       frozen: facts.frozen !== null || facts.clusterFrozen !== null,
       drained: facts.drained !== null,
       wantAll:
-        lacksClaims(engine) || isInGrace(engine) || awaitsResume(engine) || awaitsReports(engine),
+        lacksPeerStates(engine) ||
+        isInGrace(engine) ||
+        needsStatesToResume(engine) ||
+        awaitsReports(engine),
       unfit:
         engine.leaving === 'stopping' || engine.stall.isDraining || engine.storageFault !== null,
       diskless: isDiskless(engine),
@@ -300,7 +305,7 @@ function frameOf(
  * with a different configuration are ignored. They may have services that are unknown here, so this
  * node would never get a complete set and would keep asking.
  */
-function lacksClaims(engine: Engine): boolean {
+function lacksPeerStates(engine: Engine): boolean {
   for (const peer of engine.peers.values()) {
     const isHeard = peer.incarnation !== 0 && peer.state !== 'silent';
     if (isHeard && !peer.complete && peer.configDigest === engine.config.digest) return true;
@@ -312,7 +317,7 @@ function lacksClaims(engine: Engine): boolean {
  * Returns true if the peers and the disks should be asked for their state now, because a suspended
  * service may be able to resume. They are asked right after the suspension and at each heartbeat.
  */
-function awaitsResume({services, nowMs, config, nextBeatMs}: Engine): boolean {
+function needsStatesToResume({services, nowMs, config, nextBeatMs}: Engine): boolean {
   const isAsked = ({lease, sinceMs}: ServiceRuntime): boolean =>
     lease.suspension !== null && (nowMs >= nextBeatMs || nowMs - sinceMs < config.timing.beatMs);
   return services.some(isAsked);

@@ -60,28 +60,33 @@ export function onPacket(
 ): void {
   if (!isConfigured(engine, packet.link)) return;
   const options = {draining: engine.stall.isDraining};
-  const got = engine.peerView.receive(packet.link, packet.bytes, engine.nowMs, options);
+  const result = engine.peerView.receive(packet.link, packet.bytes, engine.nowMs, options);
   refreshDuplicate(engine);
-  if (got.kind !== 'accepted') return;
-  const peer = engine.peers.get(got.node);
+  if (result.kind !== 'accepted') return;
+  const peer = engine.peers.get(result.node);
   if (peer === undefined) return;
   if (peer.addresses.get(packet.link) !== packet.from) {
     const {link, from: address} = packet;
     peer.addresses.set(link, address);
     engine.out.push({type: 'learn-address', link, node: peer.name, address});
   }
-  if (got.isFirstFrame) beginIncarnation(engine, peer, got.frame.incarnation);
+  if (result.isFirstFrame) beginIncarnation(engine, peer, result.frame.incarnation);
   const {delayMs, stallMs} = engine.config.timing;
-  if (got.fresh) noteSignOfLife(engine, peer, {frame: got.frame, pathMs: delayMs + stallMs});
-  const word = {frame: got.frame, heard: acknowledgedSequence(engine, got.frame)};
+  if (result.fresh) noteSignOfLife(engine, peer, {frame: result.frame, pathMs: delayMs + stallMs});
+  const received = {frame: result.frame, heard: acknowledgedSequence(engine, result.frame)};
   // The peer is alive, so its slots should keep changing too, unless it reports failed disks.
-  if (got.fresh && isCurrentFrame(word)) expectSlots(engine, peer, got.frame.flags.diskless);
-  applyFrame(engine, peer, word);
+  if (result.fresh && isCurrentFrame(received))
+    expectSlots(engine, peer, result.frame.flags.diskless);
+  applyFrame(engine, peer, received);
   // Receipts give the peer's last writes to the disks and the witness, which our reads must show.
-  if (isNewest(peer, got.frame))
-    hearReceipts(engine, peer, {frame: got.frame, isOnLink: got.fresh && isCurrentFrame(word)});
-  // The peer made its reports on third nodes after it received the heartbeat that it acknowledges.
-  if (got.fresh && got.frame.sequence === peer.appliedSequence)
+  if (isNewest(peer, result.frame))
+    hearReceipts(engine, peer, {
+      frame: result.frame,
+      isOnLink: result.fresh && isCurrentFrame(received),
+    });
+  // The peer's reports on third nodes are newer than the heartbeat of ours that it acknowledges. So
+  // the time at which we sent that heartbeat is a safe lower bound for their date.
+  if (result.fresh && result.frame.sequence === peer.appliedSequence)
     peer.reportedMs = engine.peerView.echoSentMs(peer.name) ?? -Infinity;
   refreshPeer(engine, peer);
 }
@@ -94,23 +99,24 @@ export function onSlot(
   const peer = engine.peers.get(slot.node);
   if (!isConfigured(engine, slot.disk) || peer === undefined) return;
   const options = {draining: engine.stall.isDraining, ...outSince(engine, peer)};
-  const got = engine.peerView.receiveSlot(slot, slot.bytes, engine.nowMs, options);
+  const result = engine.peerView.receiveSlot(slot, slot.bytes, engine.nowMs, options);
   refreshDuplicate(engine);
-  noteSlotVersion(engine, peer, {disk: slot.disk, bytes: slot.bytes, got});
-  // Note whether the peer's guard process has left a request for the long lease in this slot.
+  noteSlotVersion(engine, peer, {disk: slot.disk, bytes: slot.bytes, got: result});
+  // If the peer's daemon hangs, its guard process writes a request for a longer lease into the slot
+  // (proof/own-lease.ts). Note whether this slot has one.
   if (mayHoldRequest(slot.bytes)) peer.askedOn.add(slot.disk);
   else peer.askedOn.delete(slot.disk);
-  if (got.kind !== 'accepted') return;
-  const liveness = got.frames[0];
+  if (result.kind !== 'accepted') return;
+  const liveness = result.frames[0];
   if (liveness === undefined) return;
-  if (got.isFirstFrame) beginIncarnation(engine, peer, liveness.incarnation);
-  if (got.fresh)
-    noteSignOfLife(engine, peer, {frame: liveness, pathMs: slotPathMs(engine, slot.disk)});
+  if (result.isFirstFrame) beginIncarnation(engine, peer, liveness.incarnation);
+  if (result.fresh)
+    noteSignOfLife(engine, peer, {frame: liveness, pathMs: slotDelayMs(engine, slot.disk)});
   // A slot holds several records, but only the first one says which of our heartbeats the peer has
   // received. Use that value for all records of the slot.
   const heard = acknowledgedSequence(engine, liveness);
-  if (got.fresh || heard > 0) notePeerWriteSeen(engine, peer, slot.disk);
-  for (const frame of got.frames) applyFrame(engine, peer, {frame, heard});
+  if (result.fresh || heard > 0) notePeerWriteSeen(engine, peer, slot.disk);
+  for (const frame of result.frames) applyFrame(engine, peer, {frame, heard});
   if (isNewest(peer, liveness)) hearReceipts(engine, peer, {frame: liveness, isOnLink: false});
   refreshPeer(engine, peer);
 }
@@ -148,30 +154,30 @@ function noteSignOfLife(
   noteArbiterSign(engine, peer.name);
   doubtFence(engine, peer, sign.pathMs);
   noteAcknowledgement(engine, peer, sign.frame);
-  noteThirdNodes(engine, peer, sign.frame.heard);
+  noteThirdNodeReports(engine, peer, sign.frame.heard);
 }
 
 /**
  * Returns the maximum delay until this node sees what a peer has written to the shared disk, in ms.
  */
-function slotPathMs(engine: Engine, disk: DiskId): number {
+function slotDelayMs(engine: Engine, disk: DiskId): number {
   const found = engine.config.disks.find((one) => one.id === disk);
   const {delayMs, stallMs} = engine.config.timing;
   return delayMs + stallMs + (found === undefined ? 0 : found.renewMs + 2 * found.ioMs);
 }
 
 /** Uses a heartbeat, unless a newer one has already arrived over another link. */
-function applyFrame(engine: Engine, peer: PeerRuntime, word: ReceivedFrame): void {
-  const {frame} = word;
+function applyFrame(engine: Engine, peer: PeerRuntime, received: ReceivedFrame): void {
+  const {frame} = received;
   if (!isNewest(peer, frame)) return;
   if (frame.sequence > peer.appliedSequence) peer.signMs = engine.nowMs;
   peer.appliedSequence = frame.sequence;
-  rememberPeer(engine, peer, {frame, isCurrent: isCurrentFrame(word)});
-  hearOrders(engine, peer, {frame, isCurrent: isCurrentFrame(word)});
-  if (frame.off !== undefined && isCurrentFrame(word)) hearOff(engine, peer, frame);
-  applyFlags(engine, peer, word);
-  applyClaims(engine, peer, word);
-  hearHolds(engine, peer, word);
+  rememberPeer(engine, peer, {frame, isCurrent: isCurrentFrame(received)});
+  hearOrders(engine, peer, {frame, isCurrent: isCurrentFrame(received)});
+  if (frame.off !== undefined && isCurrentFrame(received)) hearOff(engine, peer, frame);
+  applyNodeFlags(engine, peer, received);
+  applyServiceReports(engine, peer, received);
+  hearHolds(engine, peer, received);
 }
 
 /**
@@ -230,16 +236,13 @@ function beginIncarnation(engine: Engine, peer: PeerRuntime, incarnation: number
   });
 }
 
-/**
- * Stores the newest heartbeats that `peer` reports to have received from third nodes. This makes
- * the peer a `witness` for those nodes, which has nothing to do with the etcd witness.
- */
-function noteThirdNodes(engine: Engine, peer: PeerRuntime, heard: readonly Heard[]): void {
+/** Stores the newest heartbeats that `peer` reports to have received from third nodes. */
+function noteThirdNodeReports(engine: Engine, peer: PeerRuntime, heard: readonly Heard[]): void {
   const {nowMs} = engine;
   for (const {peer: hash, incarnation, sequence} of heard) {
-    const of = engine.peersByHash.get(hash);
-    if (of === undefined || of === peer) continue;
-    const known = peer.witness.get(of.name);
+    const third = engine.peersByHash.get(hash);
+    if (third === undefined || third === peer) continue;
+    const known = peer.witness.get(third.name);
     const isFirst = known === undefined || incarnation > known.incarnation;
     if (!isFirst && (incarnation < known.incarnation || sequence <= known.sequence)) continue;
     // The first report about a daemon may be of any age, so it is no sign of life. A heartbeat has
@@ -247,9 +250,9 @@ function noteThirdNodes(engine: Engine, peer: PeerRuntime, heard: readonly Heard
     // report.
     const isHeard = !isFirst && (known.heardMs !== null || known.advancedMs < nowMs);
     const heardMs = isHeard ? nowMs : null;
-    peer.witness.set(of.name, {incarnation, sequence, advancedMs: nowMs, heardMs});
-    noteIncarnation(engine, of, incarnation);
-    noteHeardByOther(engine, of);
+    peer.witness.set(third.name, {incarnation, sequence, advancedMs: nowMs, heardMs});
+    noteIncarnation(engine, third, incarnation);
+    noteHeardByOther(engine, third);
   }
 }
 
@@ -272,8 +275,8 @@ function noteAcknowledgement(engine: Engine, peer: PeerRuntime, frame: Frame): v
 }
 
 /** Stores what a heartbeat says about the peer as a whole, such as a freeze or a shutdown. */
-function applyFlags(engine: Engine, peer: PeerRuntime, word: ReceivedFrame): void {
-  const {frame} = word;
+function applyNodeFlags(engine: Engine, peer: PeerRuntime, received: ReceivedFrame): void {
+  const {frame} = received;
   const {flags} = frame;
   const leaving = flags.leaving || flags.keeping;
   const same =
@@ -283,7 +286,7 @@ function applyFlags(engine: Engine, peer: PeerRuntime, word: ReceivedFrame): voi
     peer.leaving === leaving &&
     peer.configDigest === digestOf(peer, frame);
   if (!same) markAllDirty(engine);
-  const isFreezeNews = peer.frozen !== flags.frozen;
+  const hasFreezeChanged = peer.frozen !== flags.frozen;
   peer.frozen = flags.frozen;
   peer.drained = flags.drained;
   peer.unfit = flags.unfit;
@@ -304,14 +307,14 @@ function applyFlags(engine: Engine, peer: PeerRuntime, word: ReceivedFrame): voi
   peer.lease = frame.lease ?? null;
   if (peer.guard !== 'partial') peer.guarded.clear();
   // Apply a changed freeze to all services now, because this heartbeat may not list them all.
-  for (const service of isFreezeNews ? engine.services : []) {
+  for (const service of hasFreezeChanged ? engine.services : []) {
     const outlives = unguardedOn(peer, service.config.name);
-    if (service.holders.hearOutlives(peer.name, outlives, isCurrentFrame(word)))
+    if (service.holders.hearOutlives(peer.name, outlives, isCurrentFrame(received)))
       persistChanged(engine, service);
   }
   peer.peerPort = frame.peerPort;
   peer.load = frame.load;
-  if (flags.leaving && isCurrentFrame(word)) noteCleanShutdown(engine, peer);
+  if (flags.leaving && isCurrentFrame(received)) noteCleanShutdown(engine, peer);
   if (flags.keeping && peer.keepingUntilMs === null) {
     peer.keepingUntilMs = engine.nowMs + Math.min(frame.leaseMs, keepingMsMax);
     markAllDirty(engine);
@@ -332,20 +335,22 @@ function acknowledgedSequence(engine: Engine, frame: Frame): number {
 }
 
 /** Stores the peer's reports on its services, and queues those that changed for re-evaluation. */
-function applyClaims(engine: Engine, peer: PeerRuntime, word: ReceivedFrame): void {
-  const {frame, heard} = word;
+function applyServiceReports(engine: Engine, peer: PeerRuntime, received: ReceivedFrame): void {
+  const {frame, heard} = received;
   const node = peer.name;
-  const isCurrent = isCurrentFrame(word);
+  const isCurrent = isCurrentFrame(received);
   for (const claim of frame.claims) {
     const service = engine.byHash.get(claim.service);
     if (service === undefined) continue;
-    // `holders` remembers where the service may still be running: on the peer that last ran it, and
-    // on any peer that has it frozen or failed to stop it (the *latch*). Its methods return true if
-    // they have changed something that must be saved.
+    // Update `holders`, which remembers where the service may still be running. That is the peer
+    // that last ran it, and any peer that has it frozen or failed to stop it (a *latch*). Each
+    // method returns true if it has changed something that must be saved.
     const {holders, config} = service;
     const report = {node, isCurrent, state: claim.state, isClone: config.flex !== undefined};
     if (holders.hearLatch(report)) persistChanged(engine, service);
     const isNewHolder = holders.hearHolder(report);
+    // Pass on the other parts of the report: probe requests, replication, dependent services,
+    // client reachability, readiness, and the peer's candidacy for primary.
     hearProbeRequests(engine, service, {peer, claim, heard});
     hearCopies(engine, service, {peer, claim, isCurrent});
     if (isCurrent) hearKeeps(engine, service, {peer, claim});
@@ -357,12 +362,15 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: ReceivedFrame): vo
     if (claim.unguarded === true) peer.guarded.delete(service.config.name);
     else if (peer.guard === 'partial') peer.guarded.add(service.config.name);
     const outlives = unguardedOn(peer, config.name);
-    const lasts = holders.hearOutlasting(report, outlives);
+    const hasOutlastingChanged = holders.hearOutlasting(report, outlives);
     // `isUnseen` means that this node began without saved state, and has not seen the service run.
     const isSeen = service.isUnseen && isCurrent && activeStates.includes(claim.state);
     service.isUnseen &&= !isSeen;
     const mustSave =
-      holders.hearOutlives(node, outlives, isCurrent) || isNewHolder || lasts || isSeen;
+      holders.hearOutlives(node, outlives, isCurrent) ||
+      isNewHolder ||
+      hasOutlastingChanged ||
+      isSeen;
     // The remaining steps are needed only if the report differs from the peer's previous one.
     const known = peer.claims.get(service.config.name);
     engine.areHoldsStale ||= isNewHolder && engine.holds.length > 0;
@@ -396,7 +404,7 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: ReceivedFrame): vo
     if (known?.state !== state) wakeRelated(engine, service.config.name);
     markDirty(engine, service);
   }
-  if (peer.claims.size > frame.claimsTotal) forgetDropped(engine, peer, frame);
+  if (peer.claims.size > frame.claimsTotal) forgetRemovedServices(engine, peer, frame);
   peer.claimsTotal = frame.claimsTotal;
   peer.claimsDigest = frame.claimsDigest;
   // We have all of the peer's reports if our checksum of them matches the one that it sent.
@@ -408,7 +416,7 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: ReceivedFrame): vo
  * removed service once it has stopped it, so if we missed that stop, its last report would remain
  * forever. The reports are dropped only if the peer's checksum confirms that they are gone.
  */
-function forgetDropped(engine: Engine, peer: PeerRuntime, frame: Frame): void {
+function forgetRemovedServices(engine: Engine, peer: PeerRuntime, frame: Frame): void {
   if (peer.configDigest !== engine.config.digest) return;
   const dropped = engine.services.filter(
     ({config, hash}) =>
@@ -462,7 +470,7 @@ function enterState(engine: Engine, peer: PeerRuntime, next: NodeState): void {
     kind: 'peer',
     service: null,
     cause: why,
-    data: {peer: peer.name, from, to: next, ...lastKnown(engine, peer)},
+    data: {peer: peer.name, from, to: next, ...lastKnownServices(engine, peer)},
   });
   // A peer is briefly `degraded` whenever two daemons start, because heartbeats arrive in only one
   // direction at first. That is normal, so warn about `degraded` only if the peer was `alive`
@@ -519,13 +527,13 @@ function stateReason(state: NodeState, {proven, confirmedDead}: PeerRuntime): Re
 }
 
 /** The maximum number of service names in one journal record, so that it fits the line limit. */
-const ranNamesMax = 300;
+const serviceNamesMax = 300;
 
 /**
  * Returns journal fields that say which services an unreachable peer was running, and for how long.
  * They go into our journal because the peer's own journal cannot be read.
  */
-function lastKnown(engine: Engine, peer: PeerRuntime): Record<string, unknown> {
+function lastKnownServices(engine: Engine, peer: PeerRuntime): Record<string, unknown> {
   if (peer.state !== 'silent' && peer.state !== 'dead') return {};
   const ageMs = heardAgeMs(engine, peer);
   if (ageMs === null) return {};
@@ -533,7 +541,7 @@ function lastKnown(engine: Engine, peer: PeerRuntime): Record<string, unknown> {
     ['STARTING', 'STARTED', 'FROZEN_START'].includes(state),
   );
   const heard = {heardAgeMs: Math.round(ageMs)};
-  if (ran.length > ranNamesMax) return heard;
+  if (ran.length > serviceNamesMax) return heard;
   const ranAgesMs = ran.map(([, {state, sinceMs}]) =>
     state === 'STARTING' ? 0 : Math.round(engine.nowMs - sinceMs),
   );

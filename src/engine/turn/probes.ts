@@ -60,12 +60,12 @@ import {activeStates, type Cause, type ProbeState} from '../../base/common/words
  * A stopped service is probed this many times less often than a running one, because its probes
  * only serve to find an instance that somebody has started by hand.
  */
-const restingProbeFactor = 6;
+const stoppedProbeFactor = 6;
 /**
  * The probe interval while the replicas on other nodes are out of date, in ms. It applies even if
  * the service is not monitored.
  */
-const lackingProbeMs = 5_000;
+const replicaLagProbeMs = 5_000;
 
 /** Stores a probe result, acts on it, and schedules the next probe. */
 export function onProbeResult(
@@ -74,47 +74,47 @@ export function onProbeResult(
 ): void {
   const service = engine.byName.get(input.service);
   if (service === undefined) return;
-  // `isWhole` is true if the probe covered all resources, and not only those whose check was due.
-  // `isOld` means that another probe was requested meanwhile, and `isVoid` that this result must
-  // not be used at all.
-  const isWhole = input.probe.pending === undefined;
-  const {isOld, isVoid} = service.probes.end(isWhole);
-  // Update the replication record first, so that the next probe is not given a record that this
-  // result has made obsolete.
+  // A probe may cover only the resources whose check was due. `isOld` means that another probe was
+  // requested meanwhile, and `isVoid` that this result must not be used at all.
+  const coversAllResources = input.probe.pending === undefined;
+  const {isOld, isVoid} = service.probes.end(coversAllResources);
+  // Update the record of which replicas are up to date first, because the next probe passes that
+  // record to the driver.
   if (!isVoid && service.lease.suspension === null) noteReports(engine, service, input.probe);
-  // `mayRelax` means that the primary may now wait for fewer replicas, which its driver learns from
-  // the next probe.
-  const mayRelax = !isReviewing(engine) && tendRecord(engine, service);
-  if (isOld || isVoid || (mayRelax && service.plan === null)) requestProbe(engine, service);
+  // If the primary may now wait for fewer replicas, its driver learns that from the next probe.
+  const mayAwaitFewerReplicas = !isReviewing(engine) && tendRecord(engine, service);
+  if (isOld || isVoid || (mayAwaitFewerReplicas && service.plan === null))
+    requestProbe(engine, service);
   if (isVoid || service.lease.suspension !== null) return;
   if (isReviewing(engine)) {
     // The daemon is recovering from a stall, so this result may be old. Discard it and probe again.
     service.probes.planAt(engine.nowMs);
     return;
   }
-  // If a resource was started with a script that no longer exists, it is listed in `tried`, and one
-  // more probe tries its current definition. `counts` is false if that trial did not find the
-  // resource. `own` is the result without the resources that are up only for another service.
-  const wasTry = service.inventory.tried.length > 0;
-  const own = withoutShared(engine, service, input.probe);
-  const counts = noteProbe(engine, service, own);
+  // Update the inventory of started resources, ignoring those that are up only for another service.
+  // If a resource's script has moved since its start, one trial probe uses the new definition
+  // (`tried`). A trial that does not find the resource proves nothing, so its result is not used.
+  const wasTrial = service.inventory.tried.length > 0;
+  const ownResources = withoutShared(engine, service, input.probe);
+  const isUsable = noteProbe(engine, service, ownResources);
   const {config, inventory} = service;
-  const probe = noteChecks(engine, service, own);
-  if (!wasTry && inventory.tried.length > 0) requestProbe(engine, service);
-  if (!counts) {
+  const probe = noteChecks(engine, service, ownResources);
+  if (!wasTrial && inventory.tried.length > 0) requestProbe(engine, service);
+  if (!isUsable) {
     service.probes.planAt(engine.nowMs + Math.max(unclearProbeMs, config.monitorMs));
     return markDirty(engine, service);
   }
   service.probe = probe;
   service.probeAtMs = engine.nowMs;
-  const resting = !isRunning(service);
-  if (isWhole || !service.probes.isPlanned) service.probes.planAt(nextProbe(engine, service));
-  if (isWhole && !isOld) clearReplicationCut(service, probe);
+  const isNotRunning = !isRunning(service);
+  if (coversAllResources || !service.probes.isPlanned)
+    service.probes.planAt(nextProbe(engine, service));
+  if (coversAllResources && !isOld) clearReplicationCut(service, probe);
   // After an interruption of the replication (`isInterrupted`), or while the replicas on other
   // nodes may be out of date, those nodes cannot start the service. Probe again soon, so that we
   // can tell them quickly when their replicas have caught up.
   if (service.copies.isInterrupted || awaitsCopy(engine, service)) {
-    service.probes.planBy(engine.nowMs + lackingProbeMs);
+    service.probes.planBy(engine.nowMs + replicaLagProbeMs);
   }
   markDirty(engine, service);
   if (service.plan !== null) return;
@@ -126,10 +126,13 @@ export function onProbeResult(
   }
   // Ignore the result while a standby instance is being started. Some servers come up as a primary
   // and are demoted later in the start, so they would look like a second primary.
-  if (service.sidePlan !== null && resting && hasRoles(config)) return;
-  if (isWhole || !resting) judgeProbe(engine, service, probe);
+  if (service.sidePlan !== null && isNotRunning && hasRoles(config)) return;
+  if (coversAllResources || !isNotRunning) actOnProbe(engine, service, probe);
   noteHealth(engine, service, probe);
-  if (isWhole && showsState(engine, service, probe)) noteReprobed(engine, service);
+  if (coversAllResources && canAnswerProbeRequest(engine, service, probe))
+    noteReprobed(engine, service);
+  // While the state remains unknown, probe again soon, and at the latest when the previous daemon's
+  // action must have ended.
   if (service.state !== 'UNKNOWN') return;
   const untilMs = service.interrupted?.untilMs ?? Infinity;
   service.probes.planAt(Math.min(engine.nowMs + unclearProbeMs, Math.max(untilMs, engine.nowMs)));
@@ -141,7 +144,11 @@ export function onProbeResult(
  * as stopped, the probe must have found it down. If this node reports it as running, any result
  * will do, because no peer will start the service anyway.
  */
-function showsState(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
+function canAnswerProbeRequest(
+  engine: Engine,
+  service: ServiceRuntime,
+  probe: ServiceProbe,
+): boolean {
   if (service.state === 'UNKNOWN') return false;
   return (
     activeStates.includes(service.state) || stateFromProbe(engine, service, probe).state === 'down'
@@ -149,8 +156,8 @@ function showsState(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
 }
 
 /** Acts on a probe result, according to the service's current state. */
-function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
-  const believed = stateFromProbe(engine, service, probe);
+function actOnProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
+  const derived = stateFromProbe(engine, service, probe);
   switch (service.state) {
     case 'UNKNOWN':
       // Wait while processes of the previous daemon still run (`leftover`), or while the result may
@@ -163,13 +170,13 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
       if (handleStrayPrimaryAtStartup(engine, service)) return;
       if (stopIfLeftSuspended(engine, service, probe)) return;
       if (resolveBrokenResources(engine, service, probe)) return;
-      if (stopIfStopIsOwed(engine, service, probe)) return;
+      if (stopIfNeverStopped(engine, service, probe)) return;
       if (stopRemains(engine, service, probe)) return;
       if (stopUnclear(engine, service, probe)) return;
       sendEvent(engine, service, {
         type: 'probe.done',
-        probed: believed.state,
-        cause: believed.cause,
+        probed: derived.state,
+        cause: derived.cause,
       });
       return;
     case 'STARTED':
@@ -178,16 +185,16 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
       if (probe.state !== 'down') service.reprobe.noteUp();
       // An adopted service (`isFound`) counts as properly started once no peer can be running it.
       if (service.announcement.isFound)
-        service.announcement.noteFound(!isKnownToAll(engine, service));
+        service.announcement.noteFound(!isAdoptionSafe(engine, service));
       if (restoreAddresses(engine, service, probe)) return;
-      if (needsRepair(service, probe, believed.state)) onResourceDown(engine, service, probe);
+      if (needsRepair(service, probe, derived.state)) onResourceDown(engine, service, probe);
       else service.waiting = heldCause(service);
       return;
     case 'STOPPED':
     case 'START_READY':
     case 'START_FAILED':
       if (strayPrimary(engine, service) !== null) return;
-      if (probe.verifiable && believed.state === 'up') onFoundRunning(engine, service);
+      if (probe.verifiable && derived.state === 'up') onFoundRunning(engine, service);
       return;
     case 'STOP_FAILED':
       return tendFailedStop(engine, service, probe);
@@ -195,8 +202,8 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
     case 'STOPPING':
       return;
     case 'FROZEN_STOP':
-      if (probe.verifiable && believed.state === 'up') {
-        sendEvent(engine, service, {type: 'probe.done', probed: 'up', cause: believed.cause});
+      if (probe.verifiable && derived.state === 'up') {
+        sendEvent(engine, service, {type: 'probe.done', probed: 'up', cause: derived.cause});
       }
       return;
     case 'FROZEN_START':
@@ -209,7 +216,7 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
  * True if all peers are alive and report that they do not run the service. A service that is found
  * running here can then be adopted safely.
  */
-function isKnownToAll(engine: Engine, service: ServiceRuntime): boolean {
+function isAdoptionSafe(engine: Engine, service: ServiceRuntime): boolean {
   const peers = service.config.nodes.flatMap((node) => engine.peers.get(node) ?? []);
   return peers.every(isAlive) && passPeers(engine, service, new Reading(engine)).ok;
 }
@@ -218,16 +225,16 @@ function isKnownToAll(engine: Engine, service: ServiceRuntime): boolean {
  * Returns true if the probe shows a failure that needs a repair. A service that cannot be probed is
  * never repaired, because it may be working.
  */
-function needsRepair(service: ServiceRuntime, probe: ServiceProbe, believed: ProbeState): boolean {
+function needsRepair(service: ServiceRuntime, probe: ServiceProbe, derived: ProbeState): boolean {
   const dead = failedResourceProbes(service, probe);
   // A resource that an operator has stopped needs no repair, so `dead` leaves it out. If no other
   // resource is down, there is nothing to repair.
   if (!probe.verifiable || (dead.length === 0 && probe.resources.length > 0)) return false;
   // A repair is needed if the service is down or partly broken, or if it counts as up although a
   // resource, such as an optional one, has failed.
-  const isPart = probe.partial || dead.some((one) => one.broken === true || isUnfit(one));
+  const isPartlyBroken = probe.partial || dead.some((one) => one.broken === true || isUnfit(one));
   const isUpDespiteFailure = probe.state === 'up' && dead.length > 0;
-  return believed === 'down' || isPart || isUpDespiteFailure;
+  return derived === 'down' || isPartlyBroken || isUpDespiteFailure;
 }
 
 /**
@@ -270,21 +277,21 @@ function resolveBrokenResources(
   service: ServiceRuntime,
   probe: ServiceProbe,
 ): boolean {
-  const asked = probe.resources.filter(countsAtAll);
+  const relevant = probe.resources.filter(countsAtAll);
   // A service can be partly up because a resource died while no daemon was running, or because the
   // guard removed its addresses.
-  const isAdopted = probe.partial && isAdoptedAlone(engine, service);
+  const isAdopted = probe.partial && isAdoptedAndOnlyHere(engine, service);
   // Epoch 0 means that no daemon has ever started the service, so no other node can have run it in
   // the meantime.
   const isOwn = ranHere(engine, service) || (isAdopted && service.epoch === 0);
   // In a partly running service of ours, a resource that is down has failed, unless an operator may
   // have moved it.
-  const isDue = isOwn || (isAdopted && failedResourceProbes(service, probe).length > 0);
-  const countsDownAsBroken = probe.partial && isDue && !mayBeMoved(engine, service);
-  const broken = asked.filter(
+  const isExpectedUp = isOwn || (isAdopted && failedResourceProbes(service, probe).length > 0);
+  const countsDownAsBroken = probe.partial && isExpectedUp && !mayBeMovedByHand(engine, service);
+  const broken = relevant.filter(
     (one) => one.broken === true || (countsDownAsBroken && one.state === 'down'),
   );
-  const isClear = asked.every((one) => one.broken === true || one.state !== 'unknown');
+  const isClear = relevant.every((one) => one.broken === true || one.state !== 'unknown');
   const {freeze, failed, interrupted} = service;
   if (broken.length === 0 || !isClear || !probe.verifiable) return false;
   if (freeze !== null || failed === 'stop' || interrupted !== null) return false;
@@ -311,7 +318,7 @@ function resolveBrokenResources(
  * Returns true if this node adopted the service earlier without becoming its owner, and no other
  * node can be running it.
  */
-function isAdoptedAlone(engine: Engine, service: ServiceRuntime): boolean {
+function isAdoptedAndOnlyHere(engine: Engine, service: ServiceRuntime): boolean {
   if (service.owner || !wasStartedHere(engine, service) || isUnderFreeze(engine, service))
     return false;
   return passOthers({engine, service, reading: new Reading(engine)}).ok;
@@ -322,7 +329,7 @@ function isAdoptedAlone(engine: Engine, service: ServiceRuntime): boolean {
  * ruled out once each other node has probed the service again and found it down, or is proven to be
  * out of action.
  */
-function mayBeMoved(engine: Engine, service: ServiceRuntime): boolean {
+function mayBeMovedByHand(engine: Engine, service: ServiceRuntime): boolean {
   if (runnerOf(engine, service) !== null) return true;
   return (
     service.reprobe.isAfterLift && !passOthers({engine, service, reading: new Reading(engine)}).ok
@@ -337,7 +344,7 @@ function mayBeMoved(engine: Engine, service: ServiceRuntime): boolean {
  * guard has killed it. It is then stopped by an operator or when the freeze ends. Returns true if
  * the case was handled.
  */
-function stopIfStopIsOwed(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
+function stopIfNeverStopped(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   if (probe.state !== 'down' || !owesStop(engine, service)) return false;
   if (frozenOf(service) === 'stop') return false;
   const detail = 'the service was started here and not stopped since, but its check says down';
@@ -371,8 +378,8 @@ function mayStillChange(engine: Engine, service: ServiceRuntime, found: ServiceP
  * result of each resource, so that an operator can see the cause.
  */
 export function unclearDetail({resources}: ServiceProbe): string {
-  const asked = resources.filter(countsAtAll);
-  const parts = asked.map(({rid, state, detail}) =>
+  const relevant = resources.filter(countsAtAll);
+  const parts = relevant.map(({rid, state, detail}) =>
     state === 'unknown' && detail !== '' ? `${rid} unknown (${detail})` : `${rid} ${state}`,
   );
   return `no clear answer: ${parts.join(', ')}`;
@@ -397,7 +404,7 @@ export function stateFromProbe(
   if (probe.state === 'down') {
     return {state: 'down', cause: cause('found-stopped', 'its resources are down')};
   }
-  if (isUntouched(engine, service, probe)) {
+  if (isUninstalledAtDisasterSite(engine, service, probe)) {
     const detail =
       'the service counts as stopped on this disaster-site node: ' +
       'it was never started here, and programs that it needs are missing';
@@ -438,7 +445,11 @@ export function stateFromProbe(
  * run the service, and only if all other resources are down. Without this exception, the service
  * would be UNKNOWN here, which would block every start at the main site.
  */
-function isUntouched(engine: Engine, service: ServiceRuntime, {resources}: ServiceProbe): boolean {
+function isUninstalledAtDisasterSite(
+  engine: Engine,
+  service: ServiceRuntime,
+  {resources}: ServiceProbe,
+): boolean {
   const {config, lastAction, owner, interrupted} = service;
   if (!isDisasterNode(config, engine.node)) return false;
   const isUnused = lastAction === null && !owner && interrupted === null;
@@ -453,7 +464,7 @@ function isUntouched(engine: Engine, service: ServiceRuntime, {resources}: Servi
  * true if a resource was lost.
  */
 function onResourceLost(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
-  const why = lostCause(probe);
+  const why = lostResourcesCause(probe);
   if (why === null) return false;
   notice(engine, 'alarm', service, why);
   sendEvent(engine, service, {type: 'stop', failed: true, cause: why});
@@ -465,7 +476,7 @@ function onResourceLost(engine: Engine, service: ServiceRuntime, probe: ServiceP
  * service is not stopped, but the operator must know that its writes are lost.
  */
 function reportLost(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
-  const why = lostCause(probe);
+  const why = lostResourcesCause(probe);
   const isKnown = service.waiting?.reason === 'reservation-lost';
   if (why === null) {
     if (isKnown || service.waiting === null) service.waiting = heldCause(service);
@@ -478,7 +489,7 @@ function reportLost(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
 /**
  * Returns a description of the resources that another node has taken, or null if there are none.
  */
-function lostCause({resources}: ServiceProbe): Cause | null {
+function lostResourcesCause({resources}: ServiceProbe): Cause | null {
   const lost = resources.filter((resource) => resource.lost === true);
   if (lost.length === 0) return null;
   const detail = lost.map((resource) => `${resource.rid}: ${resource.detail}`).join('; ');
@@ -499,5 +510,5 @@ export function probeDue(engine: Engine, service: ServiceRuntime): void {
 function nextProbe({nowMs}: Engine, service: ServiceRuntime): number | null {
   const {config} = service;
   if (config.monitorMs === 0 || isRunning(service)) return null;
-  return nowMs + config.monitorMs * (hasRoles(config) ? 1 : restingProbeFactor);
+  return nowMs + config.monitorMs * (hasRoles(config) ? 1 : stoppedProbeFactor);
 }
